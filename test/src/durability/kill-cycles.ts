@@ -2,7 +2,13 @@
 // each start that nothing acknowledged was lost.
 
 import assert from 'node:assert/strict';
-import { freePort, type MemberProcess, startMember, temporaryDirectory } from '../harness/process.ts';
+import {
+  freePort,
+  type MemberProcess,
+  READY_MESSAGE,
+  startMember,
+  temporaryDirectory,
+} from '../harness/process.ts';
 import { Ledger } from './ledger.ts';
 import { startLoad } from './load.ts';
 import { verify } from './verify.ts';
@@ -50,6 +56,10 @@ export async function runKillCycles(options: KillOptions): Promise<KillReport> {
   return report;
 }
 
+async function kill(member: MemberProcess): Promise<void> {
+  assert.equal(await member.end('SIGKILL'), 'SIGKILL', 'the member ended by itself');
+}
+
 async function runOnOneDirectory(
   options: KillOptions,
   cycles: number,
@@ -74,12 +84,13 @@ async function runOnOneDirectory(
       member ??= await start();
       const load = await startLoad(member.clientPort, ledger);
       await new Promise((resolve) => setTimeout(resolve, Math.random() * options.maxLoadMs));
-      assert.equal(await member.end('SIGKILL'), 'SIGKILL', 'the member ended by itself');
+      await kill(member);
       await load.finished;
       kills++;
       for (; kills < cycles && Math.random() < START_KILLS; kills++) {
-        await (await start(Math.random() * START_KILL_MS)).end('SIGKILL');
-        report.duringStart++;
+        member = await start(Math.random() * START_KILL_MS);
+        await kill(member);
+        if (!member.output().includes(READY_MESSAGE)) report.duringStart++;
       }
       member = await start();
       const found = await verify(member.clientPort, ledger);

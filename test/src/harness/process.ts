@@ -46,6 +46,9 @@ export function temporaryDirectory(): { readonly path: string; dispose(): void }
   return { path, dispose: () => rmSync(path, { recursive: true, force: true }) };
 }
 
+/** What a member logs when its start is over. */
+export const READY_MESSAGE = 'ready to serve client requests';
+
 /** A member that runs as a process. */
 export interface MemberProcess {
   readonly clientPort: number;
@@ -121,11 +124,7 @@ export async function startMember(options: MemberOptions): Promise<MemberProcess
 
   const deadline = performance.now() + (options.readyTimeoutMs ?? 20_000);
   const killAt = performance.now() + (options.killAfterMs ?? Number.POSITIVE_INFINITY);
-  while (
-    !(options.quiet === true
-      ? await isHealthy(options.clientPort)
-      : log.includes('ready to serve client requests'))
-  ) {
+  while (!(options.quiet === true ? await isHealthy(options.clientPort) : log.includes(READY_MESSAGE))) {
     if (performance.now() > killAt) {
       child.kill('SIGKILL');
       break;
