@@ -90,8 +90,8 @@ function fuzzing(target: string, file: string): Campaign {
         const path = writeFailure('fuzz-failures', target, finding.input, finding.report);
         throw new Error(`${finding.report}input: ${path}`);
       }
-      const { cpuSeconds, blocks, worstMs, worstBytes } = figures;
-      return { cpuSeconds, blocks, worstMs, worstBytes };
+      const { cpuSeconds, blocks } = figures;
+      return { cpuSeconds, blocks };
     },
   };
 }

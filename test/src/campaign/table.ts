@@ -27,8 +27,7 @@ function figuresOf({ name }: Campaign, records: readonly PortionRecord[]): strin
   if (name === 'kills')
     return `${spaced(sum('duringStart'))} during a start; ${spaced(sum('acknowledged'))} of ${spaced(sum('writes'))} writes acknowledged`;
   const perSecond = spaced(amountOf(records) / sum('cpuSeconds'));
-  const mebibytes = (most('worstBytes') / 2 ** 20).toFixed(2);
-  return `${spaced(most('blocks'))} blocks, ${perSecond} per CPU second, at most ${most('worstMs').toFixed(1)} ms and ${mebibytes} MiB each`;
+  return `${spaced(most('blocks'))} blocks, ${perSecond} per CPU second`;
 }
 
 function spaced(count: number): string {

@@ -22,12 +22,32 @@ export function readCorpus(target: string): Buffer[] {
     .map((name) => readFileSync(join(directory, name)));
 }
 
+/** An input, and the blocks of code that run with it. */
+export interface Reach {
+  readonly input: Buffer;
+  readonly blocks: ReadonlySet<number>;
+}
+
+/** The inputs worth keeping, by greedy set cover: each adds the most to those before it; of equals the shortest. */
+export function covering(reaches: readonly Reach[], most = MOST_KEPT): Buffer[] {
+  const kept: Buffer[] = [];
+  let left = reaches.map(({ input, blocks }) => ({ input, adds: [...blocks] }));
+  while (kept.length < most) {
+    const [best] = left.sort((a, b) => b.adds.length - a.adds.length || a.input.length - b.input.length);
+    if (best === undefined || best.adds.length === 0) break;
+    kept.push(best.input);
+    const added = new Set(best.adds);
+    left = left.map(({ input, adds }) => ({ input, adds: adds.filter((block) => !added.has(block)) }));
+  }
+  return kept;
+}
+
 /** Replaces what was found by coverage; inputs that once failed (named `bug-…`) stay. */
 export function writeCorpus(target: string, inputs: readonly Uint8Array[]): void {
   const directory = join(CORPUS, target);
   mkdirSync(directory, { recursive: true });
   for (const name of readdirSync(directory)) if (!name.startsWith('bug-')) rmSync(join(directory, name));
-  for (const input of inputs.slice(0, MOST_KEPT)) writeFileSync(join(directory, fileName(input)), input);
+  for (const input of inputs) writeFileSync(join(directory, fileName(input)), input);
 }
 
 /** Writes down a failing input and what it did, outside of the corpus; returns where. */

@@ -92,6 +92,13 @@ export class BlockCoverage {
     return reached;
   }
 
+  /** The blocks that have run since the last call, known or not. */
+  takeBlocks(): ReadonlySet<number> {
+    const blocks = new Set<number>();
+    for (const [number, { ranges }] of this.#taken()) this.#see(number, ranges, blocks);
+    return blocks;
+  }
+
   /** From now on these are known. */
   know(places: Places): void {
     for (const [place, end] of places) this.#forget(Math.floor(place / OFFSETS), place % OFFSETS, end);
@@ -111,9 +118,9 @@ export class BlockCoverage {
   }
 
   /** V8 makes one block of neighbours that ran equally often: blocks with other ends may be in the same place. */
-  #see(number: number, ranges: readonly Profiler.CoverageRange[]): void {
+  #see(number: number, ranges: readonly Profiler.CoverageRange[], seen = this.#seen): void {
     for (const { startOffset, endOffset, count } of ranges)
-      if (count > 0) this.#seen.add((number * OFFSETS + startOffset) * OFFSETS + endOffset);
+      if (count > 0) seen.add((number * OFFSETS + startOffset) * OFFSETS + endOffset);
   }
 
   /** Takes a part out of what is idle in a function. @returns whether any of it was */

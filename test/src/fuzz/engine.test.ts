@@ -13,9 +13,9 @@ const order = {
   save: false,
 };
 
-function run(target: FuzzTarget): Promise<FuzzOutcome> {
+function run(target: FuzzTarget, changes: Partial<typeof order> = {}): Promise<FuzzOutcome> {
   const shared = new SharedArrayBuffer(INPUT_OFFSET_BYTES + INPUT_ROOM_BYTES);
-  return new Engine(target, { ...order, shared }).run();
+  return new Engine(target, { ...order, ...changes, shared }).run();
 }
 
 test('what fails only after other inputs is reported as one input made of them', async () => {
@@ -88,4 +88,19 @@ test('generated inputs are run as they were made as often as the target says, an
   await run(target);
   assert.ok(made > order.inputs * 0.4 && made < order.inputs * 0.6, `${made} generated`);
   assert.ok(intact > made * 0.4 && intact < made * 0.6, `${intact} of ${made} intact`);
+});
+
+test('the figures tell of the largest input, also if one before it was nearly as large', async () => {
+  const MEBIBYTE = 2 ** 20;
+  const kept: Buffer[] = [];
+  const target: FuzzTarget = {
+    name: 'test',
+    maxBytes: 1,
+    memoryBytes: 8 * MEBIBYTE,
+    seeds: () => [0, 20, 24].map((tenths) => Buffer.of(tenths)),
+    run: ([tenths = 0]) => void kept.push(Buffer.alloc(Math.ceil((tenths * MEBIBYTE) / 10))),
+  };
+  const { figures } = await run(target, { inputs: 0 });
+  assert.ok(figures !== undefined && figures.worstBytes > 2.3 * MEBIBYTE, `${figures?.worstBytes} bytes`);
+  assert.ok(figures.worstBytes < 3 * MEBIBYTE, `${figures.worstBytes} bytes: the heap is no input's`);
 });

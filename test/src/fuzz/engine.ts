@@ -2,7 +2,7 @@
 // after a batch is V8 asked for coverage, and a batch with something new in it is run again in halves to find whose it is.
 import { setImmediate as turn } from 'node:timers/promises';
 import { seededRandom } from '@quorate/base';
-import { readCorpus, writeCorpus } from './corpus.ts';
+import { covering, type Reach, readCorpus, writeCorpus } from './corpus.ts';
 import { BlockCoverage, type Places } from './coverage.ts';
 import { bytesAlive, bytesInUse } from './gauge.ts';
 import { Mutator } from './mutator.ts';
@@ -102,7 +102,7 @@ export class Engine {
   #startedMs = 0;
   readonly #startedCpu = process.cpuUsage();
   /** In use after the input before. */
-  #lastBytes = 0;
+  #lastBytes = bytesInUse();
   #notableMs = NOTABLE_MS;
   #notableBytes = NOTABLE_BYTES;
 
@@ -125,7 +125,7 @@ export class Engine {
       await this.#reset();
       await this.#checkRetained(aliveBytes);
       if (this.#order.save && this.#coverage !== undefined)
-        writeCorpus(this.#target.name, await this.#smallest());
+        writeCorpus(this.#target.name, covering(await this.#reaches(this.#coverage)));
       return { figures: this.#figures() };
     } catch (error) {
       if (!(error instanceof Found)) throw error;
@@ -299,18 +299,16 @@ export class Engine {
     return found;
   }
 
-  /** As few and as short inputs as reach everything that the corpus reaches. */
-  async #smallest(): Promise<Buffer[]> {
-    const candidates = [...this.#corpus].sort((a, b) => a.length - b.length);
-    const coverage = new BlockCoverage();
-    const kept: Buffer[] = [];
-    for (const input of candidates) {
+  /** The blocks that each input of the corpus reaches by itself. */
+  async #reaches(coverage: BlockCoverage): Promise<Reach[]> {
+    const reaches: Reach[] = [];
+    for (const input of this.#corpus) {
       await this.#reset();
       coverage.skip();
       await this.#execute(input);
-      if (coverage.learn()) kept.push(input);
+      reaches.push({ input, blocks: coverage.takeBlocks() });
     }
-    return kept;
+    return reaches;
   }
 
   // ----------------------------------------------------------------------------------------------------- one input
@@ -357,8 +355,8 @@ export class Engine {
       if (isLarge) this.#notableBytes = Math.max(this.#notableBytes, tookBytes * MORE_NOTABLE);
       return this.#confirm(Buffer.from(input), tookMs, tookBytes);
     }
-    if (tookMs > this.#worstMs && tookMs <= NOTABLE_MS) this.#worstMs = tookMs;
-    if (tookBytes > this.#worstBytes && tookBytes <= NOTABLE_BYTES) this.#worstBytes = tookBytes;
+    if (tookMs > this.#worstMs) this.#worstMs = tookMs;
+    if (tookBytes > this.#worstBytes) this.#worstBytes = tookBytes;
     return undefined;
   }
 

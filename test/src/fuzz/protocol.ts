@@ -23,7 +23,7 @@ export interface FuzzOrder {
   readonly milliseconds: number;
   /** Looks for inputs that reach something new. */
   readonly explore: boolean;
-  /** Replaces the kept corpus by the smallest inputs that reach all that was reached. */
+  /** Replaces the kept corpus by the inputs that together reach the most. */
   readonly save: boolean;
   readonly shared: SharedArrayBuffer;
 }
@@ -36,9 +36,9 @@ export interface FuzzFigures {
   readonly cpuSeconds: number;
   readonly corpus: number;
   readonly blocks: number;
-  /** Slowest input, the better of three runs. */
+  /** No input took longer. By the clock: on a busy machine most of it is the others'. */
   readonly worstMs: number;
-  /** Most that one input allocated. */
+  /** Most by which the memory in use grew over one input. */
   readonly worstBytes: number;
   /** Most that was in use at any time. */
   readonly peakBytes: number;
