@@ -38,11 +38,27 @@ const LEASE_STORM: GivenSettings = {
   operations: { lease: 20, put: 1 },
 };
 
-/** Leases whose remaining time is written down often, and leaders that change. */
+/** Leases that are renewed so seldom that their remaining time is written down in between, and leaders that change. */
 const CHECKPOINT_STORM: GivenSettings = {
   ...LEASE_STORM,
   leaseCheckpointIntervalMs: 1000,
-  otherSettings: 0,
+  clients: 32,
+  pipeline: 1,
+  thinkMeanMs: 2000,
+  faultMeanMs: 4000,
+  faults: { leaderTransfer: 2, isolateLeader: 1 },
+};
+
+/** Leaders that are cut off with entries of their own, while the others change theirs more than once. */
+const LEADER_STORM: GivenSettings = {
+  ...STORM,
+  clients: 8,
+  pipeline: 6,
+  thinkMeanMs: 100,
+  faultMeanMs: 700,
+  cutsHold: false,
+  faults: { isolateLeader: 2, leaderTransfer: 3 },
+  operations: { put: 3, get: 1 },
 };
 
 /** Followers that lag behind short logs, on slow disks. */
@@ -176,8 +192,8 @@ export const MUTATIONS: readonly Mutation[] = [
     file: 'server/dist/member/leadership.js',
     find: 'this.#isSoleVoter && this.#begunTerm',
     replace: 'this.#begunTerm',
-    seeds: 100,
-    settings: STORM,
+    seeds: 20,
+    settings: LEADER_STORM,
   },
   {
     name: 'a lone voter reads before it has committed in its term',
@@ -216,8 +232,8 @@ export const MUTATIONS: readonly Mutation[] = [
     file: 'raft/dist/log.js',
     find: 'return this.term(index) === term;',
     replace: 'return index <= this.lastIndex();',
-    seeds: 200,
-    settings: STORM,
+    seeds: 20,
+    settings: LEADER_STORM,
   },
   {
     name: 'a minority commits',
@@ -305,7 +321,7 @@ export const MUTATIONS: readonly Mutation[] = [
     file: 'server/dist/lease/lessor.js',
     find: 'if (lease.mayBeShortened) {',
     replace: 'if (false) {',
-    seeds: 100,
+    seeds: 20,
     settings: CHECKPOINT_STORM,
   },
   {
