@@ -7,7 +7,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 
 const SOURCE_DIRECTORY = path.resolve(import.meta.dirname, '../scripts/go-files');
-const GO = '/usr/bin/go';
+const GO = fs.existsSync('/usr/lib/go-1.19/bin/go') ? '/usr/lib/go-1.19/bin/go' : '/usr/bin/go';
 const GO_SOURCES = '/usr/share/gocode';
 
 export interface GoFiles {
