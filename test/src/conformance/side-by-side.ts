@@ -1,5 +1,6 @@
 // The same commands of Debian's etcdctl against ours and against Go etcd: what they print must be the same.
 import { command } from '../harness/process.ts';
+import { type Countdown, nameRemainder } from './countdown.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
 import { type CommandResult, runCommand } from './run-command.ts';
 
@@ -132,6 +133,8 @@ interface Server {
   readonly etcdctl: string;
   readonly port: number;
   readonly peerPort: number;
+  /** The TTL that was given last. */
+  countdown?: Countdown;
 }
 
 /** Replaces what must differ between two clusters or two releases. */
@@ -165,12 +168,18 @@ async function runStep(server: Server, api: '2' | '3', { args, input }: Step): P
   const url = api === '2' ? `http://127.0.0.1:${server.port}` : `127.0.0.1:${server.port}`;
   const isOurs = server.etcdctl === command('etcdctl');
   const [program, prefix] = isOurs ? [process.execPath, [server.etcdctl]] : [server.etcdctl, []];
+  const fromMs = Date.now();
   const result = await runCommand(program, [...prefix, '--endpoints', url, ...args], {
     env: { ETCDCTL_API: api },
     ...(input === undefined ? {} : { input }),
   });
-  if (!args.includes('protobuf')) return normalise(result, server);
-  return `${result.stdout.length > 20 ? 'protobuf' : result.stdout} exit ${result.code}`;
+  const span = { fromMs, untilMs: Date.now() };
+  if (args.includes('--ttl'))
+    server.countdown = { ...span, seconds: Number(args[args.indexOf('--ttl') + 1]) };
+  if (args.includes('protobuf'))
+    return `${result.stdout.length > 20 ? 'protobuf' : result.stdout} exit ${result.code}`;
+  const output = normalise(result, server);
+  return server.countdown === undefined ? output : nameRemainder(output, server.countdown, span);
 }
 
 async function compare(
