@@ -113,3 +113,63 @@ function randomHistory(seed: number, stale: boolean): RegisterOperation[] {
   }
   return history;
 }
+
+test('the search agrees with trying every order', () => {
+  const verdicts = { linearizable: 0, violated: 0 };
+  for (let seed = 1; seed <= 20_000; seed++) {
+    const history = arbitraryHistory(seed);
+    const verdict = hasOrder(history, undefined) ? 'linearizable' : 'violated';
+    assert.equal(checkRegister(history), verdict, `seed ${seed}`);
+    verdicts[verdict]++;
+  }
+  assert.ok(verdicts.linearizable > 4000 && verdicts.violated > 4000, JSON.stringify(verdicts));
+});
+
+test('a stale read is found behind many writes without an answer', () => {
+  const unanswered = Array.from({ length: 60 }, (_, at) => lost(at, `lost ${at}`));
+  const history = [...unanswered, write(100, 101, 'a'), write(102, 103, 'b')];
+  assert.equal(checkRegister([...history, read(104, 105, 'a')]), 'violated');
+  assert.equal(checkRegister([...history, read(104, 105, 'lost 7')]), 'linearizable');
+});
+
+/** A few operations of all kinds, with any answers or none. */
+function arbitraryHistory(seed: number): RegisterOperation[] {
+  const random = seededRandom(seed);
+  const pick = <T>(...choices: T[]): T => choices[random.nextBelow(choices.length)] as T;
+  return Array.from({ length: 3 + random.nextBelow(5) }, () => {
+    const kind = pick<Kind>('read', 'write', 'remove', 'swap', 'create');
+    const invoked = random.nextBelow(12);
+    const completed = invoked + random.nextBelow(6);
+    const value = kind === 'read' || kind === 'remove' ? undefined : pick('a', 'b', 'c', 'd');
+    const expected = kind === 'swap' ? pick('a', 'b', undefined) : undefined;
+    if (random.nextBelow(5) < 2)
+      return op(kind, invoked, pick(completed, Infinity, Infinity), value, undefined, expected);
+    const ok = kind === 'read' || kind === 'write' || pick(true, false);
+    const tells = kind === 'read' || (kind === 'swap' && !ok && pick(true, false));
+    return op(
+      kind,
+      invoked,
+      completed,
+      value,
+      tells ? { ok, seen: pick('a', 'b', undefined) } : { ok },
+      expected,
+    );
+  });
+}
+
+/** The definition of linearizability, without any shortcut. */
+function hasOrder(left: readonly RegisterOperation[], state: string | undefined): boolean {
+  if (left.every(({ completed }) => completed === Infinity)) return true;
+  return left.some((first) => {
+    const { kind, invoked, value, expected, result } = first;
+    if (left.some(({ completed }) => completed < invoked)) return false;
+    const exists = state !== undefined;
+    const ok = { read: true, write: true, remove: exists, create: !exists, swap: state === expected }[kind];
+    if (result !== undefined && (result.ok !== ok || ('seen' in result && result.seen !== state)))
+      return false;
+    return hasOrder(
+      left.filter((other) => other !== first),
+      ok && kind !== 'read' ? value : state,
+    );
+  });
+}

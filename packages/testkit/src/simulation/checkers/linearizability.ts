@@ -30,23 +30,6 @@ export type Verdict = 'linearizable' | 'violated' | 'undecided';
 /** Configurations tried before the search gives up. */
 const MAX_STEPS = 400_000;
 
-class Node {
-  readonly operation: RegisterOperation;
-  readonly id: number;
-  /** Of a call: its return. */
-  readonly match: Node | undefined;
-  previous: Node | undefined;
-  next: Node | undefined;
-
-  constructor(operation: RegisterOperation, id: number, match: Node | undefined) {
-    this.operation = operation;
-    this.id = id;
-    this.match = match;
-    this.previous = undefined;
-    this.next = undefined;
-  }
-}
-
 /** Wrong: the operation cannot have had its result in this state. */
 const WRONG = Symbol('wrong');
 
@@ -73,91 +56,91 @@ function step(state: string | undefined, operation: RegisterOperation): string |
   }
 }
 
+/** Stands for all values that nobody has seen or expected: nothing in the history tells them apart. */
+const UNSEEN = '\0unseen';
+
+/** A beginning of an order. */
+interface Configuration {
+  readonly state: string | undefined;
+  /** Of the operations that ended, all before `next` are placed, but for those `waiting`. */
+  readonly next: number;
+  readonly waiting: readonly number[];
+  /** How many operations of each pool are placed. */
+  readonly used: readonly number[];
+}
+
 /** Judges the history of one key that does not exist in the beginning. */
 export function checkRegister(operations: readonly RegisterOperation[], maxSteps = MAX_STEPS): Verdict {
-  // Reads that nobody got an answer to say nothing.
-  const relevant = operations.filter(
-    (operation) => operation.kind !== 'read' || operation.result !== undefined,
-  );
-  const head = link(relevant);
-  let known = relevant.filter((operation) => operation.result !== undefined).length;
-  const linearized = new Uint32Array((relevant.length + 31) >> 5);
-  const tried = new Set<string>();
-  const calls: { node: Node; state: string | undefined }[] = [];
-  let state: string | undefined;
-  let node = head.next;
-  for (let steps = 0; known > 0; steps++) {
-    if (steps > maxSteps) return 'undecided';
-    if (node?.match !== undefined) {
-      const next = step(state, node.operation);
-      if (next !== WRONG) {
-        flip(linearized, node.id);
-        const configuration = `${linearized.join()}|${next ?? '\0'}`;
-        if (!tried.has(configuration)) {
-          tried.add(configuration);
-          calls.push({ node, state });
-          state = next;
-          if (node.operation.result !== undefined) known--;
-          lift(node);
-          node = head.next;
-          continue;
-        }
-        flip(linearized, node.id);
-      }
-      node = node.next;
-      continue;
-    }
-    // A return whose call has not been placed: what was placed last was wrong.
-    const last = calls.pop();
-    if (last === undefined) return 'violated';
-    state = last.state;
-    flip(linearized, last.node.id);
-    if (last.node.operation.result !== undefined) known++;
-    unlift(last.node);
-    node = last.node.next;
+  const history = simplified(operations);
+  const ended = history.filter(({ completed }) => Number.isFinite(completed));
+  const pools = poolsOf(history.filter(({ completed }) => !Number.isFinite(completed)));
+  const tried = new Map<string, (readonly number[])[]>();
+  const stack: Configuration[] = [{ state: undefined, next: 0, waiting: [], used: pools.map(() => 0) }];
+  let steps = 0;
+  for (let configuration = stack.pop(); configuration !== undefined; configuration = stack.pop()) {
+    const { state, next, waiting, used } = configuration;
+    if (next === ended.length && waiting.length === 0) return 'linearizable';
+    const name = `${next} ${waiting.join()} ${state ?? '\0'}`;
+    const others = tried.get(name) ?? [];
+    // Whoever got here with more operations to spare can do all that this one can.
+    if (others.some((other) => other.every((count, pool) => count <= used[pool]!))) continue;
+    tried.set(name, [...others, used]);
+    if (++steps > maxSteps) return 'undecided';
+    stack.push(...successors(configuration, ended, pools).reverse());
   }
-  return 'linearizable';
+  return 'violated';
 }
 
-function link(operations: readonly RegisterOperation[]): Node {
-  const events: { at: number; isReturn: boolean; node: Node }[] = [];
-  operations.forEach((operation, id) => {
-    const back = new Node(operation, id, undefined);
-    const call = new Node(operation, id, back);
-    events.push({ at: operation.invoked, isReturn: false, node: call });
-    events.push({ at: operation.completed, isReturn: true, node: back });
+/** All ways to place one more operation, the likeliest first. */
+function successors(
+  configuration: Configuration,
+  ended: readonly RegisterOperation[],
+  pools: readonly (readonly RegisterOperation[])[],
+): Configuration[] {
+  const { state, used } = configuration;
+  // Whatever was invoked before the first answer to an operation without a place may come next.
+  const candidates = [...configuration.waiting];
+  let deadline = Math.min(...candidates.map((id) => ended[id]!.completed));
+  let { next } = configuration;
+  for (; next < ended.length && ended[next]!.invoked <= deadline; next++) {
+    candidates.push(next);
+    deadline = Math.min(deadline, ended[next]!.completed);
+  }
+  candidates.sort((a, b) => ended[a]!.completed - ended[b]!.completed || a - b);
+  const found: Configuration[] = [];
+  for (const id of candidates) {
+    const after = step(state, ended[id]!);
+    if (after === WRONG) continue;
+    const placed = { state: after, next, waiting: candidates.filter((other) => other !== id), used };
+    // What only looks, and finds what it found, gains nothing by coming later.
+    if (ended[id]!.kind === 'read' || ended[id]!.result?.ok === false) return [placed];
+    found.push(placed);
+  }
+  pools.forEach((pool, at) => {
+    const operation = pool[used[at]!];
+    if (operation === undefined || operation.invoked > deadline) return;
+    const after = step(state, operation);
+    if (after === WRONG || after === state) return;
+    found.push({ state: after, next, waiting: candidates, used: used.with(at, used[at]! + 1) });
   });
-  events.sort((a, b) => (a.at === b.at ? Number(a.isReturn) - Number(b.isReturn) : a.at - b.at));
-  const head = new Node({} as RegisterOperation, -1, undefined);
-  let last = head;
-  for (const { node } of events) {
-    last.next = node;
-    node.previous = last;
-    last = node;
+  return found;
+}
+
+/** In the order of invocation, with one name for unseen values, and without reads that got no answer: they say nothing. */
+function simplified(operations: readonly RegisterOperation[]): RegisterOperation[] {
+  const seen = new Set(operations.flatMap(({ expected, result }) => [expected, result?.seen]));
+  return operations
+    .filter(({ kind, result }) => kind !== 'read' || result !== undefined)
+    .map((one) => (one.value === undefined || seen.has(one.value) ? one : { ...one, value: UNSEEN }))
+    .sort((a, b) => a.invoked - b.invoked);
+}
+
+/** Operations without an end, by what they do: among equals the earliest serves wherever another would. */
+function poolsOf(operations: readonly RegisterOperation[]): RegisterOperation[][] {
+  const pools = new Map<string, RegisterOperation[]>();
+  for (const operation of operations) {
+    const effect = JSON.stringify([operation.kind, operation.value, operation.expected]);
+    pools.set(effect, [...(pools.get(effect) ?? []), operation]);
   }
-  return head;
-}
-
-function flip(bits: Uint32Array, id: number): void {
-  bits[id >> 5]! ^= 1 << (id & 31);
-}
-
-function lift(call: Node): void {
-  unlink(call);
-  unlink(call.match as Node);
-}
-
-function unlift(call: Node): void {
-  relink(call.match as Node);
-  relink(call);
-}
-
-function unlink(node: Node): void {
-  (node.previous as Node).next = node.next;
-  if (node.next !== undefined) node.next.previous = node.previous;
-}
-
-function relink(node: Node): void {
-  (node.previous as Node).next = node;
-  if (node.next !== undefined) node.next.previous = node;
+  return [...pools.values()];
 }
