@@ -37,16 +37,19 @@ const seeds: Campaign = {
   isOneAfterTheOther: false,
   nodeOptions: SIMULATION_NODE_OPTIONS,
   run: async (portion) => {
-    let virtualHours = 0;
+    const figures = { virtualHours: 0, statesCompared: 0, keysLinearizable: 0, keysUndecided: 0 };
     for (let seed = portion * SEEDS + 1; seed <= (portion + 1) * SEEDS; seed++) {
-      const { violation, virtualMs } = await simulate(seed);
+      const { violation, virtualMs, counts } = await simulate(seed);
       if (violation !== undefined)
         throw new Error(
           `seed ${seed}: ${violation.checker}: ${violation.message}\nnpm run simulate -- --seed ${seed} --seeds 1`,
         );
-      virtualHours += virtualMs / 3_600_000;
+      figures.virtualHours += virtualMs / 3_600_000;
+      figures.statesCompared += counts.get('states compared') ?? 0;
+      figures.keysLinearizable += counts.get('key linearizable') ?? 0;
+      figures.keysUndecided += counts.get('key undecided') ?? 0;
     }
-    return { virtualHours };
+    return figures;
   },
 };
 

@@ -16,7 +16,7 @@ import { LeaderCompletenessChecker } from './checkers/leader-completeness.ts';
 import { LeaseChecker } from './checkers/leases.ts';
 import { hasAlarm, QuotaChecker } from './checkers/quota.ts';
 import { checkRegisters } from './checkers/registers.ts';
-import { deepMark, StateChecker } from './checkers/states.ts';
+import { StateChecker } from './checkers/states.ts';
 import { checkWrites } from './checkers/writes.ts';
 import { Clients } from './clients.ts';
 import { Draw } from './draw.ts';
@@ -255,6 +255,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
 
   started(node: SimNode): void {
     this.count('start');
+    this.#states.follow(node);
     this.#v2Watchers?.follow(node);
     const { corruptCheckMs } = this.settings;
     if (corruptCheckMs > 0) startSimChecks(this, node, corruptCheckMs, node.logger);
@@ -414,20 +415,10 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   }
 
   #judge(): void {
-    const marks = this.nodes.map((node) => deepMark(node));
-    if (new Set(marks).size > 1)
-      this.report('state-equality', `in the end the members are ${marks.join(' / ')}`);
-    const hashes: string[] = [];
-    for (const node of this.nodes) {
-      void node.member?.kv.hashByRevision(0).then(({ hash, compactRevision, currentRevision }) => {
-        hashes.push(`${hash} at ${currentRevision}, compacted ${compactRevision}`);
-      });
-    }
+    const judgeHashes = this.#states.conclude(this.nodes);
     drainMicrotasks();
     this.#advance(this.scheduler.nowMs + 5000);
-    if (hashes.length !== this.nodes.length || new Set(hashes).size > 1) {
-      this.report('state-equality', `in the end the hashes are ${hashes.join(' / ')}`);
-    }
+    judgeHashes();
     this.#judgePosts();
     checkWrites(this.history.operations, this.log, this.report);
     checkRegisters(this.history, this.report, (verdict) => this.count(`key ${verdict}`));

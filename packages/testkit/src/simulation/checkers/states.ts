@@ -1,16 +1,20 @@
-// State-machine equality: members that have applied the same index are in the same state. Cheap marks are compared at the
-// end of every run of applied entries, whole v2 trees and leases now and then; a member never goes back within a life.
-import { crc32c, utf8Bytes } from '@quorate/base';
+// State-machine equality: members that have applied the same index are in the same state, HashKV and the whole v2 tree
+// included. That is looked at after every entry; a member never goes back within a life.
+import { assert, crc32c, utf8Bytes } from '@quorate/base';
 import type { ClusterMember, Member } from '@quorate/server';
-import type { NodeView } from '@quorate/v2store';
 import type { SimNode } from '../sim-node.ts';
 import type { Report } from '../violation.ts';
+import { StoredHash } from './stored-hash.ts';
+import { TreeHash } from './tree-hash.ts';
 
-/** Whole trees are compared at indices that are multiples of this. */
-const DEEP_EVERY = 64;
+/** Leases and members are counted at every index, and compared in detail at multiples of this. */
+const DETAILS_EVERY = 64;
 
-interface Progress {
-  life: number;
+/** One life of a member, and how far it has been looked at. */
+interface Life {
+  readonly member: Member;
+  readonly stored: StoredHash;
+  readonly tree: TreeHash;
   index: number;
   revision: number;
   term: number;
@@ -19,7 +23,7 @@ interface Progress {
 export class StateChecker {
   readonly #report: Report;
   readonly #marks = new Map<number, { readonly mark: string; readonly who: string }>();
-  readonly #progress = new Map<number, Progress>();
+  readonly #lives = new Map<SimNode, Life>();
   /** Marks compared. */
   compared = 0;
 
@@ -27,46 +31,86 @@ export class StateChecker {
     this.#report = report;
   }
 
+  /** Begins to look at a member that has just started. */
+  follow(node: SimNode): void {
+    const { member, backend } = node;
+    assert(member !== undefined && backend !== undefined, 'the member is up');
+    const [stored, tree] = [new StoredHash(backend), new TreeHash(member.v2)];
+    this.#lives.set(node, { member, stored, tree, index: 0, revision: 0, term: 0 });
+    // The member tells of whole runs of entries. Within one, each entry begins with this call, when the one before is done.
+    const begin = member.kv.setConsistentIndex.bind(member.kv);
+    member.kv.setConsistentIndex = (index, term) => {
+      if (!node.disk.crashed) this.applied(node);
+      begin(index, term);
+    };
+  }
+
   applied(node: SimNode): void {
-    const { member } = node;
-    if (member === undefined) return;
+    const life = this.#lives.get(node);
+    if (life === undefined || life.member !== node.member) return;
+    const { member } = life;
     const index = member.appliedIndex();
     const revision = member.revision();
     const term = member.term();
-    const before = this.#progress.get(node.index);
-    if (before !== undefined && before.life === node.clock.life) {
-      if (index < before.index || revision < before.revision || term < before.term) {
-        this.#report(
-          'monotonic',
-          `${node.name} went from index ${before.index}, revision ${before.revision}, term ${before.term} to ${index}, ${revision}, ${term}`,
-        );
-      }
-      before.index = index;
-      before.revision = revision;
-      before.term = term;
-    } else this.#progress.set(node.index, { life: node.clock.life, index, revision, term });
+    if (index < life.index || revision < life.revision || term < life.term) {
+      this.#report(
+        'monotonic',
+        `${node.name} went from index ${life.index}, revision ${life.revision}, term ${life.term} to ${index}, ${revision}, ${term}`,
+      );
+    }
+    if (index === life.index) return;
+    life.index = index;
+    life.revision = revision;
+    life.term = term;
     // Entries that the backend had seen before the restart are replayed for the rest: the store is ahead of the index.
     if (member.kv.consistentIndex > index) return;
-    const deep = index % DEEP_EVERY === 0 ? ` ${deepMark(node)}` : '';
-    const mark = `term ${term} revision ${revision} compacted ${member.kv.compactRevision} v2 ${member.v2.index} leases ${member.lease.leases().length} members ${member.membership.members().length}${deep}`;
+    const mark = markOf(life, index % DETAILS_EVERY === 0);
     const known = this.#marks.get(index);
-    if (known === undefined) this.#marks.set(index, { mark, who: node.name });
-    else if (known.who !== node.name || known.mark !== mark) {
-      this.compared++;
-      if (known.mark !== mark) {
-        this.#report(
-          'state-equality',
-          `at index ${index} ${known.who} is "${known.mark}", ${node.name} is "${mark}"`,
-        );
-      }
+    if (known === undefined) {
+      this.#marks.set(index, { mark, who: node.name });
+      return;
     }
+    this.compared++;
+    if (known.mark !== mark)
+      this.#report(
+        'state-equality',
+        `at index ${index} ${known.who} is "${known.mark}", ${node.name} is "${mark}"`,
+      );
+  }
+
+  /** Compares members that have come to rest in all detail, and asks each for its own HashKV. @returns what judges the answers, once they have had time */
+  conclude(nodes: readonly SimNode[]): () => void {
+    const lives = nodes.flatMap((node) => this.#lives.get(node) ?? []);
+    const marks = lives.map((life) => markOf(life, true));
+    if (new Set(marks).size > 1)
+      this.#report('state-equality', `in the end the members are ${marks.join(' / ')}`);
+    const hashes: string[] = [];
+    for (const { member, stored } of lives) {
+      const expected = stored.at(member.revision(), member.kv.compactRevision);
+      void member.kv.hashByRevision(0).then(({ hash, compactRevision, currentRevision }) => {
+        hashes.push(`${hash} at ${currentRevision}, compacted ${compactRevision}`);
+        if (hash !== expected)
+          this.#report('state-equality', `HashKV is ${hash}; that of the stored records is ${expected}`);
+      });
+    }
+    return () => {
+      if (hashes.length !== nodes.length || new Set(hashes).size > 1)
+        this.#report('state-equality', `in the end the hashes are ${hashes.join(' / ')}`);
+    };
   }
 }
 
-/** Checksum of the v2 tree, and of leases and members. */
-export function deepMark(node: SimNode): string {
-  const { member } = node;
-  if (member === undefined) return '';
+function markOf({ member, stored, tree }: Life, inDetail: boolean): string {
+  const { revision, compactRevision } = member.kv;
+  const v3 = `revision ${revision} compacted ${compactRevision} HashKV ${stored.at(revision, compactRevision)}`;
+  const rest = inDetail
+    ? detailsOf(member)
+    : `leases ${member.lease.leases().length} members ${member.membership.members().length}`;
+  return `term ${member.term()} ${v3} v2 ${member.v2.index} tree ${tree.now()} ${rest}`;
+}
+
+/** Checksums of the leases with their keys, and of the members. */
+function detailsOf(member: Member): string {
   const leases = [...member.lease.leases()].sort((a, b) => (a < b ? -1 : 1));
   const keys = leases.map(
     (id) =>
@@ -79,18 +123,5 @@ export function deepMark(node: SimNode): string {
     .map(
       (one) => `${one.id}/${nameOf(one)}/${one.peerURLs.join()}/${one.clientURLs.join()}/${one.isLearner}`,
     );
-  return `tree ${crc32c(utf8Bytes(treeText(member)))} at ${member.v2.index} leases ${crc32c(utf8Bytes(keys.join(';')))} members ${crc32c(utf8Bytes(members.join(';')))}`;
-}
-
-/** The v2 tree, less what depends on the time of asking. */
-function treeText(member: Member): string {
-  const answer = member.v2.get('/', true, true, 0);
-  return 'node' in answer ? nodeText(answer.node) : '';
-}
-
-function nodeText({ key, value, createdIndex, modifiedIndex, expiration, nodes }: NodeView): string {
-  const expires = expiration === undefined ? '' : `${expiration.seconds}.${expiration.nanos}`;
-  let text = `${JSON.stringify([key, value])}${createdIndex} ${modifiedIndex} ${expires}\n`;
-  for (const node of nodes ?? []) text += nodeText(node);
-  return text;
+  return `leases ${crc32c(utf8Bytes(keys.join(';')))} members ${crc32c(utf8Bytes(members.join(';')))}`;
 }
