@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
+import { Draw } from '../draw.ts';
 import { checkRegister, type RegisterOperation, type RegisterResult } from './linearizability.ts';
 
 type Kind = RegisterOperation['kind'];
@@ -134,24 +135,23 @@ test('a stale read is found behind many writes without an answer', () => {
 
 /** A few operations of all kinds, with any answers or none. */
 function arbitraryHistory(seed: number): RegisterOperation[] {
-  const random = seededRandom(seed);
-  const pick = <T>(...choices: T[]): T => choices[random.nextBelow(choices.length)] as T;
-  return Array.from({ length: 3 + random.nextBelow(5) }, () => {
-    const kind = pick<Kind>('read', 'write', 'remove', 'swap', 'create');
-    const invoked = random.nextBelow(12);
-    const completed = invoked + random.nextBelow(6);
-    const value = kind === 'read' || kind === 'remove' ? undefined : pick('a', 'b', 'c', 'd');
-    const expected = kind === 'swap' ? pick('a', 'b', undefined) : undefined;
-    if (random.nextBelow(5) < 2)
-      return op(kind, invoked, pick(completed, Infinity, Infinity), value, undefined, expected);
-    const ok = kind === 'read' || kind === 'write' || pick(true, false);
-    const tells = kind === 'read' || (kind === 'swap' && !ok && pick(true, false));
+  const draw = new Draw(seed, 'history');
+  return Array.from({ length: 3 + draw.random.nextBelow(5) }, () => {
+    const kind = draw.pick<Kind>(['read', 'write', 'remove', 'swap', 'create']);
+    const invoked = draw.random.nextBelow(12);
+    const completed = invoked + draw.random.nextBelow(6);
+    const value = kind === 'read' || kind === 'remove' ? undefined : draw.pick(['a', 'b', 'c', 'd']);
+    const expected = kind === 'swap' ? draw.pick(['a', 'b', undefined]) : undefined;
+    if (draw.random.nextBelow(5) < 2)
+      return op(kind, invoked, draw.pick([completed, Infinity, Infinity]), value, undefined, expected);
+    const ok = kind === 'read' || kind === 'write' || draw.pick([true, false]);
+    const tells = kind === 'read' || (kind === 'swap' && !ok && draw.pick([true, false]));
     return op(
       kind,
       invoked,
       completed,
       value,
-      tells ? { ok, seen: pick('a', 'b', undefined) } : { ok },
+      tells ? { ok, seen: draw.pick(['a', 'b', undefined]) } : { ok },
       expected,
     );
   });
