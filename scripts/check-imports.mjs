@@ -1,8 +1,8 @@
 // Enforces the architecture's import table: which package may import which, no deep imports into another
-// package, relative imports that stay inside, no cycles between packages, and the purity of `raft`
-// (no I/O, no clock, no async, no randomness of its own).
+// package, relative imports that stay inside, no cycles between packages, the server's layers,
+// and the purity of `raft` (no I/O, no clock, no async, no randomness of its own).
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import { root } from './setup.mjs';
 
 const below = ['base', 'proto', 'raft', 'wire', 'storage', 'v2store'];
@@ -21,6 +21,22 @@ const mayImport = {
 };
 /** Packages from the registry that the product may use, and where. */
 const libraries = { lmdb: ['storage'], 'prom-client': ['server'], ws: ['server'], yaml: ['server'] };
+/** The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included. */
+const serverLayers = [
+  ['embed'],
+  ['bootstrap', 'console'],
+  ['gateway', 'ops'],
+  ['api'],
+  ['dispatch'],
+  ['corruption', 'compactor', 'backup', 'tls'],
+  ['peer', 'snapshot', 'discovery'],
+  ['member'],
+  ['apply', 'datadir'],
+  ['auth', 'lease', 'membership'],
+  ['config'],
+  ['log'],
+  ['contracts'],
+];
 const impure = [
   [/\bDate\b/, 'Date'],
   [/\bMath\.random\b/, 'Math.random'],
@@ -38,15 +54,37 @@ function withoutComments(text) {
   return text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '$1');
 }
 
+/** The folder of a server file and its row; the entry points in `src` itself are above every row. */
+function layerOf(file) {
+  const [folder, ...rest] = relative(join(root, 'packages/server/src'), file).split(sep);
+  if (rest.length === 0) return { folder: 'src', row: -1 };
+  const row = serverLayers.findIndex((folders) => folders.includes(folder));
+  return { folder, row: row === -1 ? undefined : row };
+}
+
+function checkLayers(where, file, imported) {
+  const from = layerOf(file);
+  const to = layerOf(imported);
+  const unlisted = [from, to].find((layer) => layer.row === undefined);
+  if (unlisted !== undefined) problems.push(`${where}: add the folder '${unlisted.folder}' to serverLayers`);
+  else if (from.folder !== to.folder && to.row <= from.row) {
+    problems.push(`${where}: ${from.folder} may not import ${to.folder}, which is not in a lower layer`);
+  }
+}
+
 function checkFile(name, file) {
   const where = relative(root, file);
   const text = withoutComments(readFileSync(file, 'utf8'));
-  const isTest = file.endsWith('.test.ts') || where.includes('/testing/') || where.includes('/transcripts/');
+  const isTest = file.endsWith('.test.ts') || where.includes('/testing/');
   for (const match of text.matchAll(importPattern)) {
     const target = match[1] ?? match[2];
     if (target.startsWith('.')) {
       if (!resolve(dirname(file), target).startsWith(join(root, 'packages', name))) {
         problems.push(`${where}: '${target}' leaves the package`);
+      } else if (!isTest && target.includes('/testing/')) {
+        problems.push(`${where}: product code may not import the test helper '${target}'`);
+      } else if (!isTest && name === 'server') {
+        checkLayers(where, file, resolve(dirname(file), target));
       }
     } else if (target.startsWith('@quorate/')) {
       const [, other, ...deep] = target.split('/');

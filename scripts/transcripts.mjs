@@ -54,7 +54,7 @@ for (const target of targets) {
 }
 
 build();
-const { runTranscript } = await import(join(root, 'packages/raft/dist/transcripts/run.js'));
+const { runTranscript } = await import(join(root, 'packages/raft/dist/testing/transcripts/run.js'));
 
 let passed = 0;
 let failed = 0;

@@ -2,7 +2,7 @@
 import { API_LEVEL, AssertionError, FatalError } from '@quorate/base';
 import { type Command, helpText, loadCommand, SettingsError, usage } from './config/index.ts';
 import { type EmbeddedServer, startServer } from './embed/server.ts';
-import { createLogger, type LogLevel } from './ops/logger.ts';
+import { createLogger, type LogLevel } from './log/logger.ts';
 import { notifySystemd } from './ops/systemd-notify.ts';
 import { tierUpSoon } from './tier-up.ts';
 

@@ -2,7 +2,7 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { naiveMajorityIndex } from '../transcripts/quorum-commands.ts';
+import { naiveMajorityIndex } from '../testing/transcripts/quorum-commands.ts';
 import { jointIndexOf, jointVoteOf } from './joint.ts';
 import {
   majorityIndex,

@@ -11,7 +11,6 @@ import {
   type PutRequest,
 } from '@quorate/proto';
 import type { Backend, MvccStore } from '@quorate/storage';
-import type { Lessor } from '../lease/lessor.ts';
 import type {
   AlarmResult,
   ApplyResult,
@@ -20,7 +19,8 @@ import type {
   PlainResult,
   PutResult,
   Requester,
-} from '../member/seam.ts';
+} from '../contracts/member-api.ts';
+import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import { CHECKPOINT_PERSIST_VERSION } from '../membership/version.ts';
 import type { Alarms } from './alarms.ts';

@@ -7,7 +7,7 @@ import type {
   InternalRaftRequest,
   LeaseCheckpointRequest,
 } from '@quorate/proto';
-import type { Op, RaftOp, Requester } from '../member/seam.ts';
+import type { Op, RaftOp, Requester } from '../contracts/member-api.ts';
 
 /** What members tell each other through the log besides what clients ask for. */
 export type InternalOp =

@@ -2,7 +2,7 @@
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { RangeRequest } from '@quorate/proto';
 import { MvccError, MvccErrorKind, type MvccStore } from '@quorate/storage';
-import type { RangeOutcome } from '../member/seam.ts';
+import type { RangeOutcome } from '../contracts/member-api.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';
 
 /** In the words of grpc-go, which is what finds out in etcd. */

@@ -16,7 +16,7 @@ import {
   type RangeResult,
   type WriteTxn,
 } from '@quorate/storage';
-import type { TxnResult } from '../member/seam.ts';
+import type { TxnResult } from '../contracts/member-api.ts';
 import { comparesHold } from './compares.ts';
 import { coversKey } from './key-range.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';

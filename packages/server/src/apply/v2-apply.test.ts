@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { FatalError } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { V2Store } from '@quorate/v2store';
-import type { V2Applied } from './v2-applied.ts';
+import type { V2Applied } from '../contracts/v2-applied.ts';
 import { applyV2Request, type V2Membership } from './v2-apply.ts';
 
 const nowMs = Date.UTC(2026, 0, 1);

@@ -10,10 +10,10 @@ import {
   V2Error,
   type V2Store,
 } from '@quorate/v2store';
+import type { V2Applied } from '../contracts/v2-applied.ts';
 import { CLUSTER_VERSION_PATH, memberOfAttributesPath } from '../membership/cluster.ts';
 import type { MemberAttributes } from '../membership/cluster-member.ts';
 import { parseAttributes } from '../membership/cluster-member.ts';
-import type { V2Applied } from './v2-applied.ts';
 
 /** What writes under `/0` change; the membership puts them into the store itself. */
 export interface V2Membership {

@@ -21,7 +21,8 @@ import { Alarms } from '../apply/alarms.ts';
 import { Applier, alarmName } from '../apply/applier.ts';
 import { MAX_RECOMMENDED_QUOTA_BYTES } from '../apply/limits.ts';
 import { Quota } from '../apply/quota.ts';
-
+import { type DataPaths, dataPaths, makeDataDirs } from '../datadir/data-dir.ts';
+import { AUTH_ENABLED_KEY, refuseAuthEnabled } from '../datadir/refuse-auth.ts';
 import { type LeaseBucket, Lessor } from '../lease/lessor.ts';
 import {
   DEFAULT_DOWNGRADE_CHECK_MS,
@@ -41,11 +42,9 @@ import type { MemberSettings } from '../member/member-parts.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { Cluster, storedMembers } from '../membership/cluster.ts';
 import { BackendUsage } from './backend-usage.ts';
-import { type DataPaths, dataPaths, makeDataDirs } from './data-dir.ts';
 import { goOnAlone } from './force-new-cluster.ts';
 import { foundingPeers } from './new-cluster.ts';
 import { type OpenedLog, openLog } from './open-log.ts';
-import { AUTH_ENABLED_KEY, refuseAuthEnabled } from './refuse-auth.ts';
 
 /**
  * Makes and starts a member. It serves requests once `onReady` says so.

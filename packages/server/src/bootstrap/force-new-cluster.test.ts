@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfChange, WalMetadata } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { parseMemberContext } from '../membership/cluster-member.ts';
 import { goOnAlone } from './force-new-cluster.ts';

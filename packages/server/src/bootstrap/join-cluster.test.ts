@@ -1,10 +1,11 @@
 // A member that joins a running cluster, and one whose process ended before its log had anything in it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { TestPlace } from '../member/testing.ts';
-import type { PeerTransport } from '../member/transport.ts';
-import { type ClusterMember, newMember } from '../membership/cluster-member.ts';
-import type { ClusterInquirer, RemoteCluster } from './remote-cluster.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { ClusterInquirer, RemoteCluster } from '../contracts/remote-cluster.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
+import { TestPlace } from '../member/testing/fixtures.ts';
+import { newMember } from '../membership/cluster-member.ts';
 
 const CLUSTER_ID = 0xc1n;
 const others = ['a', 'b'].map((name) => memberNamed(name));

@@ -1,12 +1,12 @@
 // Taking part in a cluster that may be running: joining it, or making sure that it is not when one is founded.
 import { FatalError, hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { ClusterInquirer, RemoteCluster } from '../contracts/remote-cluster.ts';
 import type { MemberOptions } from '../member/options.ts';
-import type { ClusterMember } from '../membership/cluster-member.ts';
+import { type InitialCluster, parseInitialCluster } from '../membership/urls.ts';
 import { compareVersions, parseVersion, SERVER_VERSION, type Version } from '../membership/version.ts';
 import type { FoundedCluster } from './new-cluster.ts';
-import type { ClusterInquirer, RemoteCluster } from './remote-cluster.ts';
 import { sameAddresses } from './resolve.ts';
-import { type InitialCluster, parseInitialCluster } from './urls.ts';
 
 /** Questions to a cluster that must be there, and to one that need not be. */
 const JOIN_TIMEOUT_MS = 10_000;

@@ -1,13 +1,9 @@
 // A member of a cluster that is being founded: ids from the initial list, and the entries every founder starts with.
 import { FatalError, hex64, utf8Bytes } from '@quorate/base';
 import type { Peer } from '@quorate/raft';
-import {
-  type ClusterMember,
-  computeClusterId,
-  encodeMember,
-  newMember,
-} from '../membership/cluster-member.ts';
-import type { InitialCluster } from './urls.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import { computeClusterId, encodeMember, newMember } from '../membership/cluster-member.ts';
+import type { InitialCluster } from '../membership/urls.ts';
 
 export interface FoundedCluster {
   readonly local: ClusterMember;

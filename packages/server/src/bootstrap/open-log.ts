@@ -3,14 +3,14 @@ import { FatalError, hex64 } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import type { Snapshot } from '@quorate/raft';
 import { type Snapshotter, Wal, type WalContents, WalError, type WalOptions } from '@quorate/storage';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { DataPaths } from '../datadir/data-dir.ts';
+import { readLog } from '../datadir/read-log.ts';
 import type { MemberOptions } from '../member/options.ts';
-import type { ClusterMember } from '../membership/cluster-member.ts';
-import type { DataPaths } from './data-dir.ts';
+import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../membership/urls.ts';
 import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
 import { type FoundedCluster, foundCluster } from './new-cluster.ts';
-import { readLog } from './read-log.ts';
 import { sameAddresses } from './resolve.ts';
-import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from './urls.ts';
 
 /** The log as it was found or made. */
 export interface OpenedLog {

@@ -1,6 +1,6 @@
 // The checked configuration of a member, made from raw settings.
 
-import type { RotationSettings } from '../ops/log-rotation.ts';
+import type { RotationSettings } from '../log/log-rotation.ts';
 import { defaultHost } from './default-host.ts';
 import { type DiscoverySettings, discoverySettings } from './discovery-settings.ts';
 import { FEATURE_GATES } from './feature-gates.ts';

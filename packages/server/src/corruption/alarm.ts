@@ -1,7 +1,7 @@
 // The alarm CORRUPT: raised and lowered through the log.
 import { type EtcdError, hex64 } from '@quorate/base';
 import { AlarmAction, AlarmRequest, AlarmType } from '@quorate/proto';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
 import type { CheckedMember } from './checked-member.ts';
 
 /** Stands for "somebody": the alarm of a cluster whose members differ without a majority for either data. */

@@ -1,8 +1,8 @@
 // One question to all other members.
 import { hex64 } from '@quorate/base';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
+import { type AskHash, hashTimeoutMs, type PeerHash } from '../peer/peer-hash.ts';
 import type { CheckedMember } from './checked-member.ts';
-import { type AskHash, hashTimeoutMs, type PeerHash } from './peer-hash.ts';
 
 export interface Asking {
   readonly member: CheckedMember;

@@ -1,6 +1,6 @@
 // What the comparison of data needs of the member.
-import type { MemberApi } from '../member/seam.ts';
-import type { SizedStore } from './peer-hash.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
+import type { SizedStore } from '../contracts/startup.ts';
 
 export type CheckedMember = Pick<
   MemberApi,

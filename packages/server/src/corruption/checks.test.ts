@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errors } from '@quorate/base';
 import type { MvccStore } from '@quorate/storage';
-import { TestClock } from '../member/test-clock.ts';
+import { TestClock } from '../member/testing/test-clock.ts';
+import { HASH_BYTES_PER_MS } from '../peer/limits.ts';
 import { UNKNOWN_MEMBER } from './alarm.ts';
 import { startChecks } from './checks.ts';
 import { CompactionCheck } from './compaction-check.ts';
 import { LeaderTask } from './leader-task.ts';
-import { HASH_BYTES_PER_MS } from './limits.ts';
 import { compareData } from './monitor.ts';
-import { alarmed, openCluster, put } from './testing.ts';
+import { alarmed, openCluster, put } from './testing/fixtures.ts';
 
 test('members that hold the same raise no alarm, and one that holds something else does, once', async (t) => {
   const cluster = await openCluster(3);

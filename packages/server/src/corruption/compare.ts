@@ -1,6 +1,7 @@
 // Who has other data than the rest: pure comparison of what the members answered.
+
+import type { PeerHash } from '../peer/peer-hash.ts';
 import { UNKNOWN_MEMBER } from './alarm.ts';
-import type { PeerHash } from './peer-hash.ts';
 
 export interface Comparison {
   readonly localId: bigint;

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FatalError } from '@quorate/base';
 import { MvccError, MvccErrorKind, type MvccStore, type RevisionHash } from '@quorate/storage';
-import { silentLogger } from '../member/logger.ts';
-import type { ClusterMember } from '../membership/cluster-member.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import type { PeerAnswer, PeerHttpClient, PeerRequest } from '../peer/http-client.ts';
+import { HASH_BYTES_PER_MS } from '../peer/limits.ts';
+import { answerHash, createHashAsker, type HashAnswer, type PeerHash } from '../peer/peer-hash.ts';
 import { UNKNOWN_MEMBER } from './alarm.ts';
 import { differences } from './compare.ts';
 import { checkInitially } from './initial-check.ts';
-import { HASH_BYTES_PER_MS } from './limits.ts';
-import { answerHash, createHashAsker, type HashAnswer, type PeerHash } from './peer-hash.ts';
 
 const CLUSTER = 0xabcn;
 

@@ -1,18 +1,8 @@
 // `--experimental-initial-corrupt-check`: a member whose data is not that of the others does not start.
 import { FatalError, hex64 } from '@quorate/base';
-import type { MvccStore } from '@quorate/storage';
-import type { Logger } from '../member/logger.ts';
-import type { ClusterMember } from '../membership/cluster-member.ts';
-import { type AskHash, type HashAnswer, hashTimeoutMs, type SizedStore } from './peer-hash.ts';
-
-/** A member that is about to start. */
-export interface StartingMember {
-  readonly memberId: bigint;
-  readonly clusterId: bigint;
-  readonly kv: MvccStore;
-  readonly backend: SizedStore;
-  readonly members: readonly ClusterMember[];
-}
+import type { Logger } from '../contracts/logger.ts';
+import type { StartingMember } from '../contracts/startup.ts';
+import { type AskHash, type HashAnswer, hashTimeoutMs } from '../peer/peer-hash.ts';
 
 export interface InitialCheckOptions {
   readonly ask: AskHash;

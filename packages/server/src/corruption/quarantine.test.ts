@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MvccStore } from '@quorate/storage';
-import { TestClock } from '../member/test-clock.ts';
+import { TestClock } from '../member/testing/test-clock.ts';
 import { raiseCorruptAlarm } from './alarm.ts';
 import { MAX_REFILLS, QUARANTINE_INTERVAL_MS } from './limits.ts';
 import { Quarantine } from './quarantine.ts';
 import type { RefillOrder } from './refill-order.ts';
-import { alarmed, openCluster, put, type TestCluster } from './testing.ts';
+import { alarmed, openCluster, put, type TestCluster } from './testing/fixtures.ts';
 import { judge } from './verdict.ts';
 
 const at = (hash: number, revision = 5, compactRevision = -1) => ({ hash, revision, compactRevision });

@@ -6,15 +6,15 @@ import { DiskError, FatalError, nodeDisk, seededRandom, systemClock } from '@quo
 import { RaftMessage, WalMetadata } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
 import { LmdbBackend, openMvccStore, Snapshotter, Wal } from '@quorate/storage';
-import { dataPaths } from '../bootstrap/data-dir.ts';
-import { readLog } from '../bootstrap/read-log.ts';
-import { interferingDisk } from '../member/interfering-disk.ts';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
+import { dataPaths } from '../datadir/data-dir.ts';
+import { readLog } from '../datadir/read-log.ts';
+import { interferingDisk } from '../member/testing/interfering-disk.ts';
+import type { HashAnswer } from '../peer/peer-hash.ts';
 import { buildStore } from '../snapshot/build.ts';
 import { prepareStore } from '../snapshot/index.ts';
 import { CORRUPT_SUFFIX, storedPosition } from '../snapshot/install.ts';
-import { describeStore, makeFile, makeStore, scratch } from '../snapshot/testing.ts';
-import type { HashAnswer } from './peer-hash.ts';
+import { describeStore, makeFile, makeStore, scratch } from '../snapshot/testing/fixtures.ts';
 import { type RefillOptions, type RefillStep, refillIfOrdered } from './refill.ts';
 import { orderPath, type RefillOrder, readOrder, writeOrder } from './refill-order.ts';
 

@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { type Clock, type Disk, FatalError, hex64, systemClock, systemRandom } from '@quorate/base';
 import type { Message, Snapshot } from '@quorate/raft';
 import { LmdbBackend, openMvccStore, Snapshotter } from '@quorate/storage';
-import { type DataPaths, dataPaths } from '../bootstrap/data-dir.ts';
-import { readLog } from '../bootstrap/read-log.ts';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
+import { type DataPaths, dataPaths } from '../datadir/data-dir.ts';
+import { readLog } from '../datadir/read-log.ts';
+import { type AskHash, hashTimeoutMs, type PeerHash } from '../peer/peer-hash.ts';
 import { buildStore } from '../snapshot/build.ts';
 import {
   CORRUPT_SUFFIX,
@@ -21,7 +22,6 @@ import {
   switchStore,
 } from '../snapshot/install.ts';
 import { REFILL_PAUSE_MS, REFILL_ROUNDS } from './limits.ts';
-import { type AskHash, hashTimeoutMs, type PeerHash } from './peer-hash.ts';
 import { orderPath, type RefillOrder, readOrder, removeOrder } from './refill-order.ts';
 
 /** Moments at which tests let the process end. */

@@ -4,10 +4,10 @@ import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { createV2Handler } from '../api/v2/index.ts';
 import type { AnswerMemory } from '../api/v3/answer-memory.ts';
 import type { ServerConfig } from '../config/index.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
 import { createGateway } from '../gateway/gateway.ts';
-import type { MemberApi } from '../member/seam.ts';
+import type { Logger } from '../log/logger.ts';
 import { createGuard, openAccessHeaders } from '../ops/http-guard.ts';
-import type { Logger } from '../ops/logger.ts';
 import type { Metrics } from '../ops/metrics.ts';
 import { createOpsHandler, respond, serveDebugVars } from '../ops/ops-http.ts';
 

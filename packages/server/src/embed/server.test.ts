@@ -11,13 +11,13 @@ import { API_LEVEL, hex64 } from '@quorate/base';
 import { RaftMessage, V2Request } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import { V2Store } from '@quorate/v2store';
+import type { MemberApi } from '../contracts/member-api.ts';
+import { type LogFields, type Logger, silentLogger } from '../log/logger.ts';
 import type { Member } from '../member/member.ts';
-import type { MemberApi } from '../member/seam.ts';
-import { request } from '../member/testing.ts';
-import { type LogFields, type Logger, silentLogger } from '../ops/logger.ts';
-import { selfSignedKeyPair } from './self-signed.ts';
+import { request } from '../member/testing/fixtures.ts';
+import { selfSignedKeyPair } from '../tls/self-signed.ts';
 import { startServer } from './server.ts';
-import { testConfig } from './testing.ts';
+import { testConfig } from './testing/fixtures.ts';
 
 const onFatal = (error: Error): void => {
   throw error;

@@ -1,13 +1,13 @@
 // A whole server in this process: one instance, and the next one when its member has to begin anew.
 import type { FatalError } from '@quorate/base';
 import { formatGoDuration, type ServerConfig } from '../config/index.ts';
-import type { MemberApi } from '../member/seam.ts';
-import type { Logger } from '../ops/logger.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
+import type { Logger } from '../log/logger.ts';
 import { createMetrics } from '../ops/metrics.ts';
 import { SnapshotReceiveCounters } from '../peer/snapshot-receive-counters.ts';
 import type { StagedIndex } from '../snapshot/index.ts';
+import { memberTls } from '../tls/tls.ts';
 import { type Instance, type Shared, startInstance } from './instance.ts';
-import { memberTls } from './tls.ts';
 
 /**
  * How long open calls may take to end when the member begins anew with a snapshot: its own have been answered, and as long as

@@ -4,8 +4,8 @@ import { CompactionRequest } from '@quorate/proto';
 import type { Compactor, CompactorHost } from '../compactor/compactor.ts';
 import { createCompactor } from '../compactor/create-compactor.ts';
 import type { ServerConfig } from '../config/index.ts';
-import type { MemberApi } from '../member/seam.ts';
-import type { Logger } from '../ops/logger.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
+import type { Logger } from '../log/logger.ts';
 
 /** Starts automatic compaction where it is on; only a leader compacts. */
 export function startCompactor(

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CheckpointRule } from './lessor.ts';
-import { renew, setUp } from './testing.ts';
+import { renew, setUp } from './testing/fixtures.ts';
 
 test('long leases are checkpointed, and a renewal waits until the checkpoint is gone', () => {
   const { lessor, clock, checkpoints, applyCheckpoint } = setUp({ checkpoints: 'made' });

@@ -8,7 +8,7 @@ import {
   LEASES_QUEUED_PER_TURN,
   REVOKED_LEASES_KEPT,
 } from './limits.ts';
-import { renew, setUp } from './testing.ts';
+import { renew, setUp } from './testing/fixtures.ts';
 import { TimeHeap } from './time-heap.ts';
 
 const key = (text: string): Uint8Array => Buffer.from(text, 'latin1');

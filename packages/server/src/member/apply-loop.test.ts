@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EntryType, newEntry } from '@quorate/raft';
 import { ApplyLoop } from './apply-loop.ts';
 import { APPLY_SLICE_MS, ENTRY_OVERHEAD_BYTES, STORE_POLL_MS } from './limits.ts';
-import { TestClock } from './test-clock.ts';
+import { TestClock } from './testing/test-clock.ts';
 
 test('slow entries do not add up to a long slice, nor do those behind quick ones', async () => {
   for (const entryMs of [0.1, 1, 3, 10, 100]) {

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
 import { MemoryBackend } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
+import type { PeerSoftware } from '../contracts/transport.ts';
 import { Cluster } from '../membership/cluster.ts';
 import { newMember } from '../membership/cluster-member.ts';
 import { checkpointRule } from './checkpoint-rule.ts';
-import { noPeers } from './testing.ts';
-import type { PeerSoftware } from './transport.ts';
+import { noPeers } from './testing/fixtures.ts';
 
 test('remaining times of leases are written down only where no leader can be a Go etcd', () => {
   const backend = new MemoryBackend({ clock: systemClock, onError: assert.fail });

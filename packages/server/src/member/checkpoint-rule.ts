@@ -1,9 +1,10 @@
 // Whether remaining times of leases may be written down. A leader of Go etcd by default makes no checkpoints, and then does not
 // reset on renewals what another leader has written: a lease that its client renews would end.
+
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { CheckpointRule } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import { CHECKPOINT_VERSION } from '../membership/version.ts';
-import type { PeerTransport } from './transport.ts';
 
 export function checkpointRule(cluster: Cluster, transport: PeerTransport | undefined): CheckpointRule {
   let areAllOurs = true;

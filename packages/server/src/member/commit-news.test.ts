@@ -3,8 +3,8 @@ import { after, test } from 'node:test';
 import { MessageType } from '@quorate/raft';
 import { COMMIT_NEWS_DELAY_MS } from './limits.ts';
 import type { Member } from './member.ts';
-import { putOp, request } from './testing.ts';
-import { Trio } from './trio.ts';
+import { putOp, request } from './testing/fixtures.ts';
+import { Trio } from './testing/trio.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));

@@ -3,8 +3,8 @@
 // of a follower waits for, goes by itself, behind the answers to the leader's own clients.
 import type { Clock } from '@quorate/base';
 import type { RawNode, ReadState } from '@quorate/raft';
+import type { PeerTransport } from '../contracts/transport.ts';
 import { COMMIT_NEWS_DELAY_MS, STEADY_BATCH_GAP_MS } from './limits.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface CommitNewsOptions {
   readonly node: RawNode;

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import type { DiskCallback } from '@quorate/base';
 import { LeaseGrantRequest } from '@quorate/proto';
+import type { LeaseGrantResult } from '../contracts/member-api.ts';
 import type { Member } from './member.ts';
-import type { LeaseGrantResult } from './seam.ts';
-import { putOp, rangeOf, readPoint, request } from './testing.ts';
-import { ELECTION_MS, Trio } from './trio.ts';
+import { putOp, rangeOf, readPoint, request } from './testing/fixtures.ts';
+import { ELECTION_MS, Trio } from './testing/trio.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));

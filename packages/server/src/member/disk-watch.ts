@@ -2,6 +2,8 @@
 // sync hangs, or stays slow while a follower's is not, it hands leadership over, and gives it up when nobody takes it.
 import { type Clock, hex64 } from '@quorate/base';
 import type { RawNode } from '@quorate/raft';
+import type { Logger } from '../contracts/logger.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import {
   HAND_OVER_AFTER_SHARE,
   OUTRUN_SYNCS,
@@ -9,8 +11,6 @@ import {
   SLOW_HAND_OVER_INTERVAL_MS,
   STEP_DOWN_AFTER_SHARE,
 } from './limits.ts';
-import type { Logger } from './logger.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface DiskWatchOptions {
   readonly node: RawNode;

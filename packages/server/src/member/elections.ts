@@ -2,14 +2,14 @@
 // lead, and hands leadership over when it goes or is asked to.
 import { type Clock, errors, hex64, type Random } from '@quorate/base';
 import type { RawNode } from '@quorate/raft';
+import type { Logger } from '../contracts/logger.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import type { ApplyLoop } from './apply-loop.ts';
 import type { Leadership } from './leadership.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { CAMPAIGN_SPREAD, HASTY_CAMPAIGNS } from './limits.ts';
 import type { LogDriver } from './log-driver.ts';
-import type { Logger } from './logger.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface ElectionsOptions {
   readonly node: RawNode;

@@ -13,7 +13,7 @@ import { decodeEntry, isBareV2 } from '../apply/entry-decode.ts';
 import { toLogOp } from '../apply/internal-op.ts';
 import { encodeEntry, randomLeaseId } from './entry-encode.ts';
 import { idVarintSize, RequestIds, writeIdVarint } from './request-id.ts';
-import { TestClock } from './test-clock.ts';
+import { TestClock } from './testing/test-clock.ts';
 
 test('request ids carry the member, the time and a counter', () => {
   const clock = new TestClock();

@@ -4,16 +4,16 @@ import { type DiskCallback, DiskError, errors, nodeDisk, systemClock } from '@qu
 import { ConfChange, WalMetadata } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { type BackendOptions, type MemoryBackend, Wal } from '@quorate/storage';
-import { dataPaths } from '../bootstrap/data-dir.ts';
 import { foundCluster } from '../bootstrap/new-cluster.ts';
-import { parseInitialCluster } from '../bootstrap/urls.ts';
+import type { PutResult } from '../contracts/member-api.ts';
+import { dataPaths } from '../datadir/data-dir.ts';
 import { encodeMember } from '../membership/cluster-member.ts';
-import { type Interference, interferingDisk } from './interfering-disk.ts';
+import { parseInitialCluster } from '../membership/urls.ts';
 import type { Member } from './member.ts';
-import type { PutResult } from './seam.ts';
-import { TestClock } from './test-clock.ts';
-import { noPeers, putOp, rangeOf, readPoint, request, TestPlace, whenReady } from './testing.ts';
-import { ELECTION_MS, Trio } from './trio.ts';
+import { noPeers, putOp, rangeOf, readPoint, request, TestPlace, whenReady } from './testing/fixtures.ts';
+import { type Interference, interferingDisk } from './testing/interfering-disk.ts';
+import { TestClock } from './testing/test-clock.ts';
+import { ELECTION_MS, Trio } from './testing/trio.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));

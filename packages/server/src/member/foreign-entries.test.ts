@@ -17,8 +17,8 @@ import {
   TxnRequest,
 } from '@quorate/proto';
 import { EntryType, MessageType, newEntry } from '@quorate/raft';
-import { rangeOf, request, txnOp } from './testing.ts';
-import { Trio } from './trio.ts';
+import { rangeOf, request, txnOp } from './testing/fixtures.ts';
+import { Trio } from './testing/trio.ts';
 
 // The clock of the tests does not keep the process alive.
 const keepAlive = setInterval(() => {}, 1000);

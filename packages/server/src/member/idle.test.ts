@@ -1,7 +1,7 @@
 // What members do while nobody asks anything of them.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { Trio } from './trio.ts';
+import { Trio } from './testing/trio.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));

@@ -1,11 +1,11 @@
 // Who leads, and what follows from it: listeners, leases, and whether this member may answer reads on its own.
 import { type Clock, type EtcdError, errors } from '@quorate/base';
 import { type ConfState, type RawNode, Role, type SoftState } from '@quorate/raft';
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import { Listeners } from './listeners.ts';
 import type { Counters } from './statistics.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface LeadershipOptions {
   readonly node: RawNode;

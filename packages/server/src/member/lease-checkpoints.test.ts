@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { LeaseGrantRequest } from '@quorate/proto';
-import { TestClock } from './test-clock.ts';
-import { request, TestPlace } from './testing.ts';
+import { request, TestPlace } from './testing/fixtures.ts';
+import { TestClock } from './testing/test-clock.ts';
 
 // The clock of the tests does not keep the process alive.
 const keepAlive = setInterval(() => {}, 1000);

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { EtcdError, GrpcCode } from '@quorate/base';
 import { LeaseGrantRequest, LeaseRevokeRequest } from '@quorate/proto';
+import type { RaftOp } from '../contracts/member-api.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { RenewSink } from '../lease/lease.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import { LeaseService, type LeaseServiceOptions } from './lease-service.ts';
 import { LEADER_RETRY_MS } from './limits.ts';
 import type { Member } from './member.ts';
-import type { RaftOp } from './seam.ts';
-import { TestClock } from './test-clock.ts';
-import { putOp, request, TestPlace } from './testing.ts';
-import type { PeerTransport } from './transport.ts';
-import { ELECTION_MS, Trio } from './trio.ts';
+import { putOp, request, TestPlace } from './testing/fixtures.ts';
+import { TestClock } from './testing/test-clock.ts';
+import { ELECTION_MS, Trio } from './testing/trio.ts';
 
 // The clock of the tests does not keep the process alive.
 const awake = setInterval(() => {}, 1000);

@@ -3,11 +3,11 @@
 import { EtcdError, errors } from '@quorate/base';
 import { MAX_ANSWER_BYTES } from '../apply/limits.ts';
 import { answerTooLarge } from '../apply/range.ts';
+import type { KeepAliveSink, LeaseApi, ReadSink, TimeToLiveSink } from '../contracts/member-api.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { Lease, RenewSink } from '../lease/lease.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import { LEADER_RETRY_MS } from './limits.ts';
-import type { KeepAliveSink, LeaseApi, ReadSink, TimeToLiveSink } from './seam.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface LeaseServiceOptions {
   readonly lessor: Lessor;

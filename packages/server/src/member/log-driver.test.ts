@@ -7,7 +7,7 @@ import { nodeDisk, systemClock } from '@quorate/base';
 import { ConfState } from '@quorate/proto';
 import { type Entry, type RawNode, type Ready, Role, type Snapshot } from '@quorate/raft';
 import { Snapshotter, Wal } from '@quorate/storage';
-import { readLog } from '../bootstrap/read-log.ts';
+import { readLog } from '../datadir/read-log.ts';
 import { LogDriver, type LogDriverHooks, type LogDriverOptions } from './log-driver.ts';
 
 const SECTOR_BYTES = 512;

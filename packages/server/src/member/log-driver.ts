@@ -15,10 +15,10 @@ import {
   type SoftState,
 } from '@quorate/raft';
 import type { Wal } from '@quorate/storage';
+import type { PeerTransport } from '../contracts/transport.ts';
 import { CommitNews } from './commit-news.ts';
 import { COMMIT_SAVE_DELAY_MS } from './limits.ts';
 import { SyncPolicy } from './sync-policy.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface LogDriverHooks {
   /** Leader or role changed. */

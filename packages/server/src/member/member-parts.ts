@@ -6,11 +6,11 @@ import type { V2Store } from '@quorate/v2store';
 import type { Alarms } from '../apply/alarms.ts';
 import type { Applier } from '../apply/applier.ts';
 import type { Quota } from '../apply/quota.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { MemberObserver } from '../contracts/member-api.ts';
+import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
-import type { Logger } from './logger.ts';
-import type { MemberObserver } from './seam.ts';
-import type { PeerReceiver, PeerTransport } from './transport.ts';
 
 /** Limits and paces with every default filled in. */
 export interface MemberSettings {

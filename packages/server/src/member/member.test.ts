@@ -15,8 +15,6 @@ import {
   TxnResponse,
   V2Request,
 } from '@quorate/proto';
-import type { Member } from './member.ts';
-import type { MemberOptions } from './options.ts';
 import type {
   AlarmResult,
   CompactionResult,
@@ -27,9 +25,20 @@ import type {
   RaftOp,
   TxnResult,
   V2Result,
-} from './seam.ts';
-import { TestClock } from './test-clock.ts';
-import { deleteOp, putOp, rangeOf, readPoint, request, TestPlace, txnOp, whenReady } from './testing.ts';
+} from '../contracts/member-api.ts';
+import type { Member } from './member.ts';
+import type { MemberOptions } from './options.ts';
+import {
+  deleteOp,
+  putOp,
+  rangeOf,
+  readPoint,
+  request,
+  TestPlace,
+  txnOp,
+  whenReady,
+} from './testing/fixtures.ts';
+import { TestClock } from './testing/test-clock.ts';
 
 const places: TestPlace[] = [];
 // The member's timers do not keep the process alive; in a server its sockets do.

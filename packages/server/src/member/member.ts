@@ -6,10 +6,6 @@ import type { V2Store } from '@quorate/v2store';
 import { alarmName } from '../apply/applier.ts';
 import { runRange, toEtcdError } from '../apply/range.ts';
 import { checkWriteTxn, runReadTxn } from '../apply/txn.ts';
-import type { CheckpointRule, LeaseCheckpointRecord } from '../lease/lessor.ts';
-import { Listeners } from './listeners.ts';
-import type { MemberParts } from './member-parts.ts';
-import { Replica } from './replica.ts';
 import type {
   FollowerStats,
   LeaseApi,
@@ -23,8 +19,12 @@ import type {
   ResultSink,
   SelfStats,
   TxnResult,
-} from './seam.ts';
-import type { PeerReceiver } from './transport.ts';
+} from '../contracts/member-api.ts';
+import type { PeerReceiver } from '../contracts/transport.ts';
+import type { CheckpointRule, LeaseCheckpointRecord } from '../lease/lessor.ts';
+import { Listeners } from './listeners.ts';
+import type { MemberParts } from './member-parts.ts';
+import { Replica } from './replica.ts';
 
 export class Member implements MemberApi {
   readonly name: string;

@@ -3,11 +3,11 @@ import { after, test } from 'node:test';
 import { errors, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, EntryType, MessageType, newEntry, newMessage } from '@quorate/raft';
+import type { MembershipResult, RaftOp } from '../contracts/member-api.ts';
 import { encodeMember, encodePromotion, newMember } from '../membership/cluster-member.ts';
 import type { Member } from './member.ts';
-import type { MembershipResult, RaftOp } from './seam.ts';
-import { putOp, request, TestPlace, whenReady } from './testing.ts';
-import { Trio } from './trio.ts';
+import { putOp, request, TestPlace, whenReady } from './testing/fixtures.ts';
+import { Trio } from './testing/trio.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));

@@ -2,13 +2,13 @@
 import { type Clock, type EtcdError, errors, FatalError, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, type RawNode } from '@quorate/raft';
-import { parseMemberUrls } from '../bootstrap/urls.ts';
+import type { RaftOp } from '../contracts/member-api.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import { encodeMember, encodePromotion, newMember } from '../membership/cluster-member.ts';
+import { parseMemberUrls } from '../membership/urls.ts';
 import { HEALTHY_SINCE_MS, LEARNER_READY_SHARE } from './limits.ts';
-import type { RaftOp } from './seam.ts';
 import { NO_CONTEXT } from './state-machine.ts';
-import type { PeerTransport } from './transport.ts';
 
 export type MembershipOp = Extract<RaftOp, { kind: `member${string}` }>;
 

@@ -2,12 +2,11 @@
 import type { Clock, Disk, FatalError, Random } from '@quorate/base';
 import type { Backend, BackendOptions, IndexBuilder, StorePosition } from '@quorate/storage';
 import type { AuthApplier } from '../apply/applier.ts';
-import type { Discover } from '../bootstrap/discovery/discover.ts';
-import type { ClusterInquirer } from '../bootstrap/remote-cluster.ts';
-import type { StartingMember } from '../corruption/initial-check.ts';
-import type { Logger } from './logger.ts';
-import type { MemberObserver } from './seam.ts';
-import type { PeerReceiver, PeerTransport, TransportCluster } from './transport.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { MemberObserver } from '../contracts/member-api.ts';
+import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
+import type { Discover, StartingMember } from '../contracts/startup.ts';
+import type { PeerReceiver, PeerTransport, TransportCluster } from '../contracts/transport.ts';
 
 /** Everything a member is made of. What is optional has etcd's default. Times in milliseconds. */
 export interface MemberOptions {

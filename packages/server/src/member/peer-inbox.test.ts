@@ -6,7 +6,7 @@ import { FOLLOWERS_RETRY_MS, MAX_UNAPPLIED_BYTES, MAX_WAITING_REQUEST_BYTES } fr
 import type { MemberParts } from './member-parts.ts';
 import { PeerInbox } from './peer-inbox.ts';
 import type { Replica } from './replica.ts';
-import { TestClock } from './test-clock.ts';
+import { TestClock } from './testing/test-clock.ts';
 
 test('entries of peers are taken for lost while those that wait to be applied fill the memory', () => {
   const taken: number[] = [];

@@ -1,5 +1,6 @@
 // What peers, and the connections to them, tell this member.
 import { type Message, MessageType, type RawNode } from '@quorate/raft';
+import type { PeerReceiver } from '../contracts/transport.ts';
 import {
   FOLLOWERS_RETRY_MS,
   MAX_UNAPPLIED_BYTES,
@@ -10,7 +11,6 @@ import { changesMembership } from './log-driver.ts';
 import type { MemberParts } from './member-parts.ts';
 import { PeerMessages } from './peer-messages.ts';
 import type { Replica } from './replica.ts';
-import type { PeerReceiver } from './transport.ts';
 
 /** A request of a follower that waits, and until when its client does. */
 interface WaitingRequest {

@@ -15,9 +15,9 @@ import {
 import type { Applier } from '../apply/applier.ts';
 import { decodeEntry } from '../apply/entry-decode.ts';
 import { toLogOp } from '../apply/internal-op.ts';
+import type { Logger } from '../contracts/logger.ts';
 import { parseMemberContext } from '../membership/cluster-member.ts';
 import { REFUSAL_REPORT_INTERVAL_MS } from './limits.ts';
-import type { Logger } from './logger.ts';
 import { holdsKeyRequest } from './v2-keeping.ts';
 
 export interface PeerMessagesOptions {

@@ -1,15 +1,15 @@
 // Follows the membership with the connections to the others, and with this member's own end when it is removed.
 import { type Clock, hex64 } from '@quorate/base';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { Cluster } from '../membership/cluster.ts';
-import type { ClusterMember } from '../membership/cluster-member.ts';
 import { removedFromCluster } from '../membership/removed.ts';
 import type { Elections } from './elections.ts';
 import { REMOVED_PATIENCE_MS } from './limits.ts';
-import type { Logger } from './logger.ts';
 import type { Shutdown } from './shutdown.ts';
 import type { MembershipListener } from './state-machine.ts';
 import type { Statistics } from './statistics.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface PeerRosterOptions {
   readonly cluster: Cluster;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RaftOp, ResultSink } from '../contracts/member-api.ts';
 import { PendingRing, Proposal } from './pending.ts';
-import type { RaftOp, ResultSink } from './seam.ts';
 
 const op = {} as RaftOp;
 const sink: ResultSink = { cancelled: false, done() {}, failed() {} };

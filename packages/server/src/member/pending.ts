@@ -1,6 +1,6 @@
 // Requests that are in the log and not yet answered, found by the index of their entry without a lookup by id.
 import type { InternalOp } from '../apply/internal-op.ts';
-import type { RaftOp, ResultSink } from './seam.ts';
+import type { RaftOp, ResultSink } from '../contracts/member-api.ts';
 
 /** One request on its way. */
 export class Proposal {

@@ -4,8 +4,8 @@ import { type EtcdError, errors, seededRandom } from '@quorate/base';
 import type { Entry, RawNode } from '@quorate/raft';
 import { MAX_UNAPPLIED_BYTES } from './limits.ts';
 import { Proposals, type ProposalsOptions } from './proposals.ts';
-import { TestClock } from './test-clock.ts';
-import { putOp } from './testing.ts';
+import { putOp } from './testing/fixtures.ts';
+import { TestClock } from './testing/test-clock.ts';
 
 const NO_SINK = { cancelled: false, done() {}, failed() {} };
 

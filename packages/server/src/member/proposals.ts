@@ -5,6 +5,7 @@ import { type Entry, EntryType, newEntry, type RawNode } from '@quorate/raft';
 import type { Alarms } from '../apply/alarms.ts';
 import type { InternalOp, LogOp } from '../apply/internal-op.ts';
 import { isCapped, leaseGrantCost, putCost, type Quota, txnCost } from '../apply/quota.ts';
+import type { ApplyResult, RaftOp, ResultSink } from '../contracts/member-api.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import { encodeEntry, randomLeaseId } from './entry-encode.ts';
 import {
@@ -18,7 +19,6 @@ import {
 import { isMembershipOp, type MembershipChanges, type MembershipOp } from './membership-changes.ts';
 import { PendingRing, Proposal } from './pending.ts';
 import { RequestIds } from './request-id.ts';
-import type { ApplyResult, RaftOp, ResultSink } from './seam.ts';
 import { isAboutKeys } from './v2-keeping.ts';
 
 export interface ProposalsOptions {

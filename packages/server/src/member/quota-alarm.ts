@@ -5,9 +5,9 @@ import { AlarmAction, AlarmRequest, AlarmType } from '@quorate/proto';
 import type { Alarms } from '../apply/alarms.ts';
 import type { InternalOp } from '../apply/internal-op.ts';
 import type { Quota } from '../apply/quota.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { ApplyResult, RaftOp, ResultSink } from '../contracts/member-api.ts';
 import { ALARM_CLEAR_MS } from './limits.ts';
-import type { Logger } from './logger.ts';
-import type { ApplyResult, RaftOp, ResultSink } from './seam.ts';
 
 /** Proposes something of the member's own. */
 export type Submit = (

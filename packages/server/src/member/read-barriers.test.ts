@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { latin1Key } from '@quorate/base';
 import { READ_INDEX_RETRY_MS } from './limits.ts';
 import { ReadBarriers } from './read-barriers.ts';
-import { TestClock } from './test-clock.ts';
+import { TestClock } from './testing/test-clock.ts';
 
 test('an answer to a read of an earlier life of the member confirms nothing', async () => {
   const clock = new TestClock();

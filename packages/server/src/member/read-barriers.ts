@@ -2,8 +2,8 @@
 // 6.4). All reads of a turn share one confirmation. A lone voter that leads needs none: nobody else can commit.
 import { type Clock, equalBytes, errors } from '@quorate/base';
 import type { ReadState } from '@quorate/raft';
+import type { ReadSink } from '../contracts/member-api.ts';
 import { MAX_QUEUED_READS, READ_INDEX_RETRY_MS } from './limits.ts';
-import type { ReadSink } from './seam.ts';
 
 /** Batches in a millisecond are fewer than this, so that a restarted member goes on above its old counts. */
 const COUNTS_PER_MS = 1000;

@@ -6,12 +6,12 @@ import { EntryType, RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import { V2Store } from '@quorate/v2store';
 import { foundCluster } from '../bootstrap/new-cluster.ts';
-import { parseInitialCluster } from '../bootstrap/urls.ts';
-import { type Interference, interferingDisk } from './interfering-disk.ts';
+import type { PeerReceiver } from '../contracts/transport.ts';
+import { parseInitialCluster } from '../membership/urls.ts';
 import type { MemberOptions } from './options.ts';
-import { TestClock } from './test-clock.ts';
-import { noPeers, TestPlace } from './testing.ts';
-import type { PeerReceiver } from './transport.ts';
+import { noPeers, TestPlace } from './testing/fixtures.ts';
+import { type Interference, interferingDisk } from './testing/interfering-disk.ts';
+import { TestClock } from './testing/test-clock.ts';
 
 const INITIAL = ['default', 'b', 'c'].map((name, at) => `${name}=http://localhost:${2380 + at}`).join();
 const { local, members } = foundCluster(parseInitialCluster(INITIAL), 'etcd-cluster', 'default');

@@ -2,7 +2,8 @@
 // happens with every tick. What each part does is in its own file (see DESIGN.md).
 import { type EtcdError, errors, FatalError, hex64, type Timer } from '@quorate/base';
 import type { ConfState, Entry, SoftState } from '@quorate/raft';
-import { refuseV2AuthEnabled } from '../bootstrap/refuse-auth.ts';
+import type { PeerReceiver, PeerSoftware, PeerTransport } from '../contracts/transport.ts';
+import { refuseV2AuthEnabled } from '../datadir/refuse-auth.ts';
 import type { CheckpointRule } from '../lease/lessor.ts';
 import { LEASE_TICK_MS } from '../lease/limits.ts';
 import { ApplyLoop } from './apply-loop.ts';
@@ -27,7 +28,6 @@ import { Shutdown } from './shutdown.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
 import { StateMachine } from './state-machine.ts';
 import { Counters, Statistics } from './statistics.ts';
-import type { PeerReceiver, PeerSoftware, PeerTransport } from './transport.ts';
 import { refusalOfV2 } from './v2-keeping.ts';
 
 export class Replica {

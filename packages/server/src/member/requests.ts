@@ -2,14 +2,14 @@
 import { type Clock, EtcdError, errors } from '@quorate/base';
 import type { MvccStore } from '@quorate/storage';
 import type { InternalOp } from '../apply/internal-op.ts';
+import type { ApplyResult, RaftOp, ReadSink, ResultSink } from '../contracts/member-api.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import type { Leadership } from './leadership.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { LogDriver } from './log-driver.ts';
 import type { Proposals } from './proposals.ts';
 import type { ReadBarriers } from './read-barriers.ts';
-import type { ApplyResult, RaftOp, ReadSink, ResultSink } from './seam.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface RequestsOptions {
   readonly clock: Clock;

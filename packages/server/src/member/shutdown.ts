@@ -1,6 +1,8 @@
 // The ends of a member: stopped gracefully, failed, or replaced by one that begins anew with a snapshot.
 import { AssertionError, type Clock, FatalError } from '@quorate/base';
 import type { Backend, MvccStore, Wal } from '@quorate/storage';
+import type { Logger } from '../contracts/logger.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { ApplyLoop } from './apply-loop.ts';
 import type { Elections } from './elections.ts';
@@ -8,11 +10,9 @@ import type { Leadership } from './leadership.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { STOP_DRAIN_MS, STOP_POLL_MS } from './limits.ts';
 import type { LogDriver } from './log-driver.ts';
-import type { Logger } from './logger.ts';
 import type { Proposals } from './proposals.ts';
 import type { Requests } from './requests.ts';
 import type { SnapshotKeeper } from './snapshot-keeper.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface ShutdownOptions {
   readonly lifecycle: Lifecycle;

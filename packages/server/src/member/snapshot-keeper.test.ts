@@ -5,8 +5,8 @@ import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
 import { LOG_HOLD_MS, SNAPSHOT_MIN_INTERVAL_MS } from './limits.ts';
 import type { Member } from './member.ts';
-import { putOp, request } from './testing.ts';
-import { Trio } from './trio.ts';
+import { putOp, request } from './testing/fixtures.ts';
+import { Trio } from './testing/trio.ts';
 
 const SNAPSHOT_COUNT = 10;
 

@@ -4,6 +4,7 @@ import { assert, type Clock } from '@quorate/base';
 import { type ConfState, type MemoryStorage, ProgressState, type Snapshot } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
+import type { Logger } from '../contracts/logger.ts';
 import {
   CATCH_UP_BYTES,
   ENTRY_OVERHEAD_BYTES,
@@ -14,7 +15,6 @@ import {
   SNAPSHOT_MIN_INTERVAL_MS,
   SNAPSHOT_NODES_PER_SLICE,
 } from './limits.ts';
-import type { Logger } from './logger.ts';
 
 export interface SnapshotKeeperOptions {
   readonly clock: Clock;

@@ -8,13 +8,14 @@ import type { V2Store } from '@quorate/v2store';
 import type { Applier } from '../apply/applier.ts';
 import { concernsBackendOnly, decodeEntry } from '../apply/entry-decode.ts';
 import { type InternalOp, type LogOp, toLogOp } from '../apply/internal-op.ts';
-import type { V2Applied } from '../apply/v2-applied.ts';
 import { applyV2Request, type V2Membership } from '../apply/v2-apply.ts';
-import { V2_AUTH_ENABLED_PATH } from '../bootstrap/refuse-auth.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { ApplyResult, MembershipResult, RaftOp, ResultSink } from '../contracts/member-api.ts';
+import type { V2Applied } from '../contracts/v2-applied.ts';
+import { V2_AUTH_ENABLED_PATH } from '../datadir/refuse-auth.ts';
 import { type Cluster, memberOfAttributesPath } from '../membership/cluster.ts';
-import { type ClusterMember, parseMemberContext } from '../membership/cluster-member.ts';
+import { parseMemberContext } from '../membership/cluster-member.ts';
 import type { Proposal } from './pending.ts';
-import type { ApplyResult, MembershipResult, RaftOp, ResultSink } from './seam.ts';
 
 export interface StateMachineHooks {
   /** Puts a membership change into force in raft. */

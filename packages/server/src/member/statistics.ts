@@ -1,8 +1,8 @@
 // Numbers about a member: counters for metrics, and what /v2/stats/self and /v2/stats/leader tell.
 import { type Clock, hex64 } from '@quorate/base';
 import { Role } from '@quorate/raft';
+import type { FollowerStats, MemberCounters, SelfStats } from '../contracts/member-api.ts';
 import type { LessorCounters } from '../lease/lessor.ts';
-import type { FollowerStats, MemberCounters, SelfStats } from './seam.ts';
 
 /** Live counters; only the member writes them. */
 export class Counters implements MemberCounters {

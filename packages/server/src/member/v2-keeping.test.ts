@@ -6,10 +6,10 @@ import { V2Request } from '@quorate/proto';
 import { EntryType, MessageType, newEntry, newMessage } from '@quorate/raft';
 import { Wal } from '@quorate/storage';
 import { isBareV2 } from '../apply/entry-decode.ts';
-import { dataPaths } from '../bootstrap/data-dir.ts';
+import type { MembershipResult, RaftOp } from '../contracts/member-api.ts';
+import { dataPaths } from '../datadir/data-dir.ts';
 import type { Member } from './member.ts';
-import type { MembershipResult, RaftOp } from './seam.ts';
-import { noPeers, putOp, request, TestPlace, whenReady } from './testing.ts';
+import { noPeers, putOp, request, TestPlace, whenReady } from './testing/fixtures.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));

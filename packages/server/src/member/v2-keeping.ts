@@ -5,9 +5,9 @@ import type { V2Request } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import type { V2Store } from '@quorate/v2store';
 import { decodeEntry } from '../apply/entry-decode.ts';
+import type { PeerSoftware, PeerTransport } from '../contracts/transport.ts';
 import { type Cluster, KEYS_PATH } from '../membership/cluster.ts';
 import { compareVersions, parseVersion, V2_IS_OURS_VERSION } from '../membership/version.ts';
-import type { PeerSoftware, PeerTransport } from './transport.ts';
 
 export interface V2KeepingOptions {
   readonly cluster: Cluster;

@@ -1,6 +1,8 @@
 // What the leader does about the cluster version: raises it to the lowest of the members' versions, lowers it for a
 // downgrade, and ends a downgrade that has come to its end.
 import { ClusterVersionSetRequest, V2Request } from '@quorate/proto';
+import type { Logger } from '../contracts/logger.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import { CLUSTER_VERSION_PATH, type Cluster } from '../membership/cluster.ts';
 import {
   clusterVersionText,
@@ -12,9 +14,7 @@ import {
 } from '../membership/version.ts';
 import { decideVersion, isDowngraded } from '../membership/version-decision.ts';
 import { VERSION_MONITOR_MS } from './limits.ts';
-import type { Logger } from './logger.ts';
 import type { Submit } from './quota-alarm.ts';
-import type { PeerTransport } from './transport.ts';
 
 export interface VersionMonitorOptions {
   readonly logger: Logger;

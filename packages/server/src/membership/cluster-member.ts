@@ -1,18 +1,8 @@
 // A member of the cluster as the state machine knows it, and its JSON forms in entries, backend and v2 store.
 import { createHash } from 'node:crypto';
 import { assert } from '@quorate/base';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
 import { goString, goStrings } from './go-json.ts';
-
-/** One member. Immutable: a change makes a new object. */
-export interface ClusterMember {
-  readonly id: bigint;
-  /** '' until the member has started and published itself. */
-  readonly name: string;
-  /** Sorted when the member was created from a URL list; as given after an update. */
-  readonly peerURLs: readonly string[];
-  readonly clientURLs: readonly string[];
-  readonly isLearner: boolean;
-}
 
 /** The part of a member that consensus decides: `/0/members/<id>/raftAttributes`. */
 export interface RaftAttributes {

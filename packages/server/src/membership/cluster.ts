@@ -13,9 +13,9 @@ import {
 import { type ConfChange, ConfChangeType } from '@quorate/raft';
 import type { Backend } from '@quorate/storage';
 import { type NodeView, permanent, V2Error, V2ErrorCode, type V2Event, type V2Store } from '@quorate/v2store';
-import type { DowngradeInfo } from '../member/seam.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { DowngradeInfo } from '../contracts/member-api.ts';
 import {
-  type ClusterMember,
   encodeAttributes,
   encodeMember,
   encodeRaftAttributes,

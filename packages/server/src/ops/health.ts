@@ -1,5 +1,5 @@
 // /health, /livez and /readyz: whether this member can do its work, by the rules and words of etcd 3.4 to 3.7.
-import type { MemberApi, ReadSink } from '../member/seam.ts';
+import type { MemberApi, ReadSink } from '../contracts/member-api.ts';
 
 /** Alarm types by their number in the API. */
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: 'NOSPACE', 2: 'CORRUPT' };

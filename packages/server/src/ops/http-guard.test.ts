@@ -6,7 +6,7 @@ import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { request as requestHttps } from 'node:https';
 import { after, before, test } from 'node:test';
 import { createServer, type HttpRequest, type WireServer } from '@quorate/wire';
-import { makeCertificate } from '../embed/self-signed.ts';
+import { makeCertificate } from '../tls/self-signed.ts';
 import { createGuard, createUpgradeGuard } from './http-guard.ts';
 
 let server: WireServer;

@@ -10,8 +10,8 @@ import { DeleteRangeRequest, type MessageType, PutRequest, RangeRequest, service
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { loadCommand } from '../config/index.ts';
 import { type EmbeddedServer, startServer } from '../embed/server.ts';
-import { silentLogger } from './logger.ts';
-import { etcdMetrics } from './metrics/etcd-metrics.testing.ts';
+import { silentLogger } from '../log/logger.ts';
+import { etcdMetrics } from './testing/etcd-metrics.ts';
 
 /** Metrics of etcd that nothing here stands for, and why. */
 const WITHOUT_MEANING: Readonly<Record<string, string>> = {

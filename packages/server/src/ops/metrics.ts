@@ -3,7 +3,7 @@
 import type { GrpcRouter } from '@quorate/wire';
 import { KeyCounters } from '../api/v2/key-counters.ts';
 import type { V3Observer } from '../api/v3/options.ts';
-import type { MemberApi, MemberObserver } from '../member/seam.ts';
+import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
 import { CONTENT_TYPE, Exposition, type Sample } from './metrics/exposition.ts';
 import { addGrpcMetrics } from './metrics/grpc-metrics.ts';
 import { HealthCounters } from './metrics/health-counters.ts';

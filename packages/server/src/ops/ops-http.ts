@@ -1,9 +1,9 @@
 // The HTTP pages of operations: /version, /health, /livez, /readyz, /metrics; and /debug/vars, for the client port alone.
 import { API_LEVEL } from '@quorate/base';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
-import type { MemberApi } from '../member/seam.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
+import type { Logger } from '../log/logger.ts';
 import { type Check, checkHealth, livezChecks, readyzChecks } from './health.ts';
-import type { Logger } from './logger.ts';
 import type { HealthCounters } from './metrics/health-counters.ts';
 import { limitOf } from './process-limits.ts';
 

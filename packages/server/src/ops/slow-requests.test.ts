@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GrpcRouter } from '@quorate/wire';
-import { TestClock } from '../member/test-clock.ts';
+import { TestClock } from '../member/testing/test-clock.ts';
 import { reportSlowRequests } from './slow-requests.ts';
 
 test('slow requests are told of, once a second, with how many there were meanwhile', () => {

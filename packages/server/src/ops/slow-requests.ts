@@ -1,7 +1,7 @@
 // `--warning-unary-request-duration`: tells of requests that took longer.
 import type { Clock } from '@quorate/base';
 import type { GrpcRouter } from '@quorate/wire';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
 
 /** Thousands can be slow at a time, and lines about all of them would make them slower: one tells how many there were. */
 const REPORT_INTERVAL_MS = 1000;

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { silentLogger } from './logger.ts';
+import { silentLogger } from '../log/logger.ts';
 import { notifySystemd } from './systemd-notify.ts';
 
 /** What was logged about the notification, once it is over. */

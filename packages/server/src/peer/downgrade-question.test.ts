@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
-import { silentLogger } from '../member/logger.ts';
-import type { ReadSink } from '../member/seam.ts';
-import { TestClock } from '../member/test-clock.ts';
+import { silentLogger } from '../contracts/logger.ts';
+import type { ReadSink } from '../contracts/member-api.ts';
+import { TestClock } from '../member/testing/test-clock.ts';
 import { DOWNGRADE_PATH } from './headers.ts';
 import { QUORUM_WAIT_MS } from './limits.ts';
 import { PeerPort, type PeerPortParts } from './peer-port.ts';

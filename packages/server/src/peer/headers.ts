@@ -1,6 +1,6 @@
 // What peers tell about themselves with each request, and whether they fit together.
 import { hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
-import type { PeerSoftware } from '../member/transport.ts';
+import type { PeerSoftware } from '../contracts/transport.ts';
 import { compareVersions, parseVersion, type Version } from '../membership/version.ts';
 
 export const RAFT_PATH = '/raft';

@@ -1,6 +1,7 @@
 // Questions to members of a cluster that we are not (yet) part of, over HTTP.
-import type { ClusterInquirer, RemoteCluster, RemoteVersions } from '../bootstrap/remote-cluster.ts';
-import type { Logger } from '../member/logger.ts';
+
+import type { Logger } from '../contracts/logger.ts';
+import type { ClusterInquirer, RemoteCluster, RemoteVersions } from '../contracts/remote-cluster.ts';
 import { headerText, MEMBERS_PATH, parseId, VERSION_PATH } from './headers.ts';
 import type { PeerHttpClient } from './http-client.ts';
 import { CLUSTER_QUESTION_TIMEOUT_MS } from './limits.ts';

@@ -90,3 +90,8 @@ assert(
 assert(LINK_HEARTBEAT_MS + SWEEP_MS < STREAM_TIMEOUT_MS, 'an idle link is heard of in time');
 assert(PROBE_INTERVAL_MS < STREAM_TIMEOUT_MS, 'a peer that is away is noticed');
 assert(PROBE_INTERVAL_MS + SWEEP_MS < IDLE_CONNECTION_MS, 'probes keep a connection open');
+
+/** A member that does not say its version in this time does not serve yet, and is not asked for its hash. */
+export const HASH_PROBE_TIMEOUT_MS = 1000;
+/** What a member hashes in a millisecond at the least: a quarter of what an idle one does. */
+export const HASH_BYTES_PER_MS = 32 * 1024;

@@ -1,5 +1,5 @@
 // Members as peers tell them to each other: ids are bare JSON numbers of 64 bits, which JSON.parse would round.
-import type { ClusterMember } from '../membership/cluster-member.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
 import { encodeMember, parseMemberContext } from '../membership/cluster-member.ts';
 
 /** The answer of `/members`. */

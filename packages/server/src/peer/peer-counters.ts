@@ -1,5 +1,5 @@
 // What went to and came from one peer: plain numbers for the metrics page.
-import { exponentialBounds, Histogram } from '../ops/metrics/histogram.ts';
+import { exponentialBounds, Histogram } from '../log/histogram.ts';
 
 export class PeerCounters {
   bytesSent = 0;

@@ -11,9 +11,8 @@ import {
   ResponseHeader,
 } from '@quorate/proto';
 import { type HttpHandler, type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
-import { answerHash } from '../corruption/peer-hash.ts';
-import type { Logger } from '../member/logger.ts';
-import type { MemberApi, ReadSink } from '../member/seam.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { MemberApi, ReadSink } from '../contracts/member-api.ts';
 import {
   DOWNGRADE_PATH,
   HASH_PATH,
@@ -35,6 +34,7 @@ import {
 } from './headers.ts';
 import { MAX_LEASE_REQUEST_BYTES, MAX_MESSAGE_BYTES, QUORUM_WAIT_MS } from './limits.ts';
 import { membersBody } from './members-json.ts';
+import { answerHash } from './peer-hash.ts';
 import { probingBody } from './prober.ts';
 import { BBOLT_FORM, PAGES_FORM } from './snapshot-body.ts';
 import type { SnapshotGiver } from './snapshot-giver.ts';

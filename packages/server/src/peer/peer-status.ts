@@ -1,7 +1,7 @@
 // Whether a peer can be reached, since when, and what it says it runs. Only changes are logged.
 import { type Clock, hex64 } from '@quorate/base';
-import type { Logger } from '../member/logger.ts';
-import type { PeerSoftware } from '../member/transport.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { PeerSoftware } from '../contracts/transport.ts';
 import { type Headers, softwareOf } from './headers.ts';
 
 export class PeerStatus {

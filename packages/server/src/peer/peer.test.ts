@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { type Clock, systemClock } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import { PeerHttpClient } from './http-client.ts';
 import { STREAM_TIMEOUT_MS } from './limits.ts';
 import { Peer, type PeerHooks } from './peer.ts';

@@ -2,7 +2,7 @@
 // and snapshots.
 import { type Clock, hex64 } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
 import type { Identity, StreamKind } from './headers.ts';
 import type { PeerHttpClient } from './http-client.ts';
 import { REPORT_INTERVAL_MS, STREAM_TIMEOUT_MS } from './limits.ts';

@@ -1,6 +1,6 @@
 // Asks a peer for its time: how far away it is, and whether its clock agrees with ours (leases and TTLs run on it).
 import { type Clock, hex64 } from '@quorate/base';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
 import { PROBING_PATH } from './headers.ts';
 import type { Call, PeerAnswer, PeerHttpClient } from './http-client.ts';
 import { CLOCK_SKEW_WARN_MS, PROBE_INTERVAL_MS, REPORT_INTERVAL_MS, RTT_WEIGHT } from './limits.ts';

@@ -6,7 +6,7 @@ import { hex64, systemClock } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import { type Identity, requestHeaders } from './headers.ts';
 import type { PeerHttpClient } from './http-client.ts';
 import { PeerPort, type PeerPortParts } from './peer-port.ts';

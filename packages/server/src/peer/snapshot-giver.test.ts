@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import { RaftSnapshot } from '@quorate/proto';
 import type { HttpResponse } from '@quorate/wire';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import { SnapshotGiver } from './snapshot-giver.ts';
 
 test('a member that has left before the state was open makes room for the next one', async () => {

@@ -4,7 +4,7 @@ import { hex64 } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
 import type { HttpResponse } from '@quorate/wire';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
 import { MAX_SNAPSHOTS_GIVING, SNAPSHOT_CHUNK_BYTES, SNAPSHOT_STALL_MS } from './limits.ts';
 import { BBOLT_FORM, snapshotBody } from './snapshot-body.ts';
 import type { WholeState } from './snapshot-sender.ts';

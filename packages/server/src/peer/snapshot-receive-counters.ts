@@ -1,6 +1,6 @@
 // What became of snapshots that others sent: plain numbers for the metrics page. They outlive the member that was replaced
 // by what a snapshot brought.
-import { DISK_BOUNDS, exponentialBounds, Histogram } from '../ops/metrics/histogram.ts';
+import { DISK_BOUNDS, exponentialBounds, Histogram } from '../log/histogram.ts';
 
 /** Snapshots of one sender. */
 export class SenderCounters {

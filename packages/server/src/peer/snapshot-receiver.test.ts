@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import { RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import type { HttpRequest } from '@quorate/wire';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import { PAGES_FORM, type StoreSink } from './snapshot-body.ts';
 import { SnapshotReceiveCounters } from './snapshot-receive-counters.ts';
 import { SnapshotReceiver, type StagedPages } from './snapshot-receiver.ts';

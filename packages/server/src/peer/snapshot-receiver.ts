@@ -7,7 +7,7 @@ import { nodeDisk } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import { snapDatabaseName } from '@quorate/storage';
 import type { HttpRequest } from '@quorate/wire';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
 import { headerText } from './headers.ts';
 import {
   Arrival,

@@ -3,8 +3,8 @@
 import type { ClientRequest } from 'node:http';
 import { type Clock, hex64 } from '@quorate/base';
 import type { Message, Snapshot } from '@quorate/raft';
-import type { Logger } from '../member/logger.ts';
-import type { PeerReceiver } from '../member/transport.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { PeerReceiver } from '../contracts/transport.ts';
 import { hasNoV2 } from '../member/v2-keeping.ts';
 import { KEYS_PATH } from '../membership/cluster.ts';
 import { type Headers, headerText, type Identity, requestHeaders, SNAPSHOT_PATH } from './headers.ts';

@@ -2,7 +2,7 @@
 import { type Clock, hex64, type Timer } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
 import { REMOVED_TEXT } from '../membership/removed.ts';
 import { FrameBuffer } from './frame-buffer.ts';
 import { type Identity, requestHeaders, STREAM_PATHS, type StreamKind } from './headers.ts';

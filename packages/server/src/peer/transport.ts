@@ -1,8 +1,8 @@
 // Connections to all other members, in etcd's peer protocol.
 import { type Clock, hex64, type Timer } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
-import type { Logger } from '../member/logger.ts';
-import type { PeerReceiver, PeerSoftware, PeerTransport, SendTime } from '../member/transport.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { PeerReceiver, PeerSoftware, PeerTransport, SendTime } from '../contracts/transport.ts';
 import { removedFromCluster } from '../membership/removed.ts';
 import type { Identity, StreamKind } from './headers.ts';
 import type { PeerHttpClient } from './http-client.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { after, test } from 'node:test';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import {
   hasUnfinishedInstall,
   type InstallStep,
@@ -10,7 +10,7 @@ import {
   stageSnapshot,
   switchStore,
 } from './install.ts';
-import { describeStore, makeFile, makeStore, openBackend, scratch } from './testing.ts';
+import { describeStore, makeFile, makeStore, openBackend, scratch } from './testing/fixtures.ts';
 
 const directory = scratch();
 after(() => directory.dispose());

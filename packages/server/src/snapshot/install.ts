@@ -21,7 +21,7 @@ import {
   StoreView,
   snapDatabaseName,
 } from '@quorate/storage';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
 import { type BuildOptions, buildStore } from './build.ts';
 
 const BUILDING = '.building';

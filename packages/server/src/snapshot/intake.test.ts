@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import { systemRandom } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import { recoverStore, switchStore } from './install.ts';
 import { StoreIntake } from './intake.ts';
 import { SUM_BYTES } from './limits.ts';
@@ -17,7 +17,7 @@ import {
   stayAwake,
   writePosition,
   writeRevisions,
-} from './testing.ts';
+} from './testing/fixtures.ts';
 
 const directory = scratch();
 after(() => directory.dispose());

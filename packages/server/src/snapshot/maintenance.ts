@@ -1,6 +1,6 @@
 // What Maintenance.Snapshot streams.
 import { API_LEVEL, EtcdError, GrpcCode } from '@quorate/base';
-import type { MemberApi } from '../member/seam.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
 import { confStateMeta } from './conf-state.ts';
 import { type StoreFile, storeSource } from './store-source.ts';
 

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { after, test } from 'node:test';
 import { nodeDisk, systemClock } from '@quorate/base';
 import { Snapshotter, Wal } from '@quorate/storage';
-import { silentLogger } from '../member/logger.ts';
+import { silentLogger } from '../contracts/logger.ts';
 import type { InstallStep } from './install.ts';
 import { ASIDE_SUFFIX, BACKUP_SUFFIX, prepareStore } from './prepare.ts';
-import { describeStore, makeFile, makeStore, scratch } from './testing.ts';
+import { describeStore, makeFile, makeStore, scratch } from './testing/fixtures.ts';
 
 const directory = scratch();
 after(() => directory.dispose());

@@ -5,9 +5,9 @@ import { type Disk, FatalError, systemClock } from '@quorate/base';
 import type { Snapshot } from '@quorate/raft';
 import { LmdbBackend, readEtcdSnapshot, readPosition, Snapshotter, Wal } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
-import { type DataPaths, dataPaths } from '../bootstrap/data-dir.ts';
-import { AUTH_ENABLED_KEY, refuseAuthEnabled } from '../bootstrap/refuse-auth.ts';
-import type { Logger } from '../member/logger.ts';
+import type { Logger } from '../contracts/logger.ts';
+import { type DataPaths, dataPaths } from '../datadir/data-dir.ts';
+import { AUTH_ENABLED_KEY, refuseAuthEnabled } from '../datadir/refuse-auth.ts';
 import { Cluster } from '../membership/cluster.ts';
 import {
   hasUnfinishedInstall,

@@ -18,7 +18,7 @@ import {
   stayAwake,
   writePosition,
   writeRevisions,
-} from './testing.ts';
+} from './testing/fixtures.ts';
 
 const directory = scratch();
 after(() => directory.dispose());

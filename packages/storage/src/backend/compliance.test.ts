@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { crc32c, latin1Key, systemClock } from '@quorate/base';
 import { encodeKeyValue } from '../mvcc/key-value.ts';
-import { ManualClock } from '../mvcc/testing.ts';
+import { ManualClock } from '../mvcc/testing/fixtures.ts';
 import { portionMarks, portionNumbers } from './index-portion.ts';
 import { indexPortionKeyBytes, indexPortionRecords } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';

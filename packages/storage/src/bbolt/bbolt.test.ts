@@ -7,7 +7,7 @@ import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { compareBytes, nodeDisk, seededRandom } from '@quorate/base';
 import fc from 'fast-check';
-import { type GoFiles, goFiles, needsGo } from '../go-files.testing.ts';
+import { type GoFiles, goFiles, needsGo } from '../testing/go-files.ts';
 import { BboltError } from './errors.ts';
 import { OUTPUT_CHUNK_BYTES } from './limits.ts';
 import { byteSource } from './page-reader.ts';

@@ -11,7 +11,7 @@ import { seededRandom, systemClock } from '@quorate/base';
 import { LmdbBackend } from '../backend/index.ts';
 import { decodeKeyValue } from './key-value.ts';
 import { openMvccStore } from './store.ts';
-import { bytes, fromKey, noEnd, noLeases, query, text, throwError } from './testing.ts';
+import { bytes, fromKey, noEnd, noLeases, query, text, throwError } from './testing/fixtures.ts';
 import { MvccError, type MvccStore } from './types.ts';
 
 /** What entry `index` of the log does, always the same. */

@@ -8,7 +8,7 @@ import { DroppedRevisions, IntList, KeyIndex } from './key-index.ts';
 import { KeySlab, SearchKey } from './key-slab.ts';
 import { none, SlotTable } from './slot-table.ts';
 import { sortSlots } from './sort-slots.ts';
-import { bytes, text } from './testing.ts';
+import { bytes, text } from './testing/fixtures.ts';
 
 const keyText = fc.oneof(
   fc.string({ minLength: 1, maxLength: 3, unit: fc.constantFrom('\0', 'a', 'b', '\x7f', '\x80', '\xff') }),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { sliceMs } from './limits.ts';
-import { bytes, ManualClock, memoryBackend, openTestStore } from './testing.ts';
+import { bytes, ManualClock, memoryBackend, openTestStore } from './testing/fixtures.ts';
 import type { MvccStore } from './types.ts';
 
 type Op =

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { decodeKeyValue, keyOf } from './key-value.ts';
-import { type NaiveEnd, type NaiveRecord, NaiveStore } from './naive-store.ts';
 import {
   bytes,
   fromKey,
@@ -14,7 +13,8 @@ import {
   query,
   text,
   throwError,
-} from './testing.ts';
+} from './testing/fixtures.ts';
+import { type NaiveEnd, type NaiveRecord, NaiveStore } from './testing/naive-store.ts';
 import { MvccError, type MvccStore, SortOrder, SortTarget, type WriteTxn } from './types.ts';
 
 type Write =

@@ -5,7 +5,15 @@ import { type Clock, seededRandom } from '@quorate/base';
 import fc from 'fast-check';
 import { IntervalTree } from './interval-tree.ts';
 import { decodeKeyValue } from './key-value.ts';
-import { bytes, fromKey, ManualClock, memoryBackend, noEnd, openTestStore, text } from './testing.ts';
+import {
+  bytes,
+  fromKey,
+  ManualClock,
+  memoryBackend,
+  noEnd,
+  openTestStore,
+  text,
+} from './testing/fixtures.ts';
 import {
   EventType,
   type MvccStore,

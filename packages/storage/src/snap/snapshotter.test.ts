@@ -6,7 +6,7 @@ import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { FatalError, nodeDisk } from '@quorate/base';
 import { RaftSnapshot } from '@quorate/proto';
-import { type GoFiles, goFiles, needsGo } from '../go-files.testing.ts';
+import { type GoFiles, goFiles, needsGo } from '../testing/go-files.ts';
 import { findNewestSnapshot } from './find-snapshot.ts';
 import { decodeSnapFile, SnapFileError } from './snap-file.ts';
 import { Snapshotter } from './snapshotter.ts';

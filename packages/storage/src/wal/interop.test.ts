@@ -7,7 +7,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { nodeDisk, systemClock } from '@quorate/base';
-import { type GoFiles, goFiles, needsGo } from '../go-files.testing.ts';
+import { type GoFiles, goFiles, needsGo } from '../testing/go-files.ts';
 import { Wal } from './wal.ts';
 
 const tool = goFiles();

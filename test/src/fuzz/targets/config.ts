@@ -1,11 +1,6 @@
 // The server's settings: command line, ETCD_* variables, and the config file in YAML or JSON.
 import assert from 'node:assert/strict';
 import { FatalError } from '@quorate/base';
-import {
-  initialClusterText,
-  parseInitialCluster,
-  verifyInitialCluster,
-} from '../../../../packages/server/dist/bootstrap/urls.js';
 import { readConfigFile } from '../../../../packages/server/dist/config/config-file.js';
 import { flagTable } from '../../../../packages/server/dist/config/flag-table.js';
 import {
@@ -20,6 +15,11 @@ import {
   Settings,
   SettingsError,
 } from '../../../../packages/server/dist/config/settings.js';
+import {
+  initialClusterText,
+  parseInitialCluster,
+  verifyInitialCluster,
+} from '../../../../packages/server/dist/membership/urls.js';
 import { parseVersion } from '../../../../packages/server/dist/membership/version.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 

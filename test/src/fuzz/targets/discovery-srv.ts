@@ -1,13 +1,13 @@
 // What DNS answers to a member that looks for its cluster there: any records, addresses and errors.
 import assert from 'node:assert/strict';
 import { FatalError } from '@quorate/base';
-import { type SrvRecord, srvCluster } from '../../../../packages/server/dist/bootstrap/discovery/dns-srv.js';
-import { DiscoveryFailure } from '../../../../packages/server/dist/bootstrap/discovery/failures.js';
+import { silentLogger } from '../../../../packages/server/dist/contracts/logger.js';
+import { type SrvRecord, srvCluster } from '../../../../packages/server/dist/discovery/dns-srv.js';
+import { DiscoveryFailure } from '../../../../packages/server/dist/discovery/failures.js';
 import {
   parseInitialCluster,
   verifyInitialCluster,
-} from '../../../../packages/server/dist/bootstrap/urls.js';
-import { silentLogger } from '../../../../packages/server/dist/member/logger.js';
+} from '../../../../packages/server/dist/membership/urls.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
 const PEER_URLS = ['http://10.0.0.1:2380', 'https://[::1]:2381', 'unix://a:1'];

@@ -3,16 +3,13 @@ import assert from 'node:assert/strict';
 import {
   DiscoveryFailure,
   RegistryUnavailable,
-} from '../../../../packages/server/dist/bootstrap/discovery/failures.js';
-import {
-  basicAuth,
-  parseProxyUrl,
-} from '../../../../packages/server/dist/bootstrap/discovery/http-exchange.js';
+} from '../../../../packages/server/dist/discovery/failures.js';
+import { basicAuth, parseProxyUrl } from '../../../../packages/server/dist/discovery/http-exchange.js';
 import {
   errorOf,
   nodeOf,
   parseDiscoveryUrl,
-} from '../../../../packages/server/dist/bootstrap/discovery/v2-registry.js';
+} from '../../../../packages/server/dist/discovery/v2-registry.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
 /** The first byte chooses the status. */

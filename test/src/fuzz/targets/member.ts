@@ -17,12 +17,12 @@ import {
 } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import { foundCluster } from '../../../../packages/server/dist/bootstrap/new-cluster.js';
-import { parseInitialCluster } from '../../../../packages/server/dist/bootstrap/urls.js';
+import type { PeerReceiver, PeerTransport } from '../../../../packages/server/dist/contracts/transport.js';
 import type { Member } from '../../../../packages/server/dist/member/member.js';
-import { TestClock } from '../../../../packages/server/dist/member/test-clock.js';
-import { TestPlace } from '../../../../packages/server/dist/member/testing.js';
-import type { PeerReceiver, PeerTransport } from '../../../../packages/server/dist/member/transport.js';
+import { TestPlace } from '../../../../packages/server/dist/member/testing/fixtures.js';
+import { TestClock } from '../../../../packages/server/dist/member/testing/test-clock.js';
 import { encodeMember } from '../../../../packages/server/dist/membership/cluster-member.js';
+import { parseInitialCluster } from '../../../../packages/server/dist/membership/urls.js';
 import { MemoryDisk } from '../memory-disk.ts';
 import { accepts, type FuzzTarget } from '../target.ts';
 import { randomMessage } from './proto.ts';

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { AssertionError, EtcdError, type Random } from '@quorate/base';
 import { LeaseInternalResponse, LeaseKeepAliveResponse } from '@quorate/proto';
-import { createHashAsker } from '../../../../packages/server/dist/corruption/peer-hash.js';
-import { silentLogger } from '../../../../packages/server/dist/member/logger.js';
+import { silentLogger } from '../../../../packages/server/dist/contracts/logger.js';
 import {
   type Call,
   type PeerAnswer,
   PeerHttpClient,
 } from '../../../../packages/server/dist/peer/http-client.js';
 import { createInquirer } from '../../../../packages/server/dist/peer/inquirer.js';
+import { createHashAsker } from '../../../../packages/server/dist/peer/peer-hash.js';
 import {
   leaseTimeToLive,
   promoteMember,

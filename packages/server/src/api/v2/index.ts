@@ -1,6 +1,6 @@
 // The v2 HTTP API on a member.
 import type { Clock } from '@quorate/base';
-import type { MemberApi } from '../../member/seam.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
 import { createHandler, type V2Handler } from './handler.ts';
 import { needsOfMember } from './member-needs.ts';
 import type { V2Options } from './needs.ts';

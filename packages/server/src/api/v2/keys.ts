@@ -9,7 +9,7 @@ import {
   V2Watcher,
 } from '@quorate/v2store';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
-import type { ApplyResult, ResultSink } from '../../member/seam.ts';
+import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
 import { parseMediaType } from './go-url.ts';
 import { KeyCounters, type MethodCounters } from './key-counters.ts';
 import { type KeyRequest, keysNamespace, parseKeyRequest } from './key-request.ts';

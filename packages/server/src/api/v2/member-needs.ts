@@ -1,6 +1,6 @@
 // What the v2 API needs, from the member's seam.
 import type { Clock } from '@quorate/base';
-import type { MemberApi, RaftOp } from '../../member/seam.ts';
+import type { MemberApi, RaftOp } from '../../contracts/member-api.ts';
 import type { V2MemberChange, V2Needs, V2Options } from './needs.ts';
 
 function membershipOp(change: V2MemberChange): RaftOp {

@@ -2,9 +2,9 @@
 import { type EtcdError, errors, FatalError, hex64 } from '@quorate/base';
 import { jsonString } from '@quorate/v2store';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
-import { parseMemberUrls } from '../../bootstrap/urls.ts';
-import type { ApplyResult, ResultSink } from '../../member/seam.ts';
-import type { ClusterMember } from '../../membership/cluster-member.ts';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
+import { parseMemberUrls } from '../../membership/urls.ts';
 import { maxJsonBytes } from './limits.ts';
 import type { V2MemberChange, V2Needs } from './needs.ts';
 import { refuseMethod, sendJson, sendMessage, sendNoContent, sendTextError } from './respond.ts';

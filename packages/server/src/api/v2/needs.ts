@@ -3,6 +3,7 @@
 import type { V2Request } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
 import type { HttpHandler } from '@quorate/wire';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type {
   FollowerStats,
   MemberAddChange,
@@ -10,8 +11,7 @@ import type {
   MemberUpdateChange,
   ResultSink,
   SelfStats,
-} from '../../member/seam.ts';
-import type { ClusterMember } from '../../membership/cluster-member.ts';
+} from '../../contracts/member-api.ts';
 import type { KeyCounters } from './key-counters.ts';
 
 /** A change of membership as the seam takes it. */

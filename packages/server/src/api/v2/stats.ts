@@ -1,7 +1,7 @@
 // /v2/stats/{store,self,leader} and /v2/machines.
 import { expireTimeFromMs, formatExpireTime, jsonString } from '@quorate/v2store';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
-import type { FollowerStats, SelfStats } from '../../member/seam.ts';
+import type { FollowerStats, SelfStats } from '../../contracts/member-api.ts';
 import type { V2Needs } from './needs.ts';
 import { refuseMethod, sendJson, sendMessage, sendNotFound } from './respond.ts';
 

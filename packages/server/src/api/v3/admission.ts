@@ -1,7 +1,7 @@
 // The door of every call: is this member able to serve it, and does the caller insist on a leader?
 import { type EtcdError, errors, type Timer } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
-import type { MemberApi } from '../../member/seam.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
 import { leaderlessElectionTimeouts } from './limits.ts';
 import type { ResolvedOptions } from './options.ts';
 import { RequestCounter } from './request-counter.ts';

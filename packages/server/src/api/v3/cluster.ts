@@ -12,8 +12,8 @@ import {
   services,
 } from '@quorate/proto';
 import type { GrpcRouter, UnaryCall } from '@quorate/wire';
-import type { ApplyResult, MembershipResult } from '../../member/seam.ts';
-import type { ClusterMember } from '../../membership/cluster-member.ts';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { ApplyResult, MembershipResult } from '../../contracts/member-api.ts';
 import { enterUnary, replyWith, type V3Context } from './context.ts';
 import type { V3Observer } from './options.ts';
 import { parsePeerUrls } from './peer-urls.ts';

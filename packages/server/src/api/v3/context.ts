@@ -2,7 +2,7 @@
 import type { EtcdError } from '@quorate/base';
 import type { MessageType } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
-import type { MemberApi } from '../../member/seam.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
 import type { Admission } from './admission.ts';
 import type { AnswerMemory } from './answer-memory.ts';
 import type { ChunkPool } from './chunk-pool.ts';

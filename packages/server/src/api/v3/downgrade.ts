@@ -2,7 +2,7 @@
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { DowngradeAction, DowngradeRequest, DowngradeResponse, services } from '@quorate/proto';
 import type { GrpcRouter, UnaryCall } from '@quorate/wire';
-import type { DowngradeInfo, PlainResult } from '../../member/seam.ts';
+import type { DowngradeInfo, PlainResult } from '../../contracts/member-api.ts';
 import { isDowngradeTarget } from '../../membership/version.ts';
 import { enterUnary, replyWith, type V3Context } from './context.ts';
 import { CallReadSink, CallSink } from './result-sinks.ts';

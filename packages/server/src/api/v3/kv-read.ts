@@ -3,7 +3,7 @@
 import { RangeRequest, services } from '@quorate/proto';
 import type { GrpcRouter, UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../apply/range.ts';
-import type { RangeOutcome } from '../../member/seam.ts';
+import type { RangeOutcome } from '../../contracts/member-api.ts';
 import { decodeUnary, type V3Context } from './context.ts';
 import { answerLargeRange } from './large-range.ts';
 import { rangeAtOnceBytes } from './limits.ts';

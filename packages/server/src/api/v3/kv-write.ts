@@ -3,7 +3,13 @@
 import { CompactionRequest, DeleteRangeRequest, PutRequest, services, TxnRequest } from '@quorate/proto';
 import type { GrpcRouter, UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../apply/range.ts';
-import type { CompactionResult, DeleteRangeResult, Op, PutResult, TxnResult } from '../../member/seam.ts';
+import type {
+  CompactionResult,
+  DeleteRangeResult,
+  Op,
+  PutResult,
+  TxnResult,
+} from '../../contracts/member-api.ts';
 import { answersFull } from './answer-memory.ts';
 import { decodeUnary, enterUnary, type V3Context } from './context.ts';
 import { bytesTag, fieldPrefix, varintSize, varintTag, writeVarint } from './protobuf-bytes.ts';

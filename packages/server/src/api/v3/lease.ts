@@ -19,7 +19,7 @@ import type {
   LeaseGrantResult,
   LeaseRevokeResult,
   TimeToLiveSink,
-} from '../../member/seam.ts';
+} from '../../contracts/member-api.ts';
 import type { LeaderBound } from './admission.ts';
 import { enterUnary, replyWith, type V3Context } from './context.ts';
 import { maxLeaseTtlSeconds, maxPendingKeepAlives } from './limits.ts';

@@ -2,7 +2,7 @@
 // turn of the loop share a look at the whole line, or thousands who want the same lock at once would hold the loop for seconds.
 import { type Clock, latin1Key, prefixRangeEnd } from '@quorate/base';
 import { KeyValue, RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
-import type { MemberApi } from '../../member/seam.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
 
 /** Only one has asked yet. To read a whole line takes ten times as long as to find one key of it. */
 const notRead: readonly KeyValue[] = [];

@@ -16,7 +16,7 @@ import {
   services,
 } from '@quorate/proto';
 import type { GrpcRouter, UnaryCall } from '@quorate/wire';
-import type { AlarmResult } from '../../member/seam.ts';
+import type { AlarmResult } from '../../contracts/member-api.ts';
 import { decodeUnary, enterUnary, replyWith, type V3Context } from './context.ts';
 import { failureOf } from './mvcc-errors.ts';
 import { CallSink } from './result-sinks.ts';

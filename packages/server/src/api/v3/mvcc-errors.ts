@@ -2,7 +2,7 @@
 import { AssertionError, EtcdError, errors, FatalError, GrpcCode } from '@quorate/base';
 import { MvccError, MvccErrorKind } from '@quorate/storage';
 import { answerTooLarge } from '../../apply/range.ts';
-import type { Logger } from '../../member/logger.ts';
+import type { Logger } from '../../contracts/logger.ts';
 
 /** etcd's text for a watch whose range holds no key. */
 export const emptyWatchRangeText = 'mvcc: watcher range is empty';

@@ -1,7 +1,7 @@
 // What the v3 API is told when it is set up.
 import { assert, type Clock, type Random } from '@quorate/base';
 import { MAX_ANSWER_BYTES, MAX_ANSWERS_BYTES } from '../../apply/limits.ts';
-import { type Logger, silentLogger } from '../../member/logger.ts';
+import { type Logger, silentLogger } from '../../contracts/logger.ts';
 import {
   defaultMaxRequestBytes,
   defaultMaxTxnOps,

@@ -1,5 +1,5 @@
 // The URLs a member may be given: scheme, host and port, nothing else (etcd's pkg/types URLs).
-import { unsendableCharacter } from '../../bootstrap/urls.ts';
+import { unsendableCharacter } from '../../membership/urls.ts';
 
 const schemes: ReadonlySet<string> = new Set(['http:', 'https:', 'unix:', 'unixs:']);
 

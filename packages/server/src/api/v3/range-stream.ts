@@ -3,7 +3,7 @@ import { EtcdError, GrpcCode } from '@quorate/base';
 import { RangeRequest, SortOrder, SortTarget, services } from '@quorate/proto';
 import type { RangeScan } from '@quorate/storage';
 import type { GrpcRouter, ServerStream } from '@quorate/wire';
-import type { ReadSink } from '../../member/seam.ts';
+import type { ReadSink } from '../../contracts/member-api.ts';
 import type { LeaderBound } from './admission.ts';
 import type { V3Context } from './context.ts';
 import { rangeStreamFirstKeys, rangeStreamMaxKeys } from './limits.ts';

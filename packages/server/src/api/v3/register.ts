@@ -1,6 +1,6 @@
 // Puts the whole v3 API on a router.
 import type { GrpcRouter } from '@quorate/wire';
-import type { MemberApi } from '../../member/seam.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
 import { Admission } from './admission.ts';
 import { AnswerMemory } from './answer-memory.ts';
 import { registerAuth } from './auth.ts';

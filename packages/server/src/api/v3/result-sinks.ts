@@ -1,7 +1,7 @@
 // Where the member delivers the answers to writes: one small object per request, reading `cancelled` off its call.
 import type { EtcdError } from '@quorate/base';
 import type { Postponed, UnaryCall } from '@quorate/wire';
-import type { ApplyResult, ReadSink, ResultSink } from '../../member/seam.ts';
+import type { ApplyResult, ReadSink, ResultSink } from '../../contracts/member-api.ts';
 
 /** A sink whose answer is made by a function shared by all calls of a method. */
 export class CallSink<Result extends ApplyResult> implements ResultSink {

@@ -10,7 +10,7 @@ import {
   services,
 } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
-import { type LogFields, silentLogger } from '../../member/logger.ts';
+import { type LogFields, silentLogger } from '../../contracts/logger.ts';
 import { failureOf } from './mvcc-errors.ts';
 import { registerV3, type V3Server } from './register.ts';
 import { call, FakeStream, failure, start } from './testing/fake-calls.ts';

@@ -19,7 +19,7 @@ import {
 } from '@quorate/proto';
 import { EventType, type WatchEvent, type Watcher } from '@quorate/storage';
 import { answerTooLarge } from '../../apply/range.ts';
-import type { ApplyResult, RaftOp, ResultSink, TxnResult } from '../../member/seam.ts';
+import type { ApplyResult, RaftOp, ResultSink, TxnResult } from '../../contracts/member-api.ts';
 import type { V3Context } from './context.ts';
 import { defaultSessionTtlSeconds, takeBackRetryMs } from './limits.ts';
 import { refusalOf } from './mvcc-errors.ts';

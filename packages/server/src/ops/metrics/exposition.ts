@@ -1,6 +1,6 @@
 // The metrics page in Prometheus' text format 0.0.4. A family knows where its numbers are and reads them when the page
 // is asked for; nothing is stored here.
-import type { Histogram } from './histogram.ts';
+import type { Histogram } from '../../log/histogram.ts';
 
 export const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 

@@ -2,8 +2,8 @@
 // the beginning, as a Go server that calls its InitializeMetrics.
 import { services } from '@quorate/proto';
 import type { GrpcRouter, Route } from '@quorate/wire';
+import { DEFAULT_BOUNDS, Histogram } from '../../log/histogram.ts';
 import type { Exposition, Labels, Sample } from './exposition.ts';
-import { DEFAULT_BOUNDS, Histogram } from './histogram.ts';
 
 /** Names of the status codes, by number. */
 export const GRPC_CODE_NAMES: readonly string[] = [

@@ -1,8 +1,8 @@
 // etcd_server_*, etcd_cluster_*, leases, and the log's and snapshots' times: what the member says of itself.
 import { API_LEVEL, hex64 } from '@quorate/base';
-import type { MemberApi, MemberObserver } from '../../member/seam.ts';
+import type { MemberApi, MemberObserver } from '../../contracts/member-api.ts';
+import { DISK_BOUNDS, exponentialBounds, Histogram } from '../../log/histogram.ts';
 import type { Exposition, Sample } from './exposition.ts';
-import { DISK_BOUNDS, exponentialBounds, Histogram } from './histogram.ts';
 
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: 'NOSPACE', 2: 'CORRUPT' };
 

@@ -1,9 +1,9 @@
 // etcd_mvcc_*, etcd_disk_backend_*, etcd_debugging_mvcc_* and the v2 store's etcd_debugging_store_*.
 import type { BackendObserver, MvccObserver } from '@quorate/storage';
 import type { StoreStats } from '@quorate/v2store';
-import type { MemberApi } from '../../member/seam.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
+import { DISK_BOUNDS, exponentialBounds, Histogram } from '../../log/histogram.ts';
 import type { Exposition, Sample } from './exposition.ts';
-import { DISK_BOUNDS, exponentialBounds, Histogram } from './histogram.ts';
 
 /** Histograms of the store, which exist before there is a store. */
 export class StoreTimes implements BackendObserver, MvccObserver {

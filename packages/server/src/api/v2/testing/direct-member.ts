@@ -4,10 +4,10 @@ import { errors, hex64 } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { momentFromUnixNano, permanent, V2Store } from '@quorate/v2store';
 import { applyV2Request } from '../../../apply/v2-apply.ts';
-import type { ResultSink } from '../../../member/seam.ts';
+import type { ClusterMember } from '../../../contracts/cluster-member.ts';
+import type { ResultSink } from '../../../contracts/member-api.ts';
 import { attributesPath } from '../../../membership/cluster.ts';
 import {
-  type ClusterMember,
   computeClusterId,
   computeMemberId,
   encodeAttributes,

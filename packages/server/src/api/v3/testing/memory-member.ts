@@ -4,6 +4,7 @@ import type { AlarmMember } from '@quorate/proto';
 import { MemoryBackend, openMvccStore } from '@quorate/storage';
 import { runRange, toEtcdError } from '../../../apply/range.ts';
 import { checkWriteTxn, putInto, runReadTxn, runWriteTxn } from '../../../apply/txn.ts';
+import type { ClusterMember } from '../../../contracts/cluster-member.ts';
 import type {
   ApplyResult,
   KeepAliveSink,
@@ -12,8 +13,7 @@ import type {
   ReadSink,
   ResultSink,
   TimeToLiveSink,
-} from '../../../member/seam.ts';
-import type { ClusterMember } from '../../../membership/cluster-member.ts';
+} from '../../../contracts/member-api.ts';
 
 interface TestLease {
   readonly ttl: number;

@@ -1,0 +1,44 @@
+// Whole servers for tests: in this process, on loopback ports of their own.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import { loadCommand, type ServerConfig } from '../../config/index.ts';
+
+export function freePort(): Promise<number> {
+  return new Promise((resolve) => {
+    const probe = createServer().listen(0, '127.0.0.1', () => {
+      const { port } = probe.address() as { port: number };
+      probe.close(() => resolve(port));
+    });
+  });
+}
+
+export interface TestPorts {
+  readonly client: number;
+  readonly peer: number;
+}
+
+/** Settings of a member `m` in a new temporary directory, which goes with the test. */
+export async function testConfig(
+  t: TestContext,
+  flags: (ports: TestPorts) => readonly string[] = () => [],
+): Promise<{ readonly config: ServerConfig; readonly ports: TestPorts }> {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-embed-'));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const ports = { client: await freePort(), peer: await freePort() };
+  const [client, peer] = [`http://127.0.0.1:${ports.client}`, `http://127.0.0.1:${ports.peer}`];
+  const command = loadCommand(
+    [
+      ...['--name', 'm', '--data-dir', join(directory, 'data')],
+      ...['--listen-client-urls', client, '--advertise-client-urls', client],
+      ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+      ...['--initial-cluster', `m=${peer}`, ...flags(ports)],
+    ],
+    {},
+  );
+  assert.ok(command.kind === 'serve');
+  return { config: command.config, ports };
+}
