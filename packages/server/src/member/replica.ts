@@ -53,36 +53,81 @@ export class Replica {
   readonly #machine: StateMachine;
   readonly #quotaAlarm: QuotaAlarm;
   readonly #roster: PeerRoster;
+  readonly #submit: Submit = (op, done, failed) => this.requests.submit(op, done, failed);
   #ticker: Timer | undefined;
   #nextLeaseTickMs = 0;
 
   constructor(parts: MemberParts) {
-    const { clock, settings, cluster, node, lessor, storage } = parts;
-    const { heartbeatMs, electionMs, requestTimeoutMs } = settings;
-    const { lifecycle } = this;
     this.#parts = parts;
-    this.counters = new Counters(lessor.counters);
-    this.statistics = new Statistics(settings.name, cluster.localId, clock);
+    this.counters = new Counters(parts.lessor.counters);
+    this.statistics = new Statistics(parts.settings.name, parts.cluster.localId, parts.clock);
     this.receiver = new PeerInbox(parts, this);
     this.#transport = parts.createTransport?.(this.receiver);
-    const transport = this.#transport;
-    // For parts that need each other: those made later are looked up when they are needed.
-    const shared = { ...parts, lifecycle, transport, counters: this.counters };
-    const submit: Submit = (op, done, failed) => this.requests.submit(op, done, failed);
-    this.leadership = new Leadership({ ...shared, electionMs });
+    // In dependency order. A component reaches one that is created later only through a hook.
+    this.leadership = this.#createLeadership(parts);
+    this.#quotaAlarm = this.#createQuotaAlarm(parts);
+    this.#proposals = this.#createProposals(parts);
+    this.#reads = this.#createReadBarriers(parts);
+    this.loop = this.#createApplyLoop(parts);
+    this.driver = this.#createLogDriver(parts);
+    this.#diskWatch = this.#createDiskWatch(parts);
+    this.requests = this.#createRequests(parts);
+    this.elections = this.#createElections(parts);
+    this.snapshots = this.#createSnapshotKeeper(parts);
+    this.shutdown = this.#createShutdown(parts);
+    this.#roster = this.#createPeerRoster(parts);
+    this.#machine = this.#createStateMachine(parts);
+    this.lease = this.#createLeaseService(parts);
+    this.housekeeping = this.#createHousekeeping(parts);
+  }
+
+  #createLeadership({ node, cluster, lessor, clock, settings }: MemberParts): Leadership {
+    return new Leadership({
+      node,
+      cluster,
+      lessor,
+      clock,
+      counters: this.counters,
+      transport: this.#transport,
+      electionMs: settings.electionMs,
+    });
+  }
+
+  #createQuotaAlarm({ alarms, quota, clock, logger, cluster }: MemberParts): QuotaAlarm {
     const { leadership } = this;
-    this.#quotaAlarm = new QuotaAlarm({
-      ...parts,
+    return new QuotaAlarm({
+      alarms,
+      quota,
+      clock,
+      logger,
+      cluster,
       memberId: cluster.localId,
       isLeader: () => leadership.isLocal,
-      submit,
+      submit: this.#submit,
     });
-    this.#proposals = new Proposals({
-      ...parts,
+  }
+
+  #createProposals(parts: MemberParts): Proposals {
+    const { clock, random, node, lessor, quota, alarms, hasAuth, cluster, settings } = parts;
+    const { leadership } = this;
+    return new Proposals({
+      clock,
+      random,
+      node,
+      lessor,
+      quota,
+      alarms,
+      hasAuth,
       memberId: cluster.localId,
-      changes: new MembershipChanges({ ...shared, strict: settings.strictReconfigCheck }),
+      changes: new MembershipChanges({
+        cluster,
+        node,
+        clock,
+        transport: this.#transport,
+        strict: settings.strictReconfigCheck,
+      }),
       maxRequestBytes: settings.maxRequestBytes,
-      timeoutMs: requestTimeoutMs,
+      timeoutMs: settings.requestTimeoutMs,
       hooks: {
         appliedIndex: () => this.loop.appliedIndex,
         unappliedBytes: () => this.loop.waitingBytes,
@@ -94,30 +139,44 @@ export class Replica {
         },
       },
     });
-    this.#reads = new ReadBarriers(cluster.localId, clock, requestTimeoutMs, {
+  }
+
+  #createReadBarriers({ cluster, clock, node, settings }: MemberParts): ReadBarriers {
+    const { leadership } = this;
+    return new ReadBarriers(cluster.localId, clock, settings.requestTimeoutMs, {
       ownReadIndex: () => leadership.ownReadIndex(),
       requestReadIndex: (context) => node.readIndex(context),
       appliedIndex: () => this.loop.appliedIndex,
       settled: () => this.lease.leadershipSettled(),
     });
-    this.loop = new ApplyLoop(
+  }
+
+  #createApplyLoop({ clock, backend, snapshotIndex, snapshotTerm }: MemberParts): ApplyLoop {
+    return new ApplyLoop(
       clock,
       {
         apply: (entry) => this.#apply(entry),
-        isStoreBehind: () => parts.backend.pendingBytes > MAX_UNCOMMITTED_BYTES,
+        isStoreBehind: () => backend.pendingBytes > MAX_UNCOMMITTED_BYTES,
         progressed: (entries, durationMs) => this.#progressed(entries, durationMs),
       },
-      parts.snapshotIndex,
-      parts.snapshotTerm,
+      snapshotIndex,
+      snapshotTerm,
     );
-    this.driver = new LogDriver({
-      ...shared,
+  }
+
+  #createLogDriver({ node, storage, wal, clock, onReplaced }: MemberParts): LogDriver {
+    return new LogDriver({
+      node,
+      storage,
+      wal,
+      clock,
+      transport: this.#transport,
       hooks: {
         softState: (state) => this.#softState(state),
         readStates: (states) => this.#reads.confirm(states),
         committed: (entries) => this.#committed(entries),
         snapshot: (snapshot) => {
-          if (parts.onReplaced === undefined) {
+          if (onReplaced === undefined) {
             throw new FatalError('a snapshot came from a peer; this member cannot take one');
           }
           this.snapshots.keepReceived(snapshot, this.loop.appliedIndex);
@@ -128,25 +187,72 @@ export class Replica {
         failed: (error) => this.shutdown.fail(error),
       },
     });
-    const { driver, loop } = this;
-    this.#diskWatch = new DiskWatch({
-      ...shared,
-      electionMs,
+  }
+
+  #createDiskWatch({ node, clock, logger, settings }: MemberParts): DiskWatch {
+    const { driver } = this;
+    return new DiskWatch({
+      node,
+      clock,
+      logger,
+      transport: this.#transport,
+      electionMs: settings.electionMs,
       stalledMs: (nowMs) => driver.stalledMs(nowMs),
       averageSyncMs: () => driver.averageSyncMs,
     });
-    this.requests = new Requests({
-      ...shared,
+  }
+
+  #createRequests({ clock, cluster, kv }: MemberParts): Requests {
+    const { lifecycle, leadership, driver } = this;
+    return new Requests({
+      clock,
+      cluster,
+      kv,
+      lifecycle,
+      transport: this.#transport,
       leadership,
       driver,
       proposals: this.#proposals,
       reads: this.#reads,
     });
-    const { requests } = this;
-    this.elections = new Elections({ ...shared, ...settings, leadership, driver, loop });
-    this.snapshots = new SnapshotKeeper({
-      ...parts,
-      ...settings,
+  }
+
+  #createElections({ node, cluster, clock, random, logger, settings }: MemberParts): Elections {
+    const { lifecycle, leadership, driver, loop } = this;
+    return new Elections({
+      node,
+      cluster,
+      clock,
+      random,
+      logger,
+      lifecycle,
+      transport: this.#transport,
+      heartbeatMs: settings.heartbeatMs,
+      requestTimeoutMs: settings.requestTimeoutMs,
+      hastensFirstElection: settings.hastensFirstElection,
+      leadership,
+      driver,
+      loop,
+    });
+  }
+
+  #createSnapshotKeeper(parts: MemberParts): SnapshotKeeper {
+    const { clock, logger, v2, backend, kv, storage, wal, snapshotter, snapshotIndex } = parts;
+    const { node, observer, settings } = parts;
+    const { driver } = this;
+    return new SnapshotKeeper({
+      clock,
+      logger,
+      v2,
+      backend,
+      kv,
+      storage,
+      wal,
+      snapshotter,
+      snapshotIndex,
+      snapshotCount: settings.snapshotCount,
+      maxSnapshotFiles: settings.maxSnapshotFiles,
+      maxWalFiles: settings.maxWalFiles,
       catchUpEntries: settings.snapshotCatchUpEntries,
       // The log must say that the snapshot's index is committed: a restart takes no snapshot beyond that.
       whenIdle: (work) =>
@@ -158,12 +264,25 @@ export class Replica {
       followers: () => node.status().progress,
       onSaved: (durationMs) => {
         this.counters.snapshotsSaved++;
-        parts.observer?.snapshotSaved(durationMs);
+        observer?.snapshotSaved(durationMs);
       },
       onError: (error) => this.shutdown.fail(error),
     });
-    this.shutdown = new Shutdown({
-      ...shared,
+  }
+
+  #createShutdown({ wal, kv, backend, lessor, clock, logger, onReplaced, onFatal }: MemberParts): Shutdown {
+    const { lifecycle, leadership, requests, driver, loop } = this;
+    return new Shutdown({
+      wal,
+      kv,
+      backend,
+      lessor,
+      clock,
+      logger,
+      onReplaced,
+      onFatal,
+      lifecycle,
+      transport: this.#transport,
       leadership,
       elections: this.elections,
       requests,
@@ -173,15 +292,30 @@ export class Replica {
       snapshots: this.snapshots,
       halt: () => this.#halt(),
     });
-    this.#roster = new PeerRoster({
-      ...shared,
+  }
+
+  #createPeerRoster({ cluster, clock, logger, settings }: MemberParts): PeerRoster {
+    return new PeerRoster({
+      cluster,
+      clock,
+      logger,
+      transport: this.#transport,
       statistics: this.statistics,
       elections: this.elections,
       shutdown: this.shutdown,
-      heartbeatMs,
+      heartbeatMs: settings.heartbeatMs,
     });
-    this.#machine = new StateMachine({
-      ...parts,
+  }
+
+  #createStateMachine(parts: MemberParts): StateMachine {
+    const { kv, backend, cluster, applier, v2, node, clock, settings } = parts;
+    const { lifecycle } = this;
+    return new StateMachine({
+      kv,
+      backend,
+      cluster,
+      applier,
+      v2,
       listener: this.#roster,
       hooks: {
         applyConfChange: (change) => node.applyConfChange(change),
@@ -192,16 +326,20 @@ export class Replica {
         nowWallMs: () => clock.wallMs(),
         v2AuthWritten: () => {
           // At a start the log may take it back; who serves v2 looks once that is applied.
-          if (lifecycle.isReady && settings.servesV2) refuseV2AuthEnabled(parts.v2);
+          if (lifecycle.isReady && settings.servesV2) refuseV2AuthEnabled(v2);
         },
         quotaExceeded: (sink) => this.#quotaAlarm.raise(sink),
       },
     });
-    this.lease = new LeaseService({
+  }
+
+  #createLeaseService({ lessor, clock, settings }: MemberParts): LeaseService {
+    const { lifecycle, leadership, requests } = this;
+    return new LeaseService({
       lessor,
-      transport,
-      timeoutMs: requestTimeoutMs,
-      electionMs,
+      transport: this.#transport,
+      timeoutMs: settings.requestTimeoutMs,
+      electionMs: settings.electionMs,
       nowMs: () => clock.nowMs(),
       isLeader: () => leadership.isLocal,
       leaderId: () => leadership.leaderId,
@@ -214,13 +352,25 @@ export class Replica {
       readBarrier: (sink) => requests.readBarrier(sink),
       readPointMs: () => this.#reads.reachedMs,
     });
-    this.housekeeping = new Housekeeping({
-      ...shared,
-      ...settings,
+  }
+
+  #createHousekeeping({ lessor, clock, v2, logger, cluster, settings }: MemberParts): Housekeeping {
+    const { counters, leadership, requests } = this;
+    return new Housekeeping({
+      lessor,
+      clock,
+      v2,
+      logger,
+      cluster,
+      counters,
+      transport: this.#transport,
+      name: settings.name,
+      clientURLs: settings.clientURLs,
+      downgradeCheckMs: settings.downgradeCheckMs,
       versionLimit: settings.clusterVersionLimit,
       leadership,
       requests,
-      submit,
+      submit: this.#submit,
       onPublished: () => this.#published(),
     });
   }
