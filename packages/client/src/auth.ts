@@ -32,6 +32,7 @@ import {
   type AuthUserListResponse,
   AuthUserRevokeRoleRequest,
   type AuthUserRevokeRoleResponse,
+  type MessageInit,
   Permission,
   services,
 } from '@quorate/proto';
@@ -120,22 +121,22 @@ export class Auth {
     return this.#caller.unary(Service.RoleDelete, AuthRoleDeleteRequest.create({ role }), settings);
   }
 
-  roleGrantPermission(
+  async roleGrantPermission(
     name: string,
-    permission: Partial<Permission>,
+    permission: MessageInit<Permission>,
     settings?: CallSettings,
   ): Promise<AuthRoleGrantPermissionResponse> {
-    const request = AuthRoleGrantPermissionRequest.create({ name, perm: Permission.create(permission) });
+    const request = AuthRoleGrantPermissionRequest.create({ name, perm: Permission.from(permission) });
     return this.#caller.unary(Service.RoleGrantPermission, request, settings);
   }
 
-  roleRevokePermission(
-    request: Partial<AuthRoleRevokePermissionRequest>,
+  async roleRevokePermission(
+    request: MessageInit<AuthRoleRevokePermissionRequest>,
     settings?: CallSettings,
   ): Promise<AuthRoleRevokePermissionResponse> {
     return this.#caller.unary(
       Service.RoleRevokePermission,
-      AuthRoleRevokePermissionRequest.create(request),
+      AuthRoleRevokePermissionRequest.from(request),
       settings,
     );
   }

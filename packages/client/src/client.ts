@@ -1,5 +1,5 @@
 /** The v3 client: one connection, all services. */
-import type { WatchCreateRequest } from '@quorate/proto';
+import type { MessageInit, WatchCreateRequest } from '@quorate/proto';
 import type { ClientTlsOptions } from '@quorate/wire';
 import { Auth } from './auth.ts';
 import { Caller, type CallSettings } from './caller.ts';
@@ -109,7 +109,7 @@ export class EtcdClient {
    * Starts a watch; it survives lost connections and ends by `cancel()` or a response with `canceled` set. The reason is
    * then the watch's `error`.
    */
-  watch(request: Partial<WatchCreateRequest>, options: WatchOptions): Watch {
+  watch(request: MessageInit<WatchCreateRequest>, options: WatchOptions): Watch {
     const hub = options.requireLeader === true ? this.#leaderWatches : this.#watches;
     return hub.watch(request, options);
   }

@@ -5,6 +5,7 @@ import {
   DeleteRangeRequest,
   type DeleteRangeResponse,
   type KeyValue,
+  type MessageInit,
   PutRequest,
   type PutResponse,
   RangeRequest,
@@ -15,7 +16,7 @@ import {
   type TxnResponse,
 } from '@quorate/proto';
 import type { Caller, CallSettings } from './caller.ts';
-import { type Bytes, prefixRange, toBytes } from './range.ts';
+import { type Bytes, bytesOf, prefixRange, toBytes } from './range.ts';
 
 const { KV } = services;
 
@@ -28,7 +29,7 @@ export class Kv {
 
   /** The key and what it holds, or undefined. */
   async get(key: Bytes, settings?: CallSettings): Promise<KeyValue | undefined> {
-    return (await this.range({ key: toBytes(key) }, settings)).kvs[0];
+    return (await this.range({ key: bytesOf('key', key) }, settings)).kvs[0];
   }
 
   /** Every key that begins with the prefix, in key order. */
@@ -37,52 +38,61 @@ export class Kv {
   }
 
   /** Stores a value; a lease makes it vanish with the lease. */
-  put(
+  async put(
     key: Bytes,
     value: Bytes,
-    options?: Partial<PutRequest>,
+    options?: MessageInit<PutRequest>,
     settings?: CallSettings,
   ): Promise<PutResponse> {
-    const request = PutRequest.create({ ...options, key: toBytes(key), value: toBytes(value) });
+    const request = PutRequest.from({ ...options, key: bytesOf('key', key), value: toBytes(value) });
     return this.#caller.unary(KV.Put, request, settings);
   }
 
   /** Deletes one key; the response tells how many there were. */
-  delete(key: Bytes, settings?: CallSettings): Promise<DeleteRangeResponse> {
-    return this.deleteRange({ key: toBytes(key) }, settings);
+  async delete(key: Bytes, settings?: CallSettings): Promise<DeleteRangeResponse> {
+    return this.deleteRange({ key: bytesOf('key', key) }, settings);
   }
 
   /** Deletes every key that begins with the prefix. */
-  deletePrefix(prefix: Bytes, settings?: CallSettings): Promise<DeleteRangeResponse> {
+  async deletePrefix(prefix: Bytes, settings?: CallSettings): Promise<DeleteRangeResponse> {
     return this.deleteRange(prefixRange(prefix), settings);
   }
 
-  range(request: Partial<RangeRequest>, settings?: CallSettings): Promise<RangeResponse> {
-    return this.#caller.unary(KV.Range, RangeRequest.create(request), { ...settings, repeatable: true });
+  async range(request: MessageInit<RangeRequest>, settings?: CallSettings): Promise<RangeResponse> {
+    return this.#caller.unary(KV.Range, RangeRequest.from(request), { ...settings, repeatable: true });
   }
 
   /** A range whose answer comes in pieces (servers from 3.7 on). */
-  async *rangeStream(request: Partial<RangeRequest>, settings?: CallSettings): AsyncGenerator<RangeResponse> {
-    const bytes = KV.RangeStream.request.encode(RangeRequest.create(request));
+  async *rangeStream(
+    request: MessageInit<RangeRequest>,
+    settings?: CallSettings,
+  ): AsyncGenerator<RangeResponse> {
+    const bytes = KV.RangeStream.request.encode(RangeRequest.from(request));
     for await (const message of this.#caller.read(KV.RangeStream.path, bytes, settings)) {
       const part = RangeStreamResponse.decode(message).rangeResponse;
       if (part !== undefined) yield part;
     }
   }
 
-  deleteRange(request: Partial<DeleteRangeRequest>, settings?: CallSettings): Promise<DeleteRangeResponse> {
-    return this.#caller.unary(KV.DeleteRange, DeleteRangeRequest.create(request), settings);
+  async deleteRange(
+    request: MessageInit<DeleteRangeRequest>,
+    settings?: CallSettings,
+  ): Promise<DeleteRangeResponse> {
+    return this.#caller.unary(KV.DeleteRange, DeleteRangeRequest.from(request), settings);
   }
 
   /** A transaction; one that only reads is repeated after UNAVAILABLE. */
-  txn(request: Partial<TxnRequest>, settings?: CallSettings): Promise<TxnResponse> {
-    const full = TxnRequest.create(request);
+  async txn(request: MessageInit<TxnRequest>, settings?: CallSettings): Promise<TxnResponse> {
+    const full = TxnRequest.from(request);
     const repeatable = onlyReads(full);
     return this.#caller.unary(KV.Txn, full, { ...settings, repeatable });
   }
 
-  compact(request: Partial<CompactionRequest>, settings?: CallSettings): Promise<CompactionResponse> {
-    return this.#caller.unary(KV.Compact, CompactionRequest.create(request), settings);
+  async compact(
+    request: MessageInit<CompactionRequest>,
+    settings?: CallSettings,
+  ): Promise<CompactionResponse> {
+    return this.#caller.unary(KV.Compact, CompactionRequest.from(request), settings);
   }
 }
 

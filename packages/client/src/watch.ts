@@ -4,6 +4,7 @@
  */
 import { errors, GrpcCode } from '@quorate/base';
 import {
+  type MessageInit,
   services,
   WatchCancelRequest,
   WatchCreateRequest,
@@ -76,8 +77,8 @@ export class WatchHub {
   }
 
   /** Starts a watch. */
-  watch(request: Partial<WatchCreateRequest>, options: WatchOptions): Watch {
-    const watch = new Watch(this, WatchCreateRequest.create({ ...request, watchId: 0 }), options);
+  watch(request: MessageInit<WatchCreateRequest>, options: WatchOptions): Watch {
+    const watch = new Watch(this, { ...WatchCreateRequest.from(request), watchId: 0 }, options);
     this.#watches.add(watch);
     if (this.#stream !== undefined) this.#create(this.#stream, watch);
     else this.#open();

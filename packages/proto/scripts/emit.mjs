@@ -232,6 +232,32 @@ function varintWrite(field, value, use) {
   return `p = ${use('writer.ts', 'writeInt64')}(b, p, ${value});`;
 }
 
+/** The condition under which a value does not fit its field, and the description of what does. */
+function typeMismatch(field, value, use) {
+  if (field.kind === 'bytes')
+    return [`!${use('type-checks.ts', 'isBytes')}(${value})`, 'a string or Uint8Array'];
+  if (field.kind === 'message') return [`!${use('type-checks.ts', 'isMessage')}(${value})`, 'an object'];
+  const type = field.kind === 'enum' ? 'number' : elementType(field);
+  return [`typeof ${value} !== '${type}'`, `a ${type}`];
+}
+
+/** Types are checked in the sizing pass, so a rejected message writes nothing. */
+function emitTypeCheck(code, message, field, use) {
+  const value = `m.${field.property}`;
+  const label = `${message.tsName}.${field.property}`;
+  const check = (name, operand, [mismatch, expected], guard = '') =>
+    `if (${guard}${mismatch}) throw ${use('type-checks.ts', 'wrongType')}('${name}', '${expected}', ${operand});`;
+  if (field.repeated) {
+    code.line(check(label, value, [`!Array.isArray(${value})`, 'an array']));
+    code.line(
+      `for (const item of ${value}) ${check(`${label}[]`, 'item', typeMismatch(field, 'item', use))}`,
+    );
+  } else {
+    const guard = isOptional(field) || field.kind === 'bool' ? `${value} !== undefined && ` : '';
+    code.line(check(label, value, typeMismatch(field, value, use), guard));
+  }
+}
+
 function emitSize(code, message, { use, codec }) {
   const name = message.tsName;
   if (message.fields.length === 0) {
@@ -250,13 +276,14 @@ function emitSize(code, message, { use, codec }) {
       code.line(`const length = ${use('writer.ts', 'stringSize')}(${value});`);
       code.line(`n += ${tagSize} + ${use('writer.ts', 'varintSize')}(length) + length;`);
     } else if (field.kind === 'bytes') {
-      code.line(`const length = ${value}.length;`);
+      code.line(`const length = ${use('writer.ts', 'bytesSize')}(${value});`);
       code.line(`n += ${tagSize} + ${use('writer.ts', 'varintSize')}(length) + length;`);
     } else code.line(`n += ${tagSize} + ${varintSizeOf(field, value, use)};`);
   };
   code.block(`export function size${name}(m: ${name}): number {`, () => {
     code.line('let n = 0;');
     for (const field of message.fields) {
+      emitTypeCheck(code, message, field, use);
       const value = `m.${field.property}`;
       if (field.packed) {
         code.block(`if (${value}.length !== 0) {`, () => {

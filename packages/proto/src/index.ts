@@ -14,6 +14,7 @@ export {
   type EnumInfo,
   type FieldInfo,
   type FieldKind,
+  type MessageInit,
   MessageType,
   type MessageValue,
   type MethodInfo,
@@ -35,6 +36,7 @@ export {
   skipField,
   viewBytes,
 } from './runtime/reader.ts';
+export { isBytes, wrongType } from './runtime/type-checks.ts';
 export {
   bigintSize,
   int64Size,

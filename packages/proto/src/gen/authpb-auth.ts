@@ -1,7 +1,8 @@
 // Generated from proto/authpb/auth.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readLength, readString, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { int64Size, lengths, reserveLength, stringSize, varintSize, writeBytes, writeInt64, writeString, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bytesSize, int64Size, lengths, reserveLength, stringSize, varintSize, writeBytes, writeInt64, writeString, writeVarint } from '../runtime/writer.ts';
 
 export const PermissionType = {
   READ: 0,
@@ -28,6 +29,7 @@ function assignUserAddOptions(m: UserAddOptions, init: Partial<UserAddOptions>):
 
 export function sizeUserAddOptions(m: UserAddOptions): number {
   let n = 0;
+  if (m.noPassword !== undefined && typeof m.noPassword !== 'boolean') throw wrongType('UserAddOptions.noPassword', 'a boolean', m.noPassword);
   if (m.noPassword) {
     n += 1 + 1;
   }
@@ -109,18 +111,23 @@ function assignUser(m: User, init: Partial<User>): void {
 
 export function sizeUser(m: User): number {
   let n = 0;
+  if (!isBytes(m.name)) throw wrongType('User.name', 'a string or Uint8Array', m.name);
   if (m.name.length !== 0) {
-    const length = m.name.length;
+    const length = bytesSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.password)) throw wrongType('User.password', 'a string or Uint8Array', m.password);
   if (m.password.length !== 0) {
-    const length = m.password.length;
+    const length = bytesSize(m.password);
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.roles)) throw wrongType('User.roles', 'an array', m.roles);
+  for (const item of m.roles) if (typeof item !== 'string') throw wrongType('User.roles[]', 'a string', item);
   for (const item of m.roles) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
   }
+  if (m.options !== undefined && !isMessage(m.options)) throw wrongType('User.options', 'an object', m.options);
   if (m.options !== undefined) {
     const slot = reserveLength();
     const length = sizeUserAddOptions(m.options);
@@ -253,15 +260,18 @@ function assignPermission(m: Permission, init: Partial<Permission>): void {
 
 export function sizePermission(m: Permission): number {
   let n = 0;
+  if (typeof m.permType !== 'number') throw wrongType('Permission.permType', 'a number', m.permType);
   if (m.permType !== 0) {
     n += 1 + int64Size(m.permType);
   }
+  if (!isBytes(m.key)) throw wrongType('Permission.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.rangeEnd)) throw wrongType('Permission.rangeEnd', 'a string or Uint8Array', m.rangeEnd);
   if (m.rangeEnd.length !== 0) {
-    const length = m.rangeEnd.length;
+    const length = bytesSize(m.rangeEnd);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -368,10 +378,13 @@ function assignRole(m: Role, init: Partial<Role>): void {
 
 export function sizeRole(m: Role): number {
   let n = 0;
+  if (!isBytes(m.name)) throw wrongType('Role.name', 'a string or Uint8Array', m.name);
   if (m.name.length !== 0) {
-    const length = m.name.length;
+    const length = bytesSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.keyPermission)) throw wrongType('Role.keyPermission', 'an array', m.keyPermission);
+  for (const item of m.keyPermission) if (!isMessage(item)) throw wrongType('Role.keyPermission[]', 'an object', item);
   for (const item of m.keyPermission) {
     const slot = reserveLength();
     const length = sizePermission(item);

@@ -1,7 +1,8 @@
 // Generated from proto/etcdserverpb/auth.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readLength, readString, readTag, readUint64Number, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { lengths, reserveLength, stringSize, varintSize, writeBytes, writeString, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bytesSize, lengths, reserveLength, stringSize, varintSize, writeBytes, writeString, writeVarint } from '../runtime/writer.ts';
 import { Permission, UserAddOptions, emptyPermission, emptyUserAddOptions, readPermission, readUserAddOptions, sizePermission, sizeUserAddOptions, writePermission, writeUserAddOptions } from './authpb-auth.ts';
 import { ResponseHeader, emptyResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from './etcdserverpb-header.ts';
 
@@ -147,10 +148,12 @@ function assignAuthenticateRequest(m: AuthenticateRequest, init: Partial<Authent
 
 export function sizeAuthenticateRequest(m: AuthenticateRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('AuthenticateRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.password !== 'string') throw wrongType('AuthenticateRequest.password', 'a string', m.password);
   if (m.password.length !== 0) {
     const length = stringSize(m.password);
     n += 1 + varintSize(length) + length;
@@ -249,20 +252,24 @@ function assignAuthUserAddRequest(m: AuthUserAddRequest, init: Partial<AuthUserA
 
 export function sizeAuthUserAddRequest(m: AuthUserAddRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('AuthUserAddRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.password !== 'string') throw wrongType('AuthUserAddRequest.password', 'a string', m.password);
   if (m.password.length !== 0) {
     const length = stringSize(m.password);
     n += 1 + varintSize(length) + length;
   }
+  if (m.options !== undefined && !isMessage(m.options)) throw wrongType('AuthUserAddRequest.options', 'an object', m.options);
   if (m.options !== undefined) {
     const slot = reserveLength();
     const length = sizeUserAddOptions(m.options);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.hashedPassword !== 'string') throw wrongType('AuthUserAddRequest.hashedPassword', 'a string', m.hashedPassword);
   if (m.hashedPassword.length !== 0) {
     const length = stringSize(m.hashedPassword);
     n += 1 + varintSize(length) + length;
@@ -387,6 +394,7 @@ function assignAuthUserGetRequest(m: AuthUserGetRequest, init: Partial<AuthUserG
 
 export function sizeAuthUserGetRequest(m: AuthUserGetRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('AuthUserGetRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
@@ -460,6 +468,7 @@ function assignAuthUserDeleteRequest(m: AuthUserDeleteRequest, init: Partial<Aut
 
 export function sizeAuthUserDeleteRequest(m: AuthUserDeleteRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('AuthUserDeleteRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
@@ -539,14 +548,17 @@ function assignAuthUserChangePasswordRequest(m: AuthUserChangePasswordRequest, i
 
 export function sizeAuthUserChangePasswordRequest(m: AuthUserChangePasswordRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('AuthUserChangePasswordRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.password !== 'string') throw wrongType('AuthUserChangePasswordRequest.password', 'a string', m.password);
   if (m.password.length !== 0) {
     const length = stringSize(m.password);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.hashedPassword !== 'string') throw wrongType('AuthUserChangePasswordRequest.hashedPassword', 'a string', m.hashedPassword);
   if (m.hashedPassword.length !== 0) {
     const length = stringSize(m.hashedPassword);
     n += 1 + varintSize(length) + length;
@@ -655,10 +667,12 @@ function assignAuthUserGrantRoleRequest(m: AuthUserGrantRoleRequest, init: Parti
 
 export function sizeAuthUserGrantRoleRequest(m: AuthUserGrantRoleRequest): number {
   let n = 0;
+  if (typeof m.user !== 'string') throw wrongType('AuthUserGrantRoleRequest.user', 'a string', m.user);
   if (m.user.length !== 0) {
     const length = stringSize(m.user);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.role !== 'string') throw wrongType('AuthUserGrantRoleRequest.role', 'a string', m.role);
   if (m.role.length !== 0) {
     const length = stringSize(m.role);
     n += 1 + varintSize(length) + length;
@@ -751,10 +765,12 @@ function assignAuthUserRevokeRoleRequest(m: AuthUserRevokeRoleRequest, init: Par
 
 export function sizeAuthUserRevokeRoleRequest(m: AuthUserRevokeRoleRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('AuthUserRevokeRoleRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.role !== 'string') throw wrongType('AuthUserRevokeRoleRequest.role', 'a string', m.role);
   if (m.role.length !== 0) {
     const length = stringSize(m.role);
     n += 1 + varintSize(length) + length;
@@ -844,6 +860,7 @@ function assignAuthRoleAddRequest(m: AuthRoleAddRequest, init: Partial<AuthRoleA
 
 export function sizeAuthRoleAddRequest(m: AuthRoleAddRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('AuthRoleAddRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
@@ -917,6 +934,7 @@ function assignAuthRoleGetRequest(m: AuthRoleGetRequest, init: Partial<AuthRoleG
 
 export function sizeAuthRoleGetRequest(m: AuthRoleGetRequest): number {
   let n = 0;
+  if (typeof m.role !== 'string') throw wrongType('AuthRoleGetRequest.role', 'a string', m.role);
   if (m.role.length !== 0) {
     const length = stringSize(m.role);
     n += 1 + varintSize(length) + length;
@@ -1072,6 +1090,7 @@ function assignAuthRoleDeleteRequest(m: AuthRoleDeleteRequest, init: Partial<Aut
 
 export function sizeAuthRoleDeleteRequest(m: AuthRoleDeleteRequest): number {
   let n = 0;
+  if (typeof m.role !== 'string') throw wrongType('AuthRoleDeleteRequest.role', 'a string', m.role);
   if (m.role.length !== 0) {
     const length = stringSize(m.role);
     n += 1 + varintSize(length) + length;
@@ -1148,10 +1167,12 @@ function assignAuthRoleGrantPermissionRequest(m: AuthRoleGrantPermissionRequest,
 
 export function sizeAuthRoleGrantPermissionRequest(m: AuthRoleGrantPermissionRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('AuthRoleGrantPermissionRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (m.perm !== undefined && !isMessage(m.perm)) throw wrongType('AuthRoleGrantPermissionRequest.perm', 'an object', m.perm);
   if (m.perm !== undefined) {
     const slot = reserveLength();
     const length = sizePermission(m.perm);
@@ -1252,16 +1273,19 @@ function assignAuthRoleRevokePermissionRequest(m: AuthRoleRevokePermissionReques
 
 export function sizeAuthRoleRevokePermissionRequest(m: AuthRoleRevokePermissionRequest): number {
   let n = 0;
+  if (typeof m.role !== 'string') throw wrongType('AuthRoleRevokePermissionRequest.role', 'a string', m.role);
   if (m.role.length !== 0) {
     const length = stringSize(m.role);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.key)) throw wrongType('AuthRoleRevokePermissionRequest.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.rangeEnd)) throw wrongType('AuthRoleRevokePermissionRequest.rangeEnd', 'a string or Uint8Array', m.rangeEnd);
   if (m.rangeEnd.length !== 0) {
-    const length = m.rangeEnd.length;
+    const length = bytesSize(m.rangeEnd);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -1365,6 +1389,7 @@ function assignAuthEnableResponse(m: AuthEnableResponse, init: Partial<AuthEnabl
 
 export function sizeAuthEnableResponse(m: AuthEnableResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthEnableResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -1443,6 +1468,7 @@ function assignAuthDisableResponse(m: AuthDisableResponse, init: Partial<AuthDis
 
 export function sizeAuthDisableResponse(m: AuthDisableResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthDisableResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -1527,15 +1553,18 @@ function assignAuthStatusResponse(m: AuthStatusResponse, init: Partial<AuthStatu
 
 export function sizeAuthStatusResponse(m: AuthStatusResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthStatusResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.enabled !== undefined && typeof m.enabled !== 'boolean') throw wrongType('AuthStatusResponse.enabled', 'a boolean', m.enabled);
   if (m.enabled) {
     n += 1 + 1;
   }
+  if (typeof m.authRevision !== 'number') throw wrongType('AuthStatusResponse.authRevision', 'a number', m.authRevision);
   if (m.authRevision !== 0) {
     n += 1 + varintSize(m.authRevision);
   }
@@ -1646,12 +1675,14 @@ function assignAuthenticateResponse(m: AuthenticateResponse, init: Partial<Authe
 
 export function sizeAuthenticateResponse(m: AuthenticateResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthenticateResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.token !== 'string') throw wrongType('AuthenticateResponse.token', 'a string', m.token);
   if (m.token.length !== 0) {
     const length = stringSize(m.token);
     n += 1 + varintSize(length) + length;
@@ -1744,6 +1775,7 @@ function assignAuthUserAddResponse(m: AuthUserAddResponse, init: Partial<AuthUse
 
 export function sizeAuthUserAddResponse(m: AuthUserAddResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthUserAddResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -1825,12 +1857,15 @@ function assignAuthUserGetResponse(m: AuthUserGetResponse, init: Partial<AuthUse
 
 export function sizeAuthUserGetResponse(m: AuthUserGetResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthUserGetResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.roles)) throw wrongType('AuthUserGetResponse.roles', 'an array', m.roles);
+  for (const item of m.roles) if (typeof item !== 'string') throw wrongType('AuthUserGetResponse.roles[]', 'a string', item);
   for (const item of m.roles) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
@@ -1923,6 +1958,7 @@ function assignAuthUserDeleteResponse(m: AuthUserDeleteResponse, init: Partial<A
 
 export function sizeAuthUserDeleteResponse(m: AuthUserDeleteResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthUserDeleteResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -2001,6 +2037,7 @@ function assignAuthUserChangePasswordResponse(m: AuthUserChangePasswordResponse,
 
 export function sizeAuthUserChangePasswordResponse(m: AuthUserChangePasswordResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthUserChangePasswordResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -2079,6 +2116,7 @@ function assignAuthUserGrantRoleResponse(m: AuthUserGrantRoleResponse, init: Par
 
 export function sizeAuthUserGrantRoleResponse(m: AuthUserGrantRoleResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthUserGrantRoleResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -2157,6 +2195,7 @@ function assignAuthUserRevokeRoleResponse(m: AuthUserRevokeRoleResponse, init: P
 
 export function sizeAuthUserRevokeRoleResponse(m: AuthUserRevokeRoleResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthUserRevokeRoleResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -2235,6 +2274,7 @@ function assignAuthRoleAddResponse(m: AuthRoleAddResponse, init: Partial<AuthRol
 
 export function sizeAuthRoleAddResponse(m: AuthRoleAddResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthRoleAddResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -2316,12 +2356,15 @@ function assignAuthRoleGetResponse(m: AuthRoleGetResponse, init: Partial<AuthRol
 
 export function sizeAuthRoleGetResponse(m: AuthRoleGetResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthRoleGetResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.perm)) throw wrongType('AuthRoleGetResponse.perm', 'an array', m.perm);
+  for (const item of m.perm) if (!isMessage(item)) throw wrongType('AuthRoleGetResponse.perm[]', 'an object', item);
   for (const item of m.perm) {
     const slot = reserveLength();
     const length = sizePermission(item);
@@ -2422,12 +2465,15 @@ function assignAuthRoleListResponse(m: AuthRoleListResponse, init: Partial<AuthR
 
 export function sizeAuthRoleListResponse(m: AuthRoleListResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthRoleListResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.roles)) throw wrongType('AuthRoleListResponse.roles', 'an array', m.roles);
+  for (const item of m.roles) if (typeof item !== 'string') throw wrongType('AuthRoleListResponse.roles[]', 'a string', item);
   for (const item of m.roles) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
@@ -2523,12 +2569,15 @@ function assignAuthUserListResponse(m: AuthUserListResponse, init: Partial<AuthU
 
 export function sizeAuthUserListResponse(m: AuthUserListResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthUserListResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.users)) throw wrongType('AuthUserListResponse.users', 'an array', m.users);
+  for (const item of m.users) if (typeof item !== 'string') throw wrongType('AuthUserListResponse.users[]', 'a string', item);
   for (const item of m.users) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
@@ -2621,6 +2670,7 @@ function assignAuthRoleDeleteResponse(m: AuthRoleDeleteResponse, init: Partial<A
 
 export function sizeAuthRoleDeleteResponse(m: AuthRoleDeleteResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthRoleDeleteResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -2699,6 +2749,7 @@ function assignAuthRoleGrantPermissionResponse(m: AuthRoleGrantPermissionRespons
 
 export function sizeAuthRoleGrantPermissionResponse(m: AuthRoleGrantPermissionResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthRoleGrantPermissionResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -2777,6 +2828,7 @@ function assignAuthRoleRevokePermissionResponse(m: AuthRoleRevokePermissionRespo
 
 export function sizeAuthRoleRevokePermissionResponse(m: AuthRoleRevokePermissionResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AuthRoleRevokePermissionResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);

@@ -1,6 +1,7 @@
 // Generated from proto/etcdserverpb/cluster.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readBool, readLength, readString, readTag, readUint64BigInt, skipField, wrongWireType } from '../runtime/reader.ts';
+import { isMessage, wrongType } from '../runtime/type-checks.ts';
 import { bigintSize, lengths, reserveLength, stringSize, varintSize, writeBigint, writeString, writeVarint } from '../runtime/writer.ts';
 import { ResponseHeader, emptyResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from './etcdserverpb-header.ts';
 
@@ -32,21 +33,28 @@ function assignMember(m: Member, init: Partial<Member>): void {
 
 export function sizeMember(m: Member): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('Member.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.name !== 'string') throw wrongType('Member.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.peerURLs)) throw wrongType('Member.peerURLs', 'an array', m.peerURLs);
+  for (const item of m.peerURLs) if (typeof item !== 'string') throw wrongType('Member.peerURLs[]', 'a string', item);
   for (const item of m.peerURLs) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.clientURLs)) throw wrongType('Member.clientURLs', 'an array', m.clientURLs);
+  for (const item of m.clientURLs) if (typeof item !== 'string') throw wrongType('Member.clientURLs[]', 'a string', item);
   for (const item of m.clientURLs) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
   }
+  if (m.isLearner !== undefined && typeof m.isLearner !== 'boolean') throw wrongType('Member.isLearner', 'a boolean', m.isLearner);
   if (m.isLearner) {
     n += 1 + 1;
   }
@@ -186,10 +194,13 @@ function assignMemberAddRequest(m: MemberAddRequest, init: Partial<MemberAddRequ
 
 export function sizeMemberAddRequest(m: MemberAddRequest): number {
   let n = 0;
+  if (!Array.isArray(m.peerURLs)) throw wrongType('MemberAddRequest.peerURLs', 'an array', m.peerURLs);
+  for (const item of m.peerURLs) if (typeof item !== 'string') throw wrongType('MemberAddRequest.peerURLs[]', 'a string', item);
   for (const item of m.peerURLs) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
   }
+  if (m.isLearner !== undefined && typeof m.isLearner !== 'boolean') throw wrongType('MemberAddRequest.isLearner', 'a boolean', m.isLearner);
   if (m.isLearner) {
     n += 1 + 1;
   }
@@ -284,18 +295,22 @@ function assignMemberAddResponse(m: MemberAddResponse, init: Partial<MemberAddRe
 
 export function sizeMemberAddResponse(m: MemberAddResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('MemberAddResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.member !== undefined && !isMessage(m.member)) throw wrongType('MemberAddResponse.member', 'an object', m.member);
   if (m.member !== undefined) {
     const slot = reserveLength();
     const length = sizeMember(m.member);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.members)) throw wrongType('MemberAddResponse.members', 'an array', m.members);
+  for (const item of m.members) if (!isMessage(item)) throw wrongType('MemberAddResponse.members[]', 'an object', item);
   for (const item of m.members) {
     const slot = reserveLength();
     const length = sizeMember(item);
@@ -412,6 +427,7 @@ function assignMemberRemoveRequest(m: MemberRemoveRequest, init: Partial<MemberR
 
 export function sizeMemberRemoveRequest(m: MemberRemoveRequest): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('MemberRemoveRequest.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
@@ -487,12 +503,15 @@ function assignMemberRemoveResponse(m: MemberRemoveResponse, init: Partial<Membe
 
 export function sizeMemberRemoveResponse(m: MemberRemoveResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('MemberRemoveResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.members)) throw wrongType('MemberRemoveResponse.members', 'an array', m.members);
+  for (const item of m.members) if (!isMessage(item)) throw wrongType('MemberRemoveResponse.members[]', 'an object', item);
   for (const item of m.members) {
     const slot = reserveLength();
     const length = sizeMember(item);
@@ -593,9 +612,12 @@ function assignMemberUpdateRequest(m: MemberUpdateRequest, init: Partial<MemberU
 
 export function sizeMemberUpdateRequest(m: MemberUpdateRequest): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('MemberUpdateRequest.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (!Array.isArray(m.peerURLs)) throw wrongType('MemberUpdateRequest.peerURLs', 'an array', m.peerURLs);
+  for (const item of m.peerURLs) if (typeof item !== 'string') throw wrongType('MemberUpdateRequest.peerURLs[]', 'a string', item);
   for (const item of m.peerURLs) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
@@ -688,12 +710,15 @@ function assignMemberUpdateResponse(m: MemberUpdateResponse, init: Partial<Membe
 
 export function sizeMemberUpdateResponse(m: MemberUpdateResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('MemberUpdateResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.members)) throw wrongType('MemberUpdateResponse.members', 'an array', m.members);
+  for (const item of m.members) if (!isMessage(item)) throw wrongType('MemberUpdateResponse.members[]', 'an object', item);
   for (const item of m.members) {
     const slot = reserveLength();
     const length = sizeMember(item);
@@ -791,6 +816,7 @@ function assignMemberListRequest(m: MemberListRequest, init: Partial<MemberListR
 
 export function sizeMemberListRequest(m: MemberListRequest): number {
   let n = 0;
+  if (m.linearizable !== undefined && typeof m.linearizable !== 'boolean') throw wrongType('MemberListRequest.linearizable', 'a boolean', m.linearizable);
   if (m.linearizable) {
     n += 1 + 1;
   }
@@ -866,12 +892,15 @@ function assignMemberListResponse(m: MemberListResponse, init: Partial<MemberLis
 
 export function sizeMemberListResponse(m: MemberListResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('MemberListResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.members)) throw wrongType('MemberListResponse.members', 'an array', m.members);
+  for (const item of m.members) if (!isMessage(item)) throw wrongType('MemberListResponse.members[]', 'an object', item);
   for (const item of m.members) {
     const slot = reserveLength();
     const length = sizeMember(item);
@@ -969,6 +998,7 @@ function assignMemberPromoteRequest(m: MemberPromoteRequest, init: Partial<Membe
 
 export function sizeMemberPromoteRequest(m: MemberPromoteRequest): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('MemberPromoteRequest.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
@@ -1044,12 +1074,15 @@ function assignMemberPromoteResponse(m: MemberPromoteResponse, init: Partial<Mem
 
 export function sizeMemberPromoteResponse(m: MemberPromoteResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('MemberPromoteResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.members)) throw wrongType('MemberPromoteResponse.members', 'an array', m.members);
+  for (const item of m.members) if (!isMessage(item)) throw wrongType('MemberPromoteResponse.members[]', 'an object', item);
   for (const item of m.members) {
     const slot = reserveLength();
     const length = sizeMember(item);

@@ -1,6 +1,7 @@
 // Generated from proto/etcdserverpb/etcdserver.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readBool, readInt64BigInt, readLength, readString, readTag, readUint64BigInt, readUint64Number, skipField, wrongWireType } from '../runtime/reader.ts';
+import { wrongType } from '../runtime/type-checks.ts';
 import { bigintSize, stringSize, varintSize, writeBigint, writeString, writeVarint } from '../runtime/writer.ts';
 
 export interface V2Request {
@@ -67,58 +68,75 @@ function assignV2Request(m: V2Request, init: Partial<V2Request>): void {
 
 export function sizeV2Request(m: V2Request): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('V2Request.ID', 'a bigint', m.ID);
   {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.method !== 'string') throw wrongType('V2Request.method', 'a string', m.method);
   {
     const length = stringSize(m.method);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.path !== 'string') throw wrongType('V2Request.path', 'a string', m.path);
   {
     const length = stringSize(m.path);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.val !== 'string') throw wrongType('V2Request.val', 'a string', m.val);
   {
     const length = stringSize(m.val);
     n += 1 + varintSize(length) + length;
   }
+  if (m.dir !== undefined && typeof m.dir !== 'boolean') throw wrongType('V2Request.dir', 'a boolean', m.dir);
   {
     n += 1 + 1;
   }
+  if (typeof m.prevValue !== 'string') throw wrongType('V2Request.prevValue', 'a string', m.prevValue);
   {
     const length = stringSize(m.prevValue);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.prevIndex !== 'number') throw wrongType('V2Request.prevIndex', 'a number', m.prevIndex);
   {
     n += 1 + varintSize(m.prevIndex);
   }
+  if (m.prevExist !== undefined && typeof m.prevExist !== 'boolean') throw wrongType('V2Request.prevExist', 'a boolean', m.prevExist);
   if (m.prevExist !== undefined) {
     n += 1 + 1;
   }
+  if (typeof m.expiration !== 'bigint') throw wrongType('V2Request.expiration', 'a bigint', m.expiration);
   {
     n += 1 + bigintSize(m.expiration);
   }
+  if (m.wait !== undefined && typeof m.wait !== 'boolean') throw wrongType('V2Request.wait', 'a boolean', m.wait);
   {
     n += 1 + 1;
   }
+  if (typeof m.since !== 'number') throw wrongType('V2Request.since', 'a number', m.since);
   {
     n += 1 + varintSize(m.since);
   }
+  if (m.recursive !== undefined && typeof m.recursive !== 'boolean') throw wrongType('V2Request.recursive', 'a boolean', m.recursive);
   {
     n += 1 + 1;
   }
+  if (m.sorted !== undefined && typeof m.sorted !== 'boolean') throw wrongType('V2Request.sorted', 'a boolean', m.sorted);
   {
     n += 1 + 1;
   }
+  if (m.quorum !== undefined && typeof m.quorum !== 'boolean') throw wrongType('V2Request.quorum', 'a boolean', m.quorum);
   {
     n += 1 + 1;
   }
+  if (typeof m.time !== 'bigint') throw wrongType('V2Request.time', 'a bigint', m.time);
   {
     n += 1 + bigintSize(m.time);
   }
+  if (m.stream !== undefined && typeof m.stream !== 'boolean') throw wrongType('V2Request.stream', 'a boolean', m.stream);
   {
     n += 2 + 1;
   }
+  if (m.refresh !== undefined && typeof m.refresh !== 'boolean') throw wrongType('V2Request.refresh', 'a boolean', m.refresh);
   if (m.refresh !== undefined) {
     n += 2 + 1;
   }
@@ -452,9 +470,11 @@ function assignWalMetadata(m: WalMetadata, init: Partial<WalMetadata>): void {
 
 export function sizeWalMetadata(m: WalMetadata): number {
   let n = 0;
+  if (typeof m.nodeID !== 'bigint') throw wrongType('WalMetadata.nodeID', 'a bigint', m.nodeID);
   {
     n += 1 + bigintSize(m.nodeID);
   }
+  if (typeof m.clusterID !== 'bigint') throw wrongType('WalMetadata.clusterID', 'a bigint', m.clusterID);
   {
     n += 1 + bigintSize(m.clusterID);
   }

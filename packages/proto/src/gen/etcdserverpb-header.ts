@@ -1,6 +1,7 @@
 // Generated from proto/etcdserverpb/header.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readInt64Number, readTag, readUint64BigInt, readUint64Number, skipField, wrongWireType } from '../runtime/reader.ts';
+import { wrongType } from '../runtime/type-checks.ts';
 import { bigintSize, int64Size, varintSize, writeBigint, writeInt64, writeVarint } from '../runtime/writer.ts';
 
 export interface ResponseHeader {
@@ -28,15 +29,19 @@ function assignResponseHeader(m: ResponseHeader, init: Partial<ResponseHeader>):
 
 export function sizeResponseHeader(m: ResponseHeader): number {
   let n = 0;
+  if (typeof m.clusterId !== 'bigint') throw wrongType('ResponseHeader.clusterId', 'a bigint', m.clusterId);
   if (m.clusterId !== 0n) {
     n += 1 + bigintSize(m.clusterId);
   }
+  if (typeof m.memberId !== 'bigint') throw wrongType('ResponseHeader.memberId', 'a bigint', m.memberId);
   if (m.memberId !== 0n) {
     n += 1 + bigintSize(m.memberId);
   }
+  if (typeof m.revision !== 'number') throw wrongType('ResponseHeader.revision', 'a number', m.revision);
   if (m.revision !== 0) {
     n += 1 + int64Size(m.revision);
   }
+  if (typeof m.raftTerm !== 'number') throw wrongType('ResponseHeader.raftTerm', 'a number', m.raftTerm);
   if (m.raftTerm !== 0) {
     n += 1 + varintSize(m.raftTerm);
   }

@@ -2,7 +2,8 @@
 import { MAX_DECODE_DEPTH } from '../runtime/../limits.ts';
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readInt64BigInt, readInt64Number, readLength, readTag, skipField, tooDeep, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { bigintSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bigintSize, bytesSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
 import { ResponseHeader, emptyResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from './etcdserverpb-header.ts';
 import { KeyValue, emptyKeyValue, readKeyValue, sizeKeyValue, writeKeyValue } from './mvccpb-kv.ts';
 
@@ -99,44 +100,57 @@ function assignRangeRequest(m: RangeRequest, init: Partial<RangeRequest>): void 
 
 export function sizeRangeRequest(m: RangeRequest): number {
   let n = 0;
+  if (!isBytes(m.key)) throw wrongType('RangeRequest.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.rangeEnd)) throw wrongType('RangeRequest.rangeEnd', 'a string or Uint8Array', m.rangeEnd);
   if (m.rangeEnd.length !== 0) {
-    const length = m.rangeEnd.length;
+    const length = bytesSize(m.rangeEnd);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.limit !== 'number') throw wrongType('RangeRequest.limit', 'a number', m.limit);
   if (m.limit !== 0) {
     n += 1 + int64Size(m.limit);
   }
+  if (typeof m.revision !== 'number') throw wrongType('RangeRequest.revision', 'a number', m.revision);
   if (m.revision !== 0) {
     n += 1 + int64Size(m.revision);
   }
+  if (typeof m.sortOrder !== 'number') throw wrongType('RangeRequest.sortOrder', 'a number', m.sortOrder);
   if (m.sortOrder !== 0) {
     n += 1 + int64Size(m.sortOrder);
   }
+  if (typeof m.sortTarget !== 'number') throw wrongType('RangeRequest.sortTarget', 'a number', m.sortTarget);
   if (m.sortTarget !== 0) {
     n += 1 + int64Size(m.sortTarget);
   }
+  if (m.serializable !== undefined && typeof m.serializable !== 'boolean') throw wrongType('RangeRequest.serializable', 'a boolean', m.serializable);
   if (m.serializable) {
     n += 1 + 1;
   }
+  if (m.keysOnly !== undefined && typeof m.keysOnly !== 'boolean') throw wrongType('RangeRequest.keysOnly', 'a boolean', m.keysOnly);
   if (m.keysOnly) {
     n += 1 + 1;
   }
+  if (m.countOnly !== undefined && typeof m.countOnly !== 'boolean') throw wrongType('RangeRequest.countOnly', 'a boolean', m.countOnly);
   if (m.countOnly) {
     n += 1 + 1;
   }
+  if (typeof m.minModRevision !== 'number') throw wrongType('RangeRequest.minModRevision', 'a number', m.minModRevision);
   if (m.minModRevision !== 0) {
     n += 1 + int64Size(m.minModRevision);
   }
+  if (typeof m.maxModRevision !== 'number') throw wrongType('RangeRequest.maxModRevision', 'a number', m.maxModRevision);
   if (m.maxModRevision !== 0) {
     n += 1 + int64Size(m.maxModRevision);
   }
+  if (typeof m.minCreateRevision !== 'number') throw wrongType('RangeRequest.minCreateRevision', 'a number', m.minCreateRevision);
   if (m.minCreateRevision !== 0) {
     n += 1 + int64Size(m.minCreateRevision);
   }
+  if (typeof m.maxCreateRevision !== 'number') throw wrongType('RangeRequest.maxCreateRevision', 'a number', m.maxCreateRevision);
   if (m.maxCreateRevision !== 0) {
     n += 1 + int64Size(m.maxCreateRevision);
   }
@@ -410,21 +424,26 @@ function assignRangeResponse(m: RangeResponse, init: Partial<RangeResponse>): vo
 
 export function sizeRangeResponse(m: RangeResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('RangeResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.kvs)) throw wrongType('RangeResponse.kvs', 'an array', m.kvs);
+  for (const item of m.kvs) if (!isMessage(item)) throw wrongType('RangeResponse.kvs[]', 'an object', item);
   for (const item of m.kvs) {
     const slot = reserveLength();
     const length = sizeKeyValue(item);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.more !== undefined && typeof m.more !== 'boolean') throw wrongType('RangeResponse.more', 'a boolean', m.more);
   if (m.more) {
     n += 1 + 1;
   }
+  if (typeof m.count !== 'number') throw wrongType('RangeResponse.count', 'a number', m.count);
   if (m.count !== 0) {
     n += 1 + int64Size(m.count);
   }
@@ -566,23 +585,29 @@ function assignPutRequest(m: PutRequest, init: Partial<PutRequest>): void {
 
 export function sizePutRequest(m: PutRequest): number {
   let n = 0;
+  if (!isBytes(m.key)) throw wrongType('PutRequest.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.value)) throw wrongType('PutRequest.value', 'a string or Uint8Array', m.value);
   if (m.value.length !== 0) {
-    const length = m.value.length;
+    const length = bytesSize(m.value);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.lease !== 'bigint') throw wrongType('PutRequest.lease', 'a bigint', m.lease);
   if (m.lease !== 0n) {
     n += 1 + bigintSize(m.lease);
   }
+  if (m.prevKv !== undefined && typeof m.prevKv !== 'boolean') throw wrongType('PutRequest.prevKv', 'a boolean', m.prevKv);
   if (m.prevKv) {
     n += 1 + 1;
   }
+  if (m.ignoreValue !== undefined && typeof m.ignoreValue !== 'boolean') throw wrongType('PutRequest.ignoreValue', 'a boolean', m.ignoreValue);
   if (m.ignoreValue) {
     n += 1 + 1;
   }
+  if (m.ignoreLease !== undefined && typeof m.ignoreLease !== 'boolean') throw wrongType('PutRequest.ignoreLease', 'a boolean', m.ignoreLease);
   if (m.ignoreLease) {
     n += 1 + 1;
   }
@@ -738,12 +763,14 @@ function assignPutResponse(m: PutResponse, init: Partial<PutResponse>): void {
 
 export function sizePutResponse(m: PutResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('PutResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.prevKv !== undefined && !isMessage(m.prevKv)) throw wrongType('PutResponse.prevKv', 'an object', m.prevKv);
   if (m.prevKv !== undefined) {
     const slot = reserveLength();
     const length = sizeKeyValue(m.prevKv);
@@ -847,14 +874,17 @@ function assignDeleteRangeRequest(m: DeleteRangeRequest, init: Partial<DeleteRan
 
 export function sizeDeleteRangeRequest(m: DeleteRangeRequest): number {
   let n = 0;
+  if (!isBytes(m.key)) throw wrongType('DeleteRangeRequest.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.rangeEnd)) throw wrongType('DeleteRangeRequest.rangeEnd', 'a string or Uint8Array', m.rangeEnd);
   if (m.rangeEnd.length !== 0) {
-    const length = m.rangeEnd.length;
+    const length = bytesSize(m.rangeEnd);
     n += 1 + varintSize(length) + length;
   }
+  if (m.prevKv !== undefined && typeof m.prevKv !== 'boolean') throw wrongType('DeleteRangeRequest.prevKv', 'a boolean', m.prevKv);
   if (m.prevKv) {
     n += 1 + 1;
   }
@@ -965,15 +995,19 @@ function assignDeleteRangeResponse(m: DeleteRangeResponse, init: Partial<DeleteR
 
 export function sizeDeleteRangeResponse(m: DeleteRangeResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('DeleteRangeResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.deleted !== 'number') throw wrongType('DeleteRangeResponse.deleted', 'a number', m.deleted);
   if (m.deleted !== 0) {
     n += 1 + int64Size(m.deleted);
   }
+  if (!Array.isArray(m.prevKvs)) throw wrongType('DeleteRangeResponse.prevKvs', 'an array', m.prevKvs);
+  for (const item of m.prevKvs) if (!isMessage(item)) throw wrongType('DeleteRangeResponse.prevKvs[]', 'an object', item);
   for (const item of m.prevKvs) {
     const slot = reserveLength();
     const length = sizeKeyValue(item);
@@ -1096,24 +1130,28 @@ function assignRequestOp(m: RequestOp, init: Partial<RequestOp>): void {
 
 export function sizeRequestOp(m: RequestOp): number {
   let n = 0;
+  if (m.requestRange !== undefined && !isMessage(m.requestRange)) throw wrongType('RequestOp.requestRange', 'an object', m.requestRange);
   if (m.requestRange !== undefined) {
     const slot = reserveLength();
     const length = sizeRangeRequest(m.requestRange);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.requestPut !== undefined && !isMessage(m.requestPut)) throw wrongType('RequestOp.requestPut', 'an object', m.requestPut);
   if (m.requestPut !== undefined) {
     const slot = reserveLength();
     const length = sizePutRequest(m.requestPut);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.requestDeleteRange !== undefined && !isMessage(m.requestDeleteRange)) throw wrongType('RequestOp.requestDeleteRange', 'an object', m.requestDeleteRange);
   if (m.requestDeleteRange !== undefined) {
     const slot = reserveLength();
     const length = sizeDeleteRangeRequest(m.requestDeleteRange);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.requestTxn !== undefined && !isMessage(m.requestTxn)) throw wrongType('RequestOp.requestTxn', 'an object', m.requestTxn);
   if (m.requestTxn !== undefined) {
     const slot = reserveLength();
     const length = sizeTxnRequest(m.requestTxn);
@@ -1271,24 +1309,28 @@ function assignResponseOp(m: ResponseOp, init: Partial<ResponseOp>): void {
 
 export function sizeResponseOp(m: ResponseOp): number {
   let n = 0;
+  if (m.responseRange !== undefined && !isMessage(m.responseRange)) throw wrongType('ResponseOp.responseRange', 'an object', m.responseRange);
   if (m.responseRange !== undefined) {
     const slot = reserveLength();
     const length = sizeRangeResponse(m.responseRange);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.responsePut !== undefined && !isMessage(m.responsePut)) throw wrongType('ResponseOp.responsePut', 'an object', m.responsePut);
   if (m.responsePut !== undefined) {
     const slot = reserveLength();
     const length = sizePutResponse(m.responsePut);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.responseDeleteRange !== undefined && !isMessage(m.responseDeleteRange)) throw wrongType('ResponseOp.responseDeleteRange', 'an object', m.responseDeleteRange);
   if (m.responseDeleteRange !== undefined) {
     const slot = reserveLength();
     const length = sizeDeleteRangeResponse(m.responseDeleteRange);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.responseTxn !== undefined && !isMessage(m.responseTxn)) throw wrongType('ResponseOp.responseTxn', 'an object', m.responseTxn);
   if (m.responseTxn !== undefined) {
     const slot = reserveLength();
     const length = sizeTxnResponse(m.responseTxn);
@@ -1461,34 +1503,43 @@ function assignCompare(m: Compare, init: Partial<Compare>): void {
 
 export function sizeCompare(m: Compare): number {
   let n = 0;
+  if (typeof m.result !== 'number') throw wrongType('Compare.result', 'a number', m.result);
   if (m.result !== 0) {
     n += 1 + int64Size(m.result);
   }
+  if (typeof m.target !== 'number') throw wrongType('Compare.target', 'a number', m.target);
   if (m.target !== 0) {
     n += 1 + int64Size(m.target);
   }
+  if (!isBytes(m.key)) throw wrongType('Compare.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (m.version !== undefined && typeof m.version !== 'number') throw wrongType('Compare.version', 'a number', m.version);
   if (m.version !== undefined) {
     n += 1 + int64Size(m.version);
   }
+  if (m.createRevision !== undefined && typeof m.createRevision !== 'number') throw wrongType('Compare.createRevision', 'a number', m.createRevision);
   if (m.createRevision !== undefined) {
     n += 1 + int64Size(m.createRevision);
   }
+  if (m.modRevision !== undefined && typeof m.modRevision !== 'number') throw wrongType('Compare.modRevision', 'a number', m.modRevision);
   if (m.modRevision !== undefined) {
     n += 1 + int64Size(m.modRevision);
   }
+  if (m.value !== undefined && !isBytes(m.value)) throw wrongType('Compare.value', 'a string or Uint8Array', m.value);
   if (m.value !== undefined) {
-    const length = m.value.length;
+    const length = bytesSize(m.value);
     n += 1 + varintSize(length) + length;
   }
+  if (m.lease !== undefined && typeof m.lease !== 'bigint') throw wrongType('Compare.lease', 'a bigint', m.lease);
   if (m.lease !== undefined) {
     n += 1 + bigintSize(m.lease);
   }
+  if (!isBytes(m.rangeEnd)) throw wrongType('Compare.rangeEnd', 'a string or Uint8Array', m.rangeEnd);
   if (m.rangeEnd.length !== 0) {
-    const length = m.rangeEnd.length;
+    const length = bytesSize(m.rangeEnd);
     n += 2 + varintSize(length) + length;
   }
   return n;
@@ -1715,18 +1766,24 @@ function assignTxnRequest(m: TxnRequest, init: Partial<TxnRequest>): void {
 
 export function sizeTxnRequest(m: TxnRequest): number {
   let n = 0;
+  if (!Array.isArray(m.compare)) throw wrongType('TxnRequest.compare', 'an array', m.compare);
+  for (const item of m.compare) if (!isMessage(item)) throw wrongType('TxnRequest.compare[]', 'an object', item);
   for (const item of m.compare) {
     const slot = reserveLength();
     const length = sizeCompare(item);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.success)) throw wrongType('TxnRequest.success', 'an array', m.success);
+  for (const item of m.success) if (!isMessage(item)) throw wrongType('TxnRequest.success[]', 'an object', item);
   for (const item of m.success) {
     const slot = reserveLength();
     const length = sizeRequestOp(item);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.failure)) throw wrongType('TxnRequest.failure', 'an array', m.failure);
+  for (const item of m.failure) if (!isMessage(item)) throw wrongType('TxnRequest.failure[]', 'an object', item);
   for (const item of m.failure) {
     const slot = reserveLength();
     const length = sizeRequestOp(item);
@@ -1850,15 +1907,19 @@ function assignTxnResponse(m: TxnResponse, init: Partial<TxnResponse>): void {
 
 export function sizeTxnResponse(m: TxnResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('TxnResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.succeeded !== undefined && typeof m.succeeded !== 'boolean') throw wrongType('TxnResponse.succeeded', 'a boolean', m.succeeded);
   if (m.succeeded) {
     n += 1 + 1;
   }
+  if (!Array.isArray(m.responses)) throw wrongType('TxnResponse.responses', 'an array', m.responses);
+  for (const item of m.responses) if (!isMessage(item)) throw wrongType('TxnResponse.responses[]', 'an object', item);
   for (const item of m.responses) {
     const slot = reserveLength();
     const length = sizeResponseOp(item);
@@ -1976,9 +2037,11 @@ function assignCompactionRequest(m: CompactionRequest, init: Partial<CompactionR
 
 export function sizeCompactionRequest(m: CompactionRequest): number {
   let n = 0;
+  if (typeof m.revision !== 'number') throw wrongType('CompactionRequest.revision', 'a number', m.revision);
   if (m.revision !== 0) {
     n += 1 + int64Size(m.revision);
   }
+  if (m.physical !== undefined && typeof m.physical !== 'boolean') throw wrongType('CompactionRequest.physical', 'a boolean', m.physical);
   if (m.physical) {
     n += 1 + 1;
   }
@@ -2067,6 +2130,7 @@ function assignCompactionResponse(m: CompactionResponse, init: Partial<Compactio
 
 export function sizeCompactionResponse(m: CompactionResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('CompactionResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -2145,6 +2209,7 @@ function assignRangeStreamResponse(m: RangeStreamResponse, init: Partial<RangeSt
 
 export function sizeRangeStreamResponse(m: RangeStreamResponse): number {
   let n = 0;
+  if (m.rangeResponse !== undefined && !isMessage(m.rangeResponse)) throw wrongType('RangeStreamResponse.rangeResponse', 'an object', m.rangeResponse);
   if (m.rangeResponse !== undefined) {
     const slot = reserveLength();
     const length = sizeRangeResponse(m.rangeResponse);

@@ -1,7 +1,8 @@
 // Generated from proto/etcdserverpb/lease.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readBool, readInt64BigInt, readInt64Number, readLength, readString, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { bigintSize, int64Size, lengths, reserveLength, stringSize, varintSize, writeBigint, writeBytes, writeInt64, writeString, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bigintSize, bytesSize, int64Size, lengths, reserveLength, stringSize, varintSize, writeBigint, writeBytes, writeInt64, writeString, writeVarint } from '../runtime/writer.ts';
 import { ResponseHeader, emptyResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from './etcdserverpb-header.ts';
 
 export interface LeaseGrantRequest {
@@ -23,9 +24,11 @@ function assignLeaseGrantRequest(m: LeaseGrantRequest, init: Partial<LeaseGrantR
 
 export function sizeLeaseGrantRequest(m: LeaseGrantRequest): number {
   let n = 0;
+  if (typeof m.TTL !== 'number') throw wrongType('LeaseGrantRequest.TTL', 'a number', m.TTL);
   if (m.TTL !== 0) {
     n += 1 + int64Size(m.TTL);
   }
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseGrantRequest.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
@@ -123,18 +126,22 @@ function assignLeaseGrantResponse(m: LeaseGrantResponse, init: Partial<LeaseGran
 
 export function sizeLeaseGrantResponse(m: LeaseGrantResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('LeaseGrantResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseGrantResponse.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.TTL !== 'number') throw wrongType('LeaseGrantResponse.TTL', 'a number', m.TTL);
   if (m.TTL !== 0) {
     n += 1 + int64Size(m.TTL);
   }
+  if (typeof m.error !== 'string') throw wrongType('LeaseGrantResponse.error', 'a string', m.error);
   if (m.error.length !== 0) {
     const length = stringSize(m.error);
     n += 1 + varintSize(length) + length;
@@ -259,6 +266,7 @@ function assignLeaseRevokeRequest(m: LeaseRevokeRequest, init: Partial<LeaseRevo
 
 export function sizeLeaseRevokeRequest(m: LeaseRevokeRequest): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseRevokeRequest.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
@@ -331,6 +339,7 @@ function assignLeaseRevokeResponse(m: LeaseRevokeResponse, init: Partial<LeaseRe
 
 export function sizeLeaseRevokeResponse(m: LeaseRevokeResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('LeaseRevokeResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -412,9 +421,11 @@ function assignLeaseCheckpoint(m: LeaseCheckpoint, init: Partial<LeaseCheckpoint
 
 export function sizeLeaseCheckpoint(m: LeaseCheckpoint): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseCheckpoint.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.remainingTTL !== 'number') throw wrongType('LeaseCheckpoint.remainingTTL', 'a number', m.remainingTTL);
   if (m.remainingTTL !== 0) {
     n += 1 + int64Size(m.remainingTTL);
   }
@@ -503,6 +514,8 @@ function assignLeaseCheckpointRequest(m: LeaseCheckpointRequest, init: Partial<L
 
 export function sizeLeaseCheckpointRequest(m: LeaseCheckpointRequest): number {
   let n = 0;
+  if (!Array.isArray(m.checkpoints)) throw wrongType('LeaseCheckpointRequest.checkpoints', 'an array', m.checkpoints);
+  for (const item of m.checkpoints) if (!isMessage(item)) throw wrongType('LeaseCheckpointRequest.checkpoints[]', 'an object', item);
   for (const item of m.checkpoints) {
     const slot = reserveLength();
     const length = sizeLeaseCheckpoint(item);
@@ -581,6 +594,7 @@ function assignLeaseCheckpointResponse(m: LeaseCheckpointResponse, init: Partial
 
 export function sizeLeaseCheckpointResponse(m: LeaseCheckpointResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('LeaseCheckpointResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -659,6 +673,7 @@ function assignLeaseKeepAliveRequest(m: LeaseKeepAliveRequest, init: Partial<Lea
 
 export function sizeLeaseKeepAliveRequest(m: LeaseKeepAliveRequest): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseKeepAliveRequest.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
@@ -737,15 +752,18 @@ function assignLeaseKeepAliveResponse(m: LeaseKeepAliveResponse, init: Partial<L
 
 export function sizeLeaseKeepAliveResponse(m: LeaseKeepAliveResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('LeaseKeepAliveResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseKeepAliveResponse.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.TTL !== 'number') throw wrongType('LeaseKeepAliveResponse.TTL', 'a number', m.TTL);
   if (m.TTL !== 0) {
     n += 1 + int64Size(m.TTL);
   }
@@ -856,9 +874,11 @@ function assignLeaseTimeToLiveRequest(m: LeaseTimeToLiveRequest, init: Partial<L
 
 export function sizeLeaseTimeToLiveRequest(m: LeaseTimeToLiveRequest): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseTimeToLiveRequest.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (m.keys !== undefined && typeof m.keys !== 'boolean') throw wrongType('LeaseTimeToLiveRequest.keys', 'a boolean', m.keys);
   if (m.keys) {
     n += 1 + 1;
   }
@@ -959,23 +979,29 @@ function assignLeaseTimeToLiveResponse(m: LeaseTimeToLiveResponse, init: Partial
 
 export function sizeLeaseTimeToLiveResponse(m: LeaseTimeToLiveResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('LeaseTimeToLiveResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseTimeToLiveResponse.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.TTL !== 'number') throw wrongType('LeaseTimeToLiveResponse.TTL', 'a number', m.TTL);
   if (m.TTL !== 0) {
     n += 1 + int64Size(m.TTL);
   }
+  if (typeof m.grantedTTL !== 'number') throw wrongType('LeaseTimeToLiveResponse.grantedTTL', 'a number', m.grantedTTL);
   if (m.grantedTTL !== 0) {
     n += 1 + int64Size(m.grantedTTL);
   }
+  if (!Array.isArray(m.keys)) throw wrongType('LeaseTimeToLiveResponse.keys', 'an array', m.keys);
+  for (const item of m.keys) if (!isBytes(item)) throw wrongType('LeaseTimeToLiveResponse.keys[]', 'a string or Uint8Array', item);
   for (const item of m.keys) {
-    const length = item.length;
+    const length = bytesSize(item);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -1155,6 +1181,7 @@ function assignLeaseStatus(m: LeaseStatus, init: Partial<LeaseStatus>): void {
 
 export function sizeLeaseStatus(m: LeaseStatus): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('LeaseStatus.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
@@ -1230,12 +1257,15 @@ function assignLeaseLeasesResponse(m: LeaseLeasesResponse, init: Partial<LeaseLe
 
 export function sizeLeaseLeasesResponse(m: LeaseLeasesResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('LeaseLeasesResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.leases)) throw wrongType('LeaseLeasesResponse.leases', 'an array', m.leases);
+  for (const item of m.leases) if (!isMessage(item)) throw wrongType('LeaseLeasesResponse.leases[]', 'an object', item);
   for (const item of m.leases) {
     const slot = reserveLength();
     const length = sizeLeaseStatus(item);

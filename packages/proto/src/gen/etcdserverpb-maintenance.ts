@@ -1,7 +1,8 @@
 // Generated from proto/etcdserverpb/maintenance.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readInt64Number, readLength, readString, readTag, readUint32, readUint64BigInt, readUint64Number, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { bigintSize, int64Size, lengths, reserveLength, stringSize, varintSize, writeBigint, writeBytes, writeInt64, writeString, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bigintSize, bytesSize, int64Size, lengths, reserveLength, stringSize, varintSize, writeBigint, writeBytes, writeInt64, writeString, writeVarint } from '../runtime/writer.ts';
 import { ResponseHeader, emptyResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from './etcdserverpb-header.ts';
 
 export const AlarmType = {
@@ -88,6 +89,7 @@ function assignHashKVRequest(m: HashKVRequest, init: Partial<HashKVRequest>): vo
 
 export function sizeHashKVRequest(m: HashKVRequest): number {
   let n = 0;
+  if (typeof m.revision !== 'number') throw wrongType('HashKVRequest.revision', 'a number', m.revision);
   if (m.revision !== 0) {
     n += 1 + int64Size(m.revision);
   }
@@ -169,18 +171,22 @@ function assignHashKVResponse(m: HashKVResponse, init: Partial<HashKVResponse>):
 
 export function sizeHashKVResponse(m: HashKVResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('HashKVResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.hash !== 'number') throw wrongType('HashKVResponse.hash', 'a number', m.hash);
   if (m.hash !== 0) {
     n += 1 + varintSize(m.hash);
   }
+  if (typeof m.compactRevision !== 'number') throw wrongType('HashKVResponse.compactRevision', 'a number', m.compactRevision);
   if (m.compactRevision !== 0) {
     n += 1 + int64Size(m.compactRevision);
   }
+  if (typeof m.hashRevision !== 'number') throw wrongType('HashKVResponse.hashRevision', 'a number', m.hashRevision);
   if (m.hashRevision !== 0) {
     n += 1 + int64Size(m.hashRevision);
   }
@@ -307,12 +313,14 @@ function assignHashResponse(m: HashResponse, init: Partial<HashResponse>): void 
 
 export function sizeHashResponse(m: HashResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('HashResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.hash !== 'number') throw wrongType('HashResponse.hash', 'a number', m.hash);
   if (m.hash !== 0) {
     n += 1 + varintSize(m.hash);
   }
@@ -454,19 +462,23 @@ function assignSnapshotResponse(m: SnapshotResponse, init: Partial<SnapshotRespo
 
 export function sizeSnapshotResponse(m: SnapshotResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('SnapshotResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.remainingBytes !== 'number') throw wrongType('SnapshotResponse.remainingBytes', 'a number', m.remainingBytes);
   if (m.remainingBytes !== 0) {
     n += 1 + varintSize(m.remainingBytes);
   }
+  if (!isBytes(m.blob)) throw wrongType('SnapshotResponse.blob', 'a string or Uint8Array', m.blob);
   if (m.blob.length !== 0) {
-    const length = m.blob.length;
+    const length = bytesSize(m.blob);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.version !== 'string') throw wrongType('SnapshotResponse.version', 'a string', m.version);
   if (m.version.length !== 0) {
     const length = stringSize(m.version);
     n += 1 + varintSize(length) + length;
@@ -632,6 +644,7 @@ function assignDefragmentResponse(m: DefragmentResponse, init: Partial<Defragmen
 
 export function sizeDefragmentResponse(m: DefragmentResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('DefragmentResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -710,6 +723,7 @@ function assignMoveLeaderRequest(m: MoveLeaderRequest, init: Partial<MoveLeaderR
 
 export function sizeMoveLeaderRequest(m: MoveLeaderRequest): number {
   let n = 0;
+  if (typeof m.targetID !== 'bigint') throw wrongType('MoveLeaderRequest.targetID', 'a bigint', m.targetID);
   if (m.targetID !== 0n) {
     n += 1 + bigintSize(m.targetID);
   }
@@ -782,6 +796,7 @@ function assignMoveLeaderResponse(m: MoveLeaderResponse, init: Partial<MoveLeade
 
 export function sizeMoveLeaderResponse(m: MoveLeaderResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('MoveLeaderResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -866,12 +881,15 @@ function assignAlarmRequest(m: AlarmRequest, init: Partial<AlarmRequest>): void 
 
 export function sizeAlarmRequest(m: AlarmRequest): number {
   let n = 0;
+  if (typeof m.action !== 'number') throw wrongType('AlarmRequest.action', 'a number', m.action);
   if (m.action !== 0) {
     n += 1 + int64Size(m.action);
   }
+  if (typeof m.memberID !== 'bigint') throw wrongType('AlarmRequest.memberID', 'a bigint', m.memberID);
   if (m.memberID !== 0n) {
     n += 1 + bigintSize(m.memberID);
   }
+  if (typeof m.alarm !== 'number') throw wrongType('AlarmRequest.alarm', 'a number', m.alarm);
   if (m.alarm !== 0) {
     n += 1 + int64Size(m.alarm);
   }
@@ -979,9 +997,11 @@ function assignAlarmMember(m: AlarmMember, init: Partial<AlarmMember>): void {
 
 export function sizeAlarmMember(m: AlarmMember): number {
   let n = 0;
+  if (typeof m.memberID !== 'bigint') throw wrongType('AlarmMember.memberID', 'a bigint', m.memberID);
   if (m.memberID !== 0n) {
     n += 1 + bigintSize(m.memberID);
   }
+  if (typeof m.alarm !== 'number') throw wrongType('AlarmMember.alarm', 'a number', m.alarm);
   if (m.alarm !== 0) {
     n += 1 + int64Size(m.alarm);
   }
@@ -1073,12 +1093,15 @@ function assignAlarmResponse(m: AlarmResponse, init: Partial<AlarmResponse>): vo
 
 export function sizeAlarmResponse(m: AlarmResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('AlarmResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.alarms)) throw wrongType('AlarmResponse.alarms', 'an array', m.alarms);
+  for (const item of m.alarms) if (!isMessage(item)) throw wrongType('AlarmResponse.alarms[]', 'an object', item);
   for (const item of m.alarms) {
     const slot = reserveLength();
     const length = sizeAlarmMember(item);
@@ -1179,9 +1202,11 @@ function assignDowngradeRequest(m: DowngradeRequest, init: Partial<DowngradeRequ
 
 export function sizeDowngradeRequest(m: DowngradeRequest): number {
   let n = 0;
+  if (typeof m.action !== 'number') throw wrongType('DowngradeRequest.action', 'a number', m.action);
   if (m.action !== 0) {
     n += 1 + int64Size(m.action);
   }
+  if (typeof m.version !== 'string') throw wrongType('DowngradeRequest.version', 'a string', m.version);
   if (m.version.length !== 0) {
     const length = stringSize(m.version);
     n += 1 + varintSize(length) + length;
@@ -1274,12 +1299,14 @@ function assignDowngradeResponse(m: DowngradeResponse, init: Partial<DowngradeRe
 
 export function sizeDowngradeResponse(m: DowngradeResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('DowngradeResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.version !== 'string') throw wrongType('DowngradeResponse.version', 'a string', m.version);
   if (m.version.length !== 0) {
     const length = stringSize(m.version);
     n += 1 + varintSize(length) + length;
@@ -1372,6 +1399,7 @@ function assignDowngradeVersionTestRequest(m: DowngradeVersionTestRequest, init:
 
 export function sizeDowngradeVersionTestRequest(m: DowngradeVersionTestRequest): number {
   let n = 0;
+  if (typeof m.ver !== 'string') throw wrongType('DowngradeVersionTestRequest.ver', 'a string', m.ver);
   if (m.ver.length !== 0) {
     const length = stringSize(m.ver);
     n += 1 + varintSize(length) + length;
@@ -1522,48 +1550,62 @@ function assignStatusResponse(m: StatusResponse, init: Partial<StatusResponse>):
 
 export function sizeStatusResponse(m: StatusResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('StatusResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.version !== 'string') throw wrongType('StatusResponse.version', 'a string', m.version);
   if (m.version.length !== 0) {
     const length = stringSize(m.version);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.dbSize !== 'number') throw wrongType('StatusResponse.dbSize', 'a number', m.dbSize);
   if (m.dbSize !== 0) {
     n += 1 + int64Size(m.dbSize);
   }
+  if (typeof m.leader !== 'bigint') throw wrongType('StatusResponse.leader', 'a bigint', m.leader);
   if (m.leader !== 0n) {
     n += 1 + bigintSize(m.leader);
   }
+  if (typeof m.raftIndex !== 'number') throw wrongType('StatusResponse.raftIndex', 'a number', m.raftIndex);
   if (m.raftIndex !== 0) {
     n += 1 + varintSize(m.raftIndex);
   }
+  if (typeof m.raftTerm !== 'number') throw wrongType('StatusResponse.raftTerm', 'a number', m.raftTerm);
   if (m.raftTerm !== 0) {
     n += 1 + varintSize(m.raftTerm);
   }
+  if (typeof m.raftAppliedIndex !== 'number') throw wrongType('StatusResponse.raftAppliedIndex', 'a number', m.raftAppliedIndex);
   if (m.raftAppliedIndex !== 0) {
     n += 1 + varintSize(m.raftAppliedIndex);
   }
+  if (!Array.isArray(m.errors)) throw wrongType('StatusResponse.errors', 'an array', m.errors);
+  for (const item of m.errors) if (typeof item !== 'string') throw wrongType('StatusResponse.errors[]', 'a string', item);
   for (const item of m.errors) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.dbSizeInUse !== 'number') throw wrongType('StatusResponse.dbSizeInUse', 'a number', m.dbSizeInUse);
   if (m.dbSizeInUse !== 0) {
     n += 1 + int64Size(m.dbSizeInUse);
   }
+  if (m.isLearner !== undefined && typeof m.isLearner !== 'boolean') throw wrongType('StatusResponse.isLearner', 'a boolean', m.isLearner);
   if (m.isLearner) {
     n += 1 + 1;
   }
+  if (typeof m.storageVersion !== 'string') throw wrongType('StatusResponse.storageVersion', 'a string', m.storageVersion);
   if (m.storageVersion.length !== 0) {
     const length = stringSize(m.storageVersion);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.dbSizeQuota !== 'number') throw wrongType('StatusResponse.dbSizeQuota', 'a number', m.dbSizeQuota);
   if (m.dbSizeQuota !== 0) {
     n += 1 + int64Size(m.dbSizeQuota);
   }
+  if (m.downgradeInfo !== undefined && !isMessage(m.downgradeInfo)) throw wrongType('StatusResponse.downgradeInfo', 'an object', m.downgradeInfo);
   if (m.downgradeInfo !== undefined) {
     const slot = reserveLength();
     const length = sizeDowngradeInfo(m.downgradeInfo);
@@ -1840,9 +1882,11 @@ function assignDowngradeInfo(m: DowngradeInfo, init: Partial<DowngradeInfo>): vo
 
 export function sizeDowngradeInfo(m: DowngradeInfo): number {
   let n = 0;
+  if (m.enabled !== undefined && typeof m.enabled !== 'boolean') throw wrongType('DowngradeInfo.enabled', 'a boolean', m.enabled);
   if (m.enabled) {
     n += 1 + 1;
   }
+  if (typeof m.targetVersion !== 'string') throw wrongType('DowngradeInfo.targetVersion', 'a string', m.targetVersion);
   if (m.targetVersion.length !== 0) {
     const length = stringSize(m.targetVersion);
     n += 1 + varintSize(length) + length;

@@ -1,6 +1,7 @@
 // Generated from proto/etcdserverpb/raft_internal.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readLength, readString, readTag, readUint64BigInt, readUint64Number, skipField, wrongWireType } from '../runtime/reader.ts';
+import { isMessage, wrongType } from '../runtime/type-checks.ts';
 import { bigintSize, lengths, reserveLength, stringSize, varintSize, writeBigint, writeString, writeVarint } from '../runtime/writer.ts';
 import { AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGetRequest, AuthRoleGrantPermissionRequest, AuthRoleListRequest, AuthRoleRevokePermissionRequest, AuthStatusRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserDeleteRequest, AuthUserGetRequest, AuthUserGrantRoleRequest, AuthUserListRequest, AuthUserRevokeRoleRequest, emptyAuthDisableRequest, emptyAuthEnableRequest, emptyAuthRoleAddRequest, emptyAuthRoleDeleteRequest, emptyAuthRoleGetRequest, emptyAuthRoleGrantPermissionRequest, emptyAuthRoleListRequest, emptyAuthRoleRevokePermissionRequest, emptyAuthStatusRequest, emptyAuthUserAddRequest, emptyAuthUserChangePasswordRequest, emptyAuthUserDeleteRequest, emptyAuthUserGetRequest, emptyAuthUserGrantRoleRequest, emptyAuthUserListRequest, emptyAuthUserRevokeRoleRequest, readAuthDisableRequest, readAuthEnableRequest, readAuthRoleAddRequest, readAuthRoleDeleteRequest, readAuthRoleGetRequest, readAuthRoleGrantPermissionRequest, readAuthRoleListRequest, readAuthRoleRevokePermissionRequest, readAuthStatusRequest, readAuthUserAddRequest, readAuthUserChangePasswordRequest, readAuthUserDeleteRequest, readAuthUserGetRequest, readAuthUserGrantRoleRequest, readAuthUserListRequest, readAuthUserRevokeRoleRequest, sizeAuthDisableRequest, sizeAuthEnableRequest, sizeAuthRoleAddRequest, sizeAuthRoleDeleteRequest, sizeAuthRoleGetRequest, sizeAuthRoleGrantPermissionRequest, sizeAuthRoleListRequest, sizeAuthRoleRevokePermissionRequest, sizeAuthStatusRequest, sizeAuthUserAddRequest, sizeAuthUserChangePasswordRequest, sizeAuthUserDeleteRequest, sizeAuthUserGetRequest, sizeAuthUserGrantRoleRequest, sizeAuthUserListRequest, sizeAuthUserRevokeRoleRequest, writeAuthDisableRequest, writeAuthEnableRequest, writeAuthRoleAddRequest, writeAuthRoleDeleteRequest, writeAuthRoleGetRequest, writeAuthRoleGrantPermissionRequest, writeAuthRoleListRequest, writeAuthRoleRevokePermissionRequest, writeAuthStatusRequest, writeAuthUserAddRequest, writeAuthUserChangePasswordRequest, writeAuthUserDeleteRequest, writeAuthUserGetRequest, writeAuthUserGrantRoleRequest, writeAuthUserListRequest, writeAuthUserRevokeRoleRequest } from './etcdserverpb-auth.ts';
 import { V2Request, emptyV2Request, readV2Request, sizeV2Request, writeV2Request } from './etcdserverpb-etcdserver.ts';
@@ -31,13 +32,16 @@ function assignRequestHeader(m: RequestHeader, init: Partial<RequestHeader>): vo
 
 export function sizeRequestHeader(m: RequestHeader): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('RequestHeader.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.username !== 'string') throw wrongType('RequestHeader.username', 'a string', m.username);
   if (m.username.length !== 0) {
     const length = stringSize(m.username);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.authRevision !== 'number') throw wrongType('RequestHeader.authRevision', 'a number', m.authRevision);
   if (m.authRevision !== 0) {
     n += 1 + varintSize(m.authRevision);
   }
@@ -238,195 +242,228 @@ function assignInternalRaftRequest(m: InternalRaftRequest, init: Partial<Interna
 
 export function sizeInternalRaftRequest(m: InternalRaftRequest): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('InternalRaftRequest.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (m.v2 !== undefined && !isMessage(m.v2)) throw wrongType('InternalRaftRequest.v2', 'an object', m.v2);
   if (m.v2 !== undefined) {
     const slot = reserveLength();
     const length = sizeV2Request(m.v2);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.range !== undefined && !isMessage(m.range)) throw wrongType('InternalRaftRequest.range', 'an object', m.range);
   if (m.range !== undefined) {
     const slot = reserveLength();
     const length = sizeRangeRequest(m.range);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.put !== undefined && !isMessage(m.put)) throw wrongType('InternalRaftRequest.put', 'an object', m.put);
   if (m.put !== undefined) {
     const slot = reserveLength();
     const length = sizePutRequest(m.put);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.deleteRange !== undefined && !isMessage(m.deleteRange)) throw wrongType('InternalRaftRequest.deleteRange', 'an object', m.deleteRange);
   if (m.deleteRange !== undefined) {
     const slot = reserveLength();
     const length = sizeDeleteRangeRequest(m.deleteRange);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.txn !== undefined && !isMessage(m.txn)) throw wrongType('InternalRaftRequest.txn', 'an object', m.txn);
   if (m.txn !== undefined) {
     const slot = reserveLength();
     const length = sizeTxnRequest(m.txn);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.compaction !== undefined && !isMessage(m.compaction)) throw wrongType('InternalRaftRequest.compaction', 'an object', m.compaction);
   if (m.compaction !== undefined) {
     const slot = reserveLength();
     const length = sizeCompactionRequest(m.compaction);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.leaseGrant !== undefined && !isMessage(m.leaseGrant)) throw wrongType('InternalRaftRequest.leaseGrant', 'an object', m.leaseGrant);
   if (m.leaseGrant !== undefined) {
     const slot = reserveLength();
     const length = sizeLeaseGrantRequest(m.leaseGrant);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.leaseRevoke !== undefined && !isMessage(m.leaseRevoke)) throw wrongType('InternalRaftRequest.leaseRevoke', 'an object', m.leaseRevoke);
   if (m.leaseRevoke !== undefined) {
     const slot = reserveLength();
     const length = sizeLeaseRevokeRequest(m.leaseRevoke);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.alarm !== undefined && !isMessage(m.alarm)) throw wrongType('InternalRaftRequest.alarm', 'an object', m.alarm);
   if (m.alarm !== undefined) {
     const slot = reserveLength();
     const length = sizeAlarmRequest(m.alarm);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.leaseCheckpoint !== undefined && !isMessage(m.leaseCheckpoint)) throw wrongType('InternalRaftRequest.leaseCheckpoint', 'an object', m.leaseCheckpoint);
   if (m.leaseCheckpoint !== undefined) {
     const slot = reserveLength();
     const length = sizeLeaseCheckpointRequest(m.leaseCheckpoint);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('InternalRaftRequest.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeRequestHeader(m.header);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authEnable !== undefined && !isMessage(m.authEnable)) throw wrongType('InternalRaftRequest.authEnable', 'an object', m.authEnable);
   if (m.authEnable !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthEnableRequest(m.authEnable);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authDisable !== undefined && !isMessage(m.authDisable)) throw wrongType('InternalRaftRequest.authDisable', 'an object', m.authDisable);
   if (m.authDisable !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthDisableRequest(m.authDisable);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authenticate !== undefined && !isMessage(m.authenticate)) throw wrongType('InternalRaftRequest.authenticate', 'an object', m.authenticate);
   if (m.authenticate !== undefined) {
     const slot = reserveLength();
     const length = sizeInternalAuthenticateRequest(m.authenticate);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authStatus !== undefined && !isMessage(m.authStatus)) throw wrongType('InternalRaftRequest.authStatus', 'an object', m.authStatus);
   if (m.authStatus !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthStatusRequest(m.authStatus);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authUserAdd !== undefined && !isMessage(m.authUserAdd)) throw wrongType('InternalRaftRequest.authUserAdd', 'an object', m.authUserAdd);
   if (m.authUserAdd !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthUserAddRequest(m.authUserAdd);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authUserDelete !== undefined && !isMessage(m.authUserDelete)) throw wrongType('InternalRaftRequest.authUserDelete', 'an object', m.authUserDelete);
   if (m.authUserDelete !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthUserDeleteRequest(m.authUserDelete);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authUserGet !== undefined && !isMessage(m.authUserGet)) throw wrongType('InternalRaftRequest.authUserGet', 'an object', m.authUserGet);
   if (m.authUserGet !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthUserGetRequest(m.authUserGet);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authUserChangePassword !== undefined && !isMessage(m.authUserChangePassword)) throw wrongType('InternalRaftRequest.authUserChangePassword', 'an object', m.authUserChangePassword);
   if (m.authUserChangePassword !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthUserChangePasswordRequest(m.authUserChangePassword);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authUserGrantRole !== undefined && !isMessage(m.authUserGrantRole)) throw wrongType('InternalRaftRequest.authUserGrantRole', 'an object', m.authUserGrantRole);
   if (m.authUserGrantRole !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthUserGrantRoleRequest(m.authUserGrantRole);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authUserRevokeRole !== undefined && !isMessage(m.authUserRevokeRole)) throw wrongType('InternalRaftRequest.authUserRevokeRole', 'an object', m.authUserRevokeRole);
   if (m.authUserRevokeRole !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthUserRevokeRoleRequest(m.authUserRevokeRole);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authUserList !== undefined && !isMessage(m.authUserList)) throw wrongType('InternalRaftRequest.authUserList', 'an object', m.authUserList);
   if (m.authUserList !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthUserListRequest(m.authUserList);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authRoleList !== undefined && !isMessage(m.authRoleList)) throw wrongType('InternalRaftRequest.authRoleList', 'an object', m.authRoleList);
   if (m.authRoleList !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthRoleListRequest(m.authRoleList);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authRoleAdd !== undefined && !isMessage(m.authRoleAdd)) throw wrongType('InternalRaftRequest.authRoleAdd', 'an object', m.authRoleAdd);
   if (m.authRoleAdd !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthRoleAddRequest(m.authRoleAdd);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authRoleDelete !== undefined && !isMessage(m.authRoleDelete)) throw wrongType('InternalRaftRequest.authRoleDelete', 'an object', m.authRoleDelete);
   if (m.authRoleDelete !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthRoleDeleteRequest(m.authRoleDelete);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authRoleGet !== undefined && !isMessage(m.authRoleGet)) throw wrongType('InternalRaftRequest.authRoleGet', 'an object', m.authRoleGet);
   if (m.authRoleGet !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthRoleGetRequest(m.authRoleGet);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authRoleGrantPermission !== undefined && !isMessage(m.authRoleGrantPermission)) throw wrongType('InternalRaftRequest.authRoleGrantPermission', 'an object', m.authRoleGrantPermission);
   if (m.authRoleGrantPermission !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthRoleGrantPermissionRequest(m.authRoleGrantPermission);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.authRoleRevokePermission !== undefined && !isMessage(m.authRoleRevokePermission)) throw wrongType('InternalRaftRequest.authRoleRevokePermission', 'an object', m.authRoleRevokePermission);
   if (m.authRoleRevokePermission !== undefined) {
     const slot = reserveLength();
     const length = sizeAuthRoleRevokePermissionRequest(m.authRoleRevokePermission);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.clusterVersionSet !== undefined && !isMessage(m.clusterVersionSet)) throw wrongType('InternalRaftRequest.clusterVersionSet', 'an object', m.clusterVersionSet);
   if (m.clusterVersionSet !== undefined) {
     const slot = reserveLength();
     const length = sizeClusterVersionSetRequest(m.clusterVersionSet);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.clusterMemberAttrSet !== undefined && !isMessage(m.clusterMemberAttrSet)) throw wrongType('InternalRaftRequest.clusterMemberAttrSet', 'an object', m.clusterMemberAttrSet);
   if (m.clusterMemberAttrSet !== undefined) {
     const slot = reserveLength();
     const length = sizeClusterMemberAttrSetRequest(m.clusterMemberAttrSet);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.downgradeInfoSet !== undefined && !isMessage(m.downgradeInfoSet)) throw wrongType('InternalRaftRequest.downgradeInfoSet', 'an object', m.downgradeInfoSet);
   if (m.downgradeInfoSet !== undefined) {
     const slot = reserveLength();
     const length = sizeDowngradeInfoSetRequest(m.downgradeInfoSet);
     lengths.slots[slot] = length;
     n += 2 + varintSize(length) + length;
   }
+  if (m.downgradeVersionTest !== undefined && !isMessage(m.downgradeVersionTest)) throw wrongType('InternalRaftRequest.downgradeVersionTest', 'an object', m.downgradeVersionTest);
   if (m.downgradeVersionTest !== undefined) {
     const slot = reserveLength();
     const length = sizeDowngradeVersionTestRequest(m.downgradeVersionTest);
@@ -1180,14 +1217,17 @@ function assignInternalAuthenticateRequest(m: InternalAuthenticateRequest, init:
 
 export function sizeInternalAuthenticateRequest(m: InternalAuthenticateRequest): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('InternalAuthenticateRequest.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.password !== 'string') throw wrongType('InternalAuthenticateRequest.password', 'a string', m.password);
   if (m.password.length !== 0) {
     const length = stringSize(m.password);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.simpleToken !== 'string') throw wrongType('InternalAuthenticateRequest.simpleToken', 'a string', m.simpleToken);
   if (m.simpleToken.length !== 0) {
     const length = stringSize(m.simpleToken);
     n += 1 + varintSize(length) + length;

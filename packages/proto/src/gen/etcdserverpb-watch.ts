@@ -1,7 +1,8 @@
 // Generated from proto/etcdserverpb/watch.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readInt64Number, readLength, readString, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { int64Size, lengths, reserveLength, stringSize, varintSize, writeBytes, writeInt64, writeString, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bytesSize, int64Size, lengths, reserveLength, stringSize, varintSize, writeBytes, writeInt64, writeString, writeVarint } from '../runtime/writer.ts';
 import { ResponseHeader, emptyResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from './etcdserverpb-header.ts';
 import { Event, emptyEvent, readEvent, sizeEvent, writeEvent } from './mvccpb-kv.ts';
 
@@ -35,18 +36,21 @@ function assignWatchRequest(m: WatchRequest, init: Partial<WatchRequest>): void 
 
 export function sizeWatchRequest(m: WatchRequest): number {
   let n = 0;
+  if (m.createRequest !== undefined && !isMessage(m.createRequest)) throw wrongType('WatchRequest.createRequest', 'an object', m.createRequest);
   if (m.createRequest !== undefined) {
     const slot = reserveLength();
     const length = sizeWatchCreateRequest(m.createRequest);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.cancelRequest !== undefined && !isMessage(m.cancelRequest)) throw wrongType('WatchRequest.cancelRequest', 'an object', m.cancelRequest);
   if (m.cancelRequest !== undefined) {
     const slot = reserveLength();
     const length = sizeWatchCancelRequest(m.cancelRequest);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.progressRequest !== undefined && !isMessage(m.progressRequest)) throw wrongType('WatchRequest.progressRequest', 'an object', m.progressRequest);
   if (m.progressRequest !== undefined) {
     const slot = reserveLength();
     const length = sizeWatchProgressRequest(m.progressRequest);
@@ -190,20 +194,26 @@ function assignWatchCreateRequest(m: WatchCreateRequest, init: Partial<WatchCrea
 
 export function sizeWatchCreateRequest(m: WatchCreateRequest): number {
   let n = 0;
+  if (!isBytes(m.key)) throw wrongType('WatchCreateRequest.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.rangeEnd)) throw wrongType('WatchCreateRequest.rangeEnd', 'a string or Uint8Array', m.rangeEnd);
   if (m.rangeEnd.length !== 0) {
-    const length = m.rangeEnd.length;
+    const length = bytesSize(m.rangeEnd);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.startRevision !== 'number') throw wrongType('WatchCreateRequest.startRevision', 'a number', m.startRevision);
   if (m.startRevision !== 0) {
     n += 1 + int64Size(m.startRevision);
   }
+  if (m.progressNotify !== undefined && typeof m.progressNotify !== 'boolean') throw wrongType('WatchCreateRequest.progressNotify', 'a boolean', m.progressNotify);
   if (m.progressNotify) {
     n += 1 + 1;
   }
+  if (!Array.isArray(m.filters)) throw wrongType('WatchCreateRequest.filters', 'an array', m.filters);
+  for (const item of m.filters) if (typeof item !== 'number') throw wrongType('WatchCreateRequest.filters[]', 'a number', item);
   if (m.filters.length !== 0) {
     const slot = reserveLength();
     let length = 0;
@@ -211,12 +221,15 @@ export function sizeWatchCreateRequest(m: WatchCreateRequest): number {
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.prevKv !== undefined && typeof m.prevKv !== 'boolean') throw wrongType('WatchCreateRequest.prevKv', 'a boolean', m.prevKv);
   if (m.prevKv) {
     n += 1 + 1;
   }
+  if (typeof m.watchId !== 'number') throw wrongType('WatchCreateRequest.watchId', 'a number', m.watchId);
   if (m.watchId !== 0) {
     n += 1 + int64Size(m.watchId);
   }
+  if (m.fragment !== undefined && typeof m.fragment !== 'boolean') throw wrongType('WatchCreateRequest.fragment', 'a boolean', m.fragment);
   if (m.fragment) {
     n += 1 + 1;
   }
@@ -425,6 +438,7 @@ function assignWatchCancelRequest(m: WatchCancelRequest, init: Partial<WatchCanc
 
 export function sizeWatchCancelRequest(m: WatchCancelRequest): number {
   let n = 0;
+  if (typeof m.watchId !== 'number') throw wrongType('WatchCancelRequest.watchId', 'a number', m.watchId);
   if (m.watchId !== 0) {
     n += 1 + int64Size(m.watchId);
   }
@@ -559,31 +573,40 @@ function assignWatchResponse(m: WatchResponse, init: Partial<WatchResponse>): vo
 
 export function sizeWatchResponse(m: WatchResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('WatchResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.watchId !== 'number') throw wrongType('WatchResponse.watchId', 'a number', m.watchId);
   if (m.watchId !== 0) {
     n += 1 + int64Size(m.watchId);
   }
+  if (m.created !== undefined && typeof m.created !== 'boolean') throw wrongType('WatchResponse.created', 'a boolean', m.created);
   if (m.created) {
     n += 1 + 1;
   }
+  if (m.canceled !== undefined && typeof m.canceled !== 'boolean') throw wrongType('WatchResponse.canceled', 'a boolean', m.canceled);
   if (m.canceled) {
     n += 1 + 1;
   }
+  if (typeof m.compactRevision !== 'number') throw wrongType('WatchResponse.compactRevision', 'a number', m.compactRevision);
   if (m.compactRevision !== 0) {
     n += 1 + int64Size(m.compactRevision);
   }
+  if (typeof m.cancelReason !== 'string') throw wrongType('WatchResponse.cancelReason', 'a string', m.cancelReason);
   if (m.cancelReason.length !== 0) {
     const length = stringSize(m.cancelReason);
     n += 1 + varintSize(length) + length;
   }
+  if (m.fragment !== undefined && typeof m.fragment !== 'boolean') throw wrongType('WatchResponse.fragment', 'a boolean', m.fragment);
   if (m.fragment) {
     n += 1 + 1;
   }
+  if (!Array.isArray(m.events)) throw wrongType('WatchResponse.events', 'an array', m.events);
+  for (const item of m.events) if (!isMessage(item)) throw wrongType('WatchResponse.events[]', 'an object', item);
   for (const item of m.events) {
     const slot = reserveLength();
     const length = sizeEvent(item);

@@ -1,6 +1,7 @@
 // Generated from proto/grpc/health/health.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readInt32, readLength, readString, readTag, skipField, wrongWireType } from '../runtime/reader.ts';
+import { wrongType } from '../runtime/type-checks.ts';
 import { int64Size, stringSize, varintSize, writeInt64, writeString } from '../runtime/writer.ts';
 
 export const ServingStatus = {
@@ -29,6 +30,7 @@ function assignHealthCheckRequest(m: HealthCheckRequest, init: Partial<HealthChe
 
 export function sizeHealthCheckRequest(m: HealthCheckRequest): number {
   let n = 0;
+  if (typeof m.service !== 'string') throw wrongType('HealthCheckRequest.service', 'a string', m.service);
   if (m.service.length !== 0) {
     const length = stringSize(m.service);
     n += 1 + varintSize(length) + length;
@@ -102,6 +104,7 @@ function assignHealthCheckResponse(m: HealthCheckResponse, init: Partial<HealthC
 
 export function sizeHealthCheckResponse(m: HealthCheckResponse): number {
   let n = 0;
+  if (typeof m.status !== 'number') throw wrongType('HealthCheckResponse.status', 'a number', m.status);
   if (m.status !== 0) {
     n += 1 + int64Size(m.status);
   }

@@ -1,6 +1,7 @@
 // Generated from proto/leasepb/lease.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readInt64BigInt, readInt64Number, readLength, readTag, skipField, wrongWireType } from '../runtime/reader.ts';
+import { isMessage, wrongType } from '../runtime/type-checks.ts';
 import { bigintSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeInt64, writeVarint } from '../runtime/writer.ts';
 import { LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, emptyLeaseTimeToLiveRequest, emptyLeaseTimeToLiveResponse, readLeaseTimeToLiveRequest, readLeaseTimeToLiveResponse, sizeLeaseTimeToLiveRequest, sizeLeaseTimeToLiveResponse, writeLeaseTimeToLiveRequest, writeLeaseTimeToLiveResponse } from './etcdserverpb-lease.ts';
 
@@ -26,12 +27,15 @@ function assignLease(m: Lease, init: Partial<Lease>): void {
 
 export function sizeLease(m: Lease): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('Lease.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.TTL !== 'number') throw wrongType('Lease.TTL', 'a number', m.TTL);
   if (m.TTL !== 0) {
     n += 1 + int64Size(m.TTL);
   }
+  if (typeof m.remainingTTL !== 'number') throw wrongType('Lease.remainingTTL', 'a number', m.remainingTTL);
   if (m.remainingTTL !== 0) {
     n += 1 + int64Size(m.remainingTTL);
   }
@@ -136,6 +140,7 @@ function assignLeaseInternalRequest(m: LeaseInternalRequest, init: Partial<Lease
 
 export function sizeLeaseInternalRequest(m: LeaseInternalRequest): number {
   let n = 0;
+  if (m.leaseTimeToLiveRequest !== undefined && !isMessage(m.leaseTimeToLiveRequest)) throw wrongType('LeaseInternalRequest.leaseTimeToLiveRequest', 'an object', m.leaseTimeToLiveRequest);
   if (m.leaseTimeToLiveRequest !== undefined) {
     const slot = reserveLength();
     const length = sizeLeaseTimeToLiveRequest(m.leaseTimeToLiveRequest);
@@ -214,6 +219,7 @@ function assignLeaseInternalResponse(m: LeaseInternalResponse, init: Partial<Lea
 
 export function sizeLeaseInternalResponse(m: LeaseInternalResponse): number {
   let n = 0;
+  if (m.leaseTimeToLiveResponse !== undefined && !isMessage(m.leaseTimeToLiveResponse)) throw wrongType('LeaseInternalResponse.leaseTimeToLiveResponse', 'an object', m.leaseTimeToLiveResponse);
   if (m.leaseTimeToLiveResponse !== undefined) {
     const slot = reserveLength();
     const length = sizeLeaseTimeToLiveResponse(m.leaseTimeToLiveResponse);

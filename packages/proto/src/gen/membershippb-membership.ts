@@ -1,6 +1,7 @@
 // Generated from proto/membershippb/membership.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readBool, readLength, readString, readTag, readUint64BigInt, skipField, wrongWireType } from '../runtime/reader.ts';
+import { isMessage, wrongType } from '../runtime/type-checks.ts';
 import { bigintSize, lengths, reserveLength, stringSize, varintSize, writeBigint, writeString, writeVarint } from '../runtime/writer.ts';
 
 export interface RaftAttributes {
@@ -22,10 +23,13 @@ function assignRaftAttributes(m: RaftAttributes, init: Partial<RaftAttributes>):
 
 export function sizeRaftAttributes(m: RaftAttributes): number {
   let n = 0;
+  if (!Array.isArray(m.peerUrls)) throw wrongType('RaftAttributes.peerUrls', 'an array', m.peerUrls);
+  for (const item of m.peerUrls) if (typeof item !== 'string') throw wrongType('RaftAttributes.peerUrls[]', 'a string', item);
   for (const item of m.peerUrls) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
   }
+  if (m.isLearner !== undefined && typeof m.isLearner !== 'boolean') throw wrongType('RaftAttributes.isLearner', 'a boolean', m.isLearner);
   if (m.isLearner) {
     n += 1 + 1;
   }
@@ -117,10 +121,13 @@ function assignAttributes(m: Attributes, init: Partial<Attributes>): void {
 
 export function sizeAttributes(m: Attributes): number {
   let n = 0;
+  if (typeof m.name !== 'string') throw wrongType('Attributes.name', 'a string', m.name);
   if (m.name.length !== 0) {
     const length = stringSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.clientUrls)) throw wrongType('Attributes.clientUrls', 'an array', m.clientUrls);
+  for (const item of m.clientUrls) if (typeof item !== 'string') throw wrongType('Attributes.clientUrls[]', 'a string', item);
   for (const item of m.clientUrls) {
     const length = stringSize(item);
     n += 1 + varintSize(length) + length;
@@ -216,15 +223,18 @@ function assignMembershipMember(m: MembershipMember, init: Partial<MembershipMem
 
 export function sizeMembershipMember(m: MembershipMember): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('MembershipMember.ID', 'a bigint', m.ID);
   if (m.ID !== 0n) {
     n += 1 + bigintSize(m.ID);
   }
+  if (m.raftAttributes !== undefined && !isMessage(m.raftAttributes)) throw wrongType('MembershipMember.raftAttributes', 'an object', m.raftAttributes);
   if (m.raftAttributes !== undefined) {
     const slot = reserveLength();
     const length = sizeRaftAttributes(m.raftAttributes);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.memberAttributes !== undefined && !isMessage(m.memberAttributes)) throw wrongType('MembershipMember.memberAttributes', 'an object', m.memberAttributes);
   if (m.memberAttributes !== undefined) {
     const slot = reserveLength();
     const length = sizeAttributes(m.memberAttributes);
@@ -338,6 +348,7 @@ function assignClusterVersionSetRequest(m: ClusterVersionSetRequest, init: Parti
 
 export function sizeClusterVersionSetRequest(m: ClusterVersionSetRequest): number {
   let n = 0;
+  if (typeof m.ver !== 'string') throw wrongType('ClusterVersionSetRequest.ver', 'a string', m.ver);
   if (m.ver.length !== 0) {
     const length = stringSize(m.ver);
     n += 1 + varintSize(length) + length;
@@ -414,9 +425,11 @@ function assignClusterMemberAttrSetRequest(m: ClusterMemberAttrSetRequest, init:
 
 export function sizeClusterMemberAttrSetRequest(m: ClusterMemberAttrSetRequest): number {
   let n = 0;
+  if (typeof m.memberID !== 'bigint') throw wrongType('ClusterMemberAttrSetRequest.memberID', 'a bigint', m.memberID);
   if (m.memberID !== 0n) {
     n += 1 + bigintSize(m.memberID);
   }
+  if (m.memberAttributes !== undefined && !isMessage(m.memberAttributes)) throw wrongType('ClusterMemberAttrSetRequest.memberAttributes', 'an object', m.memberAttributes);
   if (m.memberAttributes !== undefined) {
     const slot = reserveLength();
     const length = sizeAttributes(m.memberAttributes);
@@ -514,9 +527,11 @@ function assignDowngradeInfoSetRequest(m: DowngradeInfoSetRequest, init: Partial
 
 export function sizeDowngradeInfoSetRequest(m: DowngradeInfoSetRequest): number {
   let n = 0;
+  if (m.enabled !== undefined && typeof m.enabled !== 'boolean') throw wrongType('DowngradeInfoSetRequest.enabled', 'a boolean', m.enabled);
   if (m.enabled) {
     n += 1 + 1;
   }
+  if (typeof m.ver !== 'string') throw wrongType('DowngradeInfoSetRequest.ver', 'a string', m.ver);
   if (m.ver.length !== 0) {
     const length = stringSize(m.ver);
     n += 1 + varintSize(length) + length;

@@ -1,7 +1,8 @@
 // Generated from proto/mvccpb/kv.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readInt32, readInt64BigInt, readInt64Number, readLength, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { bigintSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bigintSize, bytesSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
 
 export const EventType = {
   PUT: 0,
@@ -42,23 +43,29 @@ function assignKeyValue(m: KeyValue, init: Partial<KeyValue>): void {
 
 export function sizeKeyValue(m: KeyValue): number {
   let n = 0;
+  if (!isBytes(m.key)) throw wrongType('KeyValue.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.createRevision !== 'number') throw wrongType('KeyValue.createRevision', 'a number', m.createRevision);
   if (m.createRevision !== 0) {
     n += 1 + int64Size(m.createRevision);
   }
+  if (typeof m.modRevision !== 'number') throw wrongType('KeyValue.modRevision', 'a number', m.modRevision);
   if (m.modRevision !== 0) {
     n += 1 + int64Size(m.modRevision);
   }
+  if (typeof m.version !== 'number') throw wrongType('KeyValue.version', 'a number', m.version);
   if (m.version !== 0) {
     n += 1 + int64Size(m.version);
   }
+  if (!isBytes(m.value)) throw wrongType('KeyValue.value', 'a string or Uint8Array', m.value);
   if (m.value.length !== 0) {
-    const length = m.value.length;
+    const length = bytesSize(m.value);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.lease !== 'bigint') throw wrongType('KeyValue.lease', 'a bigint', m.lease);
   if (m.lease !== 0n) {
     n += 1 + bigintSize(m.lease);
   }
@@ -217,15 +224,18 @@ function assignEvent(m: Event, init: Partial<Event>): void {
 
 export function sizeEvent(m: Event): number {
   let n = 0;
+  if (typeof m.type !== 'number') throw wrongType('Event.type', 'a number', m.type);
   if (m.type !== 0) {
     n += 1 + int64Size(m.type);
   }
+  if (m.kv !== undefined && !isMessage(m.kv)) throw wrongType('Event.kv', 'an object', m.kv);
   if (m.kv !== undefined) {
     const slot = reserveLength();
     const length = sizeKeyValue(m.kv);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.prevKv !== undefined && !isMessage(m.prevKv)) throw wrongType('Event.prevKv', 'an object', m.prevKv);
   if (m.prevKv !== undefined) {
     const slot = reserveLength();
     const length = sizeKeyValue(m.prevKv);

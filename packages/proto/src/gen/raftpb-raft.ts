@@ -2,7 +2,8 @@
 import { MAX_DECODE_DEPTH } from '../runtime/../limits.ts';
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readLength, readTag, readUint64BigInt, readUint64Number, sameBytes, skipField, tooDeep, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { bigintSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bigintSize, bytesSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
 
 export const EntryType = {
   EntryNormal: 0,
@@ -87,17 +88,21 @@ function assignEntry(m: Entry, init: Partial<Entry>): void {
 
 export function sizeEntry(m: Entry): number {
   let n = 0;
+  if (typeof m.type !== 'number') throw wrongType('Entry.type', 'a number', m.type);
   {
     n += 1 + int64Size(m.type);
   }
+  if (typeof m.term !== 'number') throw wrongType('Entry.term', 'a number', m.term);
   {
     n += 1 + varintSize(m.term);
   }
+  if (typeof m.index !== 'number') throw wrongType('Entry.index', 'a number', m.index);
   {
     n += 1 + varintSize(m.index);
   }
+  if (!isBytes(m.data)) throw wrongType('Entry.data', 'a string or Uint8Array', m.data);
   if (m.data.length !== 0) {
-    const length = m.data.length;
+    const length = bytesSize(m.data);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -223,15 +228,18 @@ function assignSnapshotMetadata(m: SnapshotMetadata, init: Partial<SnapshotMetad
 
 export function sizeSnapshotMetadata(m: SnapshotMetadata): number {
   let n = 0;
+  if (!isMessage(m.confState)) throw wrongType('SnapshotMetadata.confState', 'an object', m.confState);
   {
     const slot = reserveLength();
     const length = sizeConfState(m.confState);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.index !== 'number') throw wrongType('SnapshotMetadata.index', 'a number', m.index);
   {
     n += 1 + varintSize(m.index);
   }
+  if (typeof m.term !== 'number') throw wrongType('SnapshotMetadata.term', 'a number', m.term);
   {
     n += 1 + varintSize(m.term);
   }
@@ -340,10 +348,12 @@ function assignRaftSnapshot(m: RaftSnapshot, init: Partial<RaftSnapshot>): void 
 
 export function sizeRaftSnapshot(m: RaftSnapshot): number {
   let n = 0;
+  if (!isBytes(m.data)) throw wrongType('RaftSnapshot.data', 'a string or Uint8Array', m.data);
   if (m.data.length !== 0) {
-    const length = m.data.length;
+    const length = bytesSize(m.data);
     n += 1 + varintSize(length) + length;
   }
+  if (!isMessage(m.metadata)) throw wrongType('RaftSnapshot.metadata', 'an object', m.metadata);
   {
     const slot = reserveLength();
     const length = sizeSnapshotMetadata(m.metadata);
@@ -475,52 +485,68 @@ function assignRaftMessage(m: RaftMessage, init: Partial<RaftMessage>): void {
 
 export function sizeRaftMessage(m: RaftMessage): number {
   let n = 0;
+  if (typeof m.type !== 'number') throw wrongType('RaftMessage.type', 'a number', m.type);
   {
     n += 1 + int64Size(m.type);
   }
+  if (typeof m.to !== 'bigint') throw wrongType('RaftMessage.to', 'a bigint', m.to);
   {
     n += 1 + bigintSize(m.to);
   }
+  if (typeof m.from !== 'bigint') throw wrongType('RaftMessage.from', 'a bigint', m.from);
   {
     n += 1 + bigintSize(m.from);
   }
+  if (typeof m.term !== 'number') throw wrongType('RaftMessage.term', 'a number', m.term);
   {
     n += 1 + varintSize(m.term);
   }
+  if (typeof m.logTerm !== 'number') throw wrongType('RaftMessage.logTerm', 'a number', m.logTerm);
   {
     n += 1 + varintSize(m.logTerm);
   }
+  if (typeof m.index !== 'number') throw wrongType('RaftMessage.index', 'a number', m.index);
   {
     n += 1 + varintSize(m.index);
   }
+  if (!Array.isArray(m.entries)) throw wrongType('RaftMessage.entries', 'an array', m.entries);
+  for (const item of m.entries) if (!isMessage(item)) throw wrongType('RaftMessage.entries[]', 'an object', item);
   for (const item of m.entries) {
     const slot = reserveLength();
     const length = sizeEntry(item);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.commit !== 'number') throw wrongType('RaftMessage.commit', 'a number', m.commit);
   {
     n += 1 + varintSize(m.commit);
   }
+  if (m.snapshot !== undefined && !isMessage(m.snapshot)) throw wrongType('RaftMessage.snapshot', 'an object', m.snapshot);
   {
     const slot = reserveLength();
     const length = sizeRaftSnapshot((m.snapshot ?? defaultRaftSnapshot));
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.reject !== undefined && typeof m.reject !== 'boolean') throw wrongType('RaftMessage.reject', 'a boolean', m.reject);
   {
     n += 1 + 1;
   }
+  if (typeof m.rejectHint !== 'number') throw wrongType('RaftMessage.rejectHint', 'a number', m.rejectHint);
   {
     n += 1 + varintSize(m.rejectHint);
   }
+  if (!isBytes(m.context)) throw wrongType('RaftMessage.context', 'a string or Uint8Array', m.context);
   if (m.context.length !== 0) {
-    const length = m.context.length;
+    const length = bytesSize(m.context);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.vote !== 'bigint') throw wrongType('RaftMessage.vote', 'a bigint', m.vote);
   if (m.vote !== 0n) {
     n += 1 + bigintSize(m.vote);
   }
+  if (!Array.isArray(m.responses)) throw wrongType('RaftMessage.responses', 'an array', m.responses);
+  for (const item of m.responses) if (!isMessage(item)) throw wrongType('RaftMessage.responses[]', 'an object', item);
   for (const item of m.responses) {
     const slot = reserveLength();
     const length = sizeRaftMessage(item);
@@ -825,12 +851,15 @@ function assignHardState(m: HardState, init: Partial<HardState>): void {
 
 export function sizeHardState(m: HardState): number {
   let n = 0;
+  if (typeof m.term !== 'number') throw wrongType('HardState.term', 'a number', m.term);
   {
     n += 1 + varintSize(m.term);
   }
+  if (typeof m.vote !== 'bigint') throw wrongType('HardState.vote', 'a bigint', m.vote);
   {
     n += 1 + bigintSize(m.vote);
   }
+  if (typeof m.commit !== 'number') throw wrongType('HardState.commit', 'a number', m.commit);
   {
     n += 1 + varintSize(m.commit);
   }
@@ -947,18 +976,27 @@ function assignConfState(m: ConfState, init: Partial<ConfState>): void {
 
 export function sizeConfState(m: ConfState): number {
   let n = 0;
+  if (!Array.isArray(m.voters)) throw wrongType('ConfState.voters', 'an array', m.voters);
+  for (const item of m.voters) if (typeof item !== 'bigint') throw wrongType('ConfState.voters[]', 'a bigint', item);
   for (const item of m.voters) {
     n += 1 + bigintSize(item);
   }
+  if (!Array.isArray(m.learners)) throw wrongType('ConfState.learners', 'an array', m.learners);
+  for (const item of m.learners) if (typeof item !== 'bigint') throw wrongType('ConfState.learners[]', 'a bigint', item);
   for (const item of m.learners) {
     n += 1 + bigintSize(item);
   }
+  if (!Array.isArray(m.votersOutgoing)) throw wrongType('ConfState.votersOutgoing', 'an array', m.votersOutgoing);
+  for (const item of m.votersOutgoing) if (typeof item !== 'bigint') throw wrongType('ConfState.votersOutgoing[]', 'a bigint', item);
   for (const item of m.votersOutgoing) {
     n += 1 + bigintSize(item);
   }
+  if (!Array.isArray(m.learnersNext)) throw wrongType('ConfState.learnersNext', 'an array', m.learnersNext);
+  for (const item of m.learnersNext) if (typeof item !== 'bigint') throw wrongType('ConfState.learnersNext[]', 'a bigint', item);
   for (const item of m.learnersNext) {
     n += 1 + bigintSize(item);
   }
+  if (m.autoLeave !== undefined && typeof m.autoLeave !== 'boolean') throw wrongType('ConfState.autoLeave', 'a boolean', m.autoLeave);
   {
     n += 1 + 1;
   }
@@ -1188,17 +1226,21 @@ function assignConfChange(m: ConfChange, init: Partial<ConfChange>): void {
 
 export function sizeConfChange(m: ConfChange): number {
   let n = 0;
+  if (typeof m.ID !== 'bigint') throw wrongType('ConfChange.ID', 'a bigint', m.ID);
   {
     n += 1 + bigintSize(m.ID);
   }
+  if (typeof m.type !== 'number') throw wrongType('ConfChange.type', 'a number', m.type);
   {
     n += 1 + int64Size(m.type);
   }
+  if (typeof m.nodeID !== 'bigint') throw wrongType('ConfChange.nodeID', 'a bigint', m.nodeID);
   {
     n += 1 + bigintSize(m.nodeID);
   }
+  if (!isBytes(m.context)) throw wrongType('ConfChange.context', 'a string or Uint8Array', m.context);
   if (m.context.length !== 0) {
-    const length = m.context.length;
+    const length = bytesSize(m.context);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -1321,9 +1363,11 @@ function assignConfChangeSingle(m: ConfChangeSingle, init: Partial<ConfChangeSin
 
 export function sizeConfChangeSingle(m: ConfChangeSingle): number {
   let n = 0;
+  if (typeof m.type !== 'number') throw wrongType('ConfChangeSingle.type', 'a number', m.type);
   {
     n += 1 + int64Size(m.type);
   }
+  if (typeof m.nodeID !== 'bigint') throw wrongType('ConfChangeSingle.nodeID', 'a bigint', m.nodeID);
   {
     n += 1 + bigintSize(m.nodeID);
   }
@@ -1418,17 +1462,21 @@ function assignConfChangeV2(m: ConfChangeV2, init: Partial<ConfChangeV2>): void 
 
 export function sizeConfChangeV2(m: ConfChangeV2): number {
   let n = 0;
+  if (typeof m.transition !== 'number') throw wrongType('ConfChangeV2.transition', 'a number', m.transition);
   {
     n += 1 + int64Size(m.transition);
   }
+  if (!Array.isArray(m.changes)) throw wrongType('ConfChangeV2.changes', 'an array', m.changes);
+  for (const item of m.changes) if (!isMessage(item)) throw wrongType('ConfChangeV2.changes[]', 'an object', item);
   for (const item of m.changes) {
     const slot = reserveLength();
     const length = sizeConfChangeSingle(item);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.context)) throw wrongType('ConfChangeV2.context', 'a string or Uint8Array', m.context);
   if (m.context.length !== 0) {
-    const length = m.context.length;
+    const length = bytesSize(m.context);
     n += 1 + varintSize(length) + length;
   }
   return n;

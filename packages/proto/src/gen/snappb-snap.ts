@@ -1,7 +1,8 @@
 // Generated from proto/snappb/snap.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readLength, readTag, readUint32, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { varintSize, writeBytes, writeVarint } from '../runtime/writer.ts';
+import { isBytes, wrongType } from '../runtime/type-checks.ts';
+import { bytesSize, varintSize, writeBytes, writeVarint } from '../runtime/writer.ts';
 
 export interface SnapFile {
   crc: number;
@@ -22,11 +23,13 @@ function assignSnapFile(m: SnapFile, init: Partial<SnapFile>): void {
 
 export function sizeSnapFile(m: SnapFile): number {
   let n = 0;
+  if (typeof m.crc !== 'number') throw wrongType('SnapFile.crc', 'a number', m.crc);
   {
     n += 1 + varintSize(m.crc);
   }
+  if (!isBytes(m.data)) throw wrongType('SnapFile.data', 'a string or Uint8Array', m.data);
   if (m.data.length !== 0) {
-    const length = m.data.length;
+    const length = bytesSize(m.data);
     n += 1 + varintSize(length) + length;
   }
   return n;

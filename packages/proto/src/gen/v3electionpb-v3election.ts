@@ -1,7 +1,8 @@
 // Generated from proto/v3electionpb/v3election.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readInt64BigInt, readInt64Number, readLength, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { bigintSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bigintSize, bytesSize, int64Size, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
 import { ResponseHeader, emptyResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from './etcdserverpb-header.ts';
 import { KeyValue, emptyKeyValue, readKeyValue, sizeKeyValue, writeKeyValue } from './mvccpb-kv.ts';
 
@@ -27,15 +28,18 @@ function assignCampaignRequest(m: CampaignRequest, init: Partial<CampaignRequest
 
 export function sizeCampaignRequest(m: CampaignRequest): number {
   let n = 0;
+  if (!isBytes(m.name)) throw wrongType('CampaignRequest.name', 'a string or Uint8Array', m.name);
   if (m.name.length !== 0) {
-    const length = m.name.length;
+    const length = bytesSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.lease !== 'bigint') throw wrongType('CampaignRequest.lease', 'a bigint', m.lease);
   if (m.lease !== 0n) {
     n += 1 + bigintSize(m.lease);
   }
+  if (!isBytes(m.value)) throw wrongType('CampaignRequest.value', 'a string or Uint8Array', m.value);
   if (m.value.length !== 0) {
-    const length = m.value.length;
+    const length = bytesSize(m.value);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -142,12 +146,14 @@ function assignCampaignResponse(m: CampaignResponse, init: Partial<CampaignRespo
 
 export function sizeCampaignResponse(m: CampaignResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('CampaignResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.leader !== undefined && !isMessage(m.leader)) throw wrongType('CampaignResponse.leader', 'an object', m.leader);
   if (m.leader !== undefined) {
     const slot = reserveLength();
     const length = sizeLeaderKey(m.leader);
@@ -254,17 +260,21 @@ function assignLeaderKey(m: LeaderKey, init: Partial<LeaderKey>): void {
 
 export function sizeLeaderKey(m: LeaderKey): number {
   let n = 0;
+  if (!isBytes(m.name)) throw wrongType('LeaderKey.name', 'a string or Uint8Array', m.name);
   if (m.name.length !== 0) {
-    const length = m.name.length;
+    const length = bytesSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.key)) throw wrongType('LeaderKey.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.rev !== 'number') throw wrongType('LeaderKey.rev', 'a number', m.rev);
   if (m.rev !== 0) {
     n += 1 + int64Size(m.rev);
   }
+  if (typeof m.lease !== 'bigint') throw wrongType('LeaderKey.lease', 'a bigint', m.lease);
   if (m.lease !== 0n) {
     n += 1 + bigintSize(m.lease);
   }
@@ -385,8 +395,9 @@ function assignLeaderRequest(m: LeaderRequest, init: Partial<LeaderRequest>): vo
 
 export function sizeLeaderRequest(m: LeaderRequest): number {
   let n = 0;
+  if (!isBytes(m.name)) throw wrongType('LeaderRequest.name', 'a string or Uint8Array', m.name);
   if (m.name.length !== 0) {
-    const length = m.name.length;
+    const length = bytesSize(m.name);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -461,12 +472,14 @@ function assignLeaderResponse(m: LeaderResponse, init: Partial<LeaderResponse>):
 
 export function sizeLeaderResponse(m: LeaderResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('LeaderResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (m.kv !== undefined && !isMessage(m.kv)) throw wrongType('LeaderResponse.kv', 'an object', m.kv);
   if (m.kv !== undefined) {
     const slot = reserveLength();
     const length = sizeKeyValue(m.kv);
@@ -564,6 +577,7 @@ function assignResignRequest(m: ResignRequest, init: Partial<ResignRequest>): vo
 
 export function sizeResignRequest(m: ResignRequest): number {
   let n = 0;
+  if (m.leader !== undefined && !isMessage(m.leader)) throw wrongType('ResignRequest.leader', 'an object', m.leader);
   if (m.leader !== undefined) {
     const slot = reserveLength();
     const length = sizeLeaderKey(m.leader);
@@ -642,6 +656,7 @@ function assignResignResponse(m: ResignResponse, init: Partial<ResignResponse>):
 
 export function sizeResignResponse(m: ResignResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('ResignResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
@@ -723,14 +738,16 @@ function assignProclaimRequest(m: ProclaimRequest, init: Partial<ProclaimRequest
 
 export function sizeProclaimRequest(m: ProclaimRequest): number {
   let n = 0;
+  if (m.leader !== undefined && !isMessage(m.leader)) throw wrongType('ProclaimRequest.leader', 'an object', m.leader);
   if (m.leader !== undefined) {
     const slot = reserveLength();
     const length = sizeLeaderKey(m.leader);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.value)) throw wrongType('ProclaimRequest.value', 'a string or Uint8Array', m.value);
   if (m.value.length !== 0) {
-    const length = m.value.length;
+    const length = bytesSize(m.value);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -821,6 +838,7 @@ function assignProclaimResponse(m: ProclaimResponse, init: Partial<ProclaimRespo
 
 export function sizeProclaimResponse(m: ProclaimResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('ProclaimResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);

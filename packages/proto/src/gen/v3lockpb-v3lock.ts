@@ -1,7 +1,8 @@
 // Generated from proto/v3lockpb/v3lock.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readInt64BigInt, readLength, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { bigintSize, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bigintSize, bytesSize, lengths, reserveLength, varintSize, writeBigint, writeBytes, writeVarint } from '../runtime/writer.ts';
 import { ResponseHeader, emptyResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from './etcdserverpb-header.ts';
 
 export interface LockRequest {
@@ -23,10 +24,12 @@ function assignLockRequest(m: LockRequest, init: Partial<LockRequest>): void {
 
 export function sizeLockRequest(m: LockRequest): number {
   let n = 0;
+  if (!isBytes(m.name)) throw wrongType('LockRequest.name', 'a string or Uint8Array', m.name);
   if (m.name.length !== 0) {
-    const length = m.name.length;
+    const length = bytesSize(m.name);
     n += 1 + varintSize(length) + length;
   }
+  if (typeof m.lease !== 'bigint') throw wrongType('LockRequest.lease', 'a bigint', m.lease);
   if (m.lease !== 0n) {
     n += 1 + bigintSize(m.lease);
   }
@@ -118,14 +121,16 @@ function assignLockResponse(m: LockResponse, init: Partial<LockResponse>): void 
 
 export function sizeLockResponse(m: LockResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('LockResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!isBytes(m.key)) throw wrongType('LockResponse.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -216,8 +221,9 @@ function assignUnlockRequest(m: UnlockRequest, init: Partial<UnlockRequest>): vo
 
 export function sizeUnlockRequest(m: UnlockRequest): number {
   let n = 0;
+  if (!isBytes(m.key)) throw wrongType('UnlockRequest.key', 'a string or Uint8Array', m.key);
   if (m.key.length !== 0) {
-    const length = m.key.length;
+    const length = bytesSize(m.key);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -289,6 +295,7 @@ function assignUnlockResponse(m: UnlockResponse, init: Partial<UnlockResponse>):
 
 export function sizeUnlockResponse(m: UnlockResponse): number {
   let n = 0;
+  if (m.header !== undefined && !isMessage(m.header)) throw wrongType('UnlockResponse.header', 'an object', m.header);
   if (m.header !== undefined) {
     const slot = reserveLength();
     const length = sizeResponseHeader(m.header);

@@ -1,7 +1,8 @@
 // Generated from proto/walpb/record.proto by scripts/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readInt64Number, readLength, readTag, readUint32, readUint64Number, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
-import { int64Size, lengths, reserveLength, varintSize, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
+import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';
+import { bytesSize, int64Size, lengths, reserveLength, varintSize, writeBytes, writeInt64, writeVarint } from '../runtime/writer.ts';
 import { ConfState, emptyConfState, readConfState, sizeConfState, writeConfState } from './raftpb-raft.ts';
 
 export interface WalRecord {
@@ -26,14 +27,17 @@ function assignWalRecord(m: WalRecord, init: Partial<WalRecord>): void {
 
 export function sizeWalRecord(m: WalRecord): number {
   let n = 0;
+  if (typeof m.type !== 'number') throw wrongType('WalRecord.type', 'a number', m.type);
   {
     n += 1 + int64Size(m.type);
   }
+  if (typeof m.crc !== 'number') throw wrongType('WalRecord.crc', 'a number', m.crc);
   {
     n += 1 + varintSize(m.crc);
   }
+  if (!isBytes(m.data)) throw wrongType('WalRecord.data', 'a string or Uint8Array', m.data);
   if (m.data.length !== 0) {
-    const length = m.data.length;
+    const length = bytesSize(m.data);
     n += 1 + varintSize(length) + length;
   }
   return n;
@@ -143,12 +147,15 @@ function assignWalSnapshot(m: WalSnapshot, init: Partial<WalSnapshot>): void {
 
 export function sizeWalSnapshot(m: WalSnapshot): number {
   let n = 0;
+  if (typeof m.index !== 'number') throw wrongType('WalSnapshot.index', 'a number', m.index);
   {
     n += 1 + varintSize(m.index);
   }
+  if (typeof m.term !== 'number') throw wrongType('WalSnapshot.term', 'a number', m.term);
   {
     n += 1 + varintSize(m.term);
   }
+  if (m.confState !== undefined && !isMessage(m.confState)) throw wrongType('WalSnapshot.confState', 'an object', m.confState);
   if (m.confState !== undefined) {
     const slot = reserveLength();
     const length = sizeConfState(m.confState);

@@ -1,6 +1,7 @@
 /** What is known at run time about a message: its codec and the description of its fields. */
 import { MAX_DECODE_DEPTH } from '../limits.ts';
 import { DecodeError } from './decode-error.ts';
+import { isMessage, wrongType } from './type-checks.ts';
 import { lengths, type Writer } from './writer.ts';
 
 /** How a field's values look on the wire and in TypeScript. */
@@ -70,6 +71,17 @@ export interface MessageCodec<T> {
   readonly fields: () => readonly FieldInfo[];
 }
 
+/** A message as a caller writes it: at every depth, fields are optional and bytes may be strings. */
+export type MessageInit<T> = { readonly [Name in keyof T]?: FieldInit<T[Name]> | undefined };
+
+type FieldInit<T> = T extends Uint8Array
+  ? Uint8Array | string
+  : T extends readonly (infer Item)[]
+    ? readonly FieldInit<Item>[]
+    : T extends object
+      ? MessageInit<T>
+      : T;
+
 /** Codec and description of one message. */
 export class MessageType<T> {
   readonly typeName: string;
@@ -94,13 +106,21 @@ export class MessageType<T> {
     return message;
   }
 
+  /** Like `create`, but also completes nested messages and converts strings. Throws a TypeError that names the field. */
+  from(init: MessageInit<T> = {}): T {
+    if (!isMessage(init)) throw wrongType(this.typeName, 'an object', init);
+    const message = complete(this, init as MessageValue) as T;
+    this.encodedSize(message);
+    return message;
+  }
+
   /** Bytes the message takes encoded. */
   encodedSize(message: T): number {
     lengths.next = 0;
     return this.#codec.size(message);
   }
 
-  /** The encoded message in a buffer of its own. Throws RangeError for a number outside ±2^53. */
+  /** The encoded message in a buffer of its own. Throws TypeError for a wrong type, RangeError beyond ±2^53. */
   encode(message: T): Buffer {
     lengths.next = 0;
     const bytes = Buffer.allocUnsafe(this.#codec.size(message));
@@ -138,6 +158,26 @@ export class MessageType<T> {
     this.#codec.read(message, bytes, start, end, MAX_DECODE_DEPTH - maxDepth);
     return message;
   }
+}
+
+/** Values of a wrong type are passed through, for the sizing pass to reject. */
+function complete(type: AnyMessageType, init: MessageValue): MessageValue {
+  const message = type.create() as MessageValue;
+  for (const field of type.fields) {
+    const value = init[field.property];
+    if (value === undefined) continue;
+    message[field.property] = Array.isArray(value)
+      ? value.map((item) => completeField(field, item))
+      : completeField(field, value);
+  }
+  return message;
+}
+
+function completeField(field: FieldInfo, value: unknown): unknown {
+  if (field.kind === 'bytes' && typeof value === 'string') return Buffer.from(value, 'utf8');
+  return field.message !== undefined && isMessage(value)
+    ? complete(field.message(), value as MessageValue)
+    : value;
 }
 
 const REPEATED = 1;

@@ -79,6 +79,11 @@ export function stringSize(text: string): number {
   return length;
 }
 
+/** Length of a bytes field's content; a string counts as UTF-8. */
+export function bytesSize(value: Uint8Array | string): number {
+  return typeof value === 'string' ? Buffer.byteLength(value, 'utf8') : value.length;
+}
+
 function utf8Size(text: string): number {
   const length = text.length;
   if (length > SHORT_STRING_BYTES) return Buffer.byteLength(text, 'utf8');
@@ -147,7 +152,8 @@ export function writeRaw(bytes: Uint8Array, start: number, value: Uint8Array): n
 }
 
 /** Writes the length and content of a bytes field (its tag is written by the caller). */
-export function writeBytes(bytes: Uint8Array, start: number, value: Uint8Array): number {
+export function writeBytes(bytes: Uint8Array, start: number, content: Uint8Array | string): number {
+  const value = typeof content === 'string' ? Buffer.from(content, 'utf8') : content;
   const length = value.length;
   if (length < 0x80) {
     bytes[start] = length;
