@@ -1,8 +1,9 @@
-// What campaigns have had: one line of JSON for each portion that was passed, with the code that passed it.
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+// The local, untracked ledger of campaigns: one JSON line per passed portion, with a hash of the code that it ran.
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const RECORDS = fileURLToPath(new URL('../../campaigns.jsonl', import.meta.url));
+const RECORDS = fileURLToPath(new URL('../../../.cache/campaigns.jsonl', import.meta.url));
 
 export interface PortionRecord {
   readonly campaign: string;
@@ -22,6 +23,7 @@ export function readRecords(): PortionRecord[] {
 }
 
 export function appendRecord(record: PortionRecord): void {
+  mkdirSync(dirname(RECORDS), { recursive: true });
   appendFileSync(RECORDS, `${JSON.stringify(record)}\n`);
 }
 

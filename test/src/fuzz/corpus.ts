@@ -1,25 +1,29 @@
-// Kept inputs: one file each, named by its content, so that the same input is never kept twice.
+// Saved fuzz inputs. corpus/TARGET.base64 holds one input per line; regressions/TARGET/ holds those that once failed.
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const CORPUS = fileURLToPath(new URL('../../fuzz/corpus', import.meta.url));
+const REGRESSIONS = fileURLToPath(new URL('../../fuzz/regressions', import.meta.url));
 
-/** Of each target: generators find the rest anew. */
+/** Per target; the generators rediscover the rest. */
 const MOST_KEPT = 64;
 
 function fileName(input: Uint8Array): string {
   return createHash('sha256').update(input).digest('hex').slice(0, 16);
 }
 
-/** The kept inputs of a target, in an order that stays. */
+/** A target's corpus and regressions, in a stable order. */
 export function readCorpus(target: string): Buffer[] {
-  const directory = join(CORPUS, target);
-  if (!existsSync(directory)) return [];
-  return readdirSync(directory)
-    .sort()
-    .map((name) => readFileSync(join(directory, name)));
+  const packed = join(CORPUS, `${target}.base64`);
+  const lines = existsSync(packed) ? readFileSync(packed, 'utf8').split('\n').slice(0, -1) : [];
+  const directory = join(REGRESSIONS, target);
+  const names = existsSync(directory) ? readdirSync(directory).sort() : [];
+  return [
+    ...lines.map((line) => Buffer.from(line, 'base64')),
+    ...names.map((name) => readFileSync(join(directory, name))),
+  ];
 }
 
 /** An input, and the blocks of code that run with it. */
@@ -42,12 +46,10 @@ export function covering(reaches: readonly Reach[], most = MOST_KEPT): Buffer[] 
   return kept;
 }
 
-/** Replaces what was found by coverage; inputs that once failed (named `bug-…`) stay. */
+/** Replaces a target's corpus. Its regressions stay. */
 export function writeCorpus(target: string, inputs: readonly Uint8Array[]): void {
-  const directory = join(CORPUS, target);
-  mkdirSync(directory, { recursive: true });
-  for (const name of readdirSync(directory)) if (!name.startsWith('bug-')) rmSync(join(directory, name));
-  for (const input of inputs) writeFileSync(join(directory, fileName(input)), input);
+  const lines = new Set(inputs.map((input) => `${Buffer.from(input).toString('base64')}\n`));
+  writeFileSync(join(CORPUS, `${target}.base64`), [...lines].sort().join(''));
 }
 
 /** Writes down a failing input and what it did, outside of the corpus; returns where. */
