@@ -1,13 +1,23 @@
 // What `npm start` and `npm test` do before anything else: install and build, if the tree needs it.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
+/** Every file below a directory; none if it does not exist. */
+export function filesUnder(directory) {
+  if (!existsSync(directory)) return [];
+  return readdirSync(directory, { withFileTypes: true, recursive: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name));
+}
+
 function run(command, args) {
-  const result = spawnSync(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
+  // Standard output belongs to the caller, such as `npm pack --json`. On Windows npm is a batch file.
+  const shell = command === 'npm' && process.platform === 'win32';
+  const result = spawnSync(command, args, { cwd: root, shell, stdio: ['ignore', 2, 2] });
   if (result.error) throw result.error;
   if (result.status !== 0) {
     console.error(`quorate: \`${command} ${args.join(' ')}\` failed`);
@@ -34,10 +44,13 @@ function isInstalled() {
   );
 }
 
+/** These override what an outer npm (`install -g`, `pack --dry-run`) passes on, and keep `prepare` from recursing. */
+const INSTALL_FLAGS = ['--ignore-scripts', '--include=dev', '--no-global', '--no-dry-run', '--prefix=.'];
+
 /** Installs the dependencies and builds everything, skipping what is up to date. */
 export function setUp() {
   requireNode();
-  if (!isInstalled()) run('npm', ['ci', '--no-audit', '--no-fund']);
+  if (!isInstalled()) run('npm', ['ci', ...INSTALL_FLAGS]);
   run(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b']);
   run(process.execPath, [join(root, 'scripts', 'prune.mjs')]);
   run(process.execPath, [join(root, 'scripts', 'bundle.mjs')]);

@@ -1,12 +1,11 @@
 // `npm start`: installs and builds where needed, then becomes a member; arguments are etcd's flags.
 import { spawn } from 'node:child_process';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { root, setUp } from './setup.mjs';
 
 setUp();
-const member = spawn(join(root, 'bin', 'etcd'), process.argv.slice(2), {
+const member = spawn(process.execPath, [join(root, 'bin', 'etcd'), ...process.argv.slice(2)], {
   stdio: 'inherit',
-  env: { ...process.env, PATH: `${dirname(process.execPath)}${delimiter}${process.env.PATH}` },
 });
 let asked = false;
 for (const signal of ['SIGINT', 'SIGTERM']) {

@@ -1,12 +1,14 @@
-// `npm test`: installs and builds where needed, checks format, lint and imports, then runs every test.
-// `npm test -- PATTERN …` runs only the test files whose path contains one of the patterns.
+// `npm test`: installs and builds where needed, checks format, lint and imports, then runs the quick tests.
+// `npm run test:full` adds the files named *.long.test.ts.
+// `npm test -- PATTERN …` runs only the test files, quick or long, whose path contains one of the patterns.
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { root, setUp } from './setup.mjs';
+import { filesUnder, root, setUp } from './setup.mjs';
 
 setUp();
-const patterns = process.argv.slice(2);
+const patterns = process.argv.slice(2).filter((argument) => argument !== '--full');
+const withLongTests = process.argv.length > 2;
 
 /** Runs one check; a failed one makes the whole run fail, and the others still run. */
 function step(args) {
@@ -19,19 +21,19 @@ if (patterns.length === 0) {
   step([join('scripts', 'check-imports.mjs')]);
 }
 
-function testFiles(directory) {
-  return readdirSync(directory, { withFileTypes: true, recursive: true })
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.test.js'))
-    .map((entry) => relative(root, join(entry.parentPath ?? entry.path, entry.name)));
-}
-
 const projects = [...readdirSync(join(root, 'packages')).map((name) => join('packages', name)), 'test'];
 const files = projects
-  .flatMap((project) => testFiles(join(root, project, 'dist')))
+  .flatMap((project) => filesUnder(join(root, project, 'dist')))
+  .map((file) => relative(root, file))
+  .filter((file) => file.endsWith('.test.js') && (withLongTests || !file.endsWith('.long.test.js')))
   .filter((file) => patterns.length === 0 || patterns.some((pattern) => file.includes(pattern)))
   .sort();
 if (files.length === 0) {
   console.error('no test file matches');
   process.exit(1);
 }
-step(['--test', '--test-concurrency=2', ...files]);
+process.env.TEST_TIMEOUT_SECONDS ??= '300';
+// The guard's timer cannot fire in a blocked event loop; the runner's own, slightly later, can.
+const timeoutMs = (Number(process.env.TEST_TIMEOUT_SECONDS) + 10) * 1000;
+const guard = `--require=${join(root, 'scripts', 'test-guard.cjs')}`;
+step([guard, '--test', '--test-concurrency=2', `--test-timeout=${timeoutMs}`, ...files]);

@@ -1,7 +1,7 @@
 // Runs the same commands with Go's etcdctl and with ours, each against a fresh server on the same ports, and
 // compares standard output, exit codes and error lines.
 //
-//   node packages/ctl/scripts/compare.mjs [--server /usr/bin/etcd] [--port 22100] [--api 2] [--ours "node dist/etcdctl.mjs"] [-v]
+//   node packages/ctl/scripts/compare.mjs [--server /usr/bin/etcd] [--port 22100] [--api 2] [--ours "node dist/etcdctl.js"] [-v]
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -15,7 +15,7 @@ const { values: options } = parseArgs({
   options: {
     server: { type: 'string', default: '/usr/bin/etcd' },
     theirs: { type: 'string', default: '/usr/bin/etcdctl' },
-    ours: { type: 'string', default: `${process.execPath} ${join(root, 'dist', 'etcdctl.mjs')}` },
+    ours: { type: 'string', default: `${process.execPath} ${join(root, 'dist', 'etcdctl.js')}` },
     api: { type: 'string', default: '3' },
     port: { type: 'string', default: '22100' },
     verbose: { type: 'boolean', short: 'v', default: false },

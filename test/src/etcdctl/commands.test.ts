@@ -14,6 +14,7 @@ import {
   startMember,
   temporaryDirectory,
 } from '../harness/process.ts';
+import { noTerminal, onTerminal } from '../harness/terminal.ts';
 
 const directory = temporaryDirectory();
 let member: MemberProcess;
@@ -48,14 +49,17 @@ test('a command of lock that a signal ended is told as such', async () => {
   assert.deepEqual([killed.code, killed.stderr], [1, 'Error: signal: SIGTERM\n']);
 });
 
-test('under nohup, hangups end neither etcdctl nor the command that it runs', async () => {
+test('under nohup, hangups end neither etcdctl nor the command that it runs', {
+  skip: noTerminal,
+}, async () => {
   const hangUp = ['lock', 'hangup', '--', 'sh', '-c', 'kill -HUP $PPID; kill -HUP $$; echo alive'];
   const args = [command('etcdctl'), `--endpoints=${url()}`, ...hangUp];
   const env = { ETCDCTL_API: '3' };
-  const kept = await runCommand('nohup', args, { env });
-  assert.deepEqual([kept.code, kept.stdout], [0, 'alive\n']);
-  const ended = await runCommand('env', args, { env });
-  assert.deepEqual([ended.code, ended.stdout], [-1, '']);
+  const nohup = ['sh', '-c', 'said=$(nohup "$@" </dev/null 2>&1) && printf %s "$said"', '-', ...args];
+  const kept = await runCommand('script', onTerminal(nohup), { env });
+  assert.deepEqual([kept.code, kept.stdout], [0, 'alive']);
+  const ended = await runCommand('script', onTerminal(args), { env });
+  assert.deepEqual([ended.code, ended.stdout], [129, '']);
 });
 
 test('a list of endpoints may end in a comma, but not be empty', async () => {

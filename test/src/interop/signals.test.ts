@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freePort, isHealthy, startMember, temporaryDirectory } from '../harness/process.ts';
+import { runCommand } from '../conformance/run-command.ts';
+import { command, freePort, isHealthy, startMember, temporaryDirectory } from '../harness/process.ts';
+import { noTerminal, onTerminal } from '../harness/terminal.ts';
 
 test('a member goes on after signals that mean nothing to etcd, and opens no debugger', async () => {
   const directory = temporaryDirectory();
@@ -24,23 +26,34 @@ test('a member goes on after signals that mean nothing to etcd, and opens no deb
   }
 });
 
-test('a member that was started under nohup outlives its terminal, another one does not', async () => {
-  for (const launcher of [['nohup'], ['env']] as const) {
-    const directory = temporaryDirectory();
-    const member = await startMember({
-      dataDir: directory.path,
-      clientPort: await freePort(),
-      peerPort: await freePort(),
-      launcher,
-    });
-    try {
-      process.kill(member.pid, 'SIGHUP');
-      const healthy = await isHealthy(member.clientPort);
-      assert.equal(healthy, launcher[0] === 'nohup');
-    } finally {
-      const end = await member.end('SIGTERM');
-      directory.dispose();
-      assert.equal(end, launcher[0] === 'nohup' ? 'SIGTERM' : 'SIGHUP');
-    }
+test('a member that was started under nohup survives a hangup', async () => {
+  const directory = temporaryDirectory();
+  const member = await startMember({
+    dataDir: directory.path,
+    clientPort: await freePort(),
+    peerPort: await freePort(),
+    launcher: ['nohup'],
+  });
+  try {
+    process.kill(member.pid, 'SIGHUP');
+    assert.ok(await isHealthy(member.clientPort));
+  } finally {
+    const end = await member.end('SIGTERM');
+    directory.dispose();
+    assert.equal(end, 'SIGTERM');
   }
+});
+
+test('a member on a terminal exits on a hangup', { skip: noTerminal }, async (t) => {
+  const directory = temporaryDirectory();
+  t.after(directory.dispose);
+  const url = `http://127.0.0.1:${await freePort()}`;
+  const env = {
+    ETCD_LISTEN_CLIENT_URLS: url,
+    ETCD_ADVERTISE_CLIENT_URLS: url,
+    ETCD_LISTEN_PEER_URLS: `http://127.0.0.1:${await freePort()}`,
+  };
+  const script = '"$0" & until [ -d default.etcd ]; do sleep 0.1; done; kill -HUP $!; wait $!';
+  const args = onTerminal(['sh', '-c', script, command('etcd')]);
+  assert.equal((await runCommand('script', args, { env, cwd: directory.path })).code, 129);
 });

@@ -1,0 +1,18 @@
+// Preloaded into each test file's process: fails a file that runs past TEST_TIMEOUT_SECONDS, and kills the child
+// processes that it leaves behind, so that a failed test can neither hang the run nor leak members.
+'use strict';
+const { subscribe } = require('node:diagnostics_channel');
+const { isMainThread } = require('node:worker_threads');
+
+if (isMainThread && process.env.NODE_TEST_CONTEXT !== undefined) {
+  const children = [];
+  subscribe('child_process', (message) => children.push(message.process));
+  process.on('exit', () => {
+    for (const child of children) if (child.pid !== undefined) child.kill('SIGKILL');
+  });
+  const seconds = Number(process.env.TEST_TIMEOUT_SECONDS);
+  setTimeout(() => {
+    console.error(`timed out after ${seconds} s; still open: ${process.getActiveResourcesInfo().join(', ')}`);
+    process.exit(1);
+  }, seconds * 1000).unref();
+}
