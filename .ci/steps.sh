@@ -1,0 +1,61 @@
+# The steps of .ci/run. Tools are built into .cache/tools, where later runs of single steps find them.
+tools=$PWD/.cache/tools
+export H2SPEC=$tools/h2spec
+export QUORATE_NEWER_GO_ETCD=${QUORATE_NEWER_GO_ETCD:-$tools/etcd-newest}
+export PATH=$PATH:/usr/local/go/bin
+
+system_packages() {
+  local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
+    golang-1.19-go python3-etcd python3-etcd3 dnsmasq-base nghttp2-client wrk curl procps iproute2 nftables strace
+    libfaketime e2fsprogs gcc libc6-dev openssl chromium fonts-dejavu-core)
+  export DEBIAN_FRONTEND=noninteractive
+  for attempt in 1 2 3; do
+    dpkg -s "${packages[@]}" >/dev/null 2>&1 && break
+    apt-get update -qq && apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null || sleep $((attempt * 5))
+  done
+  dpkg-query -W -f '${Package} ${Version}\n' "${packages[@]}"
+}
+
+go_tools() {
+  export GOBIN=$tools GOTOOLCHAIN=local GOFLAGS='-modcacherw -buildvcs=false'
+  local h2spec=github.com/summerwind/h2spec/cmd/h2spec
+  go install $h2spec@v2.6.0+incompatible || go install $h2spec@latest
+  go build -C test/peers/go -o "$tools/etcd-newest" .
+}
+
+quick_tests() { npm test; }
+
+long_tests() { npm run test:full -- .long.test; }
+
+kills() { KILL_CYCLES=100 TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
+
+simulation() {
+  nice -n 19 npm run --silent simulate -- --seeds 300
+  nice -n 19 npm run --silent simulate -- --no-build --mutations
+}
+
+robustness() {
+  npm run --silent robustness -- --minutes 1 --members 3
+  npm run --silent robustness -- --minutes 0.5 --members 5 --network loopback
+  npm run --silent robustness -- --minutes 0.25 --members 3 --go 2
+  npm run --silent robustness -- --minutes 0.25 --members 3 --go 1
+  npm run --silent robustness -- --minutes 0.25 --members 3 --go 1 --newer-go
+}
+
+transcripts() {
+  local directory=${RAFT_TRANSCRIPTS:-../shared/conformance/raft}
+  if [ -d "$directory" ]; then
+    npm run --silent transcripts -- "$directory" | tail -n 5
+  else
+    echo 'skipped: set RAFT_TRANSCRIPTS to a checkout of etcd-io/raft'
+  fi
+}
+
+conformance() {
+  npm ci --prefix test/peers/node --no-audit --no-fund
+  npm run --silent conformance
+}
+
+etcd_suites() { npm run --silent conformance -- etcd37 --only '^common/TestAuth[A-Z]'; }
+
+package() { npm run --silent test:package; }
