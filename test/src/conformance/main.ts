@@ -2,11 +2,13 @@
 // `node test/dist/conformance/main.js [SUITE …]` with suites out of: etcdctl random clients http h2spec e2e.
 // The random requests are the same in every run, but for `random --seed S --requests N --rounds R`: N for each API, in R
 // rounds with a seed each, S being the first.
+// `etcd37 [--only REGEXP] [--tools go|quorate] [--jobs N]` runs etcd 3.7's suites; it is long and runs only when named.
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { startGoMember } from '../harness/go-member.ts';
 import { freePort, type MemberProcess, startMember, temporaryDirectory } from '../harness/process.ts';
 import { etcdE2e } from './etcd-e2e.ts';
+import { etcdSuites } from './etcd-suites.ts';
 import { foreignClients } from './foreign-clients.ts';
 import { h2spec } from './h2spec.ts';
 import { httpTools } from './http-tools.ts';
@@ -20,6 +22,9 @@ const { values: options, positionals: wanted } = parseArgs({
     seed: { type: 'string', default: '1' },
     requests: { type: 'string', default: '4000' },
     rounds: { type: 'string', default: '1' },
+    only: { type: 'string', default: '.' },
+    tools: { type: 'string', default: 'go' },
+    jobs: { type: 'string', default: '2' },
   },
 });
 const wants = (suite: string): boolean => wanted.length === 0 || wanted.includes(suite);
@@ -86,6 +91,10 @@ if (wants('h2spec')) {
   record(await withMember(({ clientPort }) => h2spec(clientPort), ['--max-concurrent-streams', '100']));
 }
 if (wants('e2e')) record(await etcdE2e('go'));
+if (wanted.includes('etcd37')) {
+  const tools = options.tools === 'go' ? 'go' : 'quorate';
+  record(await etcdSuites({ only: new RegExp(options.only), tools, jobs: Number(options.jobs) }));
+}
 
 const checks = results.flatMap((suite) => suite.checks);
 const failed = checks.filter(({ ok }) => !ok).length;

@@ -1,0 +1,25 @@
+// The tests of etcd 3.7's suites that are not run, by reason.
+const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
+  "opens the member's store as a bbolt file": [
+    'e2e/TestBreakConsistentIndexNewerThanSnapshot',
+    'e2e/TestCompactHashCheckDetectCorruption',
+    'e2e/TestCompactHashCheckDetectCorruptionWithFeatureGate',
+    'e2e/TestCtlV3DefragOffline',
+    'e2e/TestEtcdCorruptHash',
+    'e2e/TestEtctlutlMigrate',
+    'e2e/TestForceNewCluster_BackendConsistentIndexAheadOfWAL',
+    'e2e/TestForceNewCluster_MemberCount',
+    'e2e/TestHTTPLivezReadyzHandler',
+    'e2e/TestPeriodicCheckDetectsCorruption',
+  ],
+  'expects the v2 API to be removed': [
+    'e2e/TestV2DeprecationEnforceDefaultValue',
+    'e2e/TestV2DeprecationNotYet',
+  ],
+  'dials an outside address': ['e2e/TestCtlV3MemberAddAsLearnerWithOneMemberDown'],
+};
+
+/** Why the test `suite/TestName` is not run, or undefined. */
+export function exclusionOf(name: string): string | undefined {
+  return Object.entries(EXCLUDED).find(([, names]) => names.includes(name))?.[0];
+}

@@ -1,0 +1,105 @@
+// etcd 3.7's black-box suites, tests/e2e and tests/common, run on Quorate. Their ports are fixed, so each test runs in
+// a network namespace of its own that has only loopback.
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isolated, noIsolation } from '../harness/isolation.ts';
+import { command, projectRoot, temporaryDirectory } from '../harness/process.ts';
+import { exclusionOf } from './etcd-suites-excluded.ts';
+import type { CheckResult, SuiteResult } from './report.ts';
+import { isInstalled, runCommand } from './run-command.ts';
+
+const MODULE = 'go.etcd.io/etcd/tests/v3';
+const SUITES = ['e2e', 'common'] as const;
+const TOOLS = ['etcdctl', 'etcdutl'] as const;
+const BINARIES = process.env['QUORATE_ETCD_SUITES'] ?? join(projectRoot, '.cache', 'etcd-suites');
+const LOGS = join(projectRoot, '.cache', 'etcd-suites-logs');
+const TEST_TIMEOUT_SECONDS = 300;
+
+export interface EtcdSuiteOptions {
+  /** Selects tests by `suite/TestName`. */
+  readonly only: RegExp;
+  /** Whose etcdctl and etcdutl the tests run. */
+  readonly tools: 'go' | 'quorate';
+  readonly jobs: number;
+}
+
+function go(...args: string[]): string {
+  return execFileSync('go', args, {
+    cwd: join(projectRoot, 'test', 'peers', 'go-suites'),
+    env: { ...process.env, GOTOOLCHAIN: 'local', GOFLAGS: '-modcacherw -buildvcs=false' },
+    encoding: 'utf8',
+  });
+}
+
+function buildMissing(): void {
+  const build = (name: string, verb: readonly string[], target: string): void => {
+    const flags = '-ldflags=-s -X go.etcd.io/etcd/api/v3/version.Version=3.7.0';
+    if (!existsSync(join(BINARIES, name))) go(...verb, flags, '-o', join(BINARIES, name), target);
+  };
+  for (const suite of SUITES) build(suite, ['test', '-c', '-vet=off', '-tags=e2e'], `${MODULE}/${suite}`);
+  for (const tool of TOOLS) build(tool, ['build'], `go.etcd.io/etcd/${tool}/v3`);
+}
+
+/** Creates the folders that the tests find relative to their working directory, `tests/NAME`. */
+function layOut(root: string, tools: EtcdSuiteOptions['tools']): void {
+  for (const name of ['bin', 'tests']) mkdirSync(join(root, name));
+  const { Dir } = JSON.parse(go('mod', 'download', '-json', MODULE)) as { Dir: string };
+  symlinkSync(join(Dir, 'fixtures'), join(root, 'tests', 'fixtures'));
+  symlinkSync(command('etcd'), join(root, 'bin', 'etcd'));
+  for (const tool of TOOLS) {
+    symlinkSync(tools === 'go' ? join(BINARIES, tool) : command(tool), join(root, 'bin', tool));
+  }
+}
+
+/** @returns undefined if the test skipped itself */
+async function runTest(root: string, name: string): Promise<CheckResult | undefined> {
+  const [suite, test] = name.split('/') as [string, string];
+  const cwd = join(root, 'tests', `${suite}-${test}`);
+  mkdirSync(cwd);
+  const flags = ['-test.v', `-test.run=^${test}$`, `-test.timeout=${TEST_TIMEOUT_SECONDS}s`];
+  const startedMs = performance.now();
+  const { code, stdout, stderr } = await runCommand(...isolated(join(BINARIES, suite), flags), {
+    cwd,
+    timeoutMs: (TEST_TIMEOUT_SECONDS + 10) * 1000,
+  });
+  const log = join(LOGS, `${suite}-${test}.log`);
+  writeFileSync(log, stdout + stderr);
+  const ok = code === 0 && stdout.includes(`--- PASS: ${test} `);
+  const skipped = code === 0 && stdout.includes(`--- SKIP: ${test} `);
+  const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
+  console.log(`${skipped ? 'skip' : ok ? 'pass' : 'FAIL'} ${name} ${seconds} s`);
+  return skipped ? undefined : { name, ok, detail: `see ${log}` };
+}
+
+/** Builds the suites where needed, and runs the selected tests that are not excluded. */
+export async function etcdSuites({ only, tools, jobs }: EtcdSuiteOptions): Promise<SuiteResult> {
+  const title = `etcd 3.7's suites, ${tools === 'go' ? "Go's" : "Quorate's"} etcdctl`;
+  const skipped = isInstalled('go') ? noIsolation : 'Go is not installed';
+  if (skipped !== false) return { suite: title, checks: [], skipped };
+  buildMissing();
+  mkdirSync(LOGS, { recursive: true });
+  const directory = temporaryDirectory();
+  try {
+    layOut(directory.path, tools);
+    const queue = SUITES.flatMap((suite) => {
+      const listed = execFileSync(join(BINARIES, suite), ['-test.list=.'], { encoding: 'utf8' });
+      return (listed.match(/^Test\w+/gm) ?? []).map((test) => `${suite}/${test}`);
+    })
+      .filter((name) => only.test(name))
+      .values();
+    const checks: CheckResult[] = [];
+    const work = async (): Promise<void> => {
+      for (const name of queue) {
+        const reason = exclusionOf(name);
+        if (reason !== undefined) console.log(`excluded ${name}: ${reason}`);
+        const result = reason === undefined ? await runTest(directory.path, name) : undefined;
+        if (result !== undefined) checks.push(result);
+      }
+    };
+    await Promise.all(Array.from({ length: jobs }, work));
+    return { suite: title, checks };
+  } finally {
+    directory.dispose();
+  }
+}

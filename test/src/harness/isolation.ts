@@ -1,0 +1,15 @@
+// Runs a command with a private loopback network, so that it can use fixed ports, and a private process tree, so
+// that whatever it starts dies with it.
+import { spawnSync } from 'node:child_process';
+
+/** The file and arguments that run a command in isolation. */
+export function isolated(file: string, args: readonly string[]): [file: string, args: string[]] {
+  const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
+  const namespaces = [...user, '--net', '--pid', '--mount-proc', '--kill-child'];
+  // The shell stays as pid 1, for which signals behave differently.
+  return ['unshare', [...namespaces, 'sh', '-c', 'ip link set lo up && "$@"; exit', '-', file, ...args]];
+}
+
+/** Why `isolated` cannot be used here, or false. */
+export const noIsolation: string | false =
+  spawnSync(...isolated('true', [])).status === 0 ? false : 'needs Linux namespaces, unshare and ip';
