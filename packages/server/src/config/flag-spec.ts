@@ -12,9 +12,8 @@ export type FlagKind =
   | { readonly type: 'choice'; readonly choices: readonly string[] };
 
 /**
- * What this release does with a flag: `works`; `noop` accepts it because the thing it tunes does not exist here;
- * `planned` refuses any value but the default, since ignoring it would break a promise; `ignored` is one that
- * etcd itself only warns about.
+ * `noop`: accepted with a warning; its help text says why it has no effect. `planned`: only the default is accepted,
+ * because ignoring another value would be unsafe. `ignored`: obsolete in etcd too.
  */
 export type FlagStatus = 'works' | 'noop' | 'planned' | 'ignored';
 
@@ -29,9 +28,15 @@ export interface FlagSpec {
   readonly status: FlagStatus;
   /** Other spellings, mostly the `experimental-` ones of earlier etcd releases. */
   readonly aliases: readonly string[];
+  /** The value never appears in a log or an error message. */
+  readonly secret: boolean;
 }
 
-type Options = Partial<Pick<FlagSpec, 'status' | 'aliases'>>;
+type Options = Partial<Pick<FlagSpec, 'status' | 'aliases' | 'secret'>>;
+
+export const noop: Options = { status: 'noop' };
+export const planned: Options = { status: 'planned' };
+export const secret: Options = { secret: true };
 
 /** Builds the rows of one section. */
 export function section(title: string) {
@@ -43,6 +48,7 @@ export function section(title: string) {
     help,
     status: options.status ?? 'works',
     aliases: options.aliases ?? [],
+    secret: options.secret ?? false,
   });
   return {
     text: (name: string, fallback: string, help: string, options: Options = {}) =>

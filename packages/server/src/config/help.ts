@@ -13,10 +13,10 @@ export const usage = `Usage:
     Show the version of etcd.
 
   etcd -h | --help
-    Show the help information about etcd.
+    Show this help.
 
-  etcd --config-file
-    Path to the server configuration file. If it is given, flags and environment variables are ignored.
+  etcd --config-file FILE
+    Read the settings from a YAML or JSON file. Other flags and ETCD_* variables are then ignored.
 `;
 
 function sections(): Map<string, FlagSpec[]> {
@@ -34,8 +34,9 @@ function defaultOf(spec: FlagSpec): string {
   return spec.name === 'data-dir' ? '${name}.etcd' : spec.fallback;
 }
 
-function remark(spec: FlagSpec): string {
-  return spec.status === 'planned' ? ' [not supported by this release]' : '';
+function description({ status, help }: FlagSpec): string {
+  if (status === 'noop') return `Has no effect. ${help}`;
+  return status === 'planned' ? `${help} [not supported by this release]` : help;
 }
 
 /** The whole help text. */
@@ -44,7 +45,7 @@ export function helpText(): string {
   for (const [title, rows] of sections()) {
     parts.push(`\n${title}:\n`);
     for (const spec of rows) {
-      parts.push(`  --${spec.name} '${defaultOf(spec)}'\n    ${spec.help}${remark(spec)}\n`);
+      parts.push(`  --${spec.name} '${defaultOf(spec)}'\n    ${description(spec)}\n`);
     }
   }
   return parts.join('');
@@ -56,8 +57,8 @@ export function flagsPage(): string {
   const lines = [
     '# Settings',
     '',
-    'Made from the flag table by `npm run generate`. Each flag can also be set by its variable or, under its own',
-    'name, in the file given by `--config-file`.',
+    'Generated from the flag table by `npm run generate`. Each flag can also be set by its environment variable, or by',
+    'its name in the file given to `--config-file`.',
   ];
   for (const [title, rows] of sections()) {
     lines.push('', `## ${title}`, '', '| flag | default | variable | meaning |', '|---|---|---|---|');
@@ -66,7 +67,7 @@ export function flagsPage(): string {
       const aliases =
         spec.aliases.length === 0 ? '' : ` (also ${spec.aliases.map((name) => `\`--${name}\``).join(', ')})`;
       lines.push(
-        `| \`--${spec.name}\` | ${fallback} | \`${variableOf(spec.name)}\` | ${cell(spec.help + remark(spec))}${aliases} |`,
+        `| \`--${spec.name}\` | ${fallback} | \`${variableOf(spec.name)}\` | ${cell(description(spec))}${aliases} |`,
       );
     }
   }

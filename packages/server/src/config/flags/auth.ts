@@ -1,0 +1,15 @@
+// Flags for authentication.
+import { type FlagSpec, planned, section } from '../flag-spec.ts';
+
+const flag = section('Auth');
+
+export const authFlags: readonly FlagSpec[] = [
+  flag.text(
+    'auth-token',
+    'simple',
+    "Type of v3 authentication tokens: 'simple', or 'jwt' followed by options.",
+    planned,
+  ),
+  flag.int('bcrypt-cost', 10, 'bcrypt cost factor for password hashes.', { min: 0 }),
+  flag.int('auth-token-ttl', 300, 'Time after which an unused simple token expires, in seconds.', { min: 0 }),
+];

@@ -1,0 +1,63 @@
+// Flags for a single member: storage, timing, listeners and request limits.
+import { type FlagSpec, noop, planned, section } from '../flag-spec.ts';
+
+const flag = section('Member');
+
+export const memberFlags: readonly FlagSpec[] = [
+  flag.text('name', 'default', 'Human-readable name for this member.'),
+  flag.text('data-dir', '', 'Path to the data directory.'),
+  flag.text('wal-dir', '', 'Path to a dedicated directory for the write-ahead log.'),
+  flag.int('snapshot-count', 100000, 'Number of applied entries that triggers a snapshot; 0 means 100000.', {
+    min: 0,
+  }),
+  flag.int('heartbeat-interval', 100, 'Heartbeat interval, in milliseconds.', { min: 1 }),
+  flag.int('election-timeout', 1000, 'Election timeout, in milliseconds.', { min: 1 }),
+  flag.bool('initial-election-tick-advance', true, 'Shorten the first election timeout after startup.'),
+  flag.urls('listen-peer-urls', 'http://localhost:2380', 'URLs to listen on for peer traffic.'),
+  flag.urls('listen-client-urls', 'http://localhost:2379', 'URLs to listen on for gRPC and HTTP clients.'),
+  flag.urls(
+    'listen-client-http-urls',
+    '',
+    'URLs to listen on for HTTP clients; --listen-client-urls then serves only gRPC.',
+  ),
+  flag.int('max-snapshots', 5, 'Number of snapshot files to keep; 0 keeps all.', { min: 0 }),
+  flag.int('max-wals', 5, 'Number of WAL files to keep; 0 keeps all.', { min: 0 }),
+  flag.int(
+    'quota-backend-bytes',
+    0,
+    'Database size that raises the NOSPACE alarm; 0 means 2 GiB, and a negative value disables the quota.',
+  ),
+  flag.duration('backend-batch-interval', '100ms', 'Maximum time between database commits; 0 means 100ms.'),
+  flag.int('backend-batch-limit', 10000, 'Maximum records per database commit; 0 means 10000.', { min: 0 }),
+  flag.choice('backend-bbolt-freelist-type', ['array', 'map'], 'map', 'Quorate does not use bbolt.', {
+    ...noop,
+    aliases: ['experimental-backend-bbolt-freelist-type'],
+  }),
+  flag.int('max-txn-ops', 128, 'Maximum number of operations in a transaction.', { min: 0 }),
+  flag.int('max-request-bytes', 1572864, 'Maximum size of a client request, in bytes.', { min: 1 }),
+  flag.int('max-concurrent-streams', 4294967295, 'Maximum concurrent streams per client connection.', {
+    min: 0,
+    max: 4294967295,
+  }),
+  flag.duration('grpc-keepalive-min-time', '5s', 'Minimum interval between keepalive pings from a client.'),
+  flag.duration('grpc-keepalive-interval', '2h', 'Interval between pings to idle clients; 0 disables them.'),
+  flag.duration(
+    'grpc-keepalive-timeout',
+    '20s',
+    'Close a connection that does not acknowledge a ping within this time; 0 disables the timeout.',
+  ),
+  flag.bool(
+    'socket-reuse-port',
+    false,
+    'Set SO_REUSEPORT on listeners. Needs Node.js 22.12 or later on Linux.',
+    planned,
+  ),
+  flag.bool('socket-reuse-address', false, 'Node.js always sets SO_REUSEADDR.', noop),
+  flag.duration('raft-read-timeout', '5s', 'Read timeout for peer connections; at least 5s.'),
+  flag.duration('raft-write-timeout', '5s', 'Write timeout for peer connections; at least 5s.'),
+  flag.bool('enable-grpc-gateway', true, 'Serve the JSON gateway of the v3 API.'),
+  flag.bool('memory-mlock', false, 'Node.js cannot lock memory; disable swap instead.', {
+    ...noop,
+    aliases: ['experimental-memory-mlock'],
+  }),
+];
