@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { crc32c } from './crc32c.ts';
@@ -25,4 +26,11 @@ test('equals the bitwise definition, whole and in two parts', () => {
       assert.equal(crc32c(bytes, crc32c(bytes, 0, 0, at), at), bitwise(bytes));
     }),
   );
+});
+
+test('a long input, which goes to the addon, has the CRC of its short pieces', () => {
+  const bytes = randomBytes(3_000_010).subarray(3);
+  let pieces = 0xfedcba98;
+  for (let at = 5; at < 3_000_005; at += 100) pieces = crc32c(bytes, pieces, at, at + 100);
+  assert.equal(crc32c(bytes, 0xfedcba98, 5, 3_000_005), pieces);
 });

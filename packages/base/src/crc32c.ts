@@ -1,4 +1,28 @@
-// CRC-32C (Castagnoli polynomial, reflected 0x82f63b78), slicing by eight.
+// CRC-32C (Castagnoli polynomial, reflected 0x82f63b78), slicing by eight. Long inputs go to the processor's CRC
+// instruction through `@node-rs/crc32`, where that is installed.
+import { createRequire } from 'node:module';
+
+type NativeCrc = (bytes: Uint8Array, initial: number) => number;
+
+/** Below this, calling the addon costs more than it saves. */
+const NATIVE_FROM_BYTES = 512;
+/** Loading the addon takes as long as the tables take for several MB, so it waits until this much has come. */
+const LOAD_AFTER_BYTES = 2 ** 20;
+
+let native: NativeCrc | undefined;
+let bytesUntilLoad = LOAD_AFTER_BYTES;
+
+function nativeFor(length: number): NativeCrc | undefined {
+  if (bytesUntilLoad <= 0) return native;
+  bytesUntilLoad -= length;
+  if (bytesUntilLoad > 0) return undefined;
+  try {
+    native = (createRequire(import.meta.url)('@node-rs/crc32') as { crc32c: NativeCrc }).crc32c;
+  } catch {
+    // There is no build for this platform; the tables give the same result.
+  }
+  return native;
+}
 
 const TABLES: readonly Int32Array[] = (() => {
   const first = new Int32Array(256);
@@ -36,6 +60,9 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
  * @returns an unsigned 32-bit number
  */
 export function crc32c(bytes: Uint8Array, initial = 0, start = 0, end = bytes.length): number {
+  const fast = end - start >= NATIVE_FROM_BYTES ? nativeFor(end - start) : undefined;
+  if (fast !== undefined)
+    return fast(new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start), initial >>> 0);
   let crc = ~initial;
   let at = start;
   for (const last = end - 8; at <= last; at += 8) {

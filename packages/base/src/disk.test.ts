@@ -1,7 +1,9 @@
 // The node file system behind the Disk interface.
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
+import { createServer } from 'node:net';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
@@ -112,6 +114,7 @@ test('directories are made, listed, renamed and removed', () => {
 test('a directory has one owner, in this process and among all; a killed owner leaves it free', () => {
   const lock = nodeDisk.lockDirectory(root);
   fails('ELOCKED', () => nodeDisk.lockDirectory(root));
+  if (process.platform === 'linux') assert.deepEqual(fs.readdirSync(root), [], 'the lock is not a file');
   const other = (body: string, ...wrap: string[]) => {
     const script = `import { nodeDisk } from ${JSON.stringify(import.meta.resolve('./disk-node.js'))};
       const lock = () => nodeDisk.lockDirectory(${JSON.stringify(root)});
@@ -123,7 +126,7 @@ test('a directory has one owner, in this process and among all; a killed owner l
   assert.match(other(attempt).stdout, /^ELOCKED .*in use by another process/);
   // Another network namespace is what another container on the same volume looks like.
   if (process.platform === 'linux' && spawnSync('unshare', ['-n', 'true']).status === 0) {
-    assert.match(other(attempt, 'unshare', '-n').stdout, /^ELOCKED .*another container/);
+    assert.match(other(attempt, 'unshare', '-n').stdout, /^ELOCKED .*in use by another process/);
     lock.release();
     const killed = other(`lock(); process.kill(process.pid, 'SIGKILL');`, 'unshare', '-n');
     assert.equal(killed.signal, 'SIGKILL', killed.stderr);
@@ -139,4 +142,20 @@ test('a directory has one owner, in this process and among all; a killed owner l
   const held = nodeDisk.lockDirectory(renamed);
   assert.match(other(attempt).stdout, /^taken/, 'the lock is of the directory, not of its parent');
   held.release();
+});
+
+test('a directory held by Quorate 0.1 is refused', {
+  skip: process.platform !== 'linux' && 'Linux only',
+}, () => {
+  const { dev, ino } = fs.statSync(root, { bigint: true });
+  const name = `\0quorate-dir-${dev}-${ino}`;
+  for (const path of [name, name.padEnd(107, '\0'), at('.lock-4026531840')]) {
+    const owner = createServer().listen({ path, exclusive: true });
+    try {
+      assert.throws(() => nodeDisk.lockDirectory(root), /in use by another process \(Quorate 0\.1\)/);
+    } finally {
+      owner.close();
+    }
+    nodeDisk.lockDirectory(root).release();
+  }
 });

@@ -76,6 +76,8 @@ export interface DiskSpace {
 export interface DiskLock {
   /** Gives the directory up; harmless when called again. */
   release(): void;
+  /** Extends the lock to a file that is about to become the last WAL segment. @throws DiskError */
+  addSegment?(path: string): void;
 }
 
 /** A file system. @throws DiskError from every method */

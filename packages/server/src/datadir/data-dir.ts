@@ -1,5 +1,13 @@
 // Where a member keeps its things, as etcd lays them out.
-import { type Disk, DiskError, FatalError, joinPath, makeDirectoryDurable, parentPath } from '@quorate/base';
+import {
+  type Disk,
+  DiskError,
+  type DiskLock,
+  FatalError,
+  joinPath,
+  makeDirectoryDurable,
+  parentPath,
+} from '@quorate/base';
 
 export interface DataPaths {
   readonly dataDir: string;
@@ -40,5 +48,23 @@ export function makeDataDirs(disk: Disk, paths: DataPaths): void {
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw new FatalError(`cannot access data directory: ${error.message}`, { cause: error });
+  }
+}
+
+/**
+ * Creates the data directory and locks its store and snapshots, before a start repairs or replaces any of them.
+ * The WAL's own lock does not cover these: two processes may be given different WAL directories.
+ * @throws FatalError when another process uses the data directory or the WAL
+ */
+export function lockDataDir(disk: Disk, paths: DataPaths): DiskLock {
+  makeDataDirs(disk, paths);
+  try {
+    // Go etcd and Quorate 0.1 lock only the WAL.
+    if (disk.stat(paths.walDir) !== undefined) disk.lockDirectory(paths.walDir).release();
+    return disk.lockDirectory(paths.snapDir);
+  } catch (cause) {
+    if (!(cause instanceof DiskError)) throw cause;
+    const what = cause.code === 'ELOCKED' ? 'the data directory is in use' : 'cannot lock the data directory';
+    throw new FatalError(`${what}: ${cause.message}`, { cause });
   }
 }

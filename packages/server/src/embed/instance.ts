@@ -1,5 +1,5 @@
 // One member with everything that is served on it: its ports, its APIs, and what looks after its data.
-import { type FatalError, nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { type DiskLock, type FatalError, nodeDisk, systemClock, systemRandom } from '@quorate/base';
 import { createServer, GrpcRouter, type HttpHandler, type Listener, type WireServer } from '@quorate/wire';
 import { registerV3 } from '../api/v3/register.ts';
 import { createMember } from '../bootstrap/create-member.ts';
@@ -11,7 +11,7 @@ import { checkInitially } from '../corruption/initial-check.ts';
 import { Quarantine } from '../corruption/quarantine.ts';
 import { type RefillAttempts, refillIfOrdered } from '../corruption/refill.ts';
 import { orderPath, writeOrder } from '../corruption/refill-order.ts';
-import { dataPaths } from '../datadir/data-dir.ts';
+import { dataPaths, lockDataDir } from '../datadir/data-dir.ts';
 import { refuseV2AuthEnabled } from '../datadir/refuse-auth.ts';
 import { createDiscovery } from '../discovery/discover.ts';
 import type { Logger } from '../log/logger.ts';
@@ -106,12 +106,14 @@ export async function startInstance(
     onFailed = resolve;
   });
   let isServing = false;
+  let dataLock: DiskLock | undefined;
   try {
     await listenAll(peerServer, config.listenPeerUrls, tls.peers);
     if (config.listenMetricsUrls.length > 0) {
       await listenAll(open(startPages.handler), config.listenMetricsUrls, tls.clients, 'http');
     }
     await tryClientPorts();
+    dataLock = lockDataDir(nodeDisk, dataPaths(config.dataDir, config.walDir));
     await refillIfOrdered({
       attempts: refills,
       dataDir: config.dataDir,
@@ -135,6 +137,7 @@ export async function startInstance(
     peerServer.destroy();
     for (const server of servers) server.destroy();
     network.close();
+    dataLock?.release();
     throw error;
   }
   network.open(member, snapshots);
@@ -207,7 +210,7 @@ export async function startInstance(
       v3.close();
       await Promise.all(servers.map((server) => server.closeGracefully(closeTimeoutMs)));
       // Peers are served to the end: leadership is handed over on the way out.
-      await member.stop();
+      await member.stop().finally(() => dataLock?.release());
       peerServer.destroy();
     })();
     return stopped;

@@ -1,8 +1,9 @@
-// Makes the files of a new log: beside their place, then renamed, so that a log is there whole or not at all.
-import { type Disk, type DiskFile, type DiskLock, makeDirectoryDurable, parentPath } from '@quorate/base';
+// Creates a WAL. The first segment is written under a temporary name and renamed, so that a log exists whole or not at
+// all. The directory is never replaced: it may be a mount point or a symbolic link, and may hold other files.
+import { type Disk, type DiskFile, type DiskLock, joinPath, makeDirectoryDurable } from '@quorate/base';
 import { WalError } from './errors.ts';
 import { SEGMENT_BYTES } from './limits.ts';
-import { parseSegmentName, type SegmentName, segmentFileName } from './names.ts';
+import { listSegments, parseSegmentName, type SegmentName, segmentFileName } from './names.ts';
 import { segmentPath } from './read.ts';
 import { RecordWriter } from './record-writer.ts';
 import { reserveHead } from './segment-allocator.ts';
@@ -26,12 +27,16 @@ export function createLog(
   metadata: Uint8Array,
   options: WalOptions,
 ): CreatedLog {
-  const temporary = `${directory.replace(/\/+$/, '')}.tmp`;
-  disk.removeTree(temporary);
-  makeDirectoryDurable(disk, temporary);
+  refuseExistingLog(disk, directory);
+  makeDirectoryDurable(disk, directory);
   const segment = parseSegmentName(segmentFileName(0, 0)) as SegmentName;
-  const file = disk.open(segmentPath(temporary, segment), 'createNew');
+  const lock = disk.lockDirectory(directory);
+  let file: DiskFile | undefined;
   try {
+    // Another process may have created one before the lock was taken.
+    refuseExistingLog(disk, directory);
+    file = disk.open(joinPath(directory, '0.tmp'), 'replace');
+    lock.addSegment?.(file.path);
     reserveHead(file, options.segmentBytes ?? SEGMENT_BYTES);
     const writer = new RecordWriter(0);
     writer.crcRecord();
@@ -39,25 +44,18 @@ export function createLog(
     writer.snapshot(BEGINNING);
     file.write(writer.buffer, 0, writer.length, 0);
     if (options.unsafeNoSync !== true) file.dataSync();
-    disk.syncDirectory(temporary);
-    removeUnimportant(disk, directory);
-    disk.rename(temporary, directory);
-    disk.syncDirectory(parentPath(directory));
-    return { file, segment, writer, lock: disk.lockDirectory(directory) };
+    disk.rename(file.path, segmentPath(directory, segment));
+    disk.syncDirectory(directory);
+    return { file, segment, writer, lock };
   } catch (error) {
-    file.close();
+    lock.release();
+    file?.close();
     throw error;
   }
 }
 
-/** Clears the way for a rename: a log's place may hold an empty directory or leftovers of this program, nothing else. */
-function removeUnimportant(disk: Disk, directory: string): void {
-  if (disk.stat(directory) === undefined) return;
-  const foreign = disk.list(directory).find((name) => !name.startsWith('.lock') && !name.endsWith('.tmp'));
-  if (foreign !== undefined) {
-    throw new WalError('EXISTS', `the directory holds something that is not a log: ${foreign}`, {
-      file: directory,
-    });
+function refuseExistingLog(disk: Disk, directory: string): void {
+  if (listSegments(disk, directory).length > 0) {
+    throw new WalError('EXISTS', 'there is a log already', { file: directory });
   }
-  disk.removeTree(directory);
 }

@@ -1,6 +1,6 @@
 // Logs go to Go etcd's wal package and come from it.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
@@ -162,4 +162,20 @@ test('a log that a Go member has open is refused', needsGo(tool), async () => {
   member.stdin.end();
   await ended;
   Wal.openAndRead(nodeDisk, directory, { index: 0, term: 0 }, options).wal.close();
+});
+
+test('Go cannot open a log that is open here: new, after cuts, or reopened', needsGo(tool), () => {
+  const directory = path.join(root, 'wal');
+  const openInGo = () => spawnSync(go.binary, ['wal-hold', directory], { input: '', encoding: 'utf8' });
+  let wal = Wal.create(nodeDisk, directory, Buffer.from('ours'), { ...options, segmentBytes: 20_000 });
+  for (let index = 1; index <= 5; index++) {
+    assert.match(openInGo().stderr, /already locked/);
+    wal.save({ term: 1, vote: 1n, commit: 0 }, [{ type: 0, term: 1, index, data: Buffer.alloc(30_000, 1) }]);
+    wal.sync();
+  }
+  wal.close();
+  assert.equal(openInGo().status, 0);
+  ({ wal } = Wal.openAndRead(nodeDisk, directory, { index: 0, term: 0 }, options));
+  assert.match(openInGo().stderr, /already locked/);
+  wal.close();
 });

@@ -77,11 +77,25 @@ test('create makes a preallocated first segment, private to the user, and refuse
   wal.close();
 });
 
-test('create does not touch a directory that holds something else', () => {
-  fs.mkdirSync(directory, { recursive: true });
-  fs.writeFileSync(path.join(directory, 'precious'), 'x');
-  assert.throws(() => Wal.create(nodeDisk, directory, METADATA, options()), code('EXISTS'));
-  assert.equal(fs.readFileSync(path.join(directory, 'precious'), 'utf8'), 'x');
+test('create keeps the directory that it is given, what is in it and what is beside it', () => {
+  const real = `${directory}.tmp`;
+  fs.mkdirSync(path.join(real, 'lost+found'), { recursive: true });
+  fs.writeFileSync(path.join(real, 'precious'), 'x');
+  fs.symlinkSync(real, directory);
+  Wal.create(nodeDisk, directory, METADATA, options()).close();
+  assert.ok(fs.lstatSync(directory).isSymbolicLink());
+  assert.deepEqual(fs.readdirSync(real), ['0000000000000000-0000000000000000.wal', 'lost+found', 'precious']);
+});
+
+test('entries that break the order of the log are refused before any is written', () => {
+  const wal = Wal.create(nodeDisk, directory, METADATA, options());
+  wal.save({ term: 2, vote: 1n, commit: 0 }, entries(1, 3));
+  assert.throws(() => wal.save(undefined, entries(5, 6)), /no gap/);
+  assert.throws(() => wal.save(undefined, entries(0, 1)), /no gap/);
+  assert.throws(() => wal.save(undefined, [...entries(4, 4), ...entries(6, 6)]), /consecutive/);
+  assert.throws(() => wal.save(undefined, [...entries(4, 4, 2), ...entries(5, 5, 1)]), /never fall/);
+  wal.close();
+  assert.equal(Wal.read(nodeDisk, directory, START).entries.length, 3);
 });
 
 test('what was saved is read again; appending goes on; an overwritten tail stays overwritten', () => {

@@ -3,6 +3,7 @@
 // Order of a write: `save` (one write to the page cache), then `sync` or `syncAsync`; only what a completed sync covers
 // may be acknowledged. After any failed operation the log is poisoned and refuses everything: whether data that a
 // failed fsync was about are on the disk cannot be known, and a second fsync would claim they are.
+
 import {
   assert,
   type Clock,
@@ -25,6 +26,7 @@ import {
   WRITE_BUFFER_BYTES,
 } from './limits.ts';
 import { listSegments, parseSegmentName, type SegmentName, segmentFileName, segmentsFrom } from './names.ts';
+import { assertAppendable } from './preconditions.ts';
 import {
   NO_HARD_STATE,
   openTail,
@@ -101,13 +103,10 @@ export class Wal {
   }
 
   /**
-   * Creates a log and opens it for appending. It appears whole or not at all: it is made beside its place and renamed.
+   * Creates a log and opens it for appending. It appears whole or not at all.
    * @throws WalError EXISTS if there is one, DISK
    */
   static create(disk: Disk, directory: string, metadata: Uint8Array, options: WalOptions): Wal {
-    if (Wal.exists(disk, directory)) {
-      throw new WalError('EXISTS', 'there is a log already', { file: directory });
-    }
     return guardDisk('cannot create the log', () => {
       const { file, segment, writer, lock } = createLog(disk, directory, metadata, options);
       const wal = new Wal(disk, directory, BEGINNING, options, lock);
@@ -237,6 +236,7 @@ export class Wal {
    */
   save(hardState: HardState | undefined, entries: readonly Entry[]): void {
     const tail = this.#writable();
+    assertAppendable(entries, this.#lastIndex);
     const writer = this.#writer;
     for (let at = 0; at < entries.length; at++) {
       const entry = entries[at] as Entry;
@@ -498,6 +498,7 @@ export class Wal {
   }
 
   #nameSegment(next: Tail): void {
+    this.#lock.addSegment?.(next.file.path);
     this.#disk.rename(next.file.path, joinPath(this.directory, next.segment.name));
   }
 

@@ -1,0 +1,117 @@
+// Mutual exclusion with Quorate 0.1, which takes no kernel lock. On Linux it binds an abstract socket named after the
+// directory and listens on a socket file inside it; elsewhere it writes a file with its process id.
+import * as fs from 'node:fs';
+import * as net from 'node:net';
+import { Worker } from 'node:worker_threads';
+import { DiskError, type DiskLock } from './disk.ts';
+
+const LOCK_PREFIX = '.lock';
+/** How long another owner's socket may take to answer before it counts as alive (it exists, so: better not start). */
+const PROBE_TIMEOUT_MS = 15_000;
+
+/** The error for a directory that `who` holds. */
+export function locked(directory: string, who: string): DiskError {
+  return new DiskError('ELOCKED', 'lock', directory, {
+    detail: `the directory is in use by another process (${who}); stop it first, or use another directory`,
+  });
+}
+
+/** Refuses a directory that Quorate 0.1 holds, and keeps 0.1 out of it. @throws DiskError ELOCKED, or a system error */
+export function lockAgainstLegacy(directory: string): DiskLock {
+  const real = fs.realpathSync(directory);
+  if (process.platform !== 'linux') return lockPidFile(directory, real);
+  const { dev, ino } = fs.statSync(real, { bigint: true });
+  const name = `quorate-dir-${dev}-${ino}`;
+  if (isBound(name) || hasLiveSocketFile(real)) throw locked(directory, 'Quorate 0.1');
+  // 0.1 also finds the segment locks in /proc/locks, so failing to bind is not an error.
+  const server = net.createServer((socket) => socket.destroy()).on('error', () => {});
+  server.listen({ path: `\0${name}`, exclusive: true }).unref();
+  return { release: () => server.close() };
+}
+
+/** Node.js 20 pads abstract names with zeros and later versions do not, so binding the name would not tell. */
+function isBound(name: string): boolean {
+  try {
+    return new RegExp(` @${name}@*$`, 'm').test(fs.readFileSync('/proc/net/unix', 'latin1'));
+  } catch {
+    return false; // Without /proc, the socket file still tells.
+  }
+}
+
+/** Socket files of dead processes are removed on the way: they break directory copies. */
+function hasLiveSocketFile(real: string): boolean {
+  const descriptor = fs.openSync(real, 'r');
+  try {
+    for (const entry of fs.readdirSync(real, { withFileTypes: true })) {
+      if (!entry.isSocket() || !entry.name.startsWith(`${LOCK_PREFIX}-`)) continue;
+      // Socket paths are limited to 107 bytes; the descriptor keeps this one short.
+      if (isAnswering(`/proc/self/fd/${descriptor}/${entry.name}`)) return true;
+      fs.rmSync(`${real}/${entry.name}`, { force: true });
+    }
+    return false;
+  } finally {
+    fs.closeSync(descriptor);
+  }
+}
+
+/** Connects from a thread of its own while this one waits: locking is synchronous, connecting is not. */
+function isAnswering(path: string): boolean {
+  const ANSWERING = 1;
+  const REFUSED = 2;
+  const cell = new Int32Array(new SharedArrayBuffer(4));
+  const source = `
+    const { workerData: { path, cell } } = require('node:worker_threads');
+    const tell = (value) => { Atomics.store(cell, 0, value); Atomics.notify(cell, 0); };
+    const socket = require('node:net').connect({ path });
+    socket.on('connect', () => { tell(${ANSWERING}); socket.destroy(); });
+    socket.on('error', (e) => tell(e.code === 'ECONNREFUSED' || e.code === 'ENOENT' || e.code === 'ENOTSOCK' ? ${REFUSED} : ${ANSWERING}));
+  `;
+  const worker = new Worker(source, {
+    eval: true,
+    execArgv: [],
+    workerData: { path, cell },
+    stdout: false,
+    stderr: false,
+  });
+  worker.unref();
+  Atomics.wait(cell, 0, 0, PROBE_TIMEOUT_MS);
+  const answer = Atomics.load(cell, 0);
+  worker.terminate().catch(() => {}); // it has nothing left to do
+  return answer !== REFUSED;
+}
+
+/** Platforms without abstract sockets: a file that names its owner. */
+function lockPidFile(directory: string, real: string): DiskLock {
+  const path = `${real}/${LOCK_PREFIX}`;
+  for (let attempt = 0; ; attempt++) {
+    try {
+      fs.writeFileSync(path, `${process.pid}\n`, { flag: 'wx', mode: 0o600 });
+      break;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || attempt === 2) throw error;
+      const owner = Number.parseInt(fs.readFileSync(path, 'latin1'), 10);
+      if (owner === process.pid ? heldHere.has(path) : isRunning(owner)) {
+        throw locked(directory, `process ${owner}`);
+      }
+      fs.rmSync(path, { force: true });
+    }
+  }
+  heldHere.add(path);
+  return {
+    release: () => {
+      if (heldHere.delete(path)) fs.rmSync(path, { force: true });
+    },
+  };
+}
+
+const heldHere = new Set<string>();
+
+function isRunning(pid: number): boolean {
+  if (!Number.isSafeInteger(pid) || pid <= 0) return false;
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
+}
