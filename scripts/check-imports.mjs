@@ -20,7 +20,16 @@ const mayImport = {
   testkit: [...below, 'server', 'client'],
 };
 /** Packages from the registry that the product may use, and where. */
-const libraries = { lmdb: ['storage'], 'prom-client': ['server'], ws: ['server'], yaml: ['server'] };
+const libraries = {
+  '@node-rs/bcrypt': ['server'],
+  jose: ['server'],
+  '@node-rs/crc32': ['base', 'storage'],
+  koffi: ['base', 'storage'],
+  lmdb: ['storage'],
+  'prom-client': ['server'],
+  ws: ['server'],
+  yaml: ['server'],
+};
 /** The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included. */
 const serverLayers = [
   ['embed'],
