@@ -1,38 +1,24 @@
 // The Cluster service. Its headers carry no revision, as in etcd: membership is no part of the key space.
-import { type EtcdError, errors } from '@quorate/base';
-import {
-  Member,
-  MemberAddRequest,
-  MemberAddResponse,
-  MemberListRequest,
-  MemberListResponse,
-  MemberPromoteRequest,
-  MemberRemoveRequest,
-  MemberUpdateRequest,
-  services,
-} from '@quorate/proto';
-import type { GrpcRouter, UnaryCall } from '@quorate/wire';
+import type { EtcdError } from '@quorate/base';
+import { Member, MemberAddResponse, MemberListResponse } from '@quorate/proto';
+import type { UnaryCall } from '@quorate/wire';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ApplyResult, MembershipResult } from '../../contracts/member-api.ts';
-import { enterUnary, replyWith, type V3Context } from './context.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { parsePeerUrls } from '../../dispatch/validation/peer-urls.ts';
+import { replyWith, type V3Context } from './context.ts';
 import type { V3Observer } from './options.ts';
-import { parsePeerUrls } from './peer-urls.ts';
-import { CallReadSink, CallSink } from './result-sinks.ts';
+import { CallSink } from './result-sinks.ts';
 
 const noRevision = 0;
 
 /** Registers the Cluster service. */
-export function registerCluster(router: GrpcRouter, context: V3Context): void {
+export function registerCluster(dispatcher: Dispatcher, context: V3Context<'membership' | 'propose'>): void {
   const { member } = context;
 
-  const answerList = (call: UnaryCall): void => {
+  dispatcher.unary(methods.Cluster.MemberList, (call) => {
     replyWith(context, call, noRevision, membersBody(member.membership.members()));
-  };
-  router.unary(services.Cluster.MemberList.path, (call, bytes) => {
-    const request = enterUnary(context, MemberListRequest, call, bytes);
-    if (request === undefined) return;
-    if (request.linearizable) member.readBarrier(new CallReadSink(call, request, answerList));
-    else answerList(call);
   });
 
   const answerAdd = (call: UnaryCall, result: MembershipResult): void => {
@@ -40,12 +26,10 @@ export function registerCluster(router: GrpcRouter, context: V3Context): void {
     if (result.member !== undefined) body.member = toProto(result.member);
     replyWith(context, call, noRevision, MemberAddResponse.encode(body));
   };
-  router.unary(services.Cluster.MemberAdd.path, (call, bytes) => {
-    const request = enterUnary(context, MemberAddRequest, call, bytes, checkUrls);
-    if (request === undefined) return;
+  dispatcher.unary(methods.Cluster.MemberAdd, (call, request, caller) => {
     const change = { peerURLs: parsePeerUrls(request.peerURLs) ?? [], isLearner: request.isLearner };
     member.propose(
-      { kind: 'memberAdd', request: change, raw: undefined, requester: undefined },
+      { kind: 'memberAdd', request: change, raw: undefined, requester: caller.identity },
       new CallSink(call, answerAdd),
     );
   });
@@ -53,28 +37,22 @@ export function registerCluster(router: GrpcRouter, context: V3Context): void {
   const answerMembers = (call: UnaryCall, result: MembershipResult): void => {
     replyWith(context, call, noRevision, membersBody(result.members));
   };
-  router.unary(services.Cluster.MemberRemove.path, (call, bytes) => {
-    const request = enterUnary(context, MemberRemoveRequest, call, bytes);
-    if (request === undefined) return;
+  dispatcher.unary(methods.Cluster.MemberRemove, (call, request, caller) => {
     member.propose(
-      { kind: 'memberRemove', request: { id: request.ID }, raw: undefined, requester: undefined },
+      { kind: 'memberRemove', request: { id: request.ID }, raw: undefined, requester: caller.identity },
       new CallSink(call, answerMembers),
     );
   });
-  router.unary(services.Cluster.MemberUpdate.path, (call, bytes) => {
-    const request = enterUnary(context, MemberUpdateRequest, call, bytes, checkUrls);
-    if (request === undefined) return;
+  dispatcher.unary(methods.Cluster.MemberUpdate, (call, request, caller) => {
     const change = { id: request.ID, peerURLs: request.peerURLs };
     member.propose(
-      { kind: 'memberUpdate', request: change, raw: undefined, requester: undefined },
+      { kind: 'memberUpdate', request: change, raw: undefined, requester: caller.identity },
       new CallSink(call, answerMembers),
     );
   });
-  router.unary(services.Cluster.MemberPromote.path, (call, bytes) => {
-    const request = enterUnary(context, MemberPromoteRequest, call, bytes);
-    if (request === undefined) return;
+  dispatcher.unary(methods.Cluster.MemberPromote, (call, request, caller) => {
     member.propose(
-      { kind: 'memberPromote', request: { id: request.ID }, raw: undefined, requester: undefined },
+      { kind: 'memberPromote', request: { id: request.ID }, raw: undefined, requester: caller.identity },
       new PromotionSink(call, answerMembers, context.options.observer),
     );
   });
@@ -102,10 +80,6 @@ class PromotionSink extends CallSink<MembershipResult> {
     this.#observer?.learnerPromoted?.(error.message);
     super.failed(error);
   }
-}
-
-function checkUrls(request: { readonly peerURLs: readonly string[] }): EtcdError | undefined {
-  return parsePeerUrls(request.peerURLs) === undefined ? errors.memberBadUrls : undefined;
 }
 
 /** List, remove, update and promote answer with `members = 2` alike. */

@@ -1,9 +1,6 @@
-// What every service of the v3 API works with.
-import type { EtcdError } from '@quorate/base';
-import type { MessageType } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import type { Admission } from './admission.ts';
+import type { Admission } from '../../dispatch/admission.ts';
 import type { AnswerMemory } from './answer-memory.ts';
 import type { ChunkPool } from './chunk-pool.ts';
 import type { EndlessWaits } from './endless-waits.ts';
@@ -12,11 +9,10 @@ import type { ResolvedOptions } from './options.ts';
 import type { RangeLine } from './range-line.ts';
 import type { ResponseHeaders } from './response-header.ts';
 import type { Slices } from './sliced.ts';
-import { undecodable } from './status.ts';
 
-/** One per server. */
-export interface V3Context {
-  readonly member: MemberApi;
+/** One per server. `Needs` names the member's methods and properties that a service uses. */
+export interface V3Context<Needs extends keyof MemberApi = never> {
+  readonly member: Pick<MemberApi, Needs>;
   readonly headers: ResponseHeaders;
   readonly options: ResolvedOptions;
   readonly admission: Admission;
@@ -29,38 +25,6 @@ export interface V3Context {
   /** Who waits for locks and elections. */
   readonly lines: Lines;
   readonly waits: EndlessWaits;
-}
-
-/** Decodes a unary request; on malformed bytes the call is failed and undefined comes back. */
-export function decodeUnary<T>(type: MessageType<T>, call: UnaryCall, bytes: Uint8Array): T | undefined {
-  try {
-    return type.decode(bytes);
-  } catch (thrown) {
-    const error = undecodable(thrown, 'unary');
-    call.fail(error.code, error.message);
-    return undefined;
-  }
-}
-
-/** Admits and decodes a unary call of a method that is not fit for learners: the way in of all but the hottest methods. */
-export function enterUnary<T>(
-  context: V3Context,
-  type: MessageType<T>,
-  call: UnaryCall,
-  bytes: Uint8Array,
-  refuse?: (request: T) => EtcdError | undefined,
-): T | undefined {
-  const refusal = context.admission.refuseUnary(call, false);
-  if (refusal !== undefined) {
-    call.fail(refusal.code, refusal.message);
-    return undefined;
-  }
-  const request = decodeUnary(type, call, bytes);
-  if (request === undefined || refuse === undefined) return request;
-  const failure = refuse(request);
-  if (failure === undefined) return request;
-  call.fail(failure.code, failure.message);
-  return undefined;
 }
 
 /** Answers with the header for `revision` and the encoded rest of the response message. */

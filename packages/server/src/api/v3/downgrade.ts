@@ -1,15 +1,21 @@
 // Maintenance.Downgrade: check, begin or call off a downgrade of the cluster by one minor version.
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
-import { DowngradeAction, DowngradeRequest, DowngradeResponse, services } from '@quorate/proto';
-import type { GrpcRouter, UnaryCall } from '@quorate/wire';
+import { DowngradeAction, type DowngradeRequest, DowngradeResponse } from '@quorate/proto';
+import type { UnaryCall } from '@quorate/wire';
 import type { DowngradeInfo, PlainResult } from '../../contracts/member-api.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { failWith } from '../../dispatch/status.ts';
 import { isDowngradeTarget } from '../../membership/version.ts';
-import { enterUnary, replyWith, type V3Context } from './context.ts';
-import { CallReadSink, CallSink } from './result-sinks.ts';
-import { failWith } from './status.ts';
+import { replyWith, type V3Context } from './context.ts';
+import { CallSink } from './result-sinks.ts';
 
 /** Registers Downgrade. */
-export function registerDowngrade(router: GrpcRouter, context: V3Context): void {
+export function registerDowngrade(
+  dispatcher: Dispatcher,
+  context: V3Context<'membership' | 'propose' | 'revision'>,
+): void {
   const { member } = context;
 
   const answer = (call: UnaryCall): void => {
@@ -23,20 +29,20 @@ export function registerDowngrade(router: GrpcRouter, context: V3Context): void 
     );
   };
   const answerSet = (call: UnaryCall, _result: PlainResult): void => answer(call);
-  const set = (call: UnaryCall, request: DowngradeInfo): void => {
+  const set = (call: UnaryCall, request: DowngradeInfo, caller: Caller): void => {
     member.propose(
-      { kind: 'downgradeInfoSet', request, raw: undefined, requester: undefined },
+      { kind: 'downgradeInfoSet', request, raw: undefined, requester: caller.identity },
       new CallSink(call, answerSet),
     );
   };
 
-  const decide = (call: UnaryCall, request: DowngradeRequest): void => {
+  const decide = (call: UnaryCall, request: DowngradeRequest, caller: Caller): void => {
     if (request.action === DowngradeAction.CANCEL) {
       if (!member.membership.downgradeInfo().enabled) {
         failWith(call, errors.noInflightDowngrade);
         return;
       }
-      set(call, { enabled: false, targetVersion: '' });
+      set(call, { enabled: false, targetVersion: '' }, caller);
       return;
     }
     const target = clusterVersionOf(request.version);
@@ -57,20 +63,10 @@ export function registerDowngrade(router: GrpcRouter, context: V3Context): void 
       answer(call);
       return;
     }
-    set(call, { enabled: true, targetVersion: target });
+    set(call, { enabled: true, targetVersion: target }, caller);
   };
 
-  router.unary(services.Maintenance.Downgrade.path, (call, bytes) => {
-    const request = enterUnary(context, DowngradeRequest, call, bytes, checkAction);
-    if (request === undefined) return;
-    member.readBarrier(new CallReadSink(call, request, decide));
-  });
-}
-
-function checkAction(request: DowngradeRequest): EtcdError | undefined {
-  if (request.action >= DowngradeAction.VALIDATE && request.action <= DowngradeAction.CANCEL)
-    return undefined;
-  return new EtcdError(GrpcCode.InvalidArgument, `etcdserver: unknown downgrade action ${request.action}`);
+  dispatcher.unary(methods.Maintenance.Downgrade, decide);
 }
 
 /** `3.6` and `3.6.4` both mean 3.6.0; undefined when it is no version. */

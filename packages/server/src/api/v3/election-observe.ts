@@ -1,42 +1,38 @@
 // Election.Observe: the present leader and every later one, and each proclamation in between.
-import { EtcdError, errors, GrpcCode, prefixRangeEnd } from '@quorate/base';
-import { KeyValue, LeaderRequest, LeaderResponse, services } from '@quorate/proto';
+import { type EtcdError, errors, prefixRangeEnd } from '@quorate/base';
+import { KeyValue, type LeaderRequest, LeaderResponse } from '@quorate/proto';
 import { EventType, type WatchEvent } from '@quorate/storage';
-import type { GrpcRouter, ServerStream } from '@quorate/wire';
-import type { LeaderBound } from './admission.ts';
-import type { V3Context } from './context.ts';
+import type { ServerStream } from '@quorate/wire';
+import type { LeaderBound } from '../../dispatch/admission.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { asClientSide } from '../../dispatch/status.ts';
 import { refusalOf } from './mvcc-errors.ts';
+import type { SessionContext } from './session.ts';
 import { type Cancellation, oldestUnder, Session, waitersPrefix } from './session.ts';
-import { asClientSide, undecodable } from './status.ts';
 
 /** Registers Election.Observe. */
-export function registerObserve(router: GrpcRouter, context: V3Context): void {
-  router.stream(services.Election.Observe.path, (stream) => {
-    const refusal = context.admission.refuseStream(stream, false) ?? context.admission.refuseData();
-    if (refusal !== undefined) stream.end(refusal.code, refusal.message);
-    else new ObserveStream(context, stream);
+export function registerObserve(dispatcher: Dispatcher, context: SessionContext): void {
+  dispatcher.serverStream(methods.Election.Observe, (stream, request, caller) => {
+    new ObserveStream(context, stream, caller).start(request);
   });
 }
 
 class ObserveStream implements LeaderBound, Cancellation {
-  readonly #context: V3Context;
+  readonly #context: SessionContext;
   readonly #stream: ServerStream;
   readonly #session: Session;
   readonly #unbind: (() => void) | undefined;
   readonly #stop = (): void => this.abort(errors.stopped);
-  #asked = false;
   #drained: (() => void) | undefined;
   cancelled = false;
   onCancelled: (() => void) | undefined;
 
-  constructor(context: V3Context, stream: ServerStream) {
+  constructor(context: SessionContext, stream: ServerStream, caller: Caller) {
     this.#context = context;
     this.#stream = stream;
-    this.#session = new Session(context, this);
-    stream.onMessage = (bytes) => this.#receive(bytes);
-    stream.onHalfClose = () => {
-      if (!this.#asked) this.abort(new EtcdError(GrpcCode.Internal, 'EOF'));
-    };
+    this.#session = new Session(context, this, caller);
     stream.onDrain = () => {
       this.#drained?.();
       this.#drained = undefined;
@@ -52,16 +48,7 @@ class ObserveStream implements LeaderBound, Cancellation {
     this.#stream.end(error.code, error.message);
   }
 
-  #receive(bytes: Uint8Array): void {
-    if (this.#asked || this.cancelled) return;
-    this.#asked = true;
-    let request: LeaderRequest;
-    try {
-      request = LeaderRequest.decode(bytes);
-    } catch (thrown) {
-      this.abort(undecodable(thrown, 'stream'));
-      return;
-    }
+  start(request: LeaderRequest): void {
     void this.#observe(waitersPrefix(request.name)).catch((thrown: unknown) => {
       this.abort(asClientSide(refusalOf(thrown)));
     });

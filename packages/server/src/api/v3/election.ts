@@ -1,20 +1,17 @@
 // The Election service: the leader of an election is the oldest key under its name; its value is the proclamation.
 import {
-  CampaignRequest,
+  type CampaignRequest,
   CampaignResponse,
   DeleteRangeRequest,
   type LeaderKey,
-  LeaderRequest,
   LeaderResponse,
-  ProclaimRequest,
   RequestOp,
-  ResignRequest,
-  services,
   TxnRequest,
 } from '@quorate/proto';
-import type { GrpcRouter } from '@quorate/wire';
-import { enterUnary, type V3Context } from './context.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
 import { registerObserve } from './election-observe.ts';
+import type { SessionContext } from './session.ts';
 import { createRevisionIs, oldestUnder, plainError, putOp, type Session, waitersPrefix } from './session.ts';
 import { runSession } from './session-call.ts';
 import { takeTurn } from './waiting-line.ts';
@@ -24,31 +21,25 @@ const notLeader = 'election: not leader';
 const noLeader = 'election: no leader';
 
 /** Registers the Election service. */
-export function registerElection(router: GrpcRouter, context: V3Context): void {
+export function registerElection(dispatcher: Dispatcher, context: SessionContext): void {
   const { headers } = context;
 
-  router.unary(services.Election.Campaign.path, (call, bytes) => {
-    const request = enterUnary(context, CampaignRequest, call, bytes);
-    if (request === undefined) return;
-    runSession(context, call, async (session) => {
+  dispatcher.unary(methods.Election.Campaign, (call, request, caller) => {
+    runSession(context, call, caller, async (session) => {
       const { leader, revision } = await campaign(session, request);
       return [headers.field(revision), CampaignResponse.encode(CampaignResponse.create({ leader }))];
     });
   });
 
-  router.unary(services.Election.Proclaim.path, (call, bytes) => {
-    const request = enterUnary(context, ProclaimRequest, call, bytes);
-    if (request === undefined) return;
-    runSession(context, call, async (session) => {
+  dispatcher.unary(methods.Election.Proclaim, (call, request, caller) => {
+    runSession(context, call, caller, async (session) => {
       if (request.leader === undefined) throw plainError(missingLeader);
       return [headers.field(await proclaim(session, request.leader, request.value))];
     });
   });
 
-  router.unary(services.Election.Leader.path, (call, bytes) => {
-    const request = enterUnary(context, LeaderRequest, call, bytes);
-    if (request === undefined) return;
-    runSession(context, call, async (session) => {
+  dispatcher.unary(methods.Election.Leader, (call, request, caller) => {
+    runSession(context, call, caller, async (session) => {
       const { kvs, revision } = await session.read(oldestUnder(waitersPrefix(request.name)));
       const [kv] = kvs;
       if (kv === undefined) throw plainError(noLeader);
@@ -56,16 +47,14 @@ export function registerElection(router: GrpcRouter, context: V3Context): void {
     });
   });
 
-  router.unary(services.Election.Resign.path, (call, bytes) => {
-    const request = enterUnary(context, ResignRequest, call, bytes);
-    if (request === undefined) return;
-    runSession(context, call, async (session) => {
+  dispatcher.unary(methods.Election.Resign, (call, request, caller) => {
+    runSession(context, call, caller, async (session) => {
       if (request.leader === undefined) throw plainError(missingLeader);
       return [headers.field(await resign(session, request.leader))];
     });
   });
 
-  registerObserve(router, context);
+  registerObserve(dispatcher, context);
 }
 
 /** Stands for election and returns once elected. */

@@ -5,6 +5,8 @@ import { type RangeRequest, SortTarget } from '@quorate/proto';
 import type { RangeScan } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../apply/range.ts';
+import { failWith } from '../../dispatch/status.ts';
+import { isInKeyOrder, readLimit } from '../../dispatch/validation/range-order.ts';
 import { answersFull } from './answer-memory.ts';
 import type { V3Context } from './context.ts';
 import {
@@ -16,22 +18,22 @@ import {
 } from './limits.ts';
 import { refusalOf } from './mvcc-errors.ts';
 import { RangeBody } from './range-body.ts';
-import { isInKeyOrder, readLimit } from './range-plan.ts';
 import { rangeTail } from './range-response.ts';
 import { RangeRows } from './range-rows.ts';
 import type { SlicedTask } from './sliced.ts';
 import type { SlicedSort } from './sliced-sort.ts';
-import { failWith } from './status.ts';
+
+type LargeRangeContext = V3Context<'kv' | 'revision'>;
 
 type Phase = 'read' | 'sort' | 'layOut';
 
 /** Answers `call`; called once the read point has been reached. */
-export function answerLargeRange(context: V3Context, call: UnaryCall, request: RangeRequest): void {
+export function answerLargeRange(context: LargeRangeContext, call: UnaryCall, request: RangeRequest): void {
   context.rangeLine.enter(new LargeRange(context, call, request));
 }
 
 class LargeRange implements SlicedTask {
-  readonly #context: V3Context;
+  readonly #context: LargeRangeContext;
   readonly #call: UnaryCall;
   readonly #request: RangeRequest;
   readonly #inKeyOrder: boolean;
@@ -51,7 +53,7 @@ class LargeRange implements SlicedTask {
   #fullSinceMs: number | undefined;
   #firstSinceMs: number | undefined;
 
-  constructor(context: V3Context, call: UnaryCall, request: RangeRequest) {
+  constructor(context: LargeRangeContext, call: UnaryCall, request: RangeRequest) {
     this.#context = context;
     this.#call = call;
     this.#request = request;

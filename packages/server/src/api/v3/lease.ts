@@ -2,43 +2,41 @@
 // answer, which the member takes care of.
 import { type EtcdError, errors } from '@quorate/base';
 import {
-  LeaseGrantRequest,
   LeaseGrantResponse,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
-  LeaseLeasesRequest,
   LeaseLeasesResponse,
-  LeaseRevokeRequest,
-  LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
-  services,
 } from '@quorate/proto';
-import type { GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
+import type { ServerStream, UnaryCall } from '@quorate/wire';
 import type {
   KeepAliveSink,
   LeaseGrantResult,
   LeaseRevokeResult,
   TimeToLiveSink,
 } from '../../contracts/member-api.ts';
-import type { LeaderBound } from './admission.ts';
-import { enterUnary, replyWith, type V3Context } from './context.ts';
-import { maxLeaseTtlSeconds, maxPendingKeepAlives } from './limits.ts';
-import { CallReadSink, CallSink } from './result-sinks.ts';
-import { undecodable } from './status.ts';
+import type { LeaderBound } from '../../dispatch/admission.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { undecodable } from '../../dispatch/status.ts';
+import type { StreamAccess } from '../../dispatch/stream-access.ts';
+import { replyWith, type V3Context } from './context.ts';
+import { maxPendingKeepAlives } from './limits.ts';
+import { CallSink } from './result-sinks.ts';
+
+type LeaseContext = V3Context<'lease' | 'propose' | 'revision'>;
 
 /** Registers the Lease service. */
-export function registerLease(router: GrpcRouter, context: V3Context): void {
+export function registerLease(dispatcher: Dispatcher, context: LeaseContext): void {
   const { member } = context;
 
   const answerGrant = (call: UnaryCall, result: LeaseGrantResult): void => {
     const body = LeaseGrantResponse.create({ ID: result.id, TTL: result.ttl });
     replyWith(context, call, result.revision, LeaseGrantResponse.encode(body));
   };
-  router.unary(services.Lease.LeaseGrant.path, (call, bytes) => {
-    const request = enterUnary(context, LeaseGrantRequest, call, bytes, checkGrant);
-    if (request === undefined) return;
+  dispatcher.unary(methods.Lease.LeaseGrant, (call, request, caller, bytes) => {
     member.propose(
-      { kind: 'leaseGrant', request, raw: bytes, requester: undefined },
+      { kind: 'leaseGrant', request, raw: bytes, requester: caller.identity },
       new CallSink(call, answerGrant),
     );
   });
@@ -46,18 +44,14 @@ export function registerLease(router: GrpcRouter, context: V3Context): void {
   const answerRevoke = (call: UnaryCall, result: LeaseRevokeResult): void => {
     call.reply(context.headers.field(result.revision));
   };
-  router.unary(services.Lease.LeaseRevoke.path, (call, bytes) => {
-    const request = enterUnary(context, LeaseRevokeRequest, call, bytes);
-    if (request === undefined) return;
+  dispatcher.unary(methods.Lease.LeaseRevoke, (call, request, caller, bytes) => {
     member.propose(
-      { kind: 'leaseRevoke', request, raw: bytes, requester: undefined },
+      { kind: 'leaseRevoke', request, raw: bytes, requester: caller.identity },
       new CallSink(call, answerRevoke),
     );
   });
 
-  router.unary(services.Lease.LeaseTimeToLive.path, (call, bytes) => {
-    const request = enterUnary(context, LeaseTimeToLiveRequest, call, bytes);
-    if (request === undefined) return;
+  dispatcher.unary(methods.Lease.LeaseTimeToLive, (call, request) => {
     member.lease.timeToLive(request.ID, request.keys, new TimeToLiveAnswer(context, call, request.ID));
   });
 
@@ -66,28 +60,19 @@ export function registerLease(router: GrpcRouter, context: V3Context): void {
     const body = LeaseLeasesResponse.encode(LeaseLeasesResponse.create({ leases }));
     replyWith(context, call, member.revision(), body);
   };
-  router.unary(services.Lease.LeaseLeases.path, (call, bytes) => {
-    const request = enterUnary(context, LeaseLeasesRequest, call, bytes);
-    if (request !== undefined) member.readBarrier(new CallReadSink(call, request, answerLeases));
-  });
+  dispatcher.unary(methods.Lease.LeaseLeases, answerLeases);
 
-  router.stream(services.Lease.LeaseKeepAlive.path, (stream) => {
-    const refusal = context.admission.refuseStream(stream, false);
-    if (refusal !== undefined) return stream.end(refusal.code, refusal.message);
-    new KeepAliveStream(context, stream);
+  dispatcher.duplex(methods.Lease.LeaseKeepAlive, (stream, access) => {
+    new KeepAliveStream(context, stream, access);
   });
-}
-
-function checkGrant(request: LeaseGrantRequest): EtcdError | undefined {
-  return request.TTL > maxLeaseTtlSeconds ? errors.leaseTtlTooLarge : undefined;
 }
 
 class TimeToLiveAnswer implements TimeToLiveSink {
-  readonly #context: V3Context;
+  readonly #context: LeaseContext;
   readonly #call: UnaryCall;
   readonly #id: bigint;
 
-  constructor(context: V3Context, call: UnaryCall, id: bigint) {
+  constructor(context: LeaseContext, call: UnaryCall, id: bigint) {
     this.#context = context;
     this.#call = call;
     this.#id = id;
@@ -127,8 +112,9 @@ interface WaitingRenewal {
  * many wait, reading stops.
  */
 class KeepAliveStream implements KeepAliveSink, LeaderBound {
-  readonly #context: V3Context;
+  readonly #context: LeaseContext;
   readonly #stream: ServerStream;
+  readonly #access: StreamAccess<LeaseKeepAliveRequest>;
   readonly #unbind: (() => void) | undefined;
   readonly #stop = (): void => this.abort(errors.stopped);
   readonly #waiting: WaitingRenewal[] = [];
@@ -143,7 +129,8 @@ class KeepAliveStream implements KeepAliveSink, LeaderBound {
   #blocked = false;
   #ended = false;
 
-  constructor(context: V3Context, stream: ServerStream) {
+  constructor(context: LeaseContext, stream: ServerStream, access: StreamAccess<LeaseKeepAliveRequest>) {
+    this.#access = access;
     this.#context = context;
     this.#stream = stream;
     this.#header = context.headers.now();
@@ -192,6 +179,12 @@ class KeepAliveStream implements KeepAliveSink, LeaderBound {
       request = LeaseKeepAliveRequest.decode(bytes);
     } catch (thrown) {
       this.abort(undecodable(thrown, 'stream'));
+      return;
+    }
+    const denial = this.#access.check(request);
+    this.#access.record(request, denial);
+    if (denial !== undefined) {
+      this.abort(denial);
       return;
     }
     this.#waiting.push({ id: request.ID, cameMs: this.#context.options.clock.nowMs() });

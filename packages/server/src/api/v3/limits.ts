@@ -11,18 +11,6 @@ export const defaultMaxTxnOps = 128;
 /** Default of `--max-request-bytes`. */
 export const defaultMaxRequestBytes = 1.5 * 1024 * 1024;
 
-/** Nesting of transactions: each level uses up budget, so this only bounds recursion for a huge budget. */
-export const maxTxnDepth = 64;
-
-/**
- * Keys that the ranges in a txn may cover together: less than a second of work, as long as an election takes. (Go etcd needs
- * about 10 µs for each and gives up after 7 s.)
- */
-export const maxTxnScanKeys = 500_000;
-
-/** A lease may be granted for this many seconds at most (etcd: lease.MaxLeaseTTL). */
-export const maxLeaseTtlSeconds = 9_000_000_000;
-
 /** TTL of the lease that Lock and Campaign take for a caller that brings none. */
 export const defaultSessionTtlSeconds = 60;
 
@@ -83,19 +71,11 @@ export const minWatchProgressIntervalMs = 100;
 /** Watchers of one stream; the next create request is refused. */
 export const maxWatchersPerStream = 100_000;
 
-/** How often gathered request counts are handed to the observer, how many client versions are told apart, and how long ones. */
-export const requestCountIntervalMs = 1_000;
-export const maxCountedVersions = 100;
-export const maxCountedVersionLength = 32;
-
 /** How often a progress request that found watchers behind is tried again. */
 export const progressRetryMs = 100;
 
 /** Keepalive requests of one stream that wait for their answer before the stream is paused. */
 export const maxPendingKeepAlives = 1_024;
-
-/** Election timeouts without a leader after which streams that asked for a leader (`hasleader`) are ended. */
-export const leaderlessElectionTimeouts = 3;
 
 /** Bytes of one snapshot message, as etcd sends them. */
 export const snapshotChunkBytes = 32 * 1024;

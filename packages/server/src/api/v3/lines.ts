@@ -8,13 +8,13 @@ import type { MemberApi } from '../../contracts/member-api.ts';
 const notRead: readonly KeyValue[] = [];
 
 export class Lines {
-  readonly #member: MemberApi;
+  readonly #member: Pick<MemberApi, 'range' | 'revision'>;
   readonly #clock: Clock;
   /** By prefix, the oldest key first; all of one revision, and only for this turn. */
   readonly #lines = new Map<string, readonly KeyValue[]>();
   #revision = 0;
 
-  constructor(member: MemberApi, clock: Clock) {
+  constructor(member: Pick<MemberApi, 'range' | 'revision'>, clock: Clock) {
     this.#member = member;
     this.#clock = clock;
   }

@@ -2,6 +2,8 @@
 import { assert, type Clock, type Random } from '@quorate/base';
 import { MAX_ANSWER_BYTES, MAX_ANSWERS_BYTES } from '../../apply/limits.ts';
 import { type Logger, silentLogger } from '../../contracts/logger.ts';
+import type { PolicyOptions } from '../../dispatch/policy.ts';
+import type { CallCounts } from '../../dispatch/request-counter.ts';
 import {
   defaultMaxRequestBytes,
   defaultMaxTxnOps,
@@ -10,11 +12,7 @@ import {
 } from './limits.ts';
 
 /** Counters that observability may hang in; every method is cheap and never throws. */
-export interface V3Observer {
-  /** A call with the given `client-api-version` metadata ('unknown' without it): etcd_server_client_requests_total. */
-  clientRequest(type: 'unary' | 'stream', clientApiVersion: string): void;
-  /** The same for `count` calls at once. With it unary calls are reported about once a second, which costs them less. */
-  clientRequests?(type: 'unary' | 'stream', clientApiVersion: string, count: number): void;
+export interface V3Observer extends CallCounts {
   /** A watcher came (+1) or went (−1). */
   watchers(change: number): void;
   /** A watch stream came (+1) or went (−1). */
@@ -28,7 +26,7 @@ export interface V3Observer {
 }
 
 /** All settings are optional but the clock and the randomness. */
-export interface V3Options {
+export interface V3Options extends PolicyOptions {
   readonly clock: Clock;
   readonly random: Random;
   /** `--max-txn-ops`. */

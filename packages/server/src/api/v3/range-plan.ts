@@ -1,6 +1,7 @@
 // How a RangeRequest is best answered: one key, at once, or in slices.
-import { type RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
+import type { RangeRequest } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
+import { hasFilter, isInKeyOrder } from '../../dispatch/validation/range-order.ts';
 import { rangeAtOnceKeys } from './limits.ts';
 
 /** Whether the request reads the current value of one key, whole and unfiltered. */
@@ -11,32 +12,6 @@ export function isPlainGet(request: RangeRequest): boolean {
     !request.countOnly &&
     !request.keysOnly &&
     !hasFilter(request)
-  );
-}
-
-/** Whether key-values come out in the store's own order with nothing left out, so that a limit is a limit on reading. */
-export function isInKeyOrder(request: RangeRequest): boolean {
-  return (
-    request.sortTarget === SortTarget.KEY && request.sortOrder !== SortOrder.DESCEND && !hasFilter(request)
-  );
-}
-
-/** How many key-values are to be read, in key order; 0: all. */
-export function readLimit(request: RangeRequest): number {
-  const { limit, sortOrder } = request;
-  if (limit <= 0) return 0;
-  if (isInKeyOrder(request)) return limit;
-  // etcd reads the limit and one, unless an order or a filter is given, and sorts only those.
-  return sortOrder === SortOrder.NONE && !hasFilter(request) ? limit + 1 : 0;
-}
-
-/** Whether a filter on revisions is set. */
-export function hasFilter(request: RangeRequest): boolean {
-  return (
-    request.minModRevision !== 0 ||
-    request.maxModRevision !== 0 ||
-    request.minCreateRevision !== 0 ||
-    request.maxCreateRevision !== 0
   );
 }
 

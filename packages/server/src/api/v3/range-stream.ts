@@ -1,49 +1,35 @@
 // KV: RangeStream (etcd 3.7): a range in chunks at one revision. Header, `more` and `count` come with the last chunk.
-import { EtcdError, GrpcCode } from '@quorate/base';
-import { RangeRequest, SortOrder, SortTarget, services } from '@quorate/proto';
+import type { EtcdError } from '@quorate/base';
+import type { RangeRequest } from '@quorate/proto';
 import type { RangeScan } from '@quorate/storage';
-import type { GrpcRouter, ServerStream } from '@quorate/wire';
-import type { ReadSink } from '../../contracts/member-api.ts';
-import type { LeaderBound } from './admission.ts';
+import type { ServerStream } from '@quorate/wire';
+import type { LeaderBound } from '../../dispatch/admission.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
 import type { V3Context } from './context.ts';
 import { rangeStreamFirstKeys, rangeStreamMaxKeys } from './limits.ts';
 import { refusalOf } from './mvcc-errors.ts';
 import { bytesTag, fieldPrefix } from './protobuf-bytes.ts';
-import { hasFilter } from './range-plan.ts';
 import { layOutKvs, rangeTail } from './range-response.ts';
-import { checkRange } from './request-shape.ts';
 import type { SlicedTask } from './sliced.ts';
-import { undecodable } from './status.ts';
+
+type RangeStreamContext = V3Context<'kv' | 'range' | 'revision'>;
 
 const responseTag = bytesTag(1);
 const noBytes = new Uint8Array(0);
 
 /** Registers KV.RangeStream. */
-export function registerRangeStream(router: GrpcRouter, context: V3Context): void {
-  router.stream(services.KV.RangeStream.path, (stream) => {
-    const refusal = context.admission.refuseStream(stream, false) ?? context.admission.refuseData();
-    if (refusal !== undefined) return stream.end(refusal.code, refusal.message);
-    new RangeStream(context, stream);
+export function registerRangeStream(dispatcher: Dispatcher, context: RangeStreamContext): void {
+  dispatcher.serverStream(methods.KV.RangeStream, (stream, request) => {
+    context.slices.run(new RangeStream(context, stream, request));
   });
 }
 
-function checkRangeStream(request: RangeRequest): EtcdError | undefined {
-  const failure = checkRange(request);
-  if (failure !== undefined) return failure;
-  if (request.sortTarget !== SortTarget.KEY || request.sortOrder === SortOrder.DESCEND) {
-    return new EtcdError(GrpcCode.Unimplemented, 'etcdserver: RangeStream does not sort');
-  }
-  if (hasFilter(request)) {
-    return new EtcdError(GrpcCode.Unimplemented, 'etcdserver: RangeStream does not filter by revision');
-  }
-  return undefined;
-}
-
-class RangeStream implements ReadSink, SlicedTask, LeaderBound {
-  readonly #context: V3Context;
+class RangeStream implements SlicedTask, LeaderBound {
+  readonly #context: RangeStreamContext;
   readonly #stream: ServerStream;
   readonly #unbind: (() => void) | undefined;
-  #request: RangeRequest | undefined;
+  readonly #request: RangeRequest;
   #scan: RangeScan | undefined;
   #chunkKeys = rangeStreamFirstKeys;
   #sentKeys = 0;
@@ -52,28 +38,13 @@ class RangeStream implements ReadSink, SlicedTask, LeaderBound {
   #blocked = false;
   #ended = false;
 
-  constructor(context: V3Context, stream: ServerStream) {
+  constructor(context: RangeStreamContext, stream: ServerStream, request: RangeRequest) {
     this.#context = context;
     this.#stream = stream;
-    stream.onMessage = (bytes) => this.#receive(bytes);
-    stream.onHalfClose = () => {
-      if (this.#request === undefined) this.abort(new EtcdError(GrpcCode.Internal, 'EOF'));
-    };
+    this.#request = request;
     stream.onCancel = () => this.#leave();
     stream.onDrain = () => this.#drained();
     this.#unbind = context.admission.bindToLeader(stream, this);
-  }
-
-  get cancelled(): boolean {
-    return this.#ended;
-  }
-
-  ready(): void {
-    this.#context.slices.run(this);
-  }
-
-  failed(error: EtcdError): void {
-    this.abort(error);
   }
 
   abort(error: EtcdError): void {
@@ -84,7 +55,7 @@ class RangeStream implements ReadSink, SlicedTask, LeaderBound {
 
   step(): boolean {
     if (this.#ended || this.#blocked) return false;
-    const request = this.#request as RangeRequest;
+    const request = this.#request;
     if (request.countOnly) return this.#countOnly(request);
     let kvs: Uint8Array[];
     try {
@@ -126,22 +97,6 @@ class RangeStream implements ReadSink, SlicedTask, LeaderBound {
     this.#stream.end();
   }
 
-  #receive(bytes: Uint8Array): void {
-    if (this.#request !== undefined || this.#ended) return;
-    let request: RangeRequest;
-    try {
-      request = RangeRequest.decode(bytes);
-    } catch (thrown) {
-      this.abort(undecodable(thrown, 'stream'));
-      return;
-    }
-    this.#request = request;
-    const failure = checkRangeStream(request);
-    if (failure !== undefined) this.abort(failure);
-    else if (request.serializable) this.ready();
-    else this.#context.member.readBarrier(this);
-  }
-
   /** Chunks double while they stay below half the size goal and halve once they exceed it. */
   #adapt(keys: number, bytes: number): void {
     const goal = this.#context.options.maxRequestBytes;
@@ -158,7 +113,7 @@ class RangeStream implements ReadSink, SlicedTask, LeaderBound {
   #drained(): void {
     if (!this.#blocked || this.#ended) return;
     this.#blocked = false;
-    this.ready();
+    this.#context.slices.run(this);
   }
 
   #leave(): void {

@@ -1,7 +1,7 @@
 // Puts the whole v3 API on a router.
 import type { GrpcRouter } from '@quorate/wire';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import { Admission } from './admission.ts';
+import { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { AnswerMemory } from './answer-memory.ts';
 import { registerAuth } from './auth.ts';
 import { ChunkPool } from './chunk-pool.ts';
@@ -41,11 +41,12 @@ export function registerV3(router: GrpcRouter, member: MemberApi, options: V3Opt
   const resolved = resolveOptions(options);
   const answers = new AnswerMemory(resolved.maxAnswersBytes);
   const slices = new Slices(resolved.clock);
-  const context: V3Context = {
+  const dispatcher = new Dispatcher(router, member, { ...options, ...resolved });
+  const context: V3Context<keyof MemberApi> = {
     member,
     headers: new ResponseHeaders(member),
     options: resolved,
-    admission: new Admission(member, resolved),
+    admission: dispatcher.admission,
     slices,
     rangeLine: new RangeLine(resolved.clock, slices),
     answers,
@@ -53,19 +54,19 @@ export function registerV3(router: GrpcRouter, member: MemberApi, options: V3Opt
     lines: new Lines(member, resolved.clock),
     waits: new EndlessWaits(),
   };
-  registerKvRange(router, context);
-  registerRangeStream(router, context);
-  registerKvWrites(router, context);
-  registerWatch(router, context);
-  registerLease(router, context);
-  registerCluster(router, context);
-  registerMaintenance(router, context);
-  registerSnapshot(router, context);
-  registerDowngrade(router, context);
-  registerAuth(router, context);
-  registerLock(router, context);
-  registerElection(router, context);
-  const endHealth = registerHealth(router, context);
+  registerKvRange(dispatcher, context);
+  registerRangeStream(dispatcher, context);
+  registerKvWrites(dispatcher, context);
+  registerWatch(dispatcher, context);
+  registerLease(dispatcher, context);
+  registerCluster(dispatcher, context);
+  registerMaintenance(dispatcher, context);
+  registerSnapshot(dispatcher, context);
+  registerDowngrade(dispatcher, context);
+  registerAuth(dispatcher, context);
+  registerLock(dispatcher, context);
+  registerElection(dispatcher, context);
+  const endHealth = registerHealth(dispatcher, context);
 
   let closed = false;
   let forget: (() => void) | undefined;

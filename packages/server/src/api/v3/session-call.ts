@@ -1,9 +1,10 @@
 // Runs a Lock or Election method: an async body on a unary call, with the call's cancellation.
 import type { UnaryCall } from '@quorate/wire';
-import type { V3Context } from './context.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import { asClientSide } from '../../dispatch/status.ts';
 import { refusalOf } from './mvcc-errors.ts';
+import type { SessionContext } from './session.ts';
 import { type Cancellation, Session } from './session.ts';
-import { asClientSide } from './status.ts';
 
 /** The cancellation of a unary call, with one listener at a time. */
 class CallCancellation implements Cancellation {
@@ -29,11 +30,12 @@ class CallCancellation implements Cancellation {
 
 /** Starts `body`; its bytes are the reply, its EtcdError the failure (with code Unknown, as etcd's clients know it). */
 export function runSession(
-  context: V3Context,
+  context: SessionContext,
   call: UnaryCall,
+  caller: Caller,
   body: (session: Session) => Promise<readonly Uint8Array[]>,
 ): void {
-  const session = new Session(context, new CallCancellation(call));
+  const session = new Session(context, new CallCancellation(call), caller);
   void body(session).then(
     (parts) => call.reply(parts),
     (thrown: unknown) => {

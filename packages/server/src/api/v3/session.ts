@@ -20,11 +20,16 @@ import {
 import { EventType, type WatchEvent, type Watcher } from '@quorate/storage';
 import { answerTooLarge } from '../../apply/range.ts';
 import type { ApplyResult, RaftOp, ResultSink, TxnResult } from '../../contracts/member-api.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import { checkDeleteRange, checkTxnShape } from '../../dispatch/validation/request-shape.ts';
+import { checkOverlaps } from '../../dispatch/validation/txn-overlap.ts';
 import type { V3Context } from './context.ts';
 import { defaultSessionTtlSeconds, takeBackRetryMs } from './limits.ts';
 import { refusalOf } from './mvcc-errors.ts';
-import { checkDeleteRange, checkTxnShape } from './request-shape.ts';
-import { checkOverlaps } from './txn-overlap.ts';
+
+export type SessionContext = V3Context<
+  'kv' | 'range' | 'revision' | 'propose' | 'readBarrier' | 'isStopping'
+>;
 
 /** A call that can be called off while it waits. */
 export interface Cancellation {
@@ -58,10 +63,12 @@ export interface Place {
 
 /** One caller's session on the store. */
 export class Session {
-  readonly #context: V3Context;
+  readonly #context: SessionContext;
+  readonly #caller: Caller;
   readonly #cancellation: Cancellation;
 
-  constructor(context: V3Context, cancellation: Cancellation) {
+  constructor(context: SessionContext, cancellation: Cancellation, caller: Caller) {
+    this.#caller = caller;
     this.#context = context;
     this.#cancellation = cancellation;
   }
@@ -74,7 +81,7 @@ export class Session {
   async lease(id: bigint): Promise<bigint> {
     if (id !== 0n) return id;
     const request = LeaseGrantRequest.create({ TTL: defaultSessionTtlSeconds });
-    const op: RaftOp = { kind: 'leaseGrant', request, raw: undefined, requester: undefined };
+    const op: RaftOp = { kind: 'leaseGrant', request, raw: undefined, requester: this.#caller.identity };
     const result = await this.#proposeWhileWanted(op);
     assert(result.kind === 'leaseGrant', 'a grant answers with a grant');
     return result.id;
@@ -87,7 +94,7 @@ export class Session {
   async txn(request: TxnRequest, options?: { readonly whileWanted: true }): Promise<TxnOutcome> {
     const failure = checkTxnShape(request, this.#context.options.maxTxnOps) ?? checkOverlaps(request);
     if (failure !== undefined) throw failure;
-    const op: RaftOp = { kind: 'txn', request, raw: undefined, requester: undefined };
+    const op: RaftOp = { kind: 'txn', request, raw: undefined, requester: this.#caller.identity };
     const result = await (options?.whileWanted ? this.#proposeWhileWanted(op) : this.#propose(op));
     const { revision, succeeded, responses } = result as TxnResult;
     if (responses === undefined) throw answerTooLarge;
@@ -103,7 +110,7 @@ export class Session {
       kind: 'deleteRange',
       request,
       raw: undefined,
-      requester: undefined,
+      requester: this.#caller.identity,
     });
     return result.revision;
   }
@@ -121,7 +128,7 @@ export class Session {
     const attempt = (): void => {
       if (member.isStopping()) return;
       member.propose(
-        { kind: 'txn', request, raw: undefined, requester: undefined },
+        { kind: 'txn', request, raw: undefined, requester: this.#caller.identity },
         {
           cancelled: false,
           done: () => {},

@@ -1,14 +1,17 @@
 // Maintenance.Snapshot: the store as a bbolt file in chunks, closed by the SHA-256 of all of it.
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
-import { SnapshotRequest, SnapshotResponse, services } from '@quorate/proto';
-import type { GrpcRouter, ServerStream } from '@quorate/wire';
+import { SnapshotResponse } from '@quorate/proto';
+import type { ServerStream } from '@quorate/wire';
+import type { LeaderBound } from '../../dispatch/admission.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
 import { type MaintenanceSnapshot, openMaintenanceSnapshot } from '../../snapshot/maintenance.ts';
-import type { LeaderBound } from './admission.ts';
 import type { V3Context } from './context.ts';
 import { maxSnapshots, snapshotChunkBytes, snapshotStallMs } from './limits.ts';
 import { failureOf } from './mvcc-errors.ts';
 import { bytesTag, fieldPrefix } from './protobuf-bytes.ts';
-import { undecodable } from './status.ts';
+
+type SnapshotContext = V3Context<'backend' | 'membership' | 'status'>;
 
 const blobTag = bytesTag(3);
 
@@ -17,35 +20,28 @@ const notTaken = new EtcdError(
   'etcdserver: the snapshot was not taken any more, and another one is asked for',
 );
 
-/** Registers Snapshot. Also learners serve it. */
-export function registerSnapshot(router: GrpcRouter, context: V3Context): void {
+/** Registers Snapshot. */
+export function registerSnapshot(dispatcher: Dispatcher, context: SnapshotContext): void {
   const underWay = new Set<SnapshotStream>();
-  router.stream(services.Maintenance.Snapshot.path, (stream) => {
-    const refusal = context.admission.refuseStream(stream, true) ?? context.admission.refuseData();
-    if (refusal !== undefined) return stream.end(refusal.code, refusal.message);
-    new SnapshotStream(context, stream, underWay);
+  dispatcher.serverStream(methods.Maintenance.Snapshot, (stream) => {
+    new SnapshotStream(context, stream, underWay).start();
   });
 }
 
 class SnapshotStream implements LeaderBound {
-  readonly #context: V3Context;
+  readonly #context: SnapshotContext;
   readonly #stream: ServerStream;
   readonly #unbind: (() => void) | undefined;
   readonly #underWay: Set<SnapshotStream>;
-  #asked = false;
   #ended = false;
   #drained: (() => void) | undefined;
   /** Since when the client has had enough before it; Infinity while it takes what there is. */
   #fullSinceMs = Number.POSITIVE_INFINITY;
 
-  constructor(context: V3Context, stream: ServerStream, underWay: Set<SnapshotStream>) {
+  constructor(context: SnapshotContext, stream: ServerStream, underWay: Set<SnapshotStream>) {
     this.#underWay = underWay;
     this.#context = context;
     this.#stream = stream;
-    stream.onMessage = (bytes) => this.#receive(bytes);
-    stream.onHalfClose = () => {
-      if (!this.#asked) this.abort(new EtcdError(GrpcCode.Internal, 'EOF'));
-    };
     stream.onDrain = () => {
       this.#drained?.();
       this.#drained = undefined;
@@ -60,15 +56,7 @@ class SnapshotStream implements LeaderBound {
     this.#stream.end(error.code, error.message);
   }
 
-  #receive(bytes: Uint8Array): void {
-    if (this.#asked || this.#ended) return;
-    this.#asked = true;
-    try {
-      SnapshotRequest.decode(bytes);
-    } catch (thrown) {
-      this.abort(undecodable(thrown, 'stream'));
-      return;
-    }
+  start(): void {
     if (this.#underWay.size >= maxSnapshots && !this.#replaceStuck()) {
       this.abort(errors.tooManyRequests);
       return;

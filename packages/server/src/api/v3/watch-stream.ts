@@ -6,13 +6,14 @@ import { type EtcdError, errors, type Timer } from '@quorate/base';
 import { FilterType, type WatchCreateRequest, WatchRequest } from '@quorate/proto';
 import { MvccError, MvccErrorKind, type WatchEvent, type Watcher, type WatchSink } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
-import type { LeaderBound } from './admission.ts';
+import type { LeaderBound } from '../../dispatch/admission.ts';
+import { undecodable } from '../../dispatch/status.ts';
+import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import type { V3Context } from './context.ts';
 import { type EventsPartCache, eventFieldSize, layOutEvents, takeAtLeast } from './events-part.ts';
 import { maxWatchersPerStream, progressRetryMs, requestOverheadBytes } from './limits.ts';
 import { emptyWatchRangeText, refusalOf } from './mvcc-errors.ts';
 import { RepeatedMessage } from './repeated-message.ts';
-import { undecodable } from './status.ts';
 import { controlBody, noWatchId, watchIdField } from './watch-response.ts';
 
 /** What the stream knows about one of its watchers. */
@@ -56,8 +57,9 @@ const fragmentTrue = Uint8Array.of(7 << 3, 1);
 const firstKey = Uint8Array.of(0);
 
 export class WatchStream implements WatchSink, LeaderBound {
-  readonly #context: V3Context;
+  readonly #context: V3Context<'kv'>;
   readonly #stream: ServerStream;
+  readonly #access: StreamAccess<WatchRequest>;
   readonly #parts: EventsPartCache;
   readonly #unbind: (() => void) | undefined;
   readonly #onClosed: () => void;
@@ -75,9 +77,16 @@ export class WatchStream implements WatchSink, LeaderBound {
   #progressAsked = false;
   #progressRetry: Timer | undefined;
 
-  constructor(context: V3Context, stream: ServerStream, parts: EventsPartCache, onClosed: () => void) {
+  constructor(
+    context: V3Context<'kv'>,
+    stream: ServerStream,
+    access: StreamAccess<WatchRequest>,
+    parts: EventsPartCache,
+    onClosed: () => void,
+  ) {
     this.#context = context;
     this.#stream = stream;
+    this.#access = access;
     this.#parts = parts;
     this.#onClosed = onClosed;
     stream.onMessage = (bytes) => this.#receive(bytes);
@@ -126,8 +135,12 @@ export class WatchStream implements WatchSink, LeaderBound {
       this.abort(undecodable(thrown, 'stream'));
       return;
     }
-    if (request.createRequest !== undefined) this.#create(request.createRequest);
-    else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
+    if (request.createRequest !== undefined) {
+      const denial = this.#access.check(request);
+      this.#access.record(request, denial);
+      if (denial === undefined) this.#create(request.createRequest);
+      else this.#refuse(denial.message);
+    } else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) this.#answerProgress();
     // A request without any of them is ignored, as etcd does.
   }

@@ -1,7 +1,7 @@
 // RangeRequest's meaning in the plainest form: filter, sort, cut. For comparison in tests.
 import { compareBytes } from '@quorate/base';
 import { type KeyValue, type RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
-import { hasFilter } from '../range-plan.ts';
+import { hasFilter } from '../../../dispatch/validation/range-order.ts';
 
 /** What the request answers on key-values that are in key order. */
 export function modelRange(

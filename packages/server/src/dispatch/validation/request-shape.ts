@@ -10,7 +10,7 @@ import {
   SortTarget,
   type TxnRequest,
 } from '@quorate/proto';
-import { maxTxnDepth } from './limits.ts';
+import { maxTxnDepth } from '../limits.ts';
 
 /** RangeRequest: a key, and sort options that exist. */
 export function checkRange(request: RangeRequest): EtcdError | undefined {

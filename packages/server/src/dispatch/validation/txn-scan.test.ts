@@ -10,7 +10,7 @@ import {
   SortTarget,
   TxnRequest,
 } from '@quorate/proto';
-import { maxTxnScanKeys } from './limits.ts';
+import { maxTxnScanKeys } from '../limits.ts';
 import { checkScans, txnScansTooMuch } from './txn-scan.ts';
 
 const all = { key: Buffer.from('\0'), rangeEnd: Buffer.from('\0') };

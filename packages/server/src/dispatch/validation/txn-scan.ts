@@ -10,8 +10,8 @@ import {
   type TxnRequest,
 } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
-import { maxTxnScanKeys } from './limits.ts';
-import { readLimit } from './range-plan.ts';
+import { maxTxnScanKeys } from '../limits.ts';
+import { readLimit } from './range-order.ts';
 
 /** What it costs to count a key, beside reading it. */
 const countedKeyCost = 0.2;

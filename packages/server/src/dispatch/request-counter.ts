@@ -2,13 +2,19 @@
 // unary calls are gathered and handed on about once a second if the observer can take them that way.
 import type { Clock, Timer } from '@quorate/base';
 import { maxCountedVersionLength, maxCountedVersions, requestCountIntervalMs } from './limits.ts';
-import type { V3Observer } from './options.ts';
 
 /** A version that more different ones than can be told apart are counted under. */
 const otherVersions = 'other';
 
+export interface CallCounts {
+  /** A call with the given `client-api-version` metadata ('unknown' without it): etcd_server_client_requests_total. */
+  clientRequest(type: 'unary' | 'stream', clientApiVersion: string): void;
+  /** The same for `count` calls at once. With it unary calls are reported about once a second, which costs them less. */
+  clientRequests?(type: 'unary' | 'stream', clientApiVersion: string, count: number): void;
+}
+
 export class RequestCounter {
-  readonly #observer: V3Observer;
+  readonly #observer: CallCounts;
   readonly #clock: Clock;
   readonly #counts = new Map<string, number>();
   /** Versions that are told apart: whoever counts keeps them for as long as the server runs. */
@@ -18,7 +24,7 @@ export class RequestCounter {
   #lastCount = 0;
   #timer: Timer | undefined;
 
-  constructor(observer: V3Observer, clock: Clock) {
+  constructor(observer: CallCounts, clock: Clock) {
     this.#observer = observer;
     this.#clock = clock;
   }

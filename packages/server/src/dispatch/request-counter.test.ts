@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Clock, Timer } from '@quorate/base';
-import type { V3Observer } from './options.ts';
+import type { V3Observer } from '../api/v3/options.ts';
 import { RequestCounter } from './request-counter.ts';
 
 function world(): { clock: Clock; fire: () => void } {

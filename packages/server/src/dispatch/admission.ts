@@ -1,10 +1,10 @@
-// The door of every call: is this member able to serve it, and does the caller insist on a leader?
-import { type EtcdError, errors, type Timer } from '@quorate/base';
+// Decides whether this member can serve a call now, and enforces the `hasleader` metadata.
+import { assert, type Clock, type EtcdError, errors, type Timer } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
-import type { MemberApi } from '../../contracts/member-api.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
 import { leaderlessElectionTimeouts } from './limits.ts';
-import type { ResolvedOptions } from './options.ts';
-import { RequestCounter } from './request-counter.ts';
+import type { Column, Method } from './method.ts';
+import { type CallCounts, RequestCounter } from './request-counter.ts';
 
 /** A stream that asked for a leader and is ended when there has been none for long. */
 export interface LeaderBound {
@@ -12,45 +12,48 @@ export interface LeaderBound {
   abort(error: EtcdError): void;
 }
 
+export type AdmittingMember = Pick<MemberApi, 'isLearner' | 'isQuarantined' | 'leaderId'>;
+
+export interface AdmissionOptions {
+  readonly clock: Clock;
+  readonly electionTimeoutMs: number;
+  readonly observer: CallCounts | undefined;
+}
+
 const versionHeader = 'client-api-version';
 const leaderHeader = 'hasleader';
 
+function holds<Request>(column: Column<Request, boolean>, request: Request | undefined): boolean {
+  if (typeof column === 'boolean') return column;
+  assert(request !== undefined, 'the admission of a stream does not depend on its request');
+  return column(request);
+}
+
 export class Admission {
-  readonly #member: MemberApi;
+  readonly #member: AdmittingMember;
   readonly #counter: RequestCounter | undefined;
-  readonly #options: ResolvedOptions;
+  readonly #options: AdmissionOptions;
   readonly #leaderBound = new Set<LeaderBound>();
   #monitor: Timer | undefined;
   #leaderlessChecks = 0;
 
-  constructor(member: MemberApi, options: ResolvedOptions) {
+  constructor(member: AdmittingMember, options: AdmissionOptions) {
     this.#member = member;
     const { observer, clock } = options;
     if (observer !== undefined) this.#counter = new RequestCounter(observer, clock);
     this.#options = options;
   }
 
-  /** Why this unary call may not be served now, if so. A learner serves only what is marked as fit for it. */
-  refuseUnary(call: CallContext, fitForLearner: boolean): EtcdError | undefined {
+  /** Why the call cannot be served now, if so. A stream is admitted when it opens, before it has a request. */
+  refuse<Request>(method: Method<Request>, call: CallContext, request?: Request): EtcdError | undefined {
+    if (method.isProbe) return undefined;
     const member = this.#member;
-    if (!fitForLearner && member.isLearner()) return errors.notSupportedForLearner;
-    if (this.#counter !== undefined) this.#counter.unary(call.header(versionHeader) ?? 'unknown');
-    // The header is looked up only without a leader: with one, the answer is the same.
+    if (member.isLearner() && !holds(method.onLearner, request)) return errors.notSupportedForLearner;
+    const version = call.header(versionHeader) ?? 'unknown';
+    if (request === undefined) this.#counter?.stream(version);
+    else this.#counter?.unary(version);
     if (member.leaderId() === 0n && call.header(leaderHeader) === 'true') return errors.noLeader;
-    return undefined;
-  }
-
-  /** Why this stream may not be served now, if so. */
-  refuseStream(call: CallContext, fitForLearner: boolean): EtcdError | undefined {
-    if (!fitForLearner && this.#member.isLearner()) return errors.notSupportedForLearner;
-    this.#counter?.stream(call.header(versionHeader) ?? 'unknown');
-    if (this.#member.leaderId() === 0n && call.header(leaderHeader) === 'true') return errors.noLeader;
-    return undefined;
-  }
-
-  /** Why the keys and values of this member may not be given out now, if so. */
-  refuseData(): EtcdError | undefined {
-    return this.#member.isQuarantined() ? errors.corrupt : undefined;
+    return member.isQuarantined() && holds(method.readsData, request) ? errors.corrupt : undefined;
   }
 
   /** Watches over an admitted stream if it asked for a leader. Returns the function that ends the watching. */

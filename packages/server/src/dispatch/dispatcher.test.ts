@@ -1,0 +1,136 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errors, GrpcCode, systemClock } from '@quorate/base';
+import { services } from '@quorate/proto';
+import { createServer, GrpcRouter } from '@quorate/wire';
+import { registerV3 } from '../api/v3/register.ts';
+import { FakeStream, failure, start } from '../api/v3/testing/fake-calls.ts';
+import { createMemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
+import type { ReadSink } from '../contracts/member-api.ts';
+import { createGateway } from '../gateway/gateway.ts';
+import type { Authorizer, Who } from './caller.ts';
+import type { Outcome } from './completion.ts';
+
+const { KV, Watch } = services;
+const key = Buffer.from('k');
+const alice = { token: 'alice' };
+
+/** A token is a user's name; one switch allows or denies everything. */
+class SwitchedAuth implements Authorizer {
+  enabled = true;
+  revision = 1;
+  allows = true;
+  identify(token: string | undefined): Who | Promise<Who> {
+    if (token === undefined) return undefined;
+    const identity = { username: token, authRevision: this.revision };
+    return token === 'slow' ? sleep(20, identity) : identity;
+  }
+  checkUser = (who: Who) => (who !== undefined && this.allows ? undefined : errors.permissionDenied);
+  checkAdmin = this.checkUser;
+  checkRead = this.checkUser;
+  checkPut = this.checkUser;
+  checkDeleteRange = this.checkUser;
+  checkTxn = this.checkUser;
+  checkLease = this.checkUser;
+  checkLeaseList = this.checkUser;
+}
+
+/** A member whose read barriers wait until the test releases them. */
+async function laggingMember(t: TestContext) {
+  const member = await createMemoryMember();
+  t.after(() => member.stop());
+  const auth = new SwitchedAuth();
+  const router = new GrpcRouter();
+  const barriers: ReadSink[] = [];
+  const outcomes: Outcome[] = [];
+  const api = Object.assign(member.api, { readBarrier: (sink: ReadSink) => barriers.push(sink) });
+  const requestObserver = { begin: () => (outcome: Outcome) => outcomes.push(outcome) };
+  const { answers } = registerV3(router, api, { ...testWorld, auth, requestObserver });
+  const catchUp = (): void => {
+    auth.revision++;
+    for (const sink of barriers.splice(0)) sink.ready();
+  };
+  return { member, auth, router, answers, outcomes, catchUp };
+}
+
+test('a revocation applied during the read barrier denies reads and membership changes', async (t) => {
+  const { auth, router, catchUp } = await laggingMember(t);
+  const stream = new FakeStream(router, KV.RangeStream, alice);
+  stream.write({ key });
+  const calls = [
+    failure(router, KV.Range, { key }, alice),
+    failure(router, services.Cluster.MemberRemove, { ID: 1n }, alice),
+    stream.ended(),
+  ];
+  auth.allows = false;
+  catchUp();
+  for (const status of await Promise.all(calls)) assert.equal(status.code, GrpcCode.PermissionDenied);
+});
+
+test('auth enabled during the read barrier applies to the waiting reads', async (t) => {
+  const { auth, router, catchUp } = await laggingMember(t);
+  auth.enabled = false;
+  const anonymous = failure(router, KV.Range, { key });
+  const known = start(router, KV.Range, { key }, alice);
+  auth.enabled = true;
+  catchUp();
+  assert.equal((await anonymous).code, GrpcCode.PermissionDenied);
+  assert.equal((await known.outcome).error, undefined);
+});
+
+test('a write that a lagging member denies is checked again, and proposed at the new auth revision', async (t) => {
+  const { member, auth, router, catchUp } = await laggingMember(t);
+  auth.allows = false;
+  const put = start(router, KV.Put, { key }, alice);
+  auth.allows = true;
+  catchUp();
+  assert.equal((await put.outcome).error, undefined);
+  assert.deepEqual(member.state.proposed.at(-1)?.requester, { username: 'alice', authRevision: 2 });
+});
+
+test('a serializable read is decided without a quorum', async (t) => {
+  const { router } = await laggingMember(t);
+  const request = { key, serializable: true };
+  assert.equal((await failure(router, KV.Range, request)).code, GrpcCode.PermissionDenied);
+  assert.equal((await start(router, KV.Range, request, { token: 'slow' }).outcome).error, undefined);
+});
+
+test('observers see each call once, whether it succeeds, fails or is cancelled', async (t) => {
+  const { router, outcomes, catchUp } = await laggingMember(t);
+  await start(router, KV.Put, { key }, alice).outcome;
+  await failure(router, KV.Put, {}, alice);
+  start(router, KV.Range, { key }, alice).cancel();
+  catchUp();
+  assert.deepEqual(
+    outcomes.map(({ code, revision }) => [code, revision]),
+    [
+      [GrpcCode.OK, 2],
+      [GrpcCode.InvalidArgument, undefined],
+      [GrpcCode.Canceled, undefined],
+    ],
+  );
+});
+
+test('a gateway stream loses no message while its token is being verified', async (t) => {
+  const { router, answers, catchUp } = await laggingMember(t);
+  const http = createGateway(router, systemClock, answers, {
+    maxRequestBytes: 1024,
+    maxConcurrentStreams: 4,
+  });
+  const server = createServer({ http, clock: systemClock });
+  const timer = setInterval(catchUp, 10);
+  t.after(() => {
+    clearInterval(timer);
+    server.destroy();
+  });
+  const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
+  const response = await fetch(`http://127.0.0.1:${port}${Watch.Watch.http[0]}`, {
+    method: 'POST',
+    headers: { authorization: 'slow' },
+    body: '{"create_request":{"key":"aw=="}}',
+    signal: AbortSignal.timeout(30_000),
+  });
+  const first = await response.body?.getReader().read();
+  assert.match(Buffer.from(first?.value).toString(), /"created":true\}/);
+});

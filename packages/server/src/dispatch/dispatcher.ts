@@ -1,0 +1,139 @@
+// Puts a handler on the router behind its row of the method table. gRPC, the JSON gateway and WebSocket share that
+// router, and services never see it, so no call reaches a handler any other way.
+import { type EtcdError, GrpcCode } from '@quorate/base';
+import type { GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
+import type { MemberApi } from '../contracts/member-api.ts';
+import { Admission, type AdmissionOptions, type AdmittingMember } from './admission.ts';
+import { anonymousCaller } from './caller.ts';
+import type { Method, ValidationContext } from './method.ts';
+import { ObservedCall } from './observed-call.ts';
+import { type Endpoint, type Handler, PendingCall } from './pending-call.ts';
+import { cancelledOutcome, outcomeOf, Policy, type PolicyOptions } from './policy.ts';
+import { failWith, undecodable } from './status.ts';
+import { StreamAccess } from './stream-access.ts';
+
+type DispatchingMember = AdmittingMember & Pick<MemberApi, 'kv' | 'readBarrier'>;
+
+export interface DispatcherOptions extends AdmissionOptions, PolicyOptions {
+  readonly maxTxnOps: number;
+}
+
+export class Dispatcher {
+  readonly admission: Admission;
+  readonly #router: GrpcRouter;
+  readonly #member: DispatchingMember;
+  readonly #policy: Policy;
+  readonly #validation: ValidationContext;
+
+  constructor(router: GrpcRouter, member: DispatchingMember, options: DispatcherOptions) {
+    this.admission = new Admission(member, options);
+    this.#router = router;
+    this.#member = member;
+    this.#policy = new Policy(options);
+    this.#validation = { maxTxnOps: options.maxTxnOps, kv: member.kv };
+  }
+
+  /** `handle` receives only requests that are admitted, valid and authorized. */
+  unary<Request>(method: Method<Request>, handle: Handler<UnaryCall, Request>): void {
+    const policy = this.#policy;
+    const endpoint: Endpoint<UnaryCall, Request> = {
+      method,
+      policy,
+      member: this.#member,
+      handle,
+      refuse: failWith,
+    };
+    this.#router.unary(method.codec.path, (received, bytes) => {
+      let request: Request;
+      try {
+        request = method.codec.request.decode(bytes);
+      } catch (thrown) {
+        return failWith(received, undecodable(thrown, 'unary'));
+      }
+      const caller = anonymousCaller(received.peer);
+      const complete = policy.observe(method, received, caller, request);
+      const call = complete === undefined ? received : new ObservedCall(received, complete);
+      const refusal =
+        this.admission.refuse(method, call, request) ?? method.validate?.(request, this.#validation);
+      new PendingCall(endpoint, call, request, caller, bytes, refusal).begin();
+    });
+  }
+
+  /** One request and a stream of responses. For observers it is complete once it is accepted or refused. */
+  serverStream<Request>(method: Method<Request>, handle: Handler<ServerStream, Request>): void {
+    this.#admitStreams(method, (stream) => {
+      stream.onHalfClose = () => stream.end(GrpcCode.Internal, 'EOF');
+      stream.onMessage = (bytes) => {
+        stream.onMessage = ignore;
+        stream.onHalfClose = ignore;
+        this.#startServerStream(method, handle, stream, bytes);
+      };
+    });
+  }
+
+  /** A bidirectional stream. The caller is identified once; `handle` checks each message with `access`. */
+  duplex<Request>(
+    method: Method<Request>,
+    handle: (stream: ServerStream, access: StreamAccess<Request>) => void,
+  ): void {
+    this.#admitStreams(method, (stream) => {
+      const access = new StreamAccess(this.#policy, method, stream);
+      const identifying = this.#policy.identify(stream, access.caller);
+      if (identifying === undefined) return handle(stream, access);
+      stream.pause();
+      void identifying.then(() => {
+        if (stream.cancelled) return;
+        handle(stream, access);
+        stream.resume();
+      });
+    });
+  }
+
+  #admitStreams<Request>(method: Method<Request>, open: (stream: ServerStream) => void): void {
+    this.#router.stream(method.codec.path, (stream) => {
+      const refusal = this.admission.refuse(method, stream);
+      if (refusal === undefined) open(stream);
+      else endWith(stream, refusal);
+    });
+  }
+
+  #startServerStream<Request>(
+    method: Method<Request>,
+    handle: Handler<ServerStream, Request>,
+    stream: ServerStream,
+    bytes: Uint8Array,
+  ): void {
+    let request: Request;
+    try {
+      request = method.codec.request.decode(bytes);
+    } catch (thrown) {
+      endWith(stream, undecodable(thrown, 'stream'));
+      return;
+    }
+    const caller = anonymousCaller(stream.peer);
+    const complete = this.#policy.observe(method, stream, caller, request);
+    stream.onCancel = () => complete?.(cancelledOutcome);
+    const settle = (error: EtcdError | undefined): void => {
+      if (stream.cancelled) return;
+      stream.onCancel = undefined;
+      complete?.(outcomeOf(error));
+      if (error === undefined) handle(stream, request, caller, bytes);
+      else endWith(stream, error);
+    };
+    const endpoint: Endpoint<ServerStream, Request> = {
+      method,
+      policy: this.#policy,
+      member: this.#member,
+      handle: () => settle(undefined),
+      refuse: (_stream, error) => settle(error),
+    };
+    const refusal = method.validate?.(request, this.#validation);
+    new PendingCall(endpoint, stream, request, caller, bytes, refusal).begin();
+  }
+}
+
+function endWith(stream: ServerStream, error: EtcdError): void {
+  stream.end(error.code, error.message);
+}
+
+function ignore(): void {}

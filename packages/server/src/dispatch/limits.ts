@@ -1,0 +1,21 @@
+// Limits of request validation and admission.
+
+/** Nesting of transactions: each level uses up budget, so this only bounds recursion for a huge budget. */
+export const maxTxnDepth = 64;
+
+/**
+ * Keys that the ranges in a txn may cover together: less than a second of work, as long as an election takes. (Go etcd needs
+ * about 10 µs for each and gives up after 7 s.)
+ */
+export const maxTxnScanKeys = 500_000;
+
+/** A lease may be granted for this many seconds at most (etcd: lease.MaxLeaseTTL). */
+export const maxLeaseTtlSeconds = 9_000_000_000;
+
+/** How often gathered request counts are handed to the observer, how many client versions are told apart, and how long ones. */
+export const requestCountIntervalMs = 1_000;
+export const maxCountedVersions = 100;
+export const maxCountedVersionLength = 32;
+
+/** Election timeouts without a leader after which streams that asked for a leader (`hasleader`) are ended. */
+export const leaderlessElectionTimeouts = 3;

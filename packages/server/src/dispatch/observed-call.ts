@@ -1,0 +1,86 @@
+// A unary call that reports its outcome, before the client learns it.
+import { GrpcCode } from '@quorate/base';
+import { ResponseHeader, services } from '@quorate/proto';
+import type { MessageBytes, PeerInfo, Postponed, UnaryCall } from '@quorate/wire';
+import type { Complete, Outcome } from './completion.ts';
+import { cancelledOutcome } from './policy.ts';
+
+/** Enough for a response header (four varints) and the tag that follows it. */
+const headBytes = 48;
+const headerTag = 0x0a;
+/** `TxnResponse.succeeded`, which is present only when true. */
+const succeededTag = 0x10;
+
+/** Reads the start of an encoded response; the rest may be hundreds of megabytes. */
+function outcomeOfReply(path: string, message: MessageBytes): Outcome {
+  const head = Buffer.concat(message instanceof Uint8Array ? [message] : message, headBytes);
+  if (head[0] !== headerTag) return { code: GrpcCode.OK };
+  const end = 2 + head.readUint8(1);
+  return {
+    code: GrpcCode.OK,
+    revision: ResponseHeader.decode(head.subarray(2, end)).revision || undefined,
+    succeeded: path === services.KV.Txn.path ? head[end] === succeededTag : undefined,
+  };
+}
+
+export class ObservedCall implements UnaryCall {
+  readonly path: string;
+  readonly peer: PeerInfo;
+  readonly deadlineMs: number;
+  state: unknown;
+  onCancel: (() => void) | undefined;
+  readonly #call: UnaryCall;
+  #complete: Complete | undefined;
+
+  constructor(call: UnaryCall, complete: Complete) {
+    this.path = call.path;
+    this.peer = call.peer;
+    this.deadlineMs = call.deadlineMs;
+    this.#call = call;
+    this.#complete = complete;
+    call.onCancel = () => {
+      this.#report(cancelledOutcome);
+      this.onCancel?.();
+    };
+  }
+
+  reply(message: MessageBytes, released?: () => void): void {
+    this.#report(outcomeOfReply(this.path, message));
+    this.#call.reply(message, released);
+  }
+
+  fail(code: number, message: string): void {
+    this.#report({ code, error: message });
+    this.#call.fail(code, message);
+  }
+
+  #report(outcome: Outcome): void {
+    this.#complete?.(outcome);
+    this.#complete = undefined;
+  }
+
+  get cancelled(): boolean {
+    return this.#call.cancelled;
+  }
+  set isOpenEnded(value: boolean) {
+    this.#call.isOpenEnded = value;
+  }
+  postpone(answer: Postponed): boolean {
+    return this.#call.postpone?.(answer) === true;
+  }
+  header(name: string): string | undefined {
+    return this.#call.header(name);
+  }
+  headerBytes(name: string): Uint8Array | undefined {
+    return this.#call.headerBytes(name);
+  }
+  headers(): readonly (readonly [string, string])[] {
+    return this.#call.headers();
+  }
+  setHeader(name: string, value: string | Uint8Array): void {
+    this.#call.setHeader(name, value);
+  }
+  setTrailer(name: string, value: string | Uint8Array): void {
+    this.#call.setTrailer(name, value);
+  }
+}

@@ -1,0 +1,60 @@
+// Argument checks of the methods that cannot be part of a txn.
+import { EtcdError, errors, GrpcCode } from '@quorate/base';
+import {
+  AlarmAction,
+  type AlarmRequest,
+  AlarmType,
+  type AuthRoleGrantPermissionRequest,
+  DowngradeAction,
+  type DowngradeRequest,
+  type LeaseGrantRequest,
+  type RangeRequest,
+  SortOrder,
+  SortTarget,
+} from '@quorate/proto';
+import { maxLeaseTtlSeconds } from '../limits.ts';
+import { parsePeerUrls } from './peer-urls.ts';
+import { hasFilter } from './range-order.ts';
+import { checkRange } from './request-shape.ts';
+
+export function checkRangeStream(request: RangeRequest): EtcdError | undefined {
+  const failure = checkRange(request);
+  if (failure !== undefined) return failure;
+  if (request.sortTarget !== SortTarget.KEY || request.sortOrder === SortOrder.DESCEND) {
+    return new EtcdError(GrpcCode.Unimplemented, 'etcdserver: RangeStream does not sort');
+  }
+  if (hasFilter(request)) {
+    return new EtcdError(GrpcCode.Unimplemented, 'etcdserver: RangeStream does not filter by revision');
+  }
+  return undefined;
+}
+
+export function checkGrant(request: LeaseGrantRequest): EtcdError | undefined {
+  return request.TTL > maxLeaseTtlSeconds ? errors.leaseTtlTooLarge : undefined;
+}
+
+export function checkUrls(request: { readonly peerURLs: readonly string[] }): EtcdError | undefined {
+  return parsePeerUrls(request.peerURLs) === undefined ? errors.memberBadUrls : undefined;
+}
+
+/** Go members crash on an action outside the enum, and on an alarm whose record would be empty. */
+export function checkAlarm({ action, memberID, alarm }: AlarmRequest): EtcdError | undefined {
+  if (action < AlarmAction.GET || action > AlarmAction.DEACTIVATE) {
+    return new EtcdError(GrpcCode.InvalidArgument, `etcdserver: unknown alarm action ${action}`);
+  }
+  if (action === AlarmAction.ACTIVATE && memberID === 0n && alarm === AlarmType.NONE) {
+    return new EtcdError(GrpcCode.InvalidArgument, 'etcdserver: an alarm needs a type or a member');
+  }
+  return undefined;
+}
+
+export function checkDowngrade(request: DowngradeRequest): EtcdError | undefined {
+  if (request.action >= DowngradeAction.VALIDATE && request.action <= DowngradeAction.CANCEL)
+    return undefined;
+  return new EtcdError(GrpcCode.InvalidArgument, `etcdserver: unknown downgrade action ${request.action}`);
+}
+
+/** A grant without a permission makes a Go member crash. */
+export function checkPermission(request: AuthRoleGrantPermissionRequest): EtcdError | undefined {
+  return request.perm === undefined ? errors.permissionNotGiven : undefined;
+}
