@@ -1,5 +1,6 @@
 // Applies requests of the log to the key-value store, leases, alarms and cluster attributes. Everything here is replicated:
 // the outcome may depend on nothing but the log and the state made from it.
+
 import { AssertionError, EtcdError, errors, FatalError, GrpcCode } from '@quorate/base';
 import {
   AlarmAction,
@@ -20,16 +21,18 @@ import type {
   PutResult,
   Requester,
 } from '../contracts/member-api.ts';
+import type { Lease } from '../lease/lease.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import { CHECKPOINT_PERSIST_VERSION } from '../membership/version.ts';
 import type { Alarms } from './alarms.ts';
 import { changesAuth, isAuthOp } from './auth-changes.ts';
 import type { LogOp } from './internal-op.ts';
-import { MAX_ANSWER_BYTES } from './limits.ts';
+import { LargeDeletes, type Steps } from './large-deletes.ts';
+import { DELETE_STEP_KEYS, MAX_ANSWER_BYTES } from './limits.ts';
 import { isCapped, leaseGrantCost, putCost, type Quota, txnCost } from './quota.ts';
 import { toEtcdError } from './range.ts';
-import { putInto, runWriteTxn } from './txn.ts';
+import { putInto, runLargeTxn, runWriteTxn } from './txn.ts';
 
 /** The auth store as apply needs it. */
 export interface AuthApplier {
@@ -49,6 +52,8 @@ export interface ApplierOptions {
   readonly auth: AuthApplier | undefined;
   /** Keep lease checkpoints on disk whatever the cluster version. */
   readonly persistLeaseCheckpoints: boolean;
+  /** Default DELETE_STEP_KEYS. */
+  readonly deleteStepKeys?: number | undefined;
   /** Told about alarms that came or went. */
   readonly onAlarm: (alarm: AlarmMember, raised: boolean) => void;
 }
@@ -72,6 +77,8 @@ export class Applier {
   /** Set by a write that did not fit the quota: it is applied everywhere, but its owner is to be told noSpace. */
   #exceededQuota = false;
   #compaction: CompactionProgress | undefined;
+  readonly #largeDeletes: LargeDeletes;
+  #steps: Steps<ApplyResult> | undefined;
 
   constructor(options: ApplierOptions) {
     this.#backend = options.backend;
@@ -83,11 +90,13 @@ export class Applier {
     this.#auth = options.auth;
     this.#persistLeaseCheckpoints = options.persistLeaseCheckpoints;
     this.#onAlarm = options.onAlarm;
+    this.#largeDeletes = new LargeDeletes(options.kv, options.deleteStepKeys ?? DELETE_STEP_KEYS);
   }
 
   /**
    * Applies one request. With `wantResult` false nobody waits for the result and reads may be skipped; the result is
-   * then undefined or incomplete. @throws EtcdError the request's failure, without effect; FatalError
+   * then undefined or incomplete. A large delete is only checked here: see `takeSteps`.
+   * @throws EtcdError the request's failure, without effect; FatalError
    */
   apply(op: LogOp, index: number, wantResult: boolean): ApplyResult | undefined {
     this.#exceededQuota = false;
@@ -102,7 +111,17 @@ export class Applier {
         if (this.#alarms.noSpace && isCapped(op.request)) throw errors.noSpace;
         this.#charge(txnCost(op.request));
         try {
-          return runWriteTxn(this.#kv, this.#lessor, op.request, wantResult);
+          if (!this.#largeDeletes.isLargeTxn(op.request)) {
+            return runWriteTxn(this.#kv, this.#lessor, op.request, wantResult);
+          }
+          this.#steps = runLargeTxn(
+            this.#kv,
+            this.#lessor,
+            op.request,
+            this.#largeDeletes,
+            wantResult ? MAX_ANSWER_BYTES : -1,
+          );
+          return undefined;
         } catch (error) {
           this.#exceededQuota = false;
           throw error instanceof EtcdError ? error : toEtcdError(error);
@@ -117,10 +136,14 @@ export class Applier {
         this.#charge(leaseGrantCost());
         return { kind: 'leaseGrant', revision: this.#kv.revision, id: lease.id, ttl: lease.ttlSeconds };
       }
-      case 'leaseRevoke':
+      case 'leaseRevoke': {
         this.#refuseWhenCorrupt();
-        this.#revoke(op.request.ID);
-        return { kind: 'leaseRevoke', revision: this.#kv.revision };
+        const lease = this.#lessor.get(op.request.ID);
+        if (lease === undefined || !this.#largeDeletes.isLargeLease(lease))
+          return this.#revoke(op.request.ID);
+        this.#steps = this.#revokeInSteps(lease);
+        return undefined;
+      }
       case 'leaseCheckpoint': {
         const persist = this.#keepsCheckpoints();
         for (const { ID, remainingTTL } of op.request.checkpoints) {
@@ -168,6 +191,13 @@ export class Applier {
     }
   }
 
+  /** If the last request was a large delete: the steps that apply it. They must finish before the next request. */
+  takeSteps(): Steps<ApplyResult> | undefined {
+    const steps = this.#steps;
+    this.#steps = undefined;
+    return steps;
+  }
+
   /** Whether the request applied last went over the quota; asking resets it. */
   takeExceededQuota(): boolean {
     const exceeded = this.#exceededQuota;
@@ -196,6 +226,10 @@ export class Applier {
 
   #deleteRange(request: DeleteRangeRequest, wantResult: boolean): DeleteRangeResult | undefined {
     this.#refuseWhenCorrupt();
+    if (this.#largeDeletes.isLargeRange(request)) {
+      this.#steps = this.#largeDeletes.deleteRange(request, wantResult ? MAX_ANSWER_BYTES : -1);
+      return undefined;
+    }
     const write = this.#kv.beginWrite();
     const wantPrev = request.prevKv && wantResult;
     const { deleted, prevKvs } = write.deleteRange(request.key, request.rangeEnd, wantPrev, MAX_ANSWER_BYTES);
@@ -215,13 +249,19 @@ export class Applier {
     }
   }
 
-  #revoke(id: bigint): void {
+  *#revokeInSteps(lease: Lease): Steps<ApplyResult> {
+    yield* this.#largeDeletes.deleteKeysOf(lease);
+    return this.#revoke(lease.id);
+  }
+
+  #revoke(id: bigint): ApplyResult {
     this.#lessor.revoke(id, (keys) => {
       if (keys.length === 0) return;
       const write = this.#kv.beginWrite();
       for (const key of keys) write.deleteRange(Buffer.from(key, 'latin1'), NO_RANGE_END, false);
       write.end();
     });
+    return { kind: 'leaseRevoke', revision: this.#kv.revision };
   }
 
   #alarm(request: AlarmRequest): AlarmResult {

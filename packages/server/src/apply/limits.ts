@@ -9,6 +9,11 @@ export const MAX_ANSWERS_BYTES = Math.floor(
 /** The largest answer: what a gRPC message may hold, as in etcd, where there is the memory for it. */
 export const MAX_ANSWER_BYTES = Math.min(DEFAULT_LIMITS.maxSendMessageBytes, MAX_ANSWERS_BYTES);
 
+/** A request that deletes more keys than this is applied in steps of this size. */
+export const DELETE_STEP_KEYS = 128;
+/** Items sorted or merged in one step. */
+export const SORT_STEP_ITEMS = 256;
+
 /** Keys looked at in one step while a compare walks a range. */
 export const COMPARE_SCAN_KEYS = 1000;
 export const COMPARE_SCAN_BYTES = 4 * 1024 * 1024;

@@ -20,6 +20,8 @@ export interface DeleteOpResult {
   readonly revision: number;
   readonly deleted: number;
   readonly prevKvs: readonly Uint8Array[];
+  /** In place of `prevKvs`: `prev_kvs` fields that are already encoded. */
+  readonly prevKvFields?: readonly Uint8Array[];
 }
 /** A nested txn; its header is present and empty. */
 export interface TxnOpResult {
@@ -121,7 +123,8 @@ class ResponseEncoder {
         return (
           headerSize(result.revision) +
           (result.deleted === 0 ? 0 : 1 + int64Size(result.deleted)) +
-          delimitedAll(result.prevKvs)
+          delimitedAll(result.prevKvs) +
+          (result.prevKvFields?.reduce((size, { length }) => size + length, 0) ?? 0)
         );
       case 'txn':
         return headerSize(0) + (result.succeeded ? 2 : 0) + this.#sizeOfAll(result.responses);
@@ -158,6 +161,7 @@ class ResponseEncoder {
         this.#header(result.revision);
         if (result.deleted !== 0) this.#int64(TAG_DELETED, result.deleted);
         this.#parts(TAG_PREV_KVS, result.prevKvs);
+        for (const fields of result.prevKvFields ?? []) this.#raw(fields);
         return;
       case 'txn':
         this.#tagAndLength(TAG_TXN, inner);
@@ -187,6 +191,10 @@ class ResponseEncoder {
 
   #part(tag: number, part: Uint8Array): void {
     this.#tagAndLength(tag, part.length);
+    this.#raw(part);
+  }
+
+  #raw(part: Uint8Array): void {
     this.#bytes.set(part, this.#at);
     this.#at += part.length;
   }

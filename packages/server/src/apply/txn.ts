@@ -1,5 +1,6 @@
 // Runs txns. The branches taken, nested ones too, are decided on the state before the txn; then everything that can
 // fail is checked, so that a txn either fails without a trace or runs to its end.
+
 import { emptyBytes, errors } from '@quorate/base';
 import {
   KeyValue,
@@ -14,11 +15,13 @@ import {
   type MvccStore,
   type RangeQuery,
   type RangeResult,
+  type SlicedWriteTxn,
   type WriteTxn,
 } from '@quorate/storage';
 import type { TxnResult } from '../contracts/member-api.ts';
 import { comparesHold } from './compares.ts';
 import { coversKey } from './key-range.ts';
+import type { LargeDeletes, Steps } from './large-deletes.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';
 import { EMPTY_OP_RESULT, encodeResponses, type OpResult } from './txn-response.ts';
 
@@ -225,12 +228,7 @@ export function runWriteTxn(
   wantResult: boolean,
   maxAnswerBytes = MAX_ANSWER_BYTES,
 ): TxnResult | undefined {
-  const rangesBefore = store.counters.ranges;
-  const path = new BranchPath();
-  decideBranches(store, txn, path);
-  countReads(store, rangesBefore);
-  new TxnChecker(store, leases).check(txn, path, true);
-  path.rewind();
+  const path = planWriteTxn(store, leases, txn);
   const write = store.beginWrite();
   const answer = new TxnAnswer(wantResult ? maxAnswerBytes : -1);
   const runner = new TxnRunner(write, answer);
@@ -240,11 +238,42 @@ export function runWriteTxn(
   return { kind: 'txn', revision, succeeded, responses: answer.encode(responses) };
 }
 
-class TxnRunner {
-  readonly #write: WriteTxn;
+/** Like runWriteTxn, for a txn that deletes many keys. It is checked at once and runs when the steps are taken. */
+export function runLargeTxn(
+  store: MvccStore,
+  leases: LeaseLookup,
+  txn: TxnRequest,
+  deletes: LargeDeletes,
+  maxAnswerBytes: number,
+): Steps<TxnResult> {
+  const path = planWriteTxn(store, leases, txn);
+  function* steps(): Steps<TxnResult> {
+    const write = deletes.beginWrite();
+    const answer = new TxnAnswer(maxAnswerBytes);
+    const { succeeded, responses } = yield* new TxnRunner(write, answer).runInSteps(txn, path, deletes);
+    const encoded = answer.encode(responses);
+    yield;
+    return { kind: 'txn', revision: write.end(), succeeded, responses: encoded };
+  }
+  return steps();
+}
+
+/** Decides the branches and checks that they cannot fail. */
+function planWriteTxn(store: MvccStore, leases: LeaseLookup, txn: TxnRequest): BranchPath {
+  const rangesBefore = store.counters.ranges;
+  const path = new BranchPath();
+  decideBranches(store, txn, path);
+  countReads(store, rangesBefore);
+  new TxnChecker(store, leases).check(txn, path, true);
+  path.rewind();
+  return path;
+}
+
+class TxnRunner<Write extends WriteTxn> {
+  readonly #write: Write;
   readonly #answer: TxnAnswer;
 
-  constructor(write: WriteTxn, answer: TxnAnswer) {
+  constructor(write: Write, answer: TxnAnswer) {
     this.#write = write;
     this.#answer = answer;
   }
@@ -254,6 +283,34 @@ class TxnRunner {
     const ops = succeeded ? txn.success : txn.failure;
     const responses: OpResult[] = [];
     for (let at = 0; at < ops.length; at++) responses.push(this.#runOp(ops[at] as RequestOp, path));
+    return { succeeded, responses };
+  }
+
+  *runInSteps(
+    this: TxnRunner<SlicedWriteTxn>,
+    txn: TxnRequest,
+    path: BranchPath,
+    deletes: LargeDeletes,
+  ): Steps<{ succeeded: boolean; responses: OpResult[] }> {
+    const succeeded = path.next();
+    const responses: OpResult[] = [];
+    for (const op of succeeded ? txn.success : txn.failure) {
+      if (op.requestDeleteRange !== undefined) {
+        const { deleted, prevKvFields } = yield* deletes.deleteWithin(
+          this.#write,
+          op.requestDeleteRange,
+          this.#answer.room,
+        );
+        const fits = this.#answer.takes(prevKvFields);
+        responses.push(
+          fits
+            ? { kind: 'delete', revision: this.#revision(), deleted, prevKvs: [], prevKvFields }
+            : EMPTY_OP_RESULT,
+        );
+      } else if (op.requestTxn !== undefined) {
+        responses.push({ kind: 'txn', ...(yield* this.runInSteps(op.requestTxn, path, deletes)) });
+      } else responses.push(this.#runOp(op, path));
+    }
     return { succeeded, responses };
   }
 

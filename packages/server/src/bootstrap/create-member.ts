@@ -152,6 +152,7 @@ async function assemble(
     quota,
     auth: options.auth,
     persistLeaseCheckpoints: checkpoints,
+    deleteStepKeys: options.deleteStepKeys,
     onAlarm: (alarm, raised) => {
       logger.warn(raised ? 'alarm raised' : 'alarm disarmed', {
         alarm: alarmName(alarm.alarm),

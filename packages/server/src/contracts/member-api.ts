@@ -160,6 +160,8 @@ export interface DeleteRangeResult {
   readonly deleted: number;
   /** Encoded previous KeyValues when asked for, else empty. Undefined: more than an answer may hold. */
   readonly prevKvs: readonly Uint8Array[] | undefined;
+  /** Set for a large delete: `prevKvs` as encoded `prev_kvs` fields of the response, which are much cheaper to send. */
+  readonly prevKvFields?: readonly Uint8Array[];
 }
 export interface TxnResult {
   readonly kind: 'txn';

@@ -73,10 +73,18 @@ export class Lease {
     else if (this.#keys instanceof LargeMap) this.#keys.delete(key);
   }
 
+  get keyCount(): number {
+    return typeof this.#keys === 'string' ? 1 : (this.#keys?.size ?? 0);
+  }
+
+  /** Attached keys in no particular order. */
+  keys(): Iterable<string> {
+    return typeof this.#keys === 'string' ? [this.#keys] : (this.#keys?.keys() ?? []);
+  }
+
   /** Attached keys in byte order. */
   sortedKeys(): string[] {
-    if (this.#keys === undefined) return [];
-    return typeof this.#keys === 'string' ? [this.#keys] : [...this.#keys.keys()].sort(compareCodeUnits);
+    return [...this.keys()].sort(compareCodeUnits);
   }
 }
 

@@ -10,7 +10,8 @@ test('slow entries do not add up to a long slice, nor do those behind quick ones
     const clock = new TestClock();
     const slicesMs: number[] = [];
     const hooks = {
-      apply: ({ index }: { index: number }) => clock.skip(index < 40 ? 0 : entryMs),
+      apply: ({ index }: { index: number }) => void clock.skip(index < 40 ? 0 : entryMs),
+      failed: assert.ifError,
       isStoreBehind: () => false,
       progressed: (_entries: number, durationMs: number) => slicesMs.push(durationMs),
     };
@@ -26,7 +27,12 @@ test('slow entries do not add up to a long slice, nor do those behind quick ones
 test('nothing is applied while the store is far behind, but for what must be in force', async () => {
   const clock = new TestClock();
   let isBehind = true;
-  const hooks = { apply: () => {}, isStoreBehind: () => isBehind, progressed: () => {} };
+  const hooks = {
+    apply: () => undefined,
+    failed: assert.ifError,
+    isStoreBehind: () => isBehind,
+    progressed: () => {},
+  };
   const loop = new ApplyLoop(clock, hooks, 0, 0);
   const entry = newEntry(EntryType.EntryNormal, new Uint8Array());
   loop.push([{ ...entry, index: 1 }]);

@@ -1,12 +1,17 @@
 // Applies committed entries in order, in slices: what comes in one turn is normally applied in that turn, a long backlog
 // (restart, catch-up) does not hold the loop. While the store's disk is far behind, nothing is applied: what it has not taken
 // is held in memory.
+
 import { assert, type Clock } from '@quorate/base';
 import { type Entry, payloadsSize } from '@quorate/raft';
+import type { Steps } from '../apply/large-deletes.ts';
 import { APPLY_SLICE_MS, ENTRY_OVERHEAD_BYTES, STORE_POLL_MS } from './limits.ts';
 
 export interface ApplyHooks {
-  apply(entry: Entry): void;
+  /** @returns the steps of an entry that takes more than one */
+  apply(entry: Entry): Steps | undefined;
+  /** `apply` or a step threw. Must stop the loop or throw. */
+  failed(error: unknown): void;
   /** The store has more to write down than it may hold. */
   isStoreBehind(): boolean;
   /** Entries were applied, up to `appliedIndex`. */
@@ -19,6 +24,8 @@ export class ApplyLoop {
   /** Portions as they were committed; the first one is applied from `#at` on. */
   #portions: (readonly Entry[])[] = [];
   #at = 0;
+  /** The remaining steps of the entry at `#at`. */
+  #steps: Steps | undefined;
   #waitingBytes = 0;
   #running = false;
   #scheduled = false;
@@ -46,6 +53,11 @@ export class ApplyLoop {
     return this.#portions.length === 0;
   }
 
+  /** Whether an entry is being applied over several turns. */
+  get isMidEntry(): boolean {
+    return this.#steps !== undefined;
+  }
+
   /** What the portions not applied to their end take in memory, about. */
   get waitingBytes(): number {
     return this.#waitingBytes;
@@ -67,6 +79,7 @@ export class ApplyLoop {
   stop(): void {
     this.#stopped = true;
     this.#portions = [];
+    if (!this.#running) this.#steps?.return();
   }
 
   #slice(budgetMs: number): void {
@@ -78,14 +91,17 @@ export class ApplyLoop {
     this.#running = true;
     const startedMs = this.#clock.nowMs();
     let applied = 0;
+    let steps = 0;
     try {
       while (this.#portions.length > 0) {
         const portion = this.#portions[0] as readonly Entry[];
         while (this.#at < portion.length) {
           // Most entries take next to nothing, but any of them may take longer than a slice.
-          if (applied > 0 && this.#clock.nowMs() - startedMs >= budgetMs) break;
-          this.#applyOne(portion[this.#at++] as Entry);
+          if (steps++ > 0 && this.#clock.nowMs() - startedMs >= budgetMs) break;
+          const isApplied = this.#step(portion[this.#at] as Entry);
           if (this.#stopped) return;
+          if (!isApplied) continue;
+          this.#at++;
           applied++;
         }
         if (this.#at < portion.length) break;
@@ -95,17 +111,27 @@ export class ApplyLoop {
       }
     } finally {
       this.#running = false;
+      if (this.#stopped) this.#steps?.return();
     }
     if (applied > 0) this.#hooks.progressed(applied, this.#clock.nowMs() - startedMs);
     if (this.#portions.length > 0) this.#schedule();
   }
 
-  #applyOne(entry: Entry): void {
-    if (entry.index <= this.#appliedIndex) return;
+  /** @returns whether the entry is now applied */
+  #step(entry: Entry): boolean {
+    if (entry.index <= this.#appliedIndex) return true;
     assert(entry.index === this.#appliedIndex + 1, 'entries are applied without a gap');
-    this.#hooks.apply(entry);
+    try {
+      this.#steps ??= this.#hooks.apply(entry);
+      if (this.#steps?.next().done === false) return false;
+    } catch (error) {
+      this.#hooks.failed(error);
+      return false;
+    }
+    this.#steps = undefined;
     this.#appliedIndex = entry.index;
     this.#appliedTerm = entry.term;
+    return true;
   }
 
   #schedule(): void {

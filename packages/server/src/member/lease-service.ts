@@ -19,6 +19,8 @@ export interface LeaseServiceOptions {
   readonly isLeader: () => boolean;
   readonly leaderId: () => bigint;
   readonly isStopping: () => boolean;
+  /** Whether a large delete is being applied: leases have lost some of their keys already. */
+  readonly isMidEntry: () => boolean;
   /** Asks the other voters whether this member leads; `leadershipSettled` is to be called then. */
   readonly confirmLeadership: () => void;
   /** When the question was asked to which they last said yes. */
@@ -35,6 +37,7 @@ interface LeaseRequest {
   readonly cameMs: number;
   readonly deadlineMs: number;
   readonly cancelled: boolean;
+  readonly withKeys?: boolean;
   /** Whether everything committed when it came has to be applied before the answer. */
   needsReadPoint(lessor: Lessor): boolean;
   /** Has it answered by this member, which leads. */
@@ -108,7 +111,7 @@ class TimeToLiveQuestion implements LeaseRequest {
   readonly deadlineMs: number;
   readonly #service: LeaseService;
   readonly #id: bigint;
-  readonly #withKeys: boolean;
+  readonly withKeys: boolean;
   readonly #sink: TimeToLiveSink;
 
   constructor(
@@ -121,7 +124,7 @@ class TimeToLiveQuestion implements LeaseRequest {
   ) {
     this.#service = service;
     this.#id = id;
-    this.#withKeys = withKeys;
+    this.withKeys = withKeys;
     this.#sink = sink;
     this.cameMs = cameMs;
     this.deadlineMs = deadlineMs;
@@ -140,7 +143,7 @@ class TimeToLiveQuestion implements LeaseRequest {
     const lease = lessor.get(this.#id);
     if (lease === undefined) this.#sink.answered(-1, 0, NO_KEYS);
     else {
-      const keys = this.#withKeys ? keysOf(lease) : NO_KEYS;
+      const keys = this.withKeys ? keysOf(lease) : NO_KEYS;
       const bytes = keys.reduce((sum, key) => sum + key.length, 0);
       if (bytes > MAX_ANSWER_BYTES) this.#sink.failed(answerTooLarge);
       else this.#sink.answered(lessor.remainingSeconds(lease), lease.ttlSeconds, keys);
@@ -148,7 +151,7 @@ class TimeToLiveQuestion implements LeaseRequest {
   }
 
   forward(transport: PeerTransport, leader: bigint): void {
-    transport.leaseTimeToLive(leader, this.#id, this.#withKeys).then(
+    transport.leaseTimeToLive(leader, this.#id, this.withKeys).then(
       (answer) => {
         if (this.cancelled) return;
         if (answer === undefined) this.#sink.answered(-1, 0, NO_KEYS);
@@ -241,6 +244,7 @@ export class LeaseService implements LeaseApi {
       else if (!lessor.isPrimary) this.retryLater(request);
       else if (request.cameMs > readPointMs() && request.needsReadPoint(lessor))
         this.#awaitReadPoint(request);
+      else if (request.withKeys === true && this.#options.isMidEntry()) this.retryLater(request);
       else request.answer(lessor);
     } else if (leader === 0n || transport === undefined) this.retryLater(request);
     else request.forward(transport, leader);

@@ -63,6 +63,8 @@ export interface MemberOptions {
   readonly hashCompactions?: boolean;
   /** `--warning-apply-duration`: applying entries for longer is reported. */
   readonly slowApplyMs?: number;
+  /** Keys that a large delete removes per step; tests make it small. */
+  readonly deleteStepKeys?: number;
   /** Size of a log segment; tests make it small. */
   readonly walSegmentBytes?: number;
 

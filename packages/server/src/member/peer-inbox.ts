@@ -59,7 +59,8 @@ export class PeerInbox implements PeerReceiver {
    * tell their clients when there is a new leader, but a Go etcd would wait for its time limit.
    */
   #mustWait({ from, entries }: Message): boolean {
-    if (this.#node.isChangingMembership && changesMembership(entries)) return true;
+    const isBusy = this.#node.isChangingMembership || this.#replica.loop.isMidEntry;
+    if (isBusy && changesMembership(entries)) return true;
     return this.#node.leader === 0n && this.#replica.softwareOf(from)?.isOurs === false;
   }
 

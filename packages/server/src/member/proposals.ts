@@ -39,6 +39,8 @@ export interface ProposalsOptions {
 export interface ProposalHooks {
   /** Index of the entry applied last. */
   appliedIndex(): number;
+  /** Whether a large delete is being applied. */
+  isMidEntry(): boolean;
   /** Memory of the entries that wait to be applied. */
   unappliedBytes(): number;
   /** What to tell the owner of a request that got no answer in time. */
@@ -126,7 +128,10 @@ export class Proposals {
     let bytes = 0;
     let taken = 0;
     while (taken < queue.length && entries.length < MAX_BATCH_ENTRIES && bytes < MAX_BATCH_BYTES) {
-      const proposal = queue[taken++] as Proposal;
+      const proposal = queue[taken] as Proposal;
+      // Once committed, a membership change forces everything before it to be applied in one go.
+      if (this.#hooks.isMidEntry() && isMembershipOp(proposal.op)) break;
+      taken++;
       if (proposal.sink?.cancelled === true) continue;
       if (proposal.isInternal && isLeadersOwn(proposal.op) && !this.#node.isLeader) {
         proposal.sink?.failed(errors.notLeader);
@@ -145,7 +150,7 @@ export class Proposals {
     // Sinks told of refusals may have queued more: that is at the end of the same array.
     this.#queue = taken === queue.length ? [] : queue.slice(taken);
     if (entries.length > 0 && !this.#propose(proposals, entries)) return false;
-    return this.#queue.length > 0;
+    return taken > 0 && this.#queue.length > 0;
   }
 
   /** The request of this member that an applied entry holds. */

@@ -1,7 +1,9 @@
 // This member's replica of the log and of the state made from it: the parts that move, how they hang together, and what
 // happens with every tick. What each part does is in its own file (see DESIGN.md).
+
 import { type EtcdError, errors, FatalError, hex64, type Timer } from '@quorate/base';
 import type { ConfState, Entry, SoftState } from '@quorate/raft';
+import type { Steps } from '../apply/large-deletes.ts';
 import type { PeerReceiver, PeerSoftware, PeerTransport } from '../contracts/transport.ts';
 import { refuseV2AuthEnabled } from '../datadir/refuse-auth.ts';
 import type { CheckpointRule } from '../lease/lessor.ts';
@@ -130,6 +132,7 @@ export class Replica {
       timeoutMs: settings.requestTimeoutMs,
       hooks: {
         appliedIndex: () => this.loop.appliedIndex,
+        isMidEntry: () => this.loop.isMidEntry,
         unappliedBytes: () => this.loop.waitingBytes,
         timeoutError: (startedMs) => leadership.timeoutError(startedMs),
         outOfSpace: (sink) => this.#quotaAlarm.raise(sink),
@@ -156,6 +159,7 @@ export class Replica {
       clock,
       {
         apply: (entry) => this.#apply(entry),
+        failed: (error) => this.#applyFailed(error),
         isStoreBehind: () => backend.pendingBytes > MAX_UNCOMMITTED_BYTES,
         progressed: (entries, durationMs) => this.#progressed(entries, durationMs),
       },
@@ -348,6 +352,7 @@ export class Replica {
         this.#reads.confirmLeadership();
         requests.scheduleFlush();
       },
+      isMidEntry: () => this.loop.isMidEntry,
       confirmedMs: () => this.#reads.confirmedMs,
       readBarrier: (sink) => requests.readBarrier(sink),
       readPointMs: () => this.#reads.reachedMs,
@@ -422,16 +427,16 @@ export class Replica {
     if (!this.loop.isIdle && changesMembership(entries)) this.loop.drain();
   }
 
-  #apply(entry: Entry): void {
-    try {
-      this.#machine.apply(entry, this.#proposals.take(entry.index, entry.term));
-    } catch (error) {
-      // Half of an entry, and the mark that it was applied, must not get to the disk.
-      this.#parts.backend.abandon();
-      if (!(error instanceof FatalError)) throw error;
-      this.shutdown.fail(error);
-    }
+  #apply(entry: Entry): Steps | undefined {
     this.snapshots.noteEntry(entry.data.length);
+    return this.#machine.apply(entry, this.#proposals.take(entry.index, entry.term));
+  }
+
+  #applyFailed(error: unknown): void {
+    // Half of an entry, and the mark that it was applied, must not get to the disk.
+    this.#parts.backend.abandon();
+    if (!(error instanceof FatalError)) throw error;
+    this.shutdown.fail(error);
   }
 
   #progressed(entries: number, durationMs: number): void {

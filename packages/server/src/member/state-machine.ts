@@ -1,5 +1,6 @@
 // Turns one committed entry into changes of the replicated state and into the answer of the request that made it.
 // Entries at or below the backend's applied index are replayed for the v2 store and the membership only.
+
 import { EtcdError, emptyBytes, errors, FatalError, GrpcCode, utf8Text } from '@quorate/base';
 import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
@@ -8,6 +9,7 @@ import type { V2Store } from '@quorate/v2store';
 import type { Applier } from '../apply/applier.ts';
 import { concernsBackendOnly, decodeEntry } from '../apply/entry-decode.ts';
 import { type InternalOp, type LogOp, toLogOp } from '../apply/internal-op.ts';
+import type { Steps } from '../apply/large-deletes.ts';
 import { applyV2Request, type V2Membership } from '../apply/v2-apply.ts';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { ApplyResult, MembershipResult, RaftOp, ResultSink } from '../contracts/member-api.ts';
@@ -69,6 +71,8 @@ export class StateMachine {
   readonly #seenMembership: V2Membership;
   readonly #listener: MembershipListener;
   readonly #hooks: StateMachineHooks;
+  /** What is left of the entry being applied. */
+  #rest: Steps | undefined;
 
   constructor(options: StateMachineOptions) {
     this.#kv = options.kv;
@@ -82,8 +86,22 @@ export class StateMachine {
     this.#hooks = options.hooks;
   }
 
-  /** Applies an entry; `proposal` is the request of this member that the entry holds. @throws FatalError */
-  apply(entry: Entry, proposal: Proposal | undefined): void {
+  /**
+   * Applies an entry; `proposal` is the request of this member that the entry holds.
+   * @returns for a large delete, the steps that apply it; the entry takes effect in the last one
+   * @throws FatalError
+   */
+  apply(entry: Entry, proposal: Proposal | undefined): Steps | undefined {
+    const { consistentIndex, consistentTerm } = this.#kv;
+    this.#applyEntry(entry, proposal);
+    const rest = this.#rest;
+    this.#rest = undefined;
+    // Commits go on between the steps, and must not claim this entry.
+    if (rest !== undefined) this.#kv.setConsistentIndex(consistentIndex, consistentTerm);
+    return rest;
+  }
+
+  #applyEntry(entry: Entry, proposal: Proposal | undefined): void {
     const isNew = entry.index > this.#kv.consistentIndex;
     if (isNew) this.#kv.setConsistentIndex(entry.index, entry.term);
     switch (entry.type) {
@@ -148,26 +166,44 @@ export class StateMachine {
         return;
       }
       default:
-        if (isNew) this.#applyLogOp(op, entry.index, proposal?.sink);
+        if (isNew) this.#applyLogOp(op, entry, proposal?.sink);
     }
   }
 
-  #applyLogOp(op: LogOp, index: number, sink: ResultSink | undefined): void {
+  #applyLogOp(op: LogOp, entry: Entry, sink: ResultSink | undefined): void {
     const wantResult = sink !== undefined && !sink.cancelled;
     let result: ApplyResult | undefined;
     try {
-      result = this.#applier.apply(op, index, wantResult);
+      result = this.#applier.apply(op, entry.index, wantResult);
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       fail(sink, error);
       return;
     }
+    const steps = this.#applier.takeSteps();
+    if (steps === undefined) this.#respond(op, sink, result);
+    else this.#rest = this.#applyInSteps(steps, op, entry, sink);
+  }
+
+  *#applyInSteps(steps: Steps<ApplyResult>, op: LogOp, entry: Entry, sink: ResultSink | undefined): Steps {
+    let isApplied = false;
+    try {
+      const result = yield* steps;
+      this.#kv.setConsistentIndex(entry.index, entry.term);
+      isApplied = true;
+      this.#respond(op, sink, result);
+    } finally {
+      if (!isApplied) fail(sink, errors.stopped);
+    }
+  }
+
+  #respond(op: LogOp, sink: ResultSink | undefined, result: ApplyResult | undefined): void {
     if (this.#applier.takeExceededQuota()) {
       this.#hooks.quotaExceeded(sink);
       return;
     }
     if (op.kind === 'compaction') this.#followCompaction(op.request.physical, sink, result);
-    else if (wantResult && result !== undefined) done(sink, result);
+    else if (result !== undefined) done(sink, result);
   }
 
   #followCompaction(physical: boolean, sink: ResultSink | undefined, result: ApplyResult | undefined): void {

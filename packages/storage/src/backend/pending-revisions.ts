@@ -1,5 +1,6 @@
 // Appended revisions that are not committed yet, in ascending order, found by binary search. Columns in plain arrays,
 // used again for batch after batch: a put adds no object.
+import type { Backend } from './types.ts';
 
 export class PendingRevisions {
   count = 0;
@@ -88,6 +89,22 @@ export class PendingRevisions {
       end += (this.ends[to - 1] as number) - first;
     }
     return { bytes, table, end };
+  }
+
+  /** Appends all records to a backend, without copying them. */
+  appendTo(backend: Pick<Backend, 'appendRevision'>): void {
+    for (let at = 0; at < this.count; at++) {
+      const subMark = this.subMark(at);
+      const bytes = this.buffers[at] as Uint8Array;
+      backend.appendRevision(
+        this.main(at),
+        subMark >> 1,
+        (subMark & 1) === 1,
+        bytes,
+        this.starts[at]!,
+        this.ends[at]!,
+      );
+    }
   }
 
   clear(): void {

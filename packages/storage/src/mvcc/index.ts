@@ -13,5 +13,6 @@ export {
   valueBytesOf,
   versionOf,
 } from './key-value.ts';
+export { countEvents, repeatedField } from './large-revision.ts';
 export { type MvccMemory, openMvccStore } from './store.ts';
 export * from './types.ts';

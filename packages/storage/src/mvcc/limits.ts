@@ -44,3 +44,9 @@ export const watchTurnMs = 100;
 assert(recordCacheBytes >= 2 * recordSegmentBytes, 'the record cache holds at least two segments');
 /** Bytes of events after which what a watcher is given is split between two revisions. */
 export const watchBatchBytes = 256 * 2 ** 10;
+/** Events of a sliced txn that are matched against the watchers at a time. */
+export const eventStepCount = 128;
+/** Fewer events than this are not worth packing into a run. */
+export const minEventRunLength = 16;
+/** Size of a run of events. A fragmented response is split between runs, so this is far below the fragment size. */
+export const eventRunBytes = 64 * 2 ** 10;

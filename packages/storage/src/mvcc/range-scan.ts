@@ -7,6 +7,8 @@ import { MvccError, MvccErrorKind, type RangeScan } from './types.ts';
 /** What a scan needs of its store. */
 export interface ScanSource {
   readonly revision: number;
+  /** The newest revision in the index: ahead of `revision` during a sliced txn. */
+  readonly indexRevision: number;
   readonly compactRevision: number;
   readonly ranges: RangeReader;
   unpin(scan: StoreRangeScan): void;
@@ -43,7 +45,7 @@ export class StoreRangeScan implements RangeScan {
     this.keysOnly = keysOnly;
     this.nextKey = key;
     this.count =
-      this.revision === source.revision
+      this.revision === source.indexRevision
         ? source.ranges.countLive(key, rangeEnd)
         : source.ranges.countAt(key, rangeEnd, this.revision);
     this.left = limit > 0 ? Math.min(limit, this.count) : this.count;
@@ -84,7 +86,7 @@ export class StoreRangeScan implements RangeScan {
       throw new MvccError(MvccErrorKind.compacted, this.source.compactRevision);
     }
     const { revision, source } = this;
-    const live = revision === source.revision;
+    const live = revision === source.indexRevision;
     const found = source.ranges.page(this.nextKey, this.rangeEnd, live ? 0 : revision, keys, this.keysOnly);
     const last = found[found.length - 1] as Uint8Array;
     if (rangeBound(this.rangeEnd) !== null) {

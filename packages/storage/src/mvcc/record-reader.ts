@@ -1,10 +1,14 @@
 // From a slot or a revision to the encoded record: memory first, then the backend.
+
 import { assert } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
+import type { PendingRevisions } from '../backend/pending-revisions.ts';
 import type { KeyIndex } from './key-index.ts';
 import type { RecordArena } from './record-arena.ts';
 
 export class RecordReader {
+  /** Records of the open sliced txn, which the backend does not have yet. */
+  staged: PendingRevisions | undefined;
   private readonly backend: Backend;
   private readonly index: KeyIndex;
   private readonly arena: RecordArena;
@@ -27,6 +31,10 @@ export class RecordReader {
 
   /** The record of a put that the index says exists. */
   stored(main: number, sub: number): Uint8Array {
+    if (this.staged !== undefined) {
+      const at = this.staged.find(main, sub << 1);
+      if (at >= 0) return this.staged.view(at);
+    }
     const record = this.backend.getRevision(main, sub, false);
     assert(record !== undefined, `revision ${main}/${sub} is in the index but not in the backend`);
     return record;

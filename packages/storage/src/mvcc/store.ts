@@ -1,9 +1,11 @@
 // The multi-version store put together: index in memory, records in the backend, one writer, watchers told at the end
 // of every txn. Nothing here waits: long work is sliced by compaction, hash, scan and watch on their own.
+
 import { assert, type Clock } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { Compaction } from './compaction.ts';
 import { CompactionHashes } from './compaction-hashes.ts';
+import type { WatchSource } from './event-reader.ts';
 import { IndexBuilder } from './index-builder.ts';
 import type { KeyIndex } from './key-index.ts';
 import {
@@ -30,10 +32,11 @@ import {
   type RangeResult,
   type RangeScan,
   type RevisionHash,
+  type SlicedWriteTxn,
   type WatchHub,
   type WriteTxn,
 } from './types.ts';
-import { StoreWatchHub, type WatchSource } from './watch-hub.ts';
+import { StoreWatchHub } from './watch-hub.ts';
 import { StoreWriteTxn } from './write-txn.ts';
 
 /** Sizes of the store's parts, for measurements. */
@@ -62,6 +65,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
   private compactedRevision = -1;
   /** The hash that is being made, for all who ask for it meanwhile. */
   private hashing: { readonly of: string; readonly hash: Promise<RevisionHash> } | undefined;
+  private keysBeforeSlicedTxn = 0;
   private appliedIndex = 0;
   private appliedTerm = 0;
   private indexChanged = false;
@@ -140,11 +144,14 @@ class Store implements MvccStore, ScanSource, WatchSource {
   get revision(): number {
     return this.currentRevision;
   }
+  get indexRevision(): number {
+    return this.txn.sliced ? this.txn.writeRevision : this.currentRevision;
+  }
   get compactRevision(): number {
     return this.compactedRevision;
   }
   get keyCount(): number {
-    return this.index.tree.live;
+    return this.txn.sliced ? this.keysBeforeSlicedTxn : this.index.tree.live;
   }
   get watchHub(): WatchHub {
     return this.hub;
@@ -171,21 +178,29 @@ class Store implements MvccStore, ScanSource, WatchSource {
   range(query: RangeQuery, maxBytes?: number): RangeResult {
     this.counters.ranges++;
     this.checkRevision(query.revision);
-    return this.ranges.range(query, this.currentRevision, maxBytes);
+    const revision = this.currentRevision;
+    if (!this.txn.sliced) return this.ranges.range(query, revision, maxBytes);
+    const before = query.revision > 0 ? query : { ...query, revision };
+    return { ...this.ranges.range(before, this.indexRevision, maxBytes), revision };
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
     this.counters.ranges++;
+    if (this.txn.sliced) return this.previous(key, this.indexRevision);
     const slot = this.index.find(key);
     return slot === none || this.index.slots.isDead(slot) ? undefined : this.records.current(slot, true);
   }
 
   has(key: Uint8Array): boolean {
     const slot = this.index.find(key);
-    return slot !== none && !this.index.slots.isDead(slot);
+    return (
+      slot !== none &&
+      this.index.locate(slot, this.txn.sliced ? this.currentRevision : Number.POSITIVE_INFINITY)
+    );
   }
 
   count(key: Uint8Array, rangeEnd: Uint8Array): number {
+    if (this.txn.sliced) return this.ranges.countAt(key, rangeEnd, this.currentRevision);
     return this.ranges.countLive(key, rangeEnd);
   }
 
@@ -210,6 +225,12 @@ class Store implements MvccStore, ScanSource, WatchSource {
   beginWrite(): WriteTxn {
     assert(!this.closed, 'the store is closed');
     return this.txn.begin(this.currentRevision);
+  }
+
+  beginSlicedWrite(): SlicedWriteTxn {
+    assert(!this.closed, 'the store is closed');
+    this.keysBeforeSlicedTxn = this.keyCount;
+    return this.txn.beginSliced(this.currentRevision, this.hub.beginSliced());
   }
 
   setConsistentIndex(index: number, term: number): void {
@@ -267,11 +288,12 @@ class Store implements MvccStore, ScanSource, WatchSource {
 
   readRevisions(
     main: number,
+    sub: number,
     endMain: number,
     maxRecords: number,
     maxBytes: number,
   ): ReturnType<Backend['readRevisions']> {
-    return this.backend.readRevisions(main, 0, endMain, maxRecords, maxBytes);
+    return this.backend.readRevisions(main, sub, endMain, maxRecords, maxBytes);
   }
 
   readonly previous = (key: Uint8Array, beforeRevision: number): Uint8Array | undefined => {
@@ -285,7 +307,8 @@ class Store implements MvccStore, ScanSource, WatchSource {
 
   close(): void {
     if (this.closed) return;
-    assert(!this.txn.open, 'no txn is open');
+    // An unfinished sliced txn has left nothing in the backend.
+    assert(!this.txn.open || this.txn.sliced, 'no txn is open');
     this.closed = true;
     this.hub.close();
     this.compaction.close(new MvccError(MvccErrorKind.closed));
@@ -299,6 +322,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
   }
 
   private txnEnded(txn: StoreWriteTxn): number {
+    if (txn.sliced) this.hub.endSliced();
     if (!txn.dirty) return this.currentRevision;
     this.currentRevision = txn.writeRevision;
     const { events } = txn;

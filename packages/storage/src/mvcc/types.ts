@@ -140,6 +140,20 @@ export interface WriteTxn {
   end(): number;
 }
 
+/**
+ * A write txn that may stay open across turns of the event loop. Until `end`, readers and watchers see the previous
+ * revision and the backend receives nothing, so a crash or a snapshot never holds a part of it.
+ */
+export interface SlicedWriteTxn extends WriteTxn {
+  /** Deletes at most the first `limit` keys of a range. `nextKey` is where to continue; undefined at the end. */
+  deleteFirst(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    limit: number,
+    options: { readonly wantPrev: boolean },
+  ): DeleteResult & { readonly nextKey: Uint8Array | undefined };
+}
+
 /** What the store needs of the lessor. */
 export interface LeaseAttacher {
   /** The key now belongs to the lease. Also called for every key with a lease while the store opens. */
@@ -173,6 +187,11 @@ export interface WatchEvent {
   readonly encoded: Uint8Array;
   /** Encoded mvccpb.Event with prev_kv if the key existed and its revision is not compacted; made once. */
   readonly encodedWithPrev: Uint8Array;
+  /**
+   * Set if this object stands for a run of that many events of one type and revision (see WatchSink.acceptsRuns). Both
+   * encodings then hold complete `events` fields of a WatchResponse; `kv` and `version` are the first event's.
+   */
+  readonly runLength?: number;
 }
 
 /** What to watch. */
@@ -203,6 +222,8 @@ export interface Watcher {
 
 /** Where a watcher's events go. Its methods must not call back into the hub except as said. */
 export interface WatchSink {
+  /** Whether events of a very large revision may arrive packed into runs, which take far less memory and time. */
+  readonly acceptsRuns?: boolean;
   /**
    * Events of one or more revisions, whole revisions only, ascending, for each of these watchers. `revision` is the
    * revision for the header: no event up to there is still to come. Return false when no more can be taken for now
@@ -260,7 +281,7 @@ export interface MvccOptions {
   readonly hashCompactions?: boolean;
 }
 
-/** The multi-version key-value store. Single-threaded: a write txn must end in the turn that began it. */
+/** The multi-version key-value store. Single-threaded: a write txn ends in the turn that began it, unless it is sliced. */
 export interface MvccStore {
   /** Current revision; 1 for an empty store. */
   readonly revision: number;
@@ -293,6 +314,8 @@ export interface MvccStore {
 
   /** Begins the writes of one log entry; the one before must have ended. */
   beginWrite(): WriteTxn;
+  /** Like beginWrite, for an entry that takes several turns. Set the consistent index in the turn in which it ends. */
+  beginSlicedWrite?(): SlicedWriteTxn;
   /**
    * The log position up to which everything has been applied, committed with the data. Call it in the turn in which
    * the entry is applied, before or after its writes.

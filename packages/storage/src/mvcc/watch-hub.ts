@@ -4,22 +4,15 @@
 // - unsynced: behind; catches up from history in slices, many watchers in one reading;
 // - paused: its sink takes no more for now; nothing is kept for it but the revision to go on from.
 import { assert, type Clock, clearTimer, latin1Key, type Random, type Timer } from '@quorate/base';
-import type { RevisionEntry } from '../backend/index.ts';
-import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
-import { KeyValueReader } from './key-value.ts';
-import {
-  maxWatchersPerSync,
-  watchBatchBytes,
-  watchResyncMs,
-  watchSyncBytes,
-  watchSyncMs,
-  watchSyncRecords,
-  watchTurnMs,
-} from './limits.ts';
+import { EventReader, type WatchSource } from './event-reader.ts';
+import type { StoredEvent } from './events.ts';
+import { countEvents, LargeRevision } from './large-revision.ts';
+import { maxWatchersPerSync, watchBatchBytes, watchResyncMs, watchSyncMs, watchTurnMs } from './limits.ts';
 import {
   EventType,
   MvccError,
   MvccErrorKind,
+  type WatchEvent,
   type Watcher,
   type WatchHub,
   type WatchHubStats,
@@ -27,15 +20,6 @@ import {
   type WatchSink,
 } from './types.ts';
 import { type WatcherGroup, WatcherSet, type Watching } from './watcher-set.ts';
-
-/** What the hub reads of the store. */
-export interface WatchSource {
-  readonly revision: number;
-  readonly compactRevision: number;
-  /** Stored revisions from `main` on, below `endMain`. */
-  readRevisions(main: number, endMain: number, maxRecords: number, maxBytes: number): RevisionEntry[];
-  readonly previous: PreviousReader;
-}
 
 const WatchState = { synced: 0, unsynced: 1, paused: 2, ended: 3 } as const;
 type WatchState = (typeof WatchState)[keyof typeof WatchState];
@@ -82,13 +66,13 @@ class HubWatcher implements Watcher, Watching {
     return this.state === WatchState.synced || this.state === WatchState.unsynced;
   }
 
-  wants(event: StoredEvent): boolean {
+  wants(event: WatchEvent): boolean {
     if (event.modRevision < this.next) return false;
     return event.type === EventType.put ? !this.noPut : !this.noDelete;
   }
 
   /** Whether it wants these and all that follow. */
-  wantsAllFrom(event: StoredEvent): boolean {
+  wantsAllFrom(event: WatchEvent): boolean {
     return event.modRevision >= this.next && !this.noPut && !this.noDelete;
   }
 }
@@ -108,7 +92,11 @@ export class StoreWatchHub implements WatchHub {
   private turnUntilMs = 0;
   private resyncTimer: Timer | undefined;
   private closed = false;
-  private readonly reader = new KeyValueReader();
+  private readonly history: EventReader;
+  /** The rest of the catch-up under way: one revision may take many slices. */
+  private catchingUp: Generator<void, void> | undefined;
+  /** The sliced txn under way, and the watchers that became synced too late to see all of it. */
+  private sliced: { readonly events: LargeRevision<HubWatcher>; readonly late: Set<HubWatcher> } | undefined;
   /** Groups with gathered events. */
   private touched: WatcherGroup<HubWatcher>[] = [];
   /** First revision of which events were gathered and not delivered; 0 while there are none. */
@@ -120,6 +108,7 @@ export class StoreWatchHub implements WatchHub {
 
   constructor(source: WatchSource, clock: Clock, random: Random, onError: (error: Error) => void) {
     this.source = source;
+    this.history = new EventReader(source);
     this.clock = clock;
     this.random = random;
     this.onError = onError;
@@ -194,6 +183,32 @@ export class StoreWatchHub implements WatchHub {
     this.clock.defer(this.deliverLater);
   }
 
+  /** A sliced txn begins. @returns what takes its events */
+  beginSliced(): (events: readonly StoredEvent[]) => void {
+    const events = new LargeRevision(this.syncedSet);
+    this.sliced = { events, late: new Set() };
+    return (portion) => events.add(portion);
+  }
+
+  /** The sliced txn ends. Called before the store's revision moves. */
+  endSliced(): void {
+    assert(this.sliced !== undefined, 'a sliced txn is open');
+    const revision = this.source.revision + 1;
+    this.deliverGathered();
+    const { events, late } = this.sliced;
+    this.sliced = undefined;
+    for (const watcher of late) {
+      if (!watcher.synced) continue;
+      this.leave(watcher);
+      watcher.next = Math.max(watcher.next, revision);
+      this.toUnsynced(watcher);
+    }
+    this.touched = events.finish();
+    if (this.touched.length === 0) return;
+    this.firstGathered = revision;
+    this.clock.defer(this.deliverLater);
+  }
+
   close(): void {
     this.closed = true;
     clearTimer(this.resyncTimer);
@@ -234,7 +249,7 @@ export class StoreWatchHub implements WatchHub {
       const to = endOfBatch(gathered, from);
       const isLast = to === gathered.length;
       const events = from === 0 && isLast ? gathered : gathered.slice(from, to);
-      const through = isLast ? next - 1 : (gathered[to - 1] as StoredEvent).modRevision;
+      const through = isLast ? next - 1 : (gathered[to - 1] as WatchEvent).modRevision;
       for (const [sink, watchers] of group.bySink) this.deliverTo(sink, watchers, events, through);
       from = to;
     }
@@ -243,11 +258,11 @@ export class StoreWatchHub implements WatchHub {
   private deliverTo(
     sink: WatchSink,
     watchers: readonly HubWatcher[],
-    events: readonly StoredEvent[],
+    events: readonly WatchEvent[],
     through: number,
   ): void {
     // A sink may cancel watchers, and full ones leave: the list is not kept over a call.
-    const first = events[0] as StoredEvent;
+    const first = events[0] as WatchEvent;
     const alike: HubWatcher[] = [];
     let others: HubWatcher[] | undefined;
     for (const watcher of watchers) {
@@ -270,11 +285,11 @@ export class StoreWatchHub implements WatchHub {
   private hand(
     sink: WatchSink,
     watchers: readonly HubWatcher[],
-    events: readonly StoredEvent[],
+    events: readonly WatchEvent[],
     through: number,
   ): void {
     for (const watcher of watchers) watcher.next = through + 1;
-    this.eventsSent += watchers.length * events.length;
+    this.eventsSent += watchers.length * countEvents(events);
     if (sink.events(watchers, events, through)) return;
     for (const watcher of watchers) {
       // The sink may have ended it in the call.
@@ -294,6 +309,7 @@ export class StoreWatchHub implements WatchHub {
   private toSynced(watcher: HubWatcher): void {
     watcher.state = WatchState.synced;
     this.syncedSet.add(watcher);
+    this.sliced?.late.add(watcher);
   }
 
   private toUnsynced(watcher: HubWatcher): void {
@@ -328,13 +344,15 @@ export class StoreWatchHub implements WatchHub {
   /** As many revisions may be written in a turn of the loop as one slice reads: some slices a turn get ahead of that. */
   private syncSlices(): void {
     const untilMs = this.clock.nowMs() + watchSyncMs;
-    do this.syncSlice();
-    while (this.unsynced.size > 0 && this.clock.nowMs() < untilMs);
+    do {
+      this.catchingUp ??= this.catchUp();
+      if (this.catchingUp.next().done === true || this.unsynced.size === 0) this.catchingUp = undefined;
+    } while (this.unsynced.size > 0 && this.clock.nowMs() < untilMs);
     if (this.unsynced.size > 0) this.scheduleSync();
   }
 
-  /** Brings some of the unsynced watchers a step forward. */
-  private syncSlice(): void {
+  /** Brings some of the unsynced watchers a step forward. Yields between the portions of a large revision. */
+  private *catchUp(): Generator<void, void> {
     const { source } = this;
     const batch: HubWatcher[] = [];
     let from = Number.POSITIVE_INFINITY;
@@ -353,7 +371,7 @@ export class StoreWatchHub implements WatchHub {
       return;
     }
     if (batch.length === 0) return;
-    const { events, through } = this.readEvents(from);
+    const { events, through } = this.history.read(from);
     const members = new WatcherSet<HubWatcher>(this.random);
     const nowMs = this.clock.nowMs();
     const isTurnOver = nowMs >= this.turnUntilMs;
@@ -365,9 +383,19 @@ export class StoreWatchHub implements WatchHub {
       }
       if (watcher.next <= through) members.add(watcher);
     }
+    const large = new LargeRevision(members);
+    if (events === undefined) {
+      for (const portion of this.history.portionsOf(through)) {
+        large.add(portion);
+        yield;
+        // The rest may be gone; the next round cancels these watchers.
+        if (through < source.compactRevision) return;
+      }
+    }
     // What was gathered for synced watchers goes first: the two must not mix in `touched`.
     this.deliverGathered();
-    this.gather(members, events);
+    if (events === undefined) this.touched = large.finish();
+    else this.gather(members, events);
     const { touched } = this;
     this.touched = [];
     for (const group of touched) this.deliverToGroup(group, through + 1);
@@ -380,54 +408,17 @@ export class StoreWatchHub implements WatchHub {
       }
     }
   }
-
-  /** Events from a revision on, whole revisions only. `through`: every event up to there is among them. */
-  private readEvents(from: number): { events: StoredEvent[]; through: number } {
-    const { source } = this;
-    let entries = source.readRevisions(from, source.revision + 1, watchSyncRecords, watchSyncBytes);
-    let through = source.revision;
-    let bytes = 0;
-    for (const entry of entries) bytes += entry.value.length;
-    if (entries.length >= watchSyncRecords || bytes >= watchSyncBytes) {
-      // Perhaps not all of the last revision was read: leave it for the next time, or read it whole if it is alone.
-      const first = (entries[0] as RevisionEntry).main;
-      const last = (entries[entries.length - 1] as RevisionEntry).main;
-      if (first === last) {
-        entries = source.readRevisions(last, last + 1, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
-        through = last;
-      } else {
-        through = last - 1;
-        while ((entries[entries.length - 1] as RevisionEntry).main > through) entries.pop();
-      }
-    }
-    return { events: entries.map((entry) => this.toEvent(entry)), through };
-  }
-
-  private toEvent(entry: RevisionEntry): StoredEvent {
-    const { reader } = this;
-    reader.parse(entry.value);
-    const key = entry.value.subarray(reader.keyStart, reader.keyEnd);
-    return entry.tombstone
-      ? new StoredEvent(
-          EventType.delete,
-          key,
-          entry.main,
-          0,
-          deletionKeyValue(key, entry.main),
-          this.source.previous,
-        )
-      : new StoredEvent(EventType.put, key, entry.main, reader.version, entry.value, this.source.previous);
-  }
 }
 
 /** Whole revisions from `from` on, of about `watchBatchBytes`: the index behind them. */
-function endOfBatch(events: readonly StoredEvent[], from: number): number {
+function endOfBatch(events: readonly WatchEvent[], from: number): number {
   let bytes = 0;
   let to = from;
   while (to < events.length) {
-    const { modRevision } = events[to] as StoredEvent;
-    while (to < events.length && (events[to] as StoredEvent).modRevision === modRevision) {
-      bytes += (events[to] as StoredEvent).kv.length;
+    const { modRevision } = events[to] as WatchEvent;
+    while (to < events.length && (events[to] as WatchEvent).modRevision === modRevision) {
+      const event = events[to] as WatchEvent;
+      bytes += (event.runLength === undefined ? event.kv : event.encoded).length;
       to++;
     }
     if (bytes >= watchBatchBytes) break;

@@ -1,8 +1,7 @@
 // Watchers by what they watch: those of one key in a map, those of ranges in an interval tree, equal ones in one group.
 import type { Random } from '@quorate/base';
-import type { StoredEvent } from './events.ts';
 import { IntervalTree } from './interval-tree.ts';
-import type { WatchSink } from './types.ts';
+import type { WatchEvent, WatchSink } from './types.ts';
 
 /** What a member of the set watches; `rangeEnd` null: the one key, undefined: everything from `key` on. */
 export interface Watching {
@@ -20,7 +19,7 @@ export class WatcherGroup<W extends Watching> {
   /** How many of them want previous values. */
   wantPrevious = 0;
   /** What happened to the keys and was not delivered yet, ascending. */
-  gathered: StoredEvent[] = [];
+  gathered: WatchEvent[] = [];
 
   add(watcher: W): void {
     let watchers = this.bySink.get(watcher.sink);

@@ -1,9 +1,13 @@
 // The writes of one log entry. Index, record and backend are changed at once; the revision moves when the txn ends.
+// A sliced txn keeps its records from the backend until then.
+
 import { assert } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
+import { PendingRevisions } from '../backend/pending-revisions.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
 import { IntList, type KeyIndex } from './key-index.ts';
 import { keyValueSizeBound, writeKeyValue } from './key-value.ts';
+import { eventStepCount } from './limits.ts';
 import type { RangeReader } from './range.ts';
 import { rangeBound } from './range.ts';
 import type { RecordArena } from './record-arena.ts';
@@ -18,7 +22,7 @@ import {
   MvccErrorKind,
   type RangeQuery,
   type RangeResult,
-  type WriteTxn,
+  type SlicedWriteTxn,
 } from './types.ts';
 
 const noBytes = new Uint8Array(0);
@@ -42,12 +46,14 @@ export interface TxnParts {
 }
 
 /** One instance serves all txns, one after the other. */
-export class StoreWriteTxn implements WriteTxn {
+export class StoreWriteTxn implements SlicedWriteTxn {
   writeRevision = 0;
   open = false;
   /** What the watchers are told. */
   events: StoredEvent[] = [];
   private watched = false;
+  /** Set in a sliced txn, which hands its events over as it goes. */
+  private takeEvents: ((events: readonly StoredEvent[]) => void) | undefined;
   /** Sub revision of the next write. */
   private sub = 0;
   /** Puts, deletions and ranges so far. */
@@ -69,13 +75,24 @@ export class StoreWriteTxn implements WriteTxn {
     return this;
   }
 
+  beginSliced(revision: number, takeEvents: (events: readonly StoredEvent[]) => void): this {
+    this.begin(revision);
+    this.takeEvents = takeEvents;
+    this.parts.records.staged = new PendingRevisions();
+    return this;
+  }
+
+  get sliced(): boolean {
+    return this.takeEvents !== undefined;
+  }
+
   get dirty(): boolean {
     return this.sub > 0;
   }
 
   put(key: Uint8Array, value: Uint8Array, lease: bigint, wantPrev: boolean): Uint8Array | undefined {
     assert(this.open, 'the txn is open');
-    const { index, arena, backend, counters } = this.parts;
+    const { index, arena, counters } = this.parts;
     counters.puts++;
     counters.putBytes += key.length + value.length;
     this.operations++;
@@ -94,10 +111,10 @@ export class StoreWriteTxn implements WriteTxn {
     const bytes = arena.buffer;
     const end = writeKeyValue(bytes, start, key, slots.create(slot), main, version, value, lease);
     arena.finish(start, end, slot);
-    backend.appendRevision(main, sub, false, bytes, start, end);
+    this.append(sub << 1, bytes, start, end);
     if (lease !== 0n || slots.hasLease(slot)) this.changeLease(slot, key, lease);
     if (this.watched) {
-      this.events.push(
+      this.addEvent(
         new StoredEvent(
           EventType.put,
           index.keyOf(slot),
@@ -117,11 +134,34 @@ export class StoreWriteTxn implements WriteTxn {
     wantPrev: boolean,
     maxPrevBytes = Number.POSITIVE_INFINITY,
   ): DeleteResult {
+    this.countDelete(wantPrev);
+    return this.deleteKeys(key, rangeEnd, 0, wantPrev, maxPrevBytes);
+  }
+
+  deleteFirst(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    limit: number,
+    { wantPrev }: { readonly wantPrev: boolean },
+  ): ReturnType<SlicedWriteTxn['deleteFirst']> {
+    assert(limit > 0, 'a step deletes something');
+    const result = this.deleteKeys(key, rangeEnd, limit, wantPrev, Number.POSITIVE_INFINITY);
+    // The last key is dead now, so the next step can start at it.
+    if (result.deleted === limit)
+      return { ...result, nextKey: this.parts.index.keyOf(this.slots.values[limit - 1] as number) };
+    this.countDelete(wantPrev);
+    return { ...result, nextKey: undefined };
+  }
+
+  private deleteKeys(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    limit: number,
+    wantPrev: boolean,
+    maxPrevBytes: number,
+  ): DeleteResult {
     assert(this.open, 'the txn is open');
-    const { index, records, counters } = this.parts;
-    counters.deletes++;
-    this.operations++;
-    if (wantPrev) this.countRange();
+    const { index, records } = this.parts;
     const { slots } = this;
     const end = rangeBound(rangeEnd);
     if (end === null) {
@@ -129,7 +169,7 @@ export class StoreWriteTxn implements WriteTxn {
       const slot = index.find(key);
       if (slot !== none && !index.slots.isDead(slot)) slots.push(slot);
     } else {
-      index.rangeLive(key, end, 0, slots);
+      index.rangeLive(key, end, limit, slots);
     }
     let prevKvs: Uint8Array[] | undefined = wantPrev ? [] : undefined;
     let prevBytes = 0;
@@ -169,7 +209,30 @@ export class StoreWriteTxn implements WriteTxn {
     assert(this.open, 'the txn is open');
     this.open = false;
     if (this.operations > 1) this.parts.counters.txns++;
-    return this.parts.ended(this);
+    if (this.takeEvents === undefined) return this.parts.ended(this);
+    const { records, backend } = this.parts;
+    records.staged?.appendTo(backend);
+    records.staged = undefined;
+    this.takeEvents(this.events.splice(0));
+    const revision = this.parts.ended(this);
+    this.takeEvents = undefined;
+    return revision;
+  }
+
+  private append(subMark: number, bytes: Uint8Array, start: number, end: number): void {
+    const { records, backend } = this.parts;
+    if (records.staged !== undefined) records.staged.add(this.writeRevision, subMark, bytes, start, end);
+    else backend.appendRevision(this.writeRevision, subMark >> 1, (subMark & 1) === 1, bytes, start, end);
+  }
+
+  private addEvent(event: StoredEvent): void {
+    if (this.events.push(event) >= eventStepCount) this.takeEvents?.(this.events.splice(0));
+  }
+
+  private countDelete(wantPrev: boolean): void {
+    this.parts.counters.deletes++;
+    this.operations++;
+    if (wantPrev) this.countRange();
   }
 
   private countRange(): void {
@@ -178,7 +241,7 @@ export class StoreWriteTxn implements WriteTxn {
   }
 
   private deleteSlot(slot: number): void {
-    const { index, arena, backend } = this.parts;
+    const { index, arena } = this.parts;
     const main = this.writeRevision;
     const sub = this.sub++;
     const key = index.keyOf(slot);
@@ -188,10 +251,10 @@ export class StoreWriteTxn implements WriteTxn {
     const bytes = arena.buffer;
     const end = writeKeyValue(bytes, start, key, 0, 0, 0, noBytes, 0n);
     arena.finish(start, end, none);
-    backend.appendRevision(main, sub, true, bytes, start, end);
+    this.append((sub << 1) | 1, bytes, start, end);
     if (index.slots.hasLease(slot)) this.changeLease(slot, key, 0n);
     if (this.watched) {
-      this.events.push(
+      this.addEvent(
         new StoredEvent(EventType.delete, key, main, 0, deletionKeyValue(key, main), this.parts.previous),
       );
     }

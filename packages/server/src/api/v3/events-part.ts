@@ -23,8 +23,10 @@ export function layOutEvents(
   for (let i = from; i < to; i++) {
     const event = events[i]!;
     const encoded = withPrev ? event.encodedWithPrev : event.encoded;
-    out[at++] = eventsTag;
-    at = writeVarint(out, at, encoded.length);
+    if (event.runLength === undefined) {
+      out[at++] = eventsTag;
+      at = writeVarint(out, at, encoded.length);
+    }
     out.set(encoded, at);
     at += encoded.length;
   }
@@ -41,7 +43,7 @@ export function takeAtLeast(events: readonly WatchEvent[], withPrev: boolean, by
 /** Bytes one event takes in the response. */
 export function eventFieldSize(event: WatchEvent, withPrev: boolean): number {
   const { length } = withPrev ? event.encodedWithPrev : event.encoded;
-  return 1 + varintSize(length) + length;
+  return event.runLength === undefined ? 1 + varintSize(length) + length : length;
 }
 
 /**

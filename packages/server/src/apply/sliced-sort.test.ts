@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
-import { sortStepItems } from './limits.ts';
+import { SORT_STEP_ITEMS } from './limits.ts';
 import { SlicedSort } from './sliced-sort.ts';
 
 test('sorts rows like Array.sort, in bounded steps', () => {
@@ -10,10 +10,10 @@ test('sorts rows like Array.sort, in bounded steps', () => {
     0,
     1,
     2,
-    sortStepItems - 1,
-    sortStepItems,
-    sortStepItems + 1,
-    5 * sortStepItems + 17,
+    SORT_STEP_ITEMS - 1,
+    SORT_STEP_ITEMS,
+    SORT_STEP_ITEMS + 1,
+    5 * SORT_STEP_ITEMS + 17,
   ]) {
     const weights = Array.from({ length }, () => random.nextBelow(50));
     const order = (a: number, b: number): number => (weights[a] as number) - (weights[b] as number) || a - b;
@@ -24,7 +24,7 @@ test('sorts rows like Array.sort, in bounded steps', () => {
     });
     let before = 0;
     while (sort.step()) {
-      assert.ok(compared - before <= sortStepItems * 12, 'a step stays short');
+      assert.ok(compared - before <= SORT_STEP_ITEMS * 12, 'a step stays short');
       before = compared;
     }
     assert.deepEqual([...sort.sorted], [...weights.keys()].sort(order));

@@ -1,0 +1,112 @@
+// The events of a revision that is too large for one turn of the event loop. They are matched against the watchers and
+// encoded portion by portion, then delivered together: a watcher never sees a part of a revision.
+import { latin1Key } from '@quorate/base';
+import type { StoredEvent } from './events.ts';
+import { varintSize, writeVarint } from './key-value.ts';
+import { eventRunBytes, minEventRunLength } from './limits.ts';
+import type { WatchEvent } from './types.ts';
+import type { WatcherGroup, WatcherSet, Watching } from './watcher-set.ts';
+
+/** WatchResponse.events = 11 */
+const TAG_EVENTS = 0x5a;
+
+export class LargeRevision<W extends Watching> {
+  readonly #watchers: WatcherSet<W>;
+  readonly #byGroup = new Map<WatcherGroup<W>, WatchEvent[]>();
+
+  /** Watchers that join the set after this moment miss events; the caller must keep them out of the delivery. */
+  constructor(watchers: WatcherSet<W>) {
+    this.#watchers = watchers;
+  }
+
+  /** Takes the next events of the revision. */
+  add(events: readonly StoredEvent[]): void {
+    const matches = new Map<WatcherGroup<W>, StoredEvent[]>();
+    for (const event of events) {
+      this.#watchers.visit(latin1Key(event.key), (group) => {
+        // Read now: a compaction may remove the previous value before the delivery.
+        if (group.wantPrevious > 0) void event.encodedWithPrev;
+        listOf(matches, group).push(event);
+      });
+    }
+    for (const [group, matched] of matches) {
+      const packs =
+        matched.length >= minEventRunLength && [...group.bySink.keys()].every((sink) => sink.acceptsRuns);
+      listOf(this.#byGroup, group).push(...(packs ? runsOf(matched, group) : matched));
+    }
+  }
+
+  /** Hands the events to their groups, which must have none waiting. @returns those groups */
+  finish(): WatcherGroup<W>[] {
+    for (const [group, events] of this.#byGroup) group.gathered = events;
+    return [...this.#byGroup.keys()];
+  }
+}
+
+function listOf<K, V>(lists: Map<K, V[]>, key: K): V[] {
+  let list = lists.get(key);
+  if (list === undefined) {
+    list = [];
+    lists.set(key, list);
+  }
+  return list;
+}
+
+/** A run holds one type of event, so that filters can take or drop it whole. */
+function* runsOf(
+  events: readonly StoredEvent[],
+  group: { readonly wantPrevious: number },
+): Generator<WatchEvent> {
+  const withPrev = group.wantPrevious > 0;
+  for (let from = 0, to = 0; from < events.length; from = to) {
+    const { type, modRevision, version, kv } = events[from] as StoredEvent;
+    for (let bytes = 0; to < events.length; to++) {
+      const event = events[to] as StoredEvent;
+      bytes += (withPrev ? event.encodedWithPrev : event.encoded).length;
+      if (to > from && (event.type !== type || bytes > eventRunBytes)) break;
+    }
+    const run = events.slice(from, to);
+    const encoded = repeatedField(
+      TAG_EVENTS,
+      run.map((event) => event.encoded),
+    );
+    const encodedWithPrev = withPrev
+      ? repeatedField(
+          TAG_EVENTS,
+          run.map((event) => event.encodedWithPrev),
+        )
+      : encoded;
+    yield {
+      type,
+      modRevision,
+      version,
+      kv: Uint8Array.from(kv),
+      encoded,
+      encodedWithPrev,
+      runLength: run.length,
+    };
+  }
+}
+
+/** Encodes values as a repeated, length-delimited protobuf field with a one-byte tag. */
+export function repeatedField(tag: number, values: readonly Uint8Array[]): Uint8Array {
+  let size = 0;
+  for (const { length } of values) size += 1 + varintSize(length) + length;
+  // Not from the shared pool: the result outlives its neighbours there and would keep them in memory.
+  const bytes = Buffer.allocUnsafeSlow(size);
+  let at = 0;
+  for (const value of values) {
+    bytes[at] = tag;
+    at = writeVarint(bytes, at + 1, value.length);
+    bytes.set(value, at);
+    at += value.length;
+  }
+  return bytes;
+}
+
+/** The number of changes that events stand for, runs included. */
+export function countEvents(events: readonly WatchEvent[]): number {
+  let count = 0;
+  for (const event of events) count += event.runLength ?? 1;
+  return count;
+}
