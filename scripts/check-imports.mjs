@@ -5,22 +5,25 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { root } from './setup.mjs';
 
-const below = ['base', 'proto', 'raft', 'wire', 'storage', 'v2store'];
+const below = ['base', 'proto', 'raft', 'tls', 'wire', 'storage', 'v2store'];
 const mayImport = {
   base: [],
   proto: ['base'],
   raft: ['base', 'proto'],
-  wire: ['base'],
+  tls: ['base'],
+  wire: ['base', 'tls'],
   storage: ['base', 'proto'],
   v2store: ['base'],
   server: below,
-  client: ['base', 'proto', 'wire'],
-  ctl: ['client', 'proto', 'storage', 'base', 'wire'],
+  client: ['base', 'tls', 'proto', 'wire'],
+  ctl: ['client', 'tls', 'proto', 'storage', 'base', 'wire'],
   console: ['client'],
   testkit: [...below, 'server', 'client'],
 };
 /** Packages from the registry that the product may use, and where. */
 const libraries = {
+  '@peculiar/x509': ['tls'],
+  'reflect-metadata': ['tls'],
   '@node-rs/bcrypt': ['server'],
   jose: ['server'],
   '@node-rs/crc32': ['base', 'storage'],

@@ -1,8 +1,9 @@
 // The dialling side: a socket, one HTTP/2 connection, gRPC calls over it.
 
 import { connect as connectNet, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { TLSSocket } from 'node:tls';
 import { type Clock, GrpcCode, systemClock, type Timer } from '@quorate/base';
+import { connectTls, describeTlsError } from '@quorate/tls';
 import { ClientCall } from './client/client-call.ts';
 import { ClientConnection } from './client/client-connection.ts';
 import { DeadlineWheel } from './grpc/deadline-wheel.ts';
@@ -28,6 +29,13 @@ const DEFAULT_USER_AGENT = 'grpc-quorate/0.1';
 const CONNECT_TIMEOUT_MS = 20_000;
 /** Each address of a name but the last is given so long: by default it is less than the way to another continent and back takes. */
 export const ADDRESS_ATTEMPT_MS = 1000;
+
+const DIAL_FAILURES: ReadonlyMap<string | undefined, string> = new Map([
+  ['ECONNREFUSED', 'connect: connection refused'],
+  ['ETIMEDOUT', 'i/o timeout'],
+  ['ENOENT', 'connect: no such file or directory'],
+  ['ECONNRESET', 'connection closed during the handshake (if the server does not serve TLS, use http://)'],
+]);
 
 /** Starts connecting; calls may be made at once and leave when the connection is up. */
 export function connectGrpc(target: Target, options: ConnectOptions = {}): GrpcChannel {
@@ -184,7 +192,7 @@ class Channel implements GrpcChannel {
     });
     this.#connectTimer = timer;
     socket.on(options.tls === undefined ? 'connect' : 'secureConnect', () => {
-      this.#connected = true;
+      this.#connected = !socket.destroyed;
     });
     socket.on('data', (chunk: Buffer) => connection.receive(chunk));
     socket.on('error', (error) => {
@@ -217,16 +225,19 @@ class Channel implements GrpcChannel {
   /** Status text for calls that a broken connection ends, in grpc-go's words where it has some. */
   #describe(failure: Error | undefined): Error {
     const error = failure ?? new Error('transport is closing');
-    if (this.#connected) return error;
     const code = (error as NodeJS.ErrnoException).code;
-    const reason =
-      code === 'ECONNREFUSED'
-        ? 'connect: connection refused'
-        : code === 'ETIMEDOUT'
-          ? 'i/o timeout'
-          : code === 'ENOENT'
-            ? 'connect: no such file or directory'
-            : error.message;
+    if (this.#connected) {
+      const hungUp = failure === undefined || code === 'ECONNRESET' || code === 'EPIPE';
+      if (!hungUp || this.state !== 'connecting') return new Error(describeTlsError(error));
+      const hint =
+        this.#socket instanceof TLSSocket
+          ? 'it may have rejected the client certificate; see its log'
+          : 'if it serves TLS, use https://';
+      return new Error(
+        `connection error: desc = "error reading server preface: ${this.#target} closed the connection (${hint})"`,
+      );
+    }
+    const reason = DIAL_FAILURES.get(code) ?? describeTlsError(error);
     return new Error(
       `connection error: desc = "transport: Error while dialing dial ${this.#target}: ${reason}"`,
     );

@@ -1,11 +1,13 @@
 // HTTP/2, HPACK and gRPC on plain and TLS sockets, server and client role. See DESIGN.md.
 
+export { systemRoots } from '@quorate/tls';
 export { callBack } from './client/callbacks.ts';
 export { ADDRESS_ATTEMPT_MS, connectGrpc, type Target } from './client.ts';
 export { PREFIX_BYTES, packedMessages, writeMessagePrefix } from './grpc/packed-messages.ts';
 export { GrpcRouter, type Route, RouteCounters } from './grpc/router.ts';
 export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, type WireLimits } from './limits.ts';
+export { peerCommonName } from './peer-common-name.ts';
 export { readBody } from './read-body.ts';
+export { resolveSrv } from './resolve-srv.ts';
 export { createServer, type ServerOptions, type WireServer } from './server.ts';
-export { systemRoots } from './system-roots.ts';
 export * from './types.ts';

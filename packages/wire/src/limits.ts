@@ -155,6 +155,9 @@ export const DEADLINE_TICK_MS = 5;
 export const DEADLINE_BUCKETS = 2_048;
 /** Pings without open streams are expected no more often than this (as grpc-go). */
 export const IDLE_PING_INTERVAL_MS = 2 * 3600 * 1000;
+/** Where keepalive policy is not enforced, only a flood ends a connection: this many pings in a row, this close together. */
+export const PING_FLOOD_COUNT = 1_000;
+export const PING_FLOOD_GAP_MS = 10;
 /** Calls a client channel holds back while the server's stream limit is reached. */
 export const CLIENT_WAITING_CALLS = 100_000;
 /** Time between the two GOAWAY frames of a graceful shutdown when the peer does not answer our ping. */

@@ -105,7 +105,11 @@ class Server implements WireServer {
       const where =
         address.path !== undefined
           ? { path: address.path }
-          : { host: address.host ?? '0.0.0.0', port: address.port ?? 0 };
+          : {
+              host: address.host ?? '0.0.0.0',
+              port: address.port ?? 0,
+              reusePort: address.reusePort === true,
+            };
       server.listen({ ...where, backlog: LISTEN_BACKLOG }, () => {
         server.off('error', reject);
         server.on('error', (error) => this.#reportError(error, ''));

@@ -1,8 +1,11 @@
 // The interfaces between the wire layer and those who use it. Bytes only: messages are opaque.
 
-import type { SecureContextOptions, TLSSocket, TlsOptions } from 'node:tls';
+import type { SecureContextOptions } from 'node:tls';
 import type { Clock } from '@quorate/base';
+import type { ClientTlsOptions, ServerTlsOptions } from '@quorate/tls';
 import type { WireLimits } from './limits.ts';
+
+export type { ClientTlsOptions, ServerTlsOptions };
 
 /**
  * One gRPC message: its bytes, or the parts whose concatenation is the message. Bytes are copied and not retained, but for
@@ -147,14 +150,6 @@ export type UpgradeHandler = (
   head: Buffer,
 ) => boolean;
 
-/** TLS of a listener, which may change while it is open, and what is asked of clients beyond a valid chain. */
-export interface ServerTlsOptions extends TlsOptions {
-  /** Asked before every handshake of every listener: certificates and CAs that hold now, the same object while they do. */
-  readonly refresh?: () => SecureContextOptions;
-  /** After the handshake: why the connection is refused, or undefined. */
-  readonly verifyPeer?: (socket: TLSSocket) => string | undefined | Promise<string | undefined>;
-}
-
 export interface ListenAddress {
   readonly host?: string;
   readonly port?: number;
@@ -164,6 +159,8 @@ export interface ListenAddress {
   readonly tls?: ServerTlsOptions | false;
   /** With TLS: serve plain connections on the same port, too; the first byte tells them apart. */
   readonly plainToo?: boolean;
+  /** Set SO_REUSEPORT. Node.js ignores it before 22.12. */
+  readonly reusePort?: boolean;
   /** Which protocols the listener serves; default both. A gRPC request on an http-only listener goes to `http`. */
   readonly serve?: 'all' | 'grpc' | 'http';
 }
@@ -188,11 +185,6 @@ export interface ServerStats {
   /** gRPC message bytes without framing (etcd_network_client_grpc_*_bytes_total). */
   readonly grpcBytesReceived: number;
   readonly grpcBytesSent: number;
-}
-
-export interface ClientTlsOptions extends SecureContextOptions {
-  readonly servername?: string;
-  readonly rejectUnauthorized?: boolean;
 }
 
 export type Metadata = Readonly<Record<string, string | Uint8Array | readonly (string | Uint8Array)[]>>;

@@ -3,6 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { verifiedCommonName } from '@quorate/tls';
 import { Http2Connection } from '../h2/connection.ts';
 import { writeGoAway, writePing, writePingAck, writeReset } from '../h2/control-frames.ts';
 import { ConnectionError, ErrorCode, MAX_STREAM_ID, PREFACE, Setting } from '../h2/frame.ts';
@@ -10,7 +11,13 @@ import { HeaderCache } from '../h2/header-cache.ts';
 import { checkTrailers, parseRequestHead, type RequestHead } from '../h2/heads.ts';
 import { StallWatch } from '../h2/stall-watch.ts';
 import type { HeaderField } from '../hpack/header-field.ts';
-import { DRAIN_PING_TIMEOUT_MS, IDLE_PING_INTERVAL_MS, RECEIVE_FRAME_BYTES } from '../limits.ts';
+import {
+  DRAIN_PING_TIMEOUT_MS,
+  IDLE_PING_INTERVAL_MS,
+  PING_FLOOD_COUNT,
+  PING_FLOOD_GAP_MS,
+  RECEIVE_FRAME_BYTES,
+} from '../limits.ts';
 import type { PeerInfo } from '../types.ts';
 import type { Served, ServerContext } from './context.ts';
 import { HeldRequests } from './held-requests.ts';
@@ -282,10 +289,13 @@ export class ServerConnection extends Http2Connection {
       this.#lastPingMs = now;
       return;
     }
-    const interval = this.streams.size === 0 ? IDLE_PING_INTERVAL_MS : this.limits.keepaliveMinTimeMs;
-    if (now - this.#lastPingMs < interval) this.#pingStrikes++;
+    // etcd serves a TLS port that also carries HTTP with Go's HTTP/2 server, which has no keepalive policy.
+    const isEnforced = this.#serve === 'grpc' || !(this.socket instanceof TLSSocket);
+    const policyMs = this.streams.size === 0 ? IDLE_PING_INTERVAL_MS : this.limits.keepaliveMinTimeMs;
+    if (now - this.#lastPingMs < (isEnforced ? policyMs : PING_FLOOD_GAP_MS)) this.#pingStrikes++;
+    else if (!isEnforced) this.#pingStrikes = 0;
     this.#lastPingMs = now;
-    if (this.#pingStrikes > this.limits.maxPingStrikes) {
+    if (this.#pingStrikes > (isEnforced ? this.limits.maxPingStrikes : PING_FLOOD_COUNT)) {
       throw new ConnectionError(ErrorCode.enhanceYourCalm, 'too_many_pings');
     }
   }
@@ -395,15 +405,10 @@ function isGrpcContentType(value: string): boolean {
 }
 
 function peerInfo(socket: Socket): PeerInfo {
-  let tlsCommonName: string | undefined;
-  if (socket instanceof TLSSocket && socket.authorized) {
-    const name: unknown = socket.getPeerCertificate().subject?.CN;
-    if (typeof name === 'string') tlsCommonName = name;
-  }
   return {
     remoteAddress: socket.remoteAddress ?? '',
     remotePort: socket.remotePort ?? 0,
     encrypted: socket instanceof TLSSocket,
-    tlsCommonName,
+    tlsCommonName: verifiedCommonName(socket),
   };
 }

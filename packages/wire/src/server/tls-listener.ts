@@ -1,6 +1,7 @@
 // TLS of a listener: certificates that change while it is open, and clients whose certificate its owner has to take.
 
 import { createServer, type SecureContextOptions, type TLSSocket, type Server as TlsServer } from 'node:tls';
+import { describeTlsError, RejectedHandshake } from '@quorate/tls';
 import type { WireLimits } from '../limits.ts';
 import type { ServerTlsOptions } from '../types.ts';
 import type { AcceptedSockets } from './accepted-sockets.ts';
@@ -17,8 +18,13 @@ export interface TlsListenerOptions {
 
 /** The TLS side of a listener: it does not listen itself, but is given sockets with the event 'connection'. */
 export function createTlsListener(options: TlsListenerOptions): TlsServer {
-  const { tls, served, limits, reportError, onSecure } = options;
-  const { refresh, verifyPeer, ...rest } = tls;
+  const { tls, served, limits, reportError } = options;
+  const { refresh, verifyChain, verifyPeer, ...rest } = tls;
+  const check: ServerTlsOptions['verifyPeer'] = (socket) => {
+    const distrust = verifyChain?.(socket);
+    if (verifyChain !== undefined) socket.authorized = distrust === undefined;
+    return distrust ?? verifyPeer?.(socket);
+  };
   const server = createServer(
     {
       ALPNProtocols: ['h2', 'http/1.1'],
@@ -26,11 +32,16 @@ export function createTlsListener(options: TlsListenerOptions): TlsServer {
       ...rest,
       ...(served === 'grpc' ? { ALPNProtocols: ['h2'] } : {}),
     },
-    (socket) => {
-      if (verifyPeer === undefined) onSecure(socket);
-      else verify(socket, verifyPeer, options);
-    },
+    (socket) => verify(socket, check, options),
   );
+  const addresses = new WeakMap<TLSSocket, string | undefined>();
+  // This event is the only access to a socket during its handshake. The key material is not used.
+  server.on('keylog', (_line, socket: TLSSocket) => {
+    addresses.set(socket, socket.remoteAddress);
+    // OpenSSL still demands a certificate, with the proper alert, but Node.js leaves the verdict on it to `check`.
+    // If Node.js stops reading this field, it refuses more chains, never fewer.
+    if (verifyChain !== undefined) Object.assign(socket, { _rejectUnauthorized: false });
+  });
   if (refresh !== undefined) {
     let used: SecureContextOptions | undefined;
     server.prependListener('connection', () => {
@@ -41,7 +52,10 @@ export function createTlsListener(options: TlsListenerOptions): TlsServer {
     });
   }
   server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
-    reportError(error, socket.remoteAddress ?? '');
+    reportError(
+      new RejectedHandshake(describeTlsError(error), { cause: error }),
+      socket.remoteAddress ?? addresses.get(socket) ?? '',
+    );
     socket.destroy();
   });
   return server;
@@ -61,7 +75,7 @@ function verify(
       onSecure(socket);
       return;
     }
-    reportError(new Error(reason), socket.remoteAddress ?? '');
+    reportError(new RejectedHandshake(reason), socket.remoteAddress ?? '');
     socket.destroy();
   };
   let reason: ReturnType<typeof verifyPeer>;

@@ -1,0 +1,135 @@
+// Reads and checks certificate, key and CA files, and reloads them when they change.
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
+import { createSecureContext } from 'node:tls';
+import { describeTlsError, TlsError, type TlsLogger } from './errors.ts';
+import { pemBlocks } from './pem.ts';
+
+/** Paths of PEM files. An empty path is the same as none. */
+export interface FileSettings {
+  readonly certFile?: string | undefined;
+  readonly keyFile?: string | undefined;
+  /** Without it, the system's roots are trusted. */
+  readonly caFile?: string | undefined;
+  readonly logger?: TlsLogger | undefined;
+}
+
+/** The checked contents of the files. */
+export interface TlsMaterial {
+  readonly pair: KeyPair | undefined;
+  readonly ca: string[] | undefined;
+}
+
+interface KeyPair {
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** @throws TlsError */
+export function readTlsFile(what: string, path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    throw new TlsError(`cannot read the ${what} ${path}: ${(error as Error).message}`);
+  }
+}
+
+function readCertificates(what: string, path: string): string {
+  const text = readTlsFile(what, path).toString();
+  const blocks = [...pemBlocks(text, 'CERTIFICATE'), ...pemBlocks(text, 'TRUSTED CERTIFICATE')];
+  if (blocks.length === 0) {
+    const hint = text.includes('PRIVATE KEY-----')
+      ? ' but a private key; check whether the files are swapped'
+      : '';
+    throw new TlsError(`the ${what} ${path} contains no PEM certificate${hint}`);
+  }
+  for (const [index, block] of blocks.entries()) {
+    try {
+      new X509Certificate(block);
+    } catch (cause) {
+      throw new TlsError(`certificate ${index + 1} in the ${what} ${path} is malformed`, { cause });
+    }
+  }
+  return text;
+}
+
+function parseKey(text: string, path: string): KeyObject {
+  if (/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text)) {
+    throw new TlsError(`the key file ${path} is encrypted; decrypt it with "openssl pkey"`);
+  }
+  try {
+    return createPrivateKey(text);
+  } catch (cause) {
+    throw new TlsError(`the key file ${path} contains no valid PEM private key`, { cause });
+  }
+}
+
+/** @throws TlsError naming the file at fault */
+export function readKeyPair(certFile: string, keyFile: string): KeyPair {
+  if (certFile === '' || keyFile === '') {
+    throw new TlsError(`KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`);
+  }
+  const cert = readCertificates('certificate file', certFile);
+  const key = readTlsFile('key file', keyFile).toString();
+  const privateKey = parseKey(key, keyFile);
+  try {
+    // OpenSSL compares the two only if they are of the same type.
+    if (!new X509Certificate(cert).checkPrivateKey(privateKey)) {
+      throw new Error('tls: private key does not match public key');
+    }
+    createSecureContext({ cert, key });
+  } catch (error) {
+    throw new TlsError(
+      `cannot use the certificate file ${certFile} with the key file ${keyFile}: ${describeTlsError(error as Error)}`,
+    );
+  }
+  return { cert, key };
+}
+
+/** Changes whenever the file is written, replaced or removed. */
+function fileState(path: string): string {
+  try {
+    const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
+    return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;
+  } catch (error) {
+    return String((error as NodeJS.ErrnoException).code);
+  }
+}
+
+/**
+ * Returns a getter for what `build` makes of the files' current contents. While changed files are unusable, as in the
+ * middle of a renewal, the previous result stays in use.
+ * @throws TlsError if the files are unusable now
+ */
+export function reloading<T>(settings: FileSettings, build: (material: TlsMaterial) => T): () => T {
+  const { certFile = '', keyFile = '', caFile = '', logger } = settings;
+  const paths = [certFile, keyFile, caFile].filter((path) => path !== '');
+  const load = (): T =>
+    build({
+      pair: certFile === '' && keyFile === '' ? undefined : readKeyPair(certFile, keyFile),
+      ca: caFile === '' ? undefined : [readCertificates('CA file', caFile)],
+    });
+  let loadedState = paths.map(fileState).join();
+  let current = load();
+  let reportedState = '';
+  // A pipe, such as a shell's process substitution, can be read only once.
+  if (paths.some((path) => statSync(path, { throwIfNoEntry: false })?.isFile() === false))
+    return () => current;
+  return () => {
+    const state = paths.map(fileState).join();
+    if (state === loadedState) return current;
+    try {
+      current = load();
+      loadedState = state;
+      logger?.info('reloaded TLS certificates', { 'cert-file': certFile });
+    } catch (error) {
+      if (state === reportedState) return current;
+      reportedState = state;
+      logger?.warn('failed to reload TLS certificates; the previous ones stay in use', {
+        'cert-file': certFile,
+        error: (error as Error).message,
+      });
+    }
+    return current;
+  };
+}

@@ -1,0 +1,10 @@
+// Certificate loading and verification for the server, the proxies, the client and etcdctl. See docs/TLS.md.
+export { type ClientTlsSettings, clientTls } from './client-tls.ts';
+export { type ClientTlsOptions, connectTls, TlsAgent } from './connect.ts';
+export { describeTlsError, TlsError, type TlsLogger } from './errors.ts';
+export { alternativeNames, commonName, matchesHost, verifiedCommonName } from './names.ts';
+export { isUsableCipherSuite, type ProtocolSettings, protocolOptions } from './protocol.ts';
+export { RejectedHandshake, rejectionLog } from './rejection-log.ts';
+export { selfSignedFiles } from './self-signed.ts';
+export { type ServerTlsOptions, type ServerTlsSettings, serverTls } from './server-tls.ts';
+export { systemRoots } from './system-roots.ts';

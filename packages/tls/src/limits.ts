@@ -1,0 +1,11 @@
+// Limits of certificate verification and of its logging.
+
+/** Certificates in a chain that `verifyChain` considers, the leaf included. */
+export const MAX_CHAIN_LENGTH = 10;
+
+/** Smallest RSA key that Go accepts. */
+export const MIN_RSA_BITS = 1024;
+
+/** Rejected handshakes that are logged per window; the rest are counted. */
+export const MAX_REJECTIONS_LOGGED = 20;
+export const REJECTION_WINDOW_MS = 10_000;

@@ -1,0 +1,57 @@
+// Certificate revocation lists (RFC 5280 §5). As in etcd, only serial numbers count, and an overdue list still applies;
+// OpenSSL's own check would refuse every connection then.
+import type { X509Certificate } from 'node:crypto';
+import { TlsError } from './errors.ts';
+import { readTlsFile } from './files.ts';
+import { pemBlocks } from './pem.ts';
+import { isSignedBy } from './verify-chain.ts';
+import { x509 } from './x509-module.ts';
+
+function serialOf({ serialNumber }: { readonly serialNumber: string }): string {
+  return serialNumber.toLowerCase().replace(/^0+(?=.)/, '');
+}
+
+export class RevocationList {
+  readonly #path: string;
+  #contents: Buffer | undefined;
+  #serials: ReadonlySet<string> = new Set();
+
+  /** @throws TlsError if the file is not a list in PEM or DER */
+  constructor(path: string) {
+    this.#path = path;
+    this.#reload();
+  }
+
+  /**
+   * Why the peer is refused; undefined if none of the certificates that it sent is revoked.
+   * @param leaf from `getPeerX509Certificate()`, which links all of them in the order sent
+   * @throws TlsError if the file has become unusable
+   */
+  check(leaf: X509Certificate): string | undefined {
+    this.#reload();
+    for (let sent: X509Certificate | undefined = leaf; sent !== undefined; sent = sent.issuerCertificate) {
+      // OpenSSL clients send the root unasked, and its serial number may equal that of a certificate it has revoked.
+      if (this.#serials.has(serialOf(sent)) && (sent === leaf || !isSignedBy(sent, sent))) {
+        return `transport: certificate serial ${serialOf(sent)} revoked`;
+      }
+    }
+    return undefined;
+  }
+
+  #reload(): void {
+    const contents = readTlsFile('certificate revocation list', this.#path);
+    if (this.#contents?.equals(contents) === true) return;
+    const { X509Crl } = x509();
+    const blocks = pemBlocks(contents.toString('latin1'), 'X509 CRL');
+    try {
+      const lists = blocks.length > 0 ? blocks : [new Uint8Array(contents)];
+      this.#serials = new Set(lists.flatMap((list) => new X509Crl(list).entries.map(serialOf)));
+    } catch (cause) {
+      throw new TlsError(
+        `cannot use the certificate revocation list ${this.#path}: expected a CRL in PEM or DER`,
+        { cause },
+      );
+    }
+    this.#contents = contents;
+  }
+}

@@ -1,0 +1,63 @@
+// The TLS options of a listener, made from files.
+import { constants, X509Certificate } from 'node:crypto';
+import type { SecureContextOptions, TLSSocket, TlsOptions } from 'node:tls';
+import { TlsError } from './errors.ts';
+import { type FileSettings, reloading } from './files.ts';
+import { type AllowedNames, disallowedName } from './names.ts';
+import { type ProtocolSettings, protocolOptions } from './protocol.ts';
+import { RevocationList } from './revocation.ts';
+import { TrustStore } from './trust-store.ts';
+
+/** Why a connection is refused, or undefined. */
+type Refusal = string | undefined | Promise<string | undefined>;
+
+/** TLS of a listener of @quorate/wire, which calls the hooks. */
+export interface ServerTlsOptions extends TlsOptions {
+  /** Called before every handshake. Returns the same object until the certificates change. */
+  readonly refresh?: () => SecureContextOptions;
+  /** Has the last word on the client's chain, in place of OpenSSL: why it is not trusted, or undefined. */
+  readonly verifyChain?: (socket: TLSSocket) => string | undefined;
+  /** Called once the chain is trusted, before anything is read. */
+  readonly verifyPeer?: (socket: TLSSocket) => Refusal;
+}
+
+export interface ServerTlsSettings extends FileSettings, ProtocolSettings, AllowedNames {
+  /** Require client certificates. A CA file implies it, as in etcd. */
+  readonly clientCertAuth?: boolean | undefined;
+  readonly crlFile?: string | undefined;
+  /** A further check of a certificate that has passed all others. */
+  readonly verifyClient?: ((leaf: X509Certificate, socket: TLSSocket) => Refusal) | undefined;
+}
+
+/** Changes to the files apply to the next connection. @throws TlsError naming the file or flag that cannot be used */
+export function serverTls(settings: ServerTlsSettings): ServerTlsOptions {
+  if (!settings.certFile) throw new TlsError('a TLS listener needs a certificate file and a key file');
+  const protocol = protocolOptions(settings);
+  const revoked = settings.crlFile ? new RevocationList(settings.crlFile) : undefined;
+  if (settings.clientCertAuth !== true && !settings.caFile) {
+    const refresh = reloading(settings, ({ pair }) => ({ ...protocol, ...pair }));
+    return { ...refresh(), refresh };
+  }
+  // Resumption and renegotiation would both bypass the checks below.
+  const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
+  const current = reloading(settings, ({ pair, ca }) => {
+    const trust = new TrustStore(ca, 'clientAuth');
+    return { trust, context: { ...protocol, ...pair, ca: trust.ca, secureOptions } };
+  });
+  return {
+    ...current().context,
+    requestCert: true,
+    rejectUnauthorized: true,
+    refresh: () => current().context,
+    verifyChain: (socket) => current().trust.verify(socket),
+    verifyPeer: (socket) => {
+      // getPeerX509Certificate() consumes the socket's chain, so it is called last, once, and only for the CRL.
+      const leaf =
+        revoked === undefined
+          ? new X509Certificate(socket.getPeerCertificate().raw)
+          : socket.getPeerX509Certificate();
+      if (leaf === undefined) return "tls: client didn't provide a certificate";
+      return disallowedName(leaf, settings) ?? revoked?.check(leaf) ?? settings.verifyClient?.(leaf, socket);
+    },
+  };
+}
