@@ -1,17 +1,19 @@
 /** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
-import { errors, GrpcCode } from '@quorate/base';
-import { AuthenticateRequest, type MethodInfo, services } from '@quorate/proto';
-import {
-  type CallStatus,
-  type ClientStream,
-  type GrpcChannel,
-  GrpcError,
-  type Metadata,
-} from '@quorate/wire';
+import { GrpcCode } from '@quorate/base';
+import { type AuthenticateRequest, type MethodInfo, services } from '@quorate/proto';
+import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
 import { type Connection, sleep } from './connection.ts';
-import { hasMessage } from './errors.ts';
-import { MAX_ATTEMPTS, RETRY_PAUSE_MS } from './limits.ts';
+import { hasCode } from './errors.ts';
+import { MAX_ATTEMPTS, MAX_LOGINS, RETRY_PAUSE_MS } from './limits.ts';
+import {
+  asNotApplied,
+  hasReason,
+  isRejection,
+  NotAppliedError,
+  OutcomeUnknownError,
+} from './request-error.ts';
 import { readStream } from './stream-reader.ts';
+import { type Credentials, TokenSource } from './token-source.ts';
 
 /** Settings of one call. */
 export interface CallSettings {
@@ -34,51 +36,37 @@ const LASTING_REFUSALS: ReadonlySet<number> = new Set([
 /** In the words of gRPC's libraries. A watch that goes on where such a stream ended meets the same message again. */
 const MESSAGE_TOO_LARGE = /^grpc: .*message .*larger than max/;
 
-/** A user name and password, or a token made elsewhere. */
-export interface Credentials {
-  readonly username?: string | undefined;
-  readonly password?: string | undefined;
-  readonly token?: string | undefined;
+/** Methods that change nothing. Txn and Alarm are read-only when their service marks the request as repeatable. */
+const READ_METHOD = /(\/Range|List|Get|Status|Hash|HashKV|TimeToLive|Leases)$/;
+
+/** Where a request is sent, and with which token. */
+interface Route {
+  readonly channel: GrpcChannel;
+  readonly metadata: Readonly<Record<string, string>>;
 }
 
 export class Caller {
   readonly connection: Connection;
-  readonly #credentials: Credentials;
   readonly defaultTimeoutMs: number | undefined;
-  #token: string | undefined;
-  #authenticating: Promise<string | undefined> | undefined;
-  readonly #channels = new WeakMap<ClientStream, GrpcChannel>();
+  readonly #tokens: TokenSource;
+  readonly #streams = new WeakMap<ClientStream, Route>();
 
   constructor(connection: Connection, credentials: Credentials, defaultTimeoutMs: number | undefined) {
     this.connection = connection;
-    this.#credentials = credentials;
     this.defaultTimeoutMs = defaultTimeoutMs;
-    this.#token = credentials.token;
+    this.#tokens = new TokenSource(credentials);
   }
 
-  /** Calls a method on whichever endpoint is connected. Throws GrpcError. */
-  async unary<Request, Response>(
+  /** Calls a method on whichever endpoint is connected. Throws RequestError. */
+  unary<Request, Response>(
     method: MethodInfo<Request, Response>,
     request: Request,
     settings: CallSettings = {},
   ): Promise<Response> {
-    const deadlineMs = this.#deadline(settings);
-    const bytes = method.request.encode(request);
-    for (let attempt = 1; ; attempt++) {
-      const channel = await this.connection.ready(deadlineMs, settings.signal);
-      const metadata = await this.#metadata(channel, deadlineMs, settings);
-      try {
-        return method.response.decode(
-          await this.#send(channel, method.path, bytes, metadata, deadlineMs, settings),
-        );
-      } catch (error) {
-        if (attempt >= MAX_ATTEMPTS || !this.#mayRetry(error, settings, metadata)) throw error;
-      }
-      await sleep(RETRY_PAUSE_MS * (0.5 + Math.random()));
-    }
+    return this.#call(method, request, settings, this.#deadline(settings));
   }
 
-  /** Calls a method on one given endpoint, over a channel of its own. Throws GrpcError, EndpointError. */
+  /** Calls a method on one given endpoint, over a channel of its own. Throws RequestError, EndpointError. */
   async unaryAt<Request, Response>(
     endpoint: string,
     method: MethodInfo<Request, Response>,
@@ -86,74 +74,84 @@ export class Caller {
     settings: CallSettings = {},
   ): Promise<Response> {
     const deadlineMs = this.#deadline(settings);
-    const channel = await this.connection.dedicated(endpoint, deadlineMs);
+    const channel = await this.connection.dedicated(endpoint, deadlineMs).catch((error: unknown) => {
+      throw asNotApplied(error);
+    });
     try {
-      const metadata = await this.#metadata(channel, deadlineMs, settings);
-      const bytes = method.request.encode(request);
-      return method.response.decode(
-        await this.#send(channel, method.path, bytes, metadata, deadlineMs, settings),
-      );
+      return await this.#call(method, request, { ...settings, repeatable: false }, deadlineMs, channel);
     } finally {
       channel.close();
     }
   }
 
-  /** Opens a stream on whichever endpoint is connected. Who takes it tells `streamEnded` how it ended. */
+  /** Opens a stream on whichever endpoint is connected. Its owner reports the final status to `streamEnded`. */
   async stream(path: string, settings: CallSettings = {}): Promise<ClientStream> {
     const deadlineMs = settings.timeoutMs === undefined ? Number.POSITIVE_INFINITY : this.#deadline(settings);
-    const channel = await this.connection.ready(deadlineMs, settings.signal);
-    const metadata = await this.#metadata(channel, deadlineMs, settings);
-    const timeoutMs = Number.isFinite(deadlineMs) ? Math.max(0, deadlineMs - performance.now()) : undefined;
-    const stream = channel.stream(path, { metadata, timeoutMs, signal: settings.signal });
-    this.#channels.set(stream, channel);
+    const route = await this.#route(deadlineMs, settings);
+    const stream = route.channel.stream(path, {
+      metadata: route.metadata,
+      timeoutMs: remainingMs(deadlineMs),
+      signal: settings.signal,
+    });
+    this.#streams.set(stream, route);
     return stream;
   }
 
-  /** Sends one request and yields the answers. Throws GrpcError. */
+  /** Sends one request that changes no data and yields the responses. Throws NotAppliedError. */
   async *read(path: string, request: Uint8Array, settings?: CallSettings): AsyncGenerator<Uint8Array> {
-    const stream = await this.stream(path, settings);
-    try {
-      yield* readStream(stream, request);
-    } catch (error) {
-      if (error instanceof GrpcError) this.streamEnded(stream, error);
-      throw error;
+    let hasYielded = false;
+    for (let attempt = 1; ; attempt++) {
+      const stream = await this.stream(path, settings);
+      try {
+        for await (const message of readStream(stream, request)) {
+          hasYielded = true;
+          yield message;
+        }
+        return;
+      } catch (error) {
+        if (!(error instanceof GrpcError)) throw error;
+        this.streamEnded(stream, error);
+        if (hasYielded || attempt >= MAX_LOGINS || !this.#tokens.isStale(error))
+          throw new NotAppliedError(error);
+      }
     }
   }
 
-  /** Learns from the end of a stream, so that the next one fares better: with a new token, or at another member. */
+  /** Prepares for the next stream, which may need a new token or another member. */
   streamEnded(stream: ClientStream, status: Pick<CallStatus, 'code' | 'message'>): void {
-    if (this.#isOutdated(status)) this.#forgetToken();
-    const channel = this.#channels.get(stream);
+    this.discardStaleToken(stream, status);
+    const channel = this.#streams.get(stream)?.channel;
     if (channel !== undefined) this.#answered(channel, status);
+  }
+
+  /** Discards the stream's token if the status blames it, and returns whether it does. */
+  discardStaleToken(stream: ClientStream, status: Pick<CallStatus, 'code' | 'message'>): boolean {
+    if (!this.#tokens.isStale(status)) return false;
+    this.#tokens.invalidate(this.#streams.get(stream)?.metadata['token']);
+    return true;
   }
 
   /** Whether a new stream would not go over this one's channel: another one is in use, or will be. */
   isLeftBehind(stream: ClientStream): boolean {
-    return this.#channels.get(stream) !== this.connection.current;
+    return this.#streams.get(stream)?.channel !== this.connection.current;
   }
 
   /** Looks for another member in the place of one that leaves a stream without an answer. */
   streamUnanswered(stream: ClientStream): void {
-    const channel = this.#channels.get(stream);
+    const channel = this.#streams.get(stream)?.channel;
     if (channel !== undefined) this.connection.leave(channel);
   }
 
   /** Whether another stream may fare better than one that ended so, or that could not be opened for this. */
   mayRecover(error: Error): boolean {
     if (!(error instanceof GrpcError)) return false;
-    if (this.#isOutdated(error)) return true;
+    if (this.#tokens.isStale(error)) return true;
     return !LASTING_REFUSALS.has(error.code) && !MESSAGE_TOO_LARGE.test(error.message);
   }
 
   /** Asks for a token now, rather than with the first call. Throws GrpcError. */
   async authenticate(settings: CallSettings = {}): Promise<void> {
-    const deadlineMs = this.#deadline(settings);
-    await this.#currentToken(await this.connection.ready(deadlineMs), deadlineMs);
-  }
-
-  /** The next call asks for a new one. */
-  #forgetToken(): void {
-    if (this.#credentials.token === undefined) this.#token = undefined;
+    await this.#route(this.#deadline(settings), settings);
   }
 
   #deadline(settings: CallSettings): number {
@@ -168,75 +166,101 @@ export class Caller {
     if (code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded) this.connection.leave(channel);
   }
 
+  async #call<Request, Response>(
+    method: MethodInfo<Request, Response>,
+    request: Request,
+    settings: CallSettings,
+    deadlineMs: number,
+    dedicated?: GrpcChannel,
+  ): Promise<Response> {
+    const bytes = method.request.encode(request);
+    let mayBeApplied = false;
+    try {
+      for (let attempt = 1; ; attempt++) {
+        const route = await this.#route(deadlineMs, settings, dedicated);
+        if (settings.signal?.aborted === true) throw new GrpcError(GrpcCode.Canceled, 'context canceled');
+        try {
+          return method.response.decode(
+            await this.#send(route, method.path, bytes, deadlineMs, settings.signal),
+          );
+        } catch (error) {
+          if (!(error instanceof GrpcError)) throw error;
+          mayBeApplied ||= !isReadOnly(method.path, settings) && !isRejection(error);
+          if (!this.#mayRetry(error, attempt, settings, route)) throw error;
+        }
+        await pause();
+      }
+    } catch (error) {
+      throw mayBeApplied && error instanceof GrpcError ? new OutcomeUnknownError(error) : asNotApplied(error);
+    }
+  }
+
+  #mayRetry(error: GrpcError, attempt: number, settings: CallSettings, { metadata }: Route): boolean {
+    if (attempt >= MAX_ATTEMPTS || settings.signal?.aborted === true) return false;
+    if (!this.#tokens.isStale(error))
+      return error.code === GrpcCode.Unavailable && settings.repeatable === true;
+    // UserAdd gives the same error for an empty name, which no login fixes.
+    if (attempt > 1 && hasReason(error, 'userEmpty')) return false;
+    this.#tokens.invalidate(metadata['token']);
+    return true;
+  }
+
   async #send(
-    channel: GrpcChannel,
+    { channel, metadata }: Route,
     path: string,
     bytes: Uint8Array,
-    metadata: Metadata,
     deadlineMs: number,
-    settings: CallSettings,
+    signal?: AbortSignal,
   ): Promise<Uint8Array> {
-    const timeoutMs = Number.isFinite(deadlineMs) ? Math.max(0, deadlineMs - performance.now()) : undefined;
     try {
-      return await channel.unary(path, bytes, { metadata, timeoutMs, signal: settings.signal });
+      return await channel.unary(path, bytes, { metadata, timeoutMs: remainingMs(deadlineMs), signal });
     } catch (error) {
       if (error instanceof GrpcError) this.#answered(channel, error);
       throw error;
     }
   }
 
-  #mayRetry(error: unknown, settings: CallSettings, sent: Metadata): boolean {
-    if (!(error instanceof GrpcError) || settings.signal?.aborted === true) return false;
-    if (this.#isOutdated(error)) {
-      if (this.#token === sent['token']) this.#forgetToken();
-      return true;
-    }
-    return error.code === GrpcCode.Unavailable && settings.repeatable === true;
-  }
-
-  /** Users, roles or the token changed under way: nothing was done yet, and the next attempt may do. */
-  #isOutdated({ message }: Pick<CallStatus, 'message'>): boolean {
-    if (message === errors.invalidAuthToken.message) return this.#credentials.username !== undefined;
-    return message === errors.authOldRevision.message;
-  }
-
-  async #metadata(channel: GrpcChannel, deadlineMs: number, settings: CallSettings): Promise<Metadata> {
-    const metadata: Record<string, string> = {};
-    if (settings.requireLeader === true) metadata['hasleader'] = 'true';
-    const token = await this.#currentToken(channel, deadlineMs);
-    if (token !== undefined) metadata['token'] = token;
-    return metadata;
-  }
-
-  async #currentToken(channel: GrpcChannel, deadlineMs: number): Promise<string | undefined> {
-    if (this.#token !== undefined || this.#credentials.username === undefined) return this.#token;
-    this.#authenticating ??= this.#authenticate(channel, deadlineMs).finally(() => {
-      this.#authenticating = undefined;
-    });
-    return this.#authenticating;
-  }
-
-  /** Asks for a token; undefined where authentication is off. */
-  async #authenticate(channel: GrpcChannel, deadlineMs: number): Promise<string | undefined> {
-    const method = services.Auth.Authenticate;
-    const request = AuthenticateRequest.create({
-      name: this.#credentials.username ?? '',
-      password: this.#credentials.password ?? '',
-    });
-    try {
-      const bytes = await this.#send(
-        channel,
-        method.path,
-        method.request.encode(request),
-        {},
-        deadlineMs,
-        {},
-      );
-      this.#token = method.response.decode(bytes).token;
-      return this.#token;
-    } catch (error) {
-      if (hasMessage(error, errors.authNotEnabled)) return undefined;
-      throw error;
+  /** Waits for a channel and a token. A login that is interrupted by a failover is repeated. Throws NotAppliedError. */
+  async #route(deadlineMs: number, settings: CallSettings, dedicated?: GrpcChannel): Promise<Route> {
+    for (let attempt = 1; ; attempt++) {
+      let mayRepeat = false;
+      try {
+        const channel = dedicated ?? (await this.connection.ready(deadlineMs, settings.signal));
+        mayRepeat = dedicated === undefined && attempt < MAX_LOGINS;
+        const token = await this.#tokens.get(
+          (name, password) => this.#login(channel, { name, password }, deadlineMs),
+          deadlineMs,
+          settings.signal,
+        );
+        const metadata: Record<string, string> = {};
+        if (settings.requireLeader === true) metadata['hasleader'] = 'true';
+        if (token !== undefined) metadata['token'] = token;
+        return { channel, metadata };
+      } catch (error) {
+        // A shared login can run into the deadline of another request.
+        const isTransient = hasCode(error, GrpcCode.Unavailable) || hasCode(error, GrpcCode.DeadlineExceeded);
+        if (!mayRepeat || !isTransient || performance.now() >= deadlineMs) throw asNotApplied(error);
+      }
+      await pause();
     }
   }
+
+  async #login(channel: GrpcChannel, user: AuthenticateRequest, deadlineMs: number): Promise<string> {
+    const { path, request, response } = services.Auth.Authenticate;
+    return response.decode(
+      await this.#send({ channel, metadata: {} }, path, request.encode(user), deadlineMs),
+    ).token;
+  }
+}
+
+function isReadOnly(path: string, { repeatable }: CallSettings): boolean {
+  return READ_METHOD.test(path) || (repeatable === true && /(Txn|Alarm)$/.test(path));
+}
+
+function remainingMs(deadlineMs: number): number | undefined {
+  return Number.isFinite(deadlineMs) ? Math.max(0, deadlineMs - performance.now()) : undefined;
+}
+
+function pause(): Promise<void> {
+  return sleep(RETRY_PAUSE_MS * (0.5 + Math.random()));
 }

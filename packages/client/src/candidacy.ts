@@ -1,5 +1,6 @@
 /** A session's place in the queue of a lock or of an election: asked for, waited in, given up. */
 import { DeleteRangeRequest, RequestOp, type ResponseHeader } from '@quorate/proto';
+import { abortable } from './abort.ts';
 import { GIVING_UP_PATIENCE_MS } from './limits.ts';
 import { createdAt, enter, type Place, placeKey, waitForTurn } from './queue.ts';
 import { type Bytes, toBytes } from './range.ts';
@@ -35,7 +36,7 @@ export class Candidacy {
   async enter(value: Uint8Array, signal: AbortSignal | undefined): Promise<Place> {
     signal?.throwIfAborted();
     // What was sent to give the place up may be carried out late: it must not find the one that is taken now.
-    if (this.#isLeaving) await heeding(signal, this.leave());
+    if (this.#isLeaving) await abortable(signal, this.leave());
     // Before it is asked for: a request that fails may have been carried out.
     this.#createRevision = 0;
     this.#key = placeKey(this.#session, this.prefix);
@@ -65,7 +66,7 @@ export class Candidacy {
   /** The outcome of a request about the place, which is given up if the signal fires first. */
   async orLeave<T>(signal: AbortSignal | undefined, request: Promise<T>): Promise<T> {
     try {
-      return await heeding(signal, request);
+      return await abortable(signal, request);
     } catch (error) {
       if (signal?.aborted === true) await this.#leaveSoon();
       throw error;
@@ -115,15 +116,4 @@ export class Candidacy {
     await Promise.race([this.leave().catch(() => undefined), tooLong]);
     clearTimeout(patience);
   }
-}
-
-/** What a promise comes to, or the signal's reason if that fires first. */
-function heeding<T>(signal: AbortSignal | undefined, promise: Promise<T>): Promise<T> {
-  if (signal === undefined) return promise;
-  return new Promise((resolve, reject) => {
-    const aborted = (): void => reject(signal.reason as Error);
-    if (signal.aborted) aborted();
-    signal.addEventListener('abort', aborted, { once: true });
-    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', aborted));
-  });
 }

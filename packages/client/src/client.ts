@@ -5,16 +5,22 @@ import { Auth } from './auth.ts';
 import { Caller, type CallSettings } from './caller.ts';
 import { Cluster } from './cluster.ts';
 import { Connection, type Dial } from './connection.ts';
+import { textCodec } from './keyspace/codec.ts';
+import { Keyspace } from './keyspace/keyspace.ts';
+import { Scope } from './keyspace/scope.ts';
 import { Kv } from './kv.ts';
 import { Leases } from './lease.ts';
 import {
   DEFAULT_DIAL_TIMEOUT_MS,
+  DEFAULT_ENDPOINT,
   DEFAULT_KEEPALIVE_TIME_MS,
   DEFAULT_KEEPALIVE_TIMEOUT_MS,
 } from './limits.ts';
 import { Maintenance } from './maintenance.ts';
 import { manyListeners } from './many-listeners.ts';
-import { type Watch, WatchHub, type WatchOptions } from './watch.ts';
+import type { Bytes } from './range.ts';
+import type { Watch, WatchOptions } from './watch.ts';
+import { WatchPool } from './watch-pool.ts';
 
 export interface ClientOptions {
   /** `host:port`, `http://…`, `https://…`, `unix://…`; tried in turn. */
@@ -41,8 +47,8 @@ export interface ClientOptions {
   readonly dial?: Dial | undefined;
 }
 
-/** A client of an etcd cluster's v3 API. Connects when first used. */
-export class EtcdClient {
+/** A client of an etcd cluster's v3 API, and its root keyspace with string values. Connects when first used. */
+export class EtcdClient extends Keyspace<string, Bytes> {
   readonly kv: Kv;
   readonly lease: Leases;
   readonly cluster: Cluster;
@@ -51,14 +57,15 @@ export class EtcdClient {
   readonly #connection: Connection;
   readonly #caller: Caller;
   /** Whether a member without a leader will do is settled for a whole stream: there are two. */
-  readonly #watches: WatchHub;
-  readonly #leaderWatches: WatchHub;
+  readonly #watches: WatchPool;
+  readonly #leaderWatches: WatchPool;
   readonly #end = manyListeners(new AbortController());
 
-  /** Throws EndpointError. */
-  constructor(options: ClientOptions) {
+  /** Without `endpoints`, uses 127.0.0.1:2379. Throws EndpointError. */
+  constructor(options: Partial<ClientOptions> = {}) {
+    super(new Scope(() => this, textCodec));
     this.#connection = new Connection({
-      endpoints: options.endpoints,
+      endpoints: endpointsOf(options),
       tls: options.tls,
       dialTimeoutMs: options.dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS,
       keepaliveTimeMs: options.keepaliveTimeMs ?? DEFAULT_KEEPALIVE_TIME_MS,
@@ -73,8 +80,8 @@ export class EtcdClient {
     this.cluster = new Cluster(caller);
     this.maintenance = new Maintenance(caller);
     this.auth = new Auth(caller);
-    this.#watches = new WatchHub(caller, { requireLeader: false });
-    this.#leaderWatches = new WatchHub(caller, { requireLeader: true });
+    this.#watches = new WatchPool(caller, { requireLeader: false });
+    this.#leaderWatches = new WatchPool(caller, { requireLeader: true });
     // The others stay where they are for as long as they are served at all.
     this.#connection.onExchange = () => this.#leaderWatches.follow();
   }
@@ -132,4 +139,20 @@ export class EtcdClient {
     this.#connection.close();
     this.#end.abort();
   }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+  }
+}
+
+/** An address passed in the wrong form must not fall back to the default, which may be a different cluster. */
+function endpointsOf(options: Partial<ClientOptions>): readonly string[] {
+  if (Array.isArray(options.endpoints)) return options.endpoints;
+  const hasAddress =
+    typeof options !== 'object' ||
+    Array.isArray(options) ||
+    options.endpoints !== undefined ||
+    ['endpoint', 'host', 'hosts', 'port', 'url'].some((name) => name in options);
+  if (hasAddress) throw new TypeError("give the cluster's addresses as { endpoints: ['host:2379'] }");
+  return [DEFAULT_ENDPOINT];
 }

@@ -80,6 +80,10 @@ export class Election {
     this.#header = (await this.#candidacy.leave()) ?? this.#header;
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.resign();
+  }
+
   /** The present leader's key and proposal. */
   leader(settings?: CallSettings): Promise<RangeResponse> {
     return this.#session.client.kv.range(oldestOf(this.#candidacy.prefix), settings);

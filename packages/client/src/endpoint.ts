@@ -31,7 +31,8 @@ export function parseEndpoint(text: string): Endpoint {
   switch (scheme) {
     case 'unix':
     case 'unixs':
-      if (rest === '') throw new EndpointError(`endpoint "${text}" names no socket`);
+      if (rest === '')
+        throw new EndpointError(`endpoint "${text}" has no socket path; use unix:///path/to/socket`);
       return { text: trimmed, target: { path: rest }, secure: scheme === 'unixs', host: 'localhost' };
     case undefined:
       return tcp(trimmed, rest, undefined);
@@ -39,14 +40,15 @@ export function parseEndpoint(text: string): Endpoint {
     case 'https':
       return tcp(trimmed, rest.replace(/\/.*$/s, ''), scheme === 'https');
     default:
-      throw new EndpointError(`endpoint "${text}" has an unknown scheme`);
+      throw new EndpointError(`endpoint "${text}" has an unknown scheme; use http, https, unix or unixs`);
   }
 }
 
 function tcp(text: string, address: string, secure: boolean | undefined): Endpoint {
   const match = /^(?:\[([0-9a-fA-F:.%\w]+)\]|([^:/[\]\s]*))(?::(\d{1,5}))?$/.exec(address);
   const port = match?.[3] === undefined ? DEFAULT_PORT : Number(match[3]);
-  if (match === null || address === '' || port > 65535) throw new EndpointError(`bad endpoint "${text}"`);
+  if (match === null || address === '' || port > 65535)
+    throw new EndpointError(`invalid endpoint "${text}"; expected host:port or a URL`);
   const host = match[1] ?? (match[2] === '' ? 'localhost' : (match[2] as string));
   return { text, target: { host, port }, secure, host };
 }

@@ -73,6 +73,10 @@ export class LeaseKeeper {
     this.#endFormer();
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.stop();
+  }
+
   async #open(): Promise<void> {
     try {
       const stream = await this.#caller.stream(LeaseKeepAlive.path, { requireLeader: true });

@@ -12,10 +12,12 @@ import {
   LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponse,
   services,
+  wrongType,
 } from '@quorate/proto';
 import { GrpcError } from '@quorate/wire';
 import type { Caller, CallSettings } from './caller.ts';
 import { type KeepAliveOptions, LeaseKeeper } from './lease-keeper.ts';
+import { NotAppliedError } from './request-error.ts';
 
 const { Lease: Service } = services;
 
@@ -60,14 +62,16 @@ export class Leases {
     });
     for await (const message of answers) {
       const response = LeaseKeepAliveResponse.decode(message);
-      if (response.TTL <= 0) throw new GrpcError(errors.leaseNotFound.code, errors.leaseNotFound.message);
+      if (response.TTL <= 0)
+        throw new NotAppliedError(new GrpcError(errors.leaseNotFound.code, errors.leaseNotFound.message));
       return response;
     }
-    throw new GrpcError(errors.stopped.code, 'the server ended the keep-alive stream without an answer');
+    throw new GrpcError(errors.stopped.code, 'the server closed the keep-alive stream without a response');
   }
 
   /** Renews a lease until stopped or until it is gone. */
   keepAlive(ID: bigint, options: KeepAliveOptions): LeaseKeeper {
+    if (typeof ID !== 'bigint') throw wrongType('ID', 'a bigint', ID);
     return new LeaseKeeper(this.#caller, ID, options);
   }
 }

@@ -69,3 +69,27 @@ export const DEFAULT_V2_HEADER_TIMEOUT_MS = 5_000;
 export const MAX_REDIRECTS = 10;
 /** v2: largest answer that is read; a listing of everything may be big. */
 export const MAX_V2_BODY_BYTES = 1024 * 1024 * 1024;
+
+/** The endpoint of a client that is given none. */
+export const DEFAULT_ENDPOINT = '127.0.0.1:2379';
+/** Consecutive logins on behalf of one request or watch before the failure is reported. */
+export const MAX_LOGINS = 10;
+
+/** Unconsumed events of one watch iterator; beyond this the watch pauses. */
+export const MAX_WATCH_BUFFER_BYTES = 4 * 1024 * 1024;
+/** Estimated memory of an event besides its key and value. */
+export const EVENT_OVERHEAD_BYTES = 512;
+
+/** Keys per request when listing a prefix. */
+export const DEFAULT_PAGE_SIZE = 1_000;
+/** Pause before a live map retries a failed listing. */
+export const RELIST_PAUSE_MS = 250;
+
+/** Attempts of a read-modify-write that keeps conflicting, and the longest random pause between them. */
+export const DEFAULT_STM_ATTEMPTS = 100;
+export const STM_BACKOFF_MAX_MS = 250;
+
+/** TTL of the lease of a lock, leadership or registration. */
+export const DEFAULT_CLAIM_TTL_SECONDS = 10;
+/** How long a release waits for the cluster before it leaves the lease to expire. */
+export const RELEASE_TIMEOUT_MS = 5_000;

@@ -4,6 +4,10 @@ import { Candidacy } from './candidacy.ts';
 import type { Bytes } from './range.ts';
 import type { Session } from './session.ts';
 
+/**
+ * The session owns the lock, as in etcd's Go client: Mutex objects with the same session and name do not exclude each
+ * other. Use `EtcdClient.withLock` to exclude callers within one process as well.
+ */
 export class Mutex {
   readonly #candidacy: Candidacy;
   #header: ResponseHeader | undefined;
@@ -37,5 +41,9 @@ export class Mutex {
   /** Gives up the lock or the place in the queue; when that fails it may still be held, and can be tried again. */
   async unlock(): Promise<void> {
     await this.#candidacy.leave();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.unlock();
   }
 }

@@ -2,7 +2,7 @@
 import type { CallSettings } from './caller.ts';
 import type { EtcdClient } from './client.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
-import { DEFAULT_SESSION_TTL_SECONDS } from './limits.ts';
+import { DEFAULT_SESSION_TTL_SECONDS, RELEASE_TIMEOUT_MS } from './limits.ts';
 import { manyListeners } from './many-listeners.ts';
 
 export class Session {
@@ -72,5 +72,11 @@ export class Session {
   async close(): Promise<void> {
     this.orphan();
     await this.client.lease.revoke(this.leaseId);
+  }
+
+  /** Like `close()`, but never rejects: a lease that cannot be revoked is gone already, or expires by itself. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.orphan();
+    await this.client.lease.revoke(this.leaseId, { timeoutMs: RELEASE_TIMEOUT_MS }).catch(() => {});
   }
 }

@@ -4,7 +4,6 @@
  */
 import { errors, GrpcCode } from '@quorate/base';
 import {
-  type MessageInit,
   services,
   WatchCancelRequest,
   WatchCreateRequest,
@@ -14,7 +13,7 @@ import {
 } from '@quorate/proto';
 import { type CallStatus, type ClientStream, callBack, GrpcError } from '@quorate/wire';
 import type { Caller } from './caller.ts';
-import { FOLLOWING_PAUSE_MS, STREAM_RESUME_MAX_MS, STREAM_RESUME_MIN_MS } from './limits.ts';
+import { FOLLOWING_PAUSE_MS, MAX_LOGINS, STREAM_RESUME_MAX_MS, STREAM_RESUME_MIN_MS } from './limits.ts';
 
 export interface WatchOptions {
   /** Events, progress notices, and at last a response with `canceled` set; then the watch has an `error`. */
@@ -27,7 +26,7 @@ export interface WatchOptions {
 
 /** A running watch. */
 export class Watch {
-  readonly #hub: WatchHub;
+  readonly #hub: Pick<WatchHub, 'cancel'>;
   readonly options: WatchOptions;
   readonly request: WatchCreateRequest;
   /** The server's number on the present stream; undefined while being created. */
@@ -39,7 +38,7 @@ export class Watch {
   /** Why it ended, unless by `cancel()`: errors.compacted where history is missing, else what refused it. */
   error: Error | undefined;
 
-  constructor(hub: WatchHub, request: WatchCreateRequest, options: WatchOptions) {
+  constructor(hub: Pick<WatchHub, 'cancel'>, request: WatchCreateRequest, options: WatchOptions) {
     this.#hub = hub;
     this.request = request;
     this.options = options;
@@ -50,14 +49,27 @@ export class Watch {
   cancel(): void {
     this.#hub.cancel(this);
   }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.cancel();
+  }
 }
 
 const { Watch: Method } = services.Watch;
 
+interface HubOptions {
+  readonly requireLeader: boolean;
+  /** Hands over a watch that needs a stream with a new token. */
+  readonly onStaleToken: (watch: Watch, hub: WatchHub) => void;
+}
+
+/** Consecutive rejections of a watch's token, across streams. */
+const staleTokens = new WeakMap<Watch, number>();
+
 /** The watches of one stream. */
 export class WatchHub {
   readonly #caller: Caller;
-  readonly #requireLeader: boolean;
+  readonly #options: HubOptions;
   #stream: ClientStream | undefined;
   #opening = false;
   #closed = false;
@@ -71,18 +83,20 @@ export class WatchHub {
   /** Progress requests made while there was no stream. */
   #progressWanted = false;
 
-  constructor(caller: Caller, { requireLeader }: { readonly requireLeader: boolean }) {
+  constructor(caller: Caller, options: HubOptions) {
     this.#caller = caller;
-    this.#requireLeader = requireLeader;
+    this.#options = options;
   }
 
-  /** Starts a watch. */
-  watch(request: MessageInit<WatchCreateRequest>, options: WatchOptions): Watch {
-    const watch = new Watch(this, { ...WatchCreateRequest.from(request), watchId: 0 }, options);
+  get isEmpty(): boolean {
+    return this.#watches.size === 0;
+  }
+
+  /** Starts or resumes a watch on this stream. */
+  add(watch: Watch): void {
     this.#watches.add(watch);
     if (this.#stream !== undefined) this.#create(this.#stream, watch);
     else this.#open();
-    return watch;
   }
 
   /** Asks the server how far all watches of the stream have got; the answer reaches every watch. */
@@ -97,9 +111,8 @@ export class WatchHub {
   }
 
   cancel(watch: Watch): void {
-    if (watch.done) return;
+    if (!this.#watches.delete(watch)) return;
     watch.done = true;
-    this.#watches.delete(watch);
     if (watch.watchId !== undefined && this.#stream !== undefined) {
       this.#byId.delete(watch.watchId);
       this.#send(this.#stream, { cancelRequest: WatchCancelRequest.create({ watchId: watch.watchId }) });
@@ -140,7 +153,7 @@ export class WatchHub {
   #open(): void {
     if (this.#opening || this.#closed || this.#timer !== undefined) return;
     this.#opening = true;
-    this.#caller.stream(Method.path, { requireLeader: this.#requireLeader }).then(
+    this.#caller.stream(Method.path, { requireLeader: this.#options.requireLeader }).then(
       (stream) => {
         this.#opening = false;
         if (this.#closed || this.#watches.size === 0) stream.cancel();
@@ -234,6 +247,7 @@ export class WatchHub {
       this.#deliver(watch, response);
       return;
     }
+    staleTokens.delete(watch);
     watch.watchId = response.watchId;
     this.#byId.set(response.watchId, watch);
     if (watch.nextRevision === 0) watch.nextRevision = (response.header?.revision ?? 0) + 1;
@@ -244,7 +258,7 @@ export class WatchHub {
   }
 
   #deliver(watch: Watch, response: WatchResponse): void {
-    if (watch.done) return;
+    if (watch.done || (response.canceled && this.#reauthenticate(watch, response))) return;
     const last = response.events.at(-1);
     if (last?.kv !== undefined) {
       // More of the last revision may come with the next fragment: a break before that repeats the whole revision.
@@ -260,6 +274,20 @@ export class WatchHub {
     }
     callBack(watch.options.onResponse, response);
     if (response.canceled && this.#watches.size === 0) this.#dropStream();
+  }
+
+  /** Hands the watch over if the server canceled it only because of the stream's token. */
+  #reauthenticate(watch: Watch, response: WatchResponse): boolean {
+    const count = staleTokens.get(watch) ?? 0;
+    if (this.#stream === undefined || count >= MAX_LOGINS) return false;
+    if (!this.#caller.discardStaleToken(this.#stream, reasonOf(response))) return false;
+    staleTokens.set(watch, count + 1);
+    this.#watches.delete(watch);
+    if (watch.watchId !== undefined) this.#byId.delete(watch.watchId);
+    watch.watchId = undefined;
+    if (this.isEmpty) this.#dropStream();
+    this.#options.onStaleToken(watch, this);
+    return true;
   }
 
   #broken(stream: ClientStream, status: CallStatus): void {

@@ -45,8 +45,9 @@ export class V2ClusterError extends Error {
 /** An endpoint took a write and gave no usable answer: it may have been carried out, and is not sent to another. */
 export class V2UncertainError extends Error {
   override readonly name = 'V2UncertainError';
+  readonly outcome = 'unknown';
   constructor(reason: string) {
-    super(`${reason} (the request may have been carried out)`);
+    super(`${reason} (the request may have been applied)`);
   }
 }
 

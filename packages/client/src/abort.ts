@@ -1,0 +1,29 @@
+/** Helpers for AbortSignal that leave no listeners on long-lived signals. */
+
+/** Calls the listener when a signal aborts, at once if one already has. Returns a function that unsubscribes. */
+export function onAbort(
+  signals: readonly (AbortSignal | undefined)[],
+  listener: (reason: unknown) => void,
+): () => void {
+  const unsubscribe = (): void => {
+    for (const signal of signals) signal?.removeEventListener('abort', check);
+  };
+  const check = (): void => {
+    const aborted = signals.find((signal) => signal?.aborted);
+    if (aborted === undefined) return;
+    unsubscribe();
+    listener(aborted.reason);
+  };
+  for (const signal of signals) signal?.addEventListener('abort', check);
+  check();
+  return unsubscribe;
+}
+
+/** Settles like the promise, or rejects with the signal's reason if that aborts first. */
+export function abortable<T>(signal: AbortSignal | undefined, promise: Promise<T>): Promise<T> {
+  if (signal === undefined) return promise;
+  return new Promise((resolve, reject) => {
+    const unsubscribe = onAbort([signal], reject);
+    promise.then(resolve, reject).finally(unsubscribe);
+  });
+}

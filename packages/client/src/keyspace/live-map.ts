@@ -1,0 +1,164 @@
+/** An in-memory copy of a prefix that follows the cluster. */
+import { EventType } from '@quorate/proto';
+import { callBack } from '@quorate/wire';
+import { onAbort } from '../abort.ts';
+import { manyListeners } from '../many-listeners.ts';
+import type { Bytes } from '../range.ts';
+import { ValidationError } from './codec.ts';
+import type { Scope } from './scope.ts';
+import { type Batch, type SyncOptions, syncPrefix } from './sync.ts';
+
+export interface LiveMapOptions<T> extends SyncOptions {
+  /** Called after the first listing and after every update. */
+  readonly onChange?: ((map: LiveMap<T>) => void) | undefined;
+  /** Called for each invalid value; its key is left out of the map. Default: a process warning. */
+  readonly onInvalid?: ((error: ValidationError) => void) | undefined;
+}
+
+/** Always shows the state at one revision. After a permanent failure, such as a revoked permission, reads throw. */
+export class LiveMap<T> implements Iterable<[string, T]>, AsyncDisposable {
+  readonly #values = new Map<string, T>();
+  readonly #listeners = new Set<() => void>();
+  readonly #end = manyListeners(new AbortController());
+  #revision = 0;
+  #hasFailed = false;
+
+  private constructor() {}
+
+  /** Resolves after the first listing. */
+  static async open<T>(
+    scope: Scope<T, never>,
+    prefix: Bytes,
+    options: LiveMapOptions<T>,
+  ): Promise<LiveMap<T>> {
+    const map = new LiveMap<T>();
+    void map.#run(scope, prefix, options);
+    await map.waitFor(() => map.revision > 0);
+    return map;
+  }
+
+  /** The revision of the last listing or change. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** Aborts when the map stops following the cluster; its reason says why. */
+  get signal(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  get size(): number {
+    return this.#current().size;
+  }
+
+  get(key: string): T | undefined {
+    return this.#current().get(key);
+  }
+
+  has(key: string): boolean {
+    return this.#current().has(key);
+  }
+
+  keys(): IterableIterator<string> {
+    return this.#current().keys();
+  }
+
+  values(): IterableIterator<T> {
+    return this.#current().values();
+  }
+
+  entries(): IterableIterator<[string, T]> {
+    return this.#current().entries();
+  }
+
+  [Symbol.iterator](): IterableIterator<[string, T]> {
+    return this.entries();
+  }
+
+  /** Resolves once the condition holds. Rejects if the signal aborts or the map stops first. */
+  async waitFor(
+    condition: (map: this) => boolean,
+    { signal }: { readonly signal?: AbortSignal | undefined } = {},
+  ): Promise<void> {
+    let check = (): void => {};
+    let unsubscribe = (): void => {};
+    try {
+      await new Promise<void>((resolve, reject) => {
+        check = () => {
+          try {
+            if (condition(this)) resolve();
+          } catch (error) {
+            reject(error);
+          }
+        };
+        check();
+        this.#listeners.add(check);
+        unsubscribe = onAbort([signal, this.signal], reject);
+      });
+    } finally {
+      this.#listeners.delete(check);
+      unsubscribe();
+    }
+  }
+
+  /** Stops following the cluster. The last contents stay readable. */
+  close(): void {
+    this.#end.abort(new Error('the live map is closed'));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+  }
+
+  #current(): ReadonlyMap<string, T> {
+    if (this.#hasFailed) throw this.signal.reason;
+    return this.#values;
+  }
+
+  async #run(scope: Scope<T, never>, prefix: Bytes, options: LiveMapOptions<T>): Promise<void> {
+    const { onChange, onInvalid = (error) => process.emitWarning(error) } = options;
+    const unsubscribe = onAbort([options.signal], (reason) => this.#end.abort(reason));
+    try {
+      for await (const batch of syncPrefix(scope, prefix, { ...options, signal: this.signal })) {
+        // Decoding is asynchronous, so it finishes first: readers must not see half a transaction.
+        const changes = await decode(scope, batch, onInvalid);
+        if (this.signal.aborted) break;
+        if (batch.isSnapshot) this.#values.clear();
+        for (const [key, value] of changes) {
+          if (value === undefined) this.#values.delete(key);
+          else this.#values.set(key, value);
+        }
+        this.#revision = batch.revision;
+        callBack(onChange, this);
+        for (const listener of this.#listeners) listener();
+      }
+      this.close();
+    } catch (error) {
+      this.#hasFailed = true;
+      this.#end.abort(error);
+    } finally {
+      unsubscribe();
+    }
+  }
+}
+
+/** The final value of each key in the batch; undefined if it is deleted or invalid. */
+async function decode<T>(
+  scope: Scope<T, never>,
+  { events }: Batch,
+  onInvalid: (error: ValidationError) => void,
+): Promise<Map<string, T | undefined>> {
+  const changes = new Map<string, T | undefined>();
+  for (const { type, kv } of events) {
+    if (kv === undefined) continue;
+    let value: T | undefined;
+    try {
+      if (type === EventType.PUT) value = await scope.codec.decode(kv.value, kv.key);
+    } catch (error) {
+      if (!(error instanceof ValidationError)) throw error;
+      callBack(onInvalid, error);
+    }
+    changes.set(scope.relative(kv.key), value);
+  }
+  return changes;
+}

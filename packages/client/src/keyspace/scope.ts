@@ -1,0 +1,130 @@
+/** What every keyspace operation works with: a client, a key prefix and a codec. Not part of the public API. */
+import type { KeyValue, RangeResponse, ResponseHeader } from '@quorate/proto';
+import type { CallSettings } from '../caller.ts';
+import type { EtcdClient } from '../client.ts';
+import { DEFAULT_PAGE_SIZE } from '../limits.ts';
+import { type Bytes, bytesOf, prefixRange, ZERO_KEY } from '../range.ts';
+import type { Codec } from './codec.ts';
+
+/** A key with its value and metadata. */
+export interface Entry<T> {
+  /** Relative to the namespace. */
+  readonly key: string;
+  readonly value: T;
+  readonly version: number;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  /** 0n if the key has no lease. */
+  readonly lease: bigint;
+}
+
+/** The timeout applies to each request of an operation. */
+export type RequestOptions = Pick<CallSettings, 'signal' | 'timeoutMs' | 'requireLeader'>;
+
+export interface ReadOptions extends RequestOptions {
+  /** Read at this past revision. */
+  readonly revision?: number | undefined;
+  /** Read the member's local state, which may be stale but needs no quorum. */
+  readonly serializable?: boolean | undefined;
+}
+
+export interface ListOptions extends ReadOptions {
+  /** Keys per request. Default: 1000. */
+  readonly pageSize?: number | undefined;
+}
+
+export interface KeyRange {
+  readonly key: Uint8Array;
+  readonly rangeEnd?: Uint8Array;
+}
+
+/** The property under which a keyspace exposes its scope to transactions. */
+export const SCOPE: unique symbol = Symbol('scope');
+
+export interface Scoped<T, Input> {
+  readonly [SCOPE]: Scope<T, Input>;
+}
+
+export class Scope<T, Input> {
+  /** Lazy, because the client is itself the root keyspace. */
+  readonly #client: () => EtcdClient;
+  readonly #prefix: Uint8Array;
+  readonly codec: Codec<T, Input>;
+
+  constructor(client: () => EtcdClient, codec: Codec<T, Input>, prefix: Uint8Array = Buffer.alloc(0)) {
+    this.#client = client;
+    this.#prefix = prefix;
+    this.codec = codec;
+  }
+
+  get client(): EtcdClient {
+    return this.#client();
+  }
+
+  derive<U, UInput>(codec: Codec<U, UInput>, prefix: Bytes): Scope<U, UInput> {
+    return new Scope(this.#client, codec, this.key(prefix, 'prefix'));
+  }
+
+  /** The scope of another keyspace that takes part in the same transaction. */
+  sibling<U, UInput>(keyspace: Scoped<U, UInput>): Scope<U, UInput> {
+    if (keyspace[SCOPE]?.client !== this.client)
+      throw new TypeError('in() needs a keyspace of the same client');
+    return keyspace[SCOPE];
+  }
+
+  /** The key as stored. */
+  key(relative: Bytes, argument = 'key'): Buffer {
+    return Buffer.concat([this.#prefix, bytesOf(argument, relative)]);
+  }
+
+  relative(key: Uint8Array): string {
+    return Buffer.from(key).toString('utf8', this.#prefix.length);
+  }
+
+  range(prefix: Bytes): KeyRange {
+    return prefixRange(this.key(prefix, 'prefix'));
+  }
+
+  /** Like `range`, but an accidentally empty prefix cannot select the whole store. */
+  rangeToDelete(prefix: Bytes): KeyRange {
+    if (this.key(prefix, 'prefix').length === 0) {
+      throw new RangeError(
+        "an empty prefix would delete every key; call kv.deletePrefix('') if that is intended",
+      );
+    }
+    return this.range(prefix);
+  }
+
+  async entry(kv: KeyValue): Promise<Entry<T>> {
+    return { ...kv, key: this.relative(kv.key), value: await this.codec.decode(kv.value, kv.key) };
+  }
+
+  /** Reads a prefix in pages, all at the revision of the first. Yields at least one page. */
+  async *pages(prefix: Bytes, options: ListOptions): AsyncGenerator<RangeResponse, void> {
+    const limit = positiveInteger('pageSize', options.pageSize ?? DEFAULT_PAGE_SIZE);
+    const request = {
+      ...this.range(prefix),
+      limit,
+      revision: options.revision ?? 0,
+      serializable: options.serializable,
+    };
+    for (;;) {
+      const page = await this.client.kv.range(request, options);
+      yield page;
+      const last = page.kvs.at(-1);
+      if (!page.more || last === undefined) return;
+      if (request.revision <= 0) request.revision = revisionOf(page);
+      request.key = Buffer.concat([last.key, ZERO_KEY]);
+    }
+  }
+}
+
+export function revisionOf(response: { readonly header: ResponseHeader | undefined }): number {
+  return response.header?.revision ?? 0;
+}
+
+export function positiveInteger(name: string, value: number): number {
+  if (!Number.isSafeInteger(value) || value < 1)
+    throw new RangeError(`${name} must be a positive integer, got ${String(value)}`);
+  return value;
+}

@@ -1,0 +1,139 @@
+/** Software transactional memory: read at one revision, buffer the writes, commit if nothing that was read has changed. */
+import { CompareTarget, type KeyValue, type RangeResponse } from '@quorate/proto';
+import { sleep } from '../connection.ts';
+import type { Kv } from '../kv.ts';
+import { DEFAULT_STM_ATTEMPTS, STM_BACKOFF_MAX_MS } from '../limits.ts';
+import type { Bytes } from '../range.ts';
+import { hasReason } from '../request-error.ts';
+import { positiveInteger, type RequestOptions, revisionOf, type Scope, type Scoped } from './scope.ts';
+
+export interface StmOptions extends RequestOptions {
+  /** Attempts before ConflictError is thrown. Default: 100. */
+  readonly maxAttempts?: number | undefined;
+}
+
+/** Every attempt of a read-modify-write conflicted with another writer. Nothing was written. */
+export class ConflictError extends Error {
+  override readonly name = 'ConflictError';
+  readonly outcome = 'not-applied';
+
+  constructor(attempts: number) {
+    super(
+      `transaction conflicted with other writers in all ${attempts} attempts; raise maxAttempts or use a lock`,
+    );
+  }
+}
+
+/** The view of the store inside `stm()`. */
+export interface Stm<T, Input = T> {
+  /** Reads from the transaction's snapshot, or its own earlier write. */
+  get(key: Bytes): Promise<T | undefined>;
+  /** Buffers a write. A key that the transaction has read keeps its lease unless another is given; 0n detaches it. */
+  put(key: Bytes, value: Input, options?: { readonly lease?: bigint | undefined }): void;
+  delete(key: Bytes): void;
+  /** The same transaction, with the keys and values of another keyspace. */
+  in<U, UInput>(keyspace: Scoped<U, UInput>): Stm<U, UInput>;
+}
+
+/** Runs `body` until it commits. Only conflicts are retried, never a commit whose outcome is unknown. */
+export async function runStm<T, Input, Result>(
+  scope: Scope<T, Input>,
+  body: (tx: Stm<T, Input>) => Result | Promise<Result>,
+  options: StmOptions,
+): Promise<Result> {
+  const maxAttempts = positiveInteger('maxAttempts', options.maxAttempts ?? DEFAULT_STM_ATTEMPTS);
+  for (let count = 1; ; count++) {
+    const attempt = new Attempt(scope.client.kv, options);
+    try {
+      const result = await body(attempt.view(scope));
+      if (await attempt.commit()) return result;
+    } catch (error) {
+      if (!hasReason(error, 'compacted')) throw error;
+    }
+    if (count === maxAttempts) throw new ConflictError(count);
+    await sleep(Math.random() * Math.min(2 ** count, STM_BACKOFF_MAX_MS));
+  }
+}
+
+interface Write {
+  readonly key: Buffer;
+  /** Absent for a delete. */
+  readonly value?: Promise<Uint8Array>;
+  readonly lease?: bigint | undefined;
+}
+
+class Attempt {
+  readonly #kv: Kv;
+  readonly #options: RequestOptions;
+  /** Both maps are keyed by the stored key in hex. */
+  readonly #reads = new Map<string, Promise<KeyValue | undefined>>();
+  readonly #writes = new Map<string, Write>();
+  /** Fixes the revision of all other reads. */
+  #firstRead: Promise<RangeResponse> | undefined;
+  #isFinished = false;
+
+  constructor(kv: Kv, options: RequestOptions) {
+    this.#kv = kv;
+    this.#options = options;
+  }
+
+  view<T, Input>(scope: Scope<T, Input>): Stm<T, Input> {
+    return {
+      get: async (relative) => {
+        const key = scope.key(relative);
+        const bytes = await this.#read(key);
+        return bytes && scope.codec.decode(bytes, key);
+      },
+      put: (relative, input, options) => {
+        const key = scope.key(relative);
+        const value = scope.codec.encode(input, key);
+        // An invalid value is reported by the commit.
+        value.catch(() => {});
+        this.#write({ key, value, lease: options?.lease });
+      },
+      delete: (relative) => this.#write({ key: scope.key(relative) }),
+      in: (keyspace) => this.view(scope.sibling(keyspace)),
+    };
+  }
+
+  /** False on a conflict. */
+  async commit(): Promise<boolean> {
+    this.#isFinished = true;
+    if (this.#writes.size === 0) return true;
+    const compare = await Promise.all(
+      [...this.#reads].map(async ([id, read]) => ({
+        key: Buffer.from(id, 'hex'),
+        target: CompareTarget.MOD,
+        modRevision: (await read)?.modRevision ?? 0,
+      })),
+    );
+    const success = await Promise.all(
+      [...this.#writes].map(async ([id, { key, value, lease }]) =>
+        value === undefined
+          ? { requestDeleteRange: { key } }
+          : { requestPut: { key, value: await value, lease: lease ?? (await this.#reads.get(id))?.lease } },
+      ),
+    );
+    return (await this.#kv.txn({ compare, success }, this.#options)).succeeded;
+  }
+
+  #write(write: Write): void {
+    if (this.#isFinished)
+      throw new Error('the transaction has finished; await all work inside the stm() callback');
+    this.#writes.set(write.key.toString('hex'), write);
+  }
+
+  async #read(key: Buffer): Promise<Uint8Array | undefined> {
+    const id = key.toString('hex');
+    if (this.#writes.has(id)) return this.#writes.get(id)?.value;
+    if (!this.#reads.has(id)) this.#reads.set(id, this.#fetch(key));
+    return (await this.#reads.get(id))?.value;
+  }
+
+  async #fetch(key: Buffer): Promise<KeyValue | undefined> {
+    const revision = this.#firstRead === undefined ? 0 : revisionOf(await this.#firstRead);
+    const response = this.#kv.range({ key, revision }, this.#options);
+    this.#firstRead ??= response;
+    return (await response).kvs[0];
+  }
+}

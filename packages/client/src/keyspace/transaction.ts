@@ -1,0 +1,203 @@
+/** Builds a transaction in one expression: conditions, operations, `else()`, more operations, `commit()`. */
+import {
+  type Compare,
+  CompareResult,
+  CompareTarget,
+  type MessageInit,
+  type RequestOp,
+  wrongType,
+} from '@quorate/proto';
+import type { Bytes } from '../range.ts';
+import { type Claim, stillHeld } from './claim.ts';
+import type { Codec } from './codec.ts';
+import { type RequestOptions, revisionOf, type Scope, type Scoped } from './scope.ts';
+
+const OPERATORS = {
+  '==': CompareResult.EQUAL,
+  '!=': CompareResult.NOT_EQUAL,
+  '<': CompareResult.LESS,
+  '>': CompareResult.GREATER,
+} as const;
+const TARGETS = {
+  value: CompareTarget.VALUE,
+  version: CompareTarget.VERSION,
+  createRevision: CompareTarget.CREATE,
+  modRevision: CompareTarget.MOD,
+  lease: CompareTarget.LEASE,
+} as const;
+
+/** `values` holds the result of each `get` of the branch that ran, in order. */
+export type TransactionResult<Success, Failure> =
+  | { readonly succeeded: true; readonly revision: number; readonly values: Success }
+  | { readonly succeeded: false; readonly revision: number; readonly values: Failure };
+
+/** Encoding waits for `commit`, because a schema may be asynchronous. */
+type Step =
+  | { readonly kind: 'if'; readonly build: () => Promise<MessageInit<Compare>> }
+  | {
+      readonly kind: 'operation';
+      readonly build: () => Promise<MessageInit<RequestOp>>;
+      readonly codec: Codec<unknown, never>;
+    }
+  | { readonly kind: 'else' };
+
+/**
+ * Immutable: every method returns a new transaction. `Reads` are the types read by the branch being built; after
+ * `else()`, `Success` holds those of the first branch.
+ */
+export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = undefined> {
+  readonly #scope: Scope<T, Input>;
+  readonly #steps: readonly Step[];
+
+  constructor(scope: Scope<T, Input>, steps: readonly Step[] = []) {
+    this.#scope = scope;
+    this.#steps = steps;
+  }
+
+  /** Adds a condition; all must hold. Values compare as stored bytes, and never match a missing key. */
+  if<Field extends keyof typeof TARGETS>(
+    key: Bytes,
+    field: Field,
+    operator: keyof typeof OPERATORS,
+    operand: Field extends 'value' ? Input : Field extends 'lease' ? bigint : number,
+  ): Transaction<T, Input, Reads, Success> {
+    const compare = {
+      key: this.#scope.key(key),
+      target: choose('field', TARGETS, field),
+      result: choose('operator', OPERATORS, operator),
+    };
+    if (operand === undefined) throw wrongType('operand', `a ${field}`, operand);
+    return this.#condition(async () => ({
+      ...compare,
+      [field]: field === 'value' ? await this.#scope.codec.encode(operand as Input, compare.key) : operand,
+    }));
+  }
+
+  /** Requires that the key has this value. */
+  ifValue(key: Bytes, value: Input): Transaction<T, Input, Reads, Success> {
+    return this.if(key, 'value', '==', value);
+  }
+
+  /** Requires that the key does not exist. */
+  ifAbsent(key: Bytes): Transaction<T, Input, Reads, Success> {
+    return this.if(key, 'version', '==', 0);
+  }
+
+  /** Requires that the key exists. */
+  ifPresent(key: Bytes): Transaction<T, Input, Reads, Success> {
+    return this.if(key, 'version', '>', 0);
+  }
+
+  /** Requires that a lock, leadership or registration is still held when the transaction is applied. */
+  ifHeld(claim: Claim): Transaction<T, Input, Reads, Success> {
+    return this.#condition(async () => stillHeld(claim));
+  }
+
+  /** Reads a key into the result's `values`. */
+  get(key: Bytes): Transaction<T, Input, [...Reads, T | undefined], Success> {
+    return this.#operation(async () => ({ requestRange: { key: this.#scope.key(key) } }));
+  }
+
+  put(
+    key: Bytes,
+    value: Input,
+    { lease }: { readonly lease?: bigint | undefined } = {},
+  ): Transaction<T, Input, Reads, Success> {
+    const stored = this.#scope.key(key);
+    return this.#operation(async () => ({
+      requestPut: { key: stored, value: await this.#scope.codec.encode(value, stored), lease },
+    }));
+  }
+
+  delete(key: Bytes): Transaction<T, Input, Reads, Success> {
+    return this.#operation(async () => ({ requestDeleteRange: { key: this.#scope.key(key) } }));
+  }
+
+  deletePrefix(prefix: Bytes): Transaction<T, Input, Reads, Success> {
+    return this.#operation(async () => ({ requestDeleteRange: this.#scope.rangeToDelete(prefix) }));
+  }
+
+  /** Starts the branch that runs if a condition fails. */
+  else(): Transaction<T, Input, [], Reads> {
+    if (this.#steps.some(({ kind }) => kind === 'else'))
+      throw new TypeError('a transaction has only one else()');
+    return new Transaction(this.#scope, [...this.#steps, { kind: 'else' }]);
+  }
+
+  /** Continues with the keys and values of another keyspace. */
+  in<U, UInput>(keyspace: Scoped<U, UInput>): Transaction<U, UInput, Reads, Success> {
+    return new Transaction(this.#scope.sibling(keyspace), this.#steps);
+  }
+
+  /** Sends the transaction. If a value that it read is invalid, accessing `values` throws the ValidationError. */
+  commit(
+    options?: RequestOptions,
+  ): Promise<Success extends undefined ? TransactionResult<Reads, []> : TransactionResult<Success, Reads>>;
+  async commit(options?: RequestOptions): Promise<TransactionResult<unknown, unknown>> {
+    const compare: MessageInit<Compare>[] = [];
+    const success: Branch = { operations: [], codecs: [] };
+    const failure: Branch = { operations: [], codecs: [] };
+    let branch = success;
+    for (const step of this.#steps) {
+      if (step.kind === 'if') compare.push(await step.build());
+      else if (step.kind === 'else') branch = failure;
+      else {
+        branch.operations.push(await step.build());
+        branch.codecs.push(step.codec);
+      }
+    }
+    const response = await this.#scope.client.kv.txn(
+      { compare, success: success.operations, failure: failure.operations },
+      options,
+    );
+    const result = { succeeded: response.succeeded, revision: revisionOf(response) };
+    const { codecs } = response.succeeded ? success : failure;
+    const values = response.responses.flatMap(({ responseRange }, index) => {
+      const kv = responseRange?.kvs[0];
+      return responseRange === undefined ? [] : [kv && codecs[index]?.decode(kv.value, kv.key)];
+    });
+    try {
+      return { ...result, values: await Promise.all(values) };
+    } catch (error) {
+      // The transaction is committed. Rejecting would suggest otherwise.
+      return {
+        ...result,
+        get values() {
+          throw error;
+        },
+      };
+    }
+  }
+
+  #condition(build: () => Promise<MessageInit<Compare>>): Transaction<T, Input, Reads, Success> {
+    if (this.#steps.some(({ kind }) => kind !== 'if'))
+      throw new TypeError('conditions must come before operations and else()');
+    return new Transaction(this.#scope, [...this.#steps, { kind: 'if', build }]);
+  }
+
+  #operation<Next extends unknown[]>(
+    build: () => Promise<MessageInit<RequestOp>>,
+  ): Transaction<T, Input, Next, Success> {
+    return new Transaction(this.#scope, [
+      ...this.#steps,
+      { kind: 'operation', build, codec: this.#scope.codec },
+    ]);
+  }
+}
+
+interface Branch {
+  readonly operations: MessageInit<RequestOp>[];
+  /** One for each operation. */
+  readonly codecs: Codec<unknown, never>[];
+}
+
+function choose<Name extends string>(
+  argument: string,
+  choices: Readonly<Record<Name, number>>,
+  name: Name,
+): number {
+  if (Object.hasOwn(choices, name)) return choices[name];
+  throw new TypeError(
+    `${argument} must be one of ${Object.keys(choices).join(', ')}; got ${JSON.stringify(name)}`,
+  );
+}

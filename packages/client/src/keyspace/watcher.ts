@@ -1,0 +1,62 @@
+/** The changes of a key or prefix as an async iterable of decoded events. */
+import { EventType } from '@quorate/proto';
+import type { EtcdClient } from '../client.ts';
+import { WatchReader } from '../watch-reader.ts';
+import type { KeyRange, Scope } from './scope.ts';
+
+/** One change. `key` is relative to the namespace. */
+export type Change<T> =
+  | { readonly type: 'put'; readonly key: string; readonly value: T; readonly revision: number }
+  | { readonly type: 'delete'; readonly key: string; readonly value: undefined; readonly revision: number };
+
+export interface WatcherOptions {
+  /** The first revision to report. Default: the one after the server creates the watch. */
+  readonly startRevision?: number | undefined;
+  /** Ends the iteration without an error. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Every change once and in order, across reconnects. Leaving the loop cancels the watch. */
+export interface Watcher<T> extends AsyncIterable<Change<T>>, AsyncDisposable {
+  /** Resolves once the server has created the watch: every later write is reported. */
+  readonly ready: Promise<void>;
+  close(): void;
+}
+
+/** Leaves a partitioned member, and asks for progress notifications so that an idle watch resumes at a recent revision. */
+export function follow(
+  client: EtcdClient,
+  range: KeyRange,
+  { startRevision, signal }: WatcherOptions,
+): WatchReader {
+  return new WatchReader(
+    client,
+    { ...range, startRevision, progressNotify: true },
+    { signal, requireLeader: true },
+  );
+}
+
+export function createWatcher<T>(
+  scope: Scope<T, never>,
+  range: KeyRange,
+  options: WatcherOptions,
+): Watcher<T> {
+  const reader = follow(scope.client, range, options);
+  return {
+    ready: reader.ready,
+    close: () => reader.close(),
+    [Symbol.asyncDispose]: async () => reader.close(),
+    async *[Symbol.asyncIterator]() {
+      for await (const { events } of reader) {
+        for (const { type, kv } of events) {
+          if (reader.closed) return;
+          if (kv === undefined) continue;
+          const change = { key: scope.relative(kv.key), revision: kv.modRevision };
+          yield type === EventType.DELETE
+            ? { type: 'delete', ...change, value: undefined }
+            : { type: 'put', ...change, value: await scope.codec.decode(kv.value, kv.key) };
+        }
+      }
+    },
+  };
+}

@@ -1,0 +1,82 @@
+/** Errors of v3 requests, classified by whether the request may have taken effect. */
+import { errors, GrpcCode } from '@quorate/base';
+import { GrpcError } from '@quorate/wire';
+import { MAX_RECEIVE_BYTES } from './limits.ts';
+
+/** A stable name for the cause: one for each etcd error, such as `leaseNotFound`, and a few for the transport. */
+export type ErrorReason = keyof typeof errors | 'unavailable' | 'canceled' | 'other';
+
+const REASON_BY_MESSAGE = new Map(
+  Object.entries(errors).map(([name, { message }]) => [message, name as ErrorReason]),
+);
+const REASON_BY_CODE: Readonly<Record<number, ErrorReason>> = {
+  [GrpcCode.Unavailable]: 'unavailable',
+  [GrpcCode.Canceled]: 'canceled',
+  [GrpcCode.DeadlineExceeded]: 'deadlineExceeded',
+};
+
+/** Canceled watches carry their error as text, in the format of grpc-go. */
+export function errorReason({ code, message }: Pick<GrpcError, 'code' | 'message'>): ErrorReason {
+  return (
+    REASON_BY_MESSAGE.get(message.replace(/^rpc error: code = \w+ desc = /, '')) ??
+    REASON_BY_CODE[code] ??
+    'other'
+  );
+}
+
+/** A failed request. `name` is `GrpcError`, and `code` and `message` are the gRPC status. */
+export abstract class RequestError extends GrpcError {
+  abstract readonly outcome: 'not-applied' | 'unknown';
+  readonly reason: ErrorReason;
+
+  constructor(status: GrpcError) {
+    super(status.code, status.message, status.metadata);
+    this.reason = errorReason(status);
+  }
+}
+
+/** The request changed nothing and never will. It is safe to send again. */
+export class NotAppliedError extends RequestError {
+  readonly outcome = 'not-applied';
+}
+
+/** The write may have been applied, or may still be applied later. */
+export class OutcomeUnknownError extends RequestError {
+  readonly outcome = 'unknown';
+}
+
+const REJECTION_CODES: ReadonlySet<number> = new Set([
+  GrpcCode.InvalidArgument,
+  GrpcCode.NotFound,
+  GrpcCode.AlreadyExists,
+  GrpcCode.PermissionDenied,
+  GrpcCode.FailedPrecondition,
+  GrpcCode.OutOfRange,
+  GrpcCode.Unimplemented,
+  GrpcCode.Unauthenticated,
+]);
+/** `noSpace` is absent on purpose: Go etcd can apply the write that crosses the quota and still report the error. */
+const REJECTION_REASONS: ReadonlySet<ErrorReason> = new Set([
+  'noLeader',
+  'tooManyRequests',
+  'unhealthy',
+  'memberNotEnoughStarted',
+]);
+
+/** Whether the status proves that the server did not apply the request. */
+export function isRejection(status: GrpcError): boolean {
+  const sizeLimit = /^grpc: received message larger than max \(\d+ vs\. (\d+)\)/.exec(status.message)?.[1];
+  // The client's own limit applies to the response, which comes after the write.
+  if (sizeLimit !== undefined) return Number(sizeLimit) !== MAX_RECEIVE_BYTES;
+  return REJECTION_CODES.has(status.code) || REJECTION_REASONS.has(errorReason(status));
+}
+
+/** Classifies the failure of an operation that changes nothing. Other kinds of error pass through. */
+export function asNotApplied(error: unknown): unknown {
+  return error instanceof GrpcError ? new NotAppliedError(error) : error;
+}
+
+/** Whether the error is a failed request with this cause. */
+export function hasReason(error: unknown, reason: ErrorReason): boolean {
+  return error instanceof GrpcError && errorReason(error) === reason;
+}

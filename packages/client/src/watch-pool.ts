@@ -1,0 +1,46 @@
+/**
+ * The watch streams of a client. A stream keeps the token it was opened with, so it rejects new watches once that token
+ * expires. They move to a new stream. Running watches stay: an idle one might have to resume at a compacted revision.
+ */
+import { type MessageInit, WatchCreateRequest } from '@quorate/proto';
+import type { Caller } from './caller.ts';
+import { Watch, WatchHub, type WatchOptions } from './watch.ts';
+
+export class WatchPool {
+  readonly #createHub: () => WatchHub;
+  /** Never empty. The first one takes new watches. */
+  #hubs: [WatchHub, ...WatchHub[]];
+
+  constructor(caller: Caller, { requireLeader }: { readonly requireLeader: boolean }) {
+    this.#createHub = () =>
+      new WatchHub(caller, { requireLeader, onStaleToken: (watch, hub) => this.#move(watch, hub) });
+    this.#hubs = [this.#createHub()];
+  }
+
+  watch(request: MessageInit<WatchCreateRequest>, options: WatchOptions): Watch {
+    const watch = new Watch(this, { ...WatchCreateRequest.from(request), watchId: 0 }, options);
+    this.#hubs[0].add(watch);
+    return watch;
+  }
+
+  cancel(watch: Watch): void {
+    for (const hub of this.#hubs) hub.cancel(watch);
+  }
+
+  requestProgress(): void {
+    for (const hub of this.#hubs) hub.requestProgress();
+  }
+
+  follow(): void {
+    for (const hub of this.#hubs) hub.follow();
+  }
+
+  close(): void {
+    for (const hub of this.#hubs) hub.close();
+  }
+
+  #move(watch: Watch, from: WatchHub): void {
+    if (from === this.#hubs[0]) this.#hubs = [this.#createHub(), ...this.#hubs.filter((hub) => !hub.isEmpty)];
+    this.#hubs[0].add(watch);
+  }
+}

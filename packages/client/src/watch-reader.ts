@@ -1,0 +1,103 @@
+/** A watch as an async sequence of responses, with bounded memory for a slow consumer. */
+import type { MessageInit, WatchCreateRequest, WatchResponse } from '@quorate/proto';
+import { onAbort } from './abort.ts';
+import type { EtcdClient } from './client.ts';
+import { EVENT_OVERHEAD_BYTES, MAX_WATCH_BUFFER_BYTES } from './limits.ts';
+import { asNotApplied } from './request-error.ts';
+import type { Watch } from './watch.ts';
+
+export interface WatchReaderOptions {
+  /** Ends the iteration without an error. */
+  readonly signal?: AbortSignal | undefined;
+  readonly requireLeader?: boolean;
+  readonly maxBufferBytes?: number;
+}
+
+/**
+ * Starts watching at once. Pausing the shared stream would stall other watches, so a full buffer cancels this watch
+ * instead, and it resumes at the next revision when the buffer has drained.
+ */
+export class WatchReader implements AsyncIterable<WatchResponse> {
+  /** Resolves when the server has created the watch or the reader is closed; rejects if the server refuses. */
+  readonly ready: Promise<void>;
+  readonly #start: (startRevision: number | undefined) => Watch;
+  #watch: Watch;
+  #buffer: WatchResponse[] = [];
+  #bufferBytes = 0;
+  #closed = false;
+  #hasConsumer = false;
+  #wake = (): void => {};
+  #settleReady = (_error?: unknown): void => {};
+  #unsubscribe = (): void => {};
+
+  constructor(
+    client: Pick<EtcdClient, 'watch' | 'closeSignal'>,
+    request: MessageInit<Omit<WatchCreateRequest, 'fragment'>>,
+    { signal, requireLeader = false, maxBufferBytes = MAX_WATCH_BUFFER_BYTES }: WatchReaderOptions = {},
+  ) {
+    this.ready = new Promise((resolve, reject) => {
+      this.#settleReady = (error) => (error === undefined ? resolve() : reject(error));
+    });
+    // Awaiting `ready` is optional: the iteration throws the same error.
+    this.ready.catch(() => {});
+    const onResponse = (response: WatchResponse): void => {
+      this.#buffer.push(response);
+      this.#bufferBytes += sizeOf(response);
+      if (response.canceled) {
+        this.#settleReady(asNotApplied(this.#watch.error));
+        this.#unsubscribe();
+      } else if (this.#bufferBytes > maxBufferBytes) this.#watch.cancel();
+      this.#wake();
+    };
+    this.#start = (startRevision) =>
+      client.watch(
+        { ...request, startRevision, fragment: false },
+        { requireLeader, onResponse, onCreated: () => this.#settleReady() },
+      );
+    this.#watch = this.#start(request.startRevision);
+    this.#unsubscribe = onAbort([signal, client.closeSignal], () => this.close());
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  /** Cancels the watch and ends the iteration. */
+  close(): void {
+    this.#closed = true;
+    this.#buffer = [];
+    this.#watch.cancel();
+    this.#unsubscribe();
+    this.#settleReady();
+    this.#wake();
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<WatchResponse, void> {
+    if (this.#hasConsumer) throw new Error('a watch can be iterated only once; start another watch');
+    this.#hasConsumer = true;
+    try {
+      while (!this.#closed) {
+        const response = this.#buffer.shift();
+        if (response === undefined) {
+          if (this.#watch.done) this.#watch = this.#start(this.#watch.nextRevision);
+          await new Promise<void>((resolve) => {
+            this.#wake = resolve;
+          });
+          continue;
+        }
+        if (response.canceled) throw asNotApplied(this.#watch.error);
+        this.#bufferBytes -= sizeOf(response);
+        yield response;
+      }
+    } finally {
+      this.close();
+    }
+  }
+}
+
+function sizeOf({ events }: WatchResponse): number {
+  let bytes = EVENT_OVERHEAD_BYTES * Math.max(1, events.length);
+  for (const { kv, prevKv } of events)
+    bytes += (kv?.key.length ?? 0) + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
+  return bytes;
+}
