@@ -60,6 +60,10 @@ export interface ServerConfig {
   readonly raftReadTimeoutMs: number;
   readonly raftWriteTimeoutMs: number;
   readonly preVote: boolean;
+  /** For embedders: the URL to dial in place of a peer's advertised URL. */
+  readonly peerRoutes?: ReadonlyMap<string, string>;
+  /** For embedders: false suppresses the start-up banner on a terminal. */
+  readonly showBanner?: boolean;
   readonly listenPeerUrls: readonly ListenUrl[];
   readonly listenClientUrls: readonly ListenUrl[];
   readonly listenClientHttpUrls: readonly ListenUrl[];

@@ -297,6 +297,6 @@ export async function startInstance(
     for (const { host, port, path } of listeners) {
       logger.named('embed/serve').info('serving client traffic', { address: path ?? `${host}:${port}` });
     }
-    if (process.stderr.isTTY === true) process.stderr.write(banner(config));
+    if (config.showBanner !== false && process.stderr.isTTY === true) process.stderr.write(banner(config));
   }
 }

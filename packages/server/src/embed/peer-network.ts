@@ -57,7 +57,7 @@ export class PeerNetwork {
     this.#config = config;
     this.#clock = clock;
     this.#logger = logger.named('peer/transport');
-    this.#client = new PeerHttpClient(tls);
+    this.#client = new PeerHttpClient(tls, config.peerRoutes);
   }
 
   get handler(): HttpHandler {

@@ -57,8 +57,11 @@ export class PeerHttpClient {
   /** For short requests; idle connections close before the peer closes them. */
   readonly #agent: Agent;
   readonly #tlsAgent: TlsAgent;
+  readonly #route: (url: string) => string;
 
-  constructor(tls?: PeerClientTls) {
+  /** @param routes the URL to dial in place of a peer's advertised URL */
+  constructor(tls?: PeerClientTls, routes?: ReadonlyMap<string, string>) {
+    this.#route = (url) => routes?.get(url) ?? url;
     this.#tls = tls;
     const options = { keepAlive: true, timeout: IDLE_CONNECTION_MS, maxFreeSockets: 8 };
     this.#agent = new Agent(options);
@@ -82,7 +85,7 @@ export class PeerHttpClient {
 
   /** Opens a stream of a peer. */
   stream(request: StreamRequest, events: StreamCallEvents): StreamCall {
-    return new StreamCall(request, this.#tls, events);
+    return new StreamCall({ ...request, url: this.#route(request.url) }, this.#tls, events);
   }
 
   /** Opens an exchange on a connection of its own. The owner ends the request and reads the response. */
@@ -180,7 +183,7 @@ export class PeerHttpClient {
   }
 
   #start(request: Omit<PeerRequest, 'body' | 'timeoutMs'> & { readonly body?: Uint8Array }, pooled: boolean) {
-    const { secure, host, port, socketPath } = addressOf(request.url);
+    const { secure, host, port, socketPath } = addressOf(this.#route(request.url));
     const options: RequestOptions = {
       method: request.method,
       path: request.path,

@@ -1,0 +1,173 @@
+// From the typed options of an embedded member to its configuration, by way of the command's flags and their checks.
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import { defaultHost } from '../config/default-host.ts';
+import { loadCommand, type ServerConfig, SettingsError } from '../config/index.ts';
+import type { Logger } from '../contracts/logger.ts';
+
+/** Paths of PEM files. */
+export interface MemberTlsOptions {
+  readonly certFile: string;
+  readonly keyFile: string;
+  /** Require a certificate of this CA from whoever connects. */
+  readonly trustedCaFile?: string | undefined;
+}
+
+/** Flags of the `etcd` command, without the dashes. */
+export type MemberFlags = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
+
+/** Options of `startMember`. `ETCD_*` variables are not read. */
+export interface StartOptions {
+  /** Created if it does not exist. */
+  readonly dataDir: string;
+  readonly name?: string | undefined;
+  /** The IP address to listen on. Default: 127.0.0.1. */
+  readonly host?: string | undefined;
+  /** 0 picks a free port. Default: 2379. */
+  readonly clientPort?: number | undefined;
+  /** 0 picks a free port. Default: 2380, or 0 if `clientPort` is 0. */
+  readonly peerPort?: number | undefined;
+  /** The peer URL of every member by name, including this one. Default: a single-member cluster. */
+  readonly initialCluster?: Readonly<Record<string, string>> | undefined;
+  readonly initialClusterState?: 'new' | 'existing' | undefined;
+  readonly heartbeatIntervalMs?: number | undefined;
+  readonly electionTimeoutMs?: number | undefined;
+  readonly quotaBackendBytes?: number | undefined;
+  readonly enableV2?: boolean | undefined;
+  readonly clientTls?: MemberTlsOptions | undefined;
+  readonly peerTls?: MemberTlsOptions | undefined;
+  /** Any other setting. A flag overrides the corresponding option. */
+  readonly flags?: MemberFlags | undefined;
+  /** For example `console`. Default: no log. */
+  readonly logger?: Logger | undefined;
+  /** Cancels a start that is waiting for a quorum. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Flags that the command handles, and that would have no effect in an embedded member. */
+const COMMAND_FLAG = /^(config-file|log-.*|enable-log-rotation|debug)$/;
+
+export interface ResolvedSettings {
+  readonly config: ServerConfig;
+  readonly warnings: readonly string[];
+  /** The ports chosen in place of 0. They are free, but not reserved. */
+  readonly pickedPorts: readonly number[];
+}
+
+/** @throws SettingsError */
+export async function resolveSettings(
+  options: Omit<StartOptions, 'logger' | 'signal'>,
+): Promise<ResolvedSettings> {
+  const flags = toFlags(options);
+  const pickedPorts = await pickPorts(flags);
+  for (const [listen, advertise] of [
+    ['listen-client-urls', 'advertise-client-urls'],
+    ['listen-peer-urls', 'initial-advertise-peer-urls'],
+  ] as const) {
+    if (flags.has(advertise)) continue;
+    flags.set(
+      advertise,
+      (flags.get(listen) ?? '').replace(
+        /\/\/(0\.0\.0\.0|\[::\]):/g,
+        () => `//${defaultHost() || '127.0.0.1'}:`,
+      ),
+    );
+  }
+  const command = loadCommand(
+    [...flags].map(([name, value]) => `--${name}=${value}`),
+    {},
+  );
+  if (command.kind !== 'serve')
+    throw new SettingsError(`the flags ask for "${command.kind}" instead of a member`);
+  return { config: command.config, warnings: command.warnings, pickedPorts };
+}
+
+function toFlags(options: StartOptions): Map<string, string> {
+  const {
+    dataDir,
+    name,
+    host = '127.0.0.1',
+    clientPort = 2379,
+    peerPort = clientPort === 0 ? 0 : 2380,
+    initialCluster,
+    initialClusterState,
+    heartbeatIntervalMs,
+    electionTimeoutMs,
+    quotaBackendBytes,
+    enableV2,
+    clientTls,
+    peerTls,
+    flags = {},
+    ...others
+  } = options;
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined)
+    throw new SettingsError(`unknown option "${unknown}"; flags of the etcd command go in "flags"`);
+  if (typeof dataDir !== 'string' || dataDir === '')
+    throw new SettingsError('option "dataDir" must be the path of the data directory');
+  const unsupported = Object.keys(flags).find((flag) => COMMAND_FLAG.test(flag));
+  if (unsupported !== undefined)
+    throw new SettingsError(
+      `an embedded member does not take --${unsupported}; use options such as "logger"`,
+    );
+  const url = (tls: MemberTlsOptions | undefined, port: number): string =>
+    `${tls === undefined ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const typed: MemberFlags = {
+    name,
+    'data-dir': dataDir,
+    'listen-client-urls': url(clientTls, clientPort),
+    'listen-peer-urls': url(peerTls, peerPort),
+    'initial-cluster': initialCluster && Object.entries(initialCluster).map((member) => member.join('=')),
+    'initial-cluster-state': initialClusterState,
+    'heartbeat-interval': heartbeatIntervalMs,
+    'election-timeout': electionTimeoutMs,
+    'quota-backend-bytes': quotaBackendBytes,
+    'enable-v2': enableV2,
+    ...(clientTls && tlsFlags('', clientTls)),
+    ...(peerTls && tlsFlags('peer-', peerTls)),
+  };
+  const given = [...Object.entries(typed), ...Object.entries(flags)].filter(
+    ([, value]) => value !== undefined,
+  );
+  return new Map(given.map(([flag, value]) => [flag, String(value)]));
+}
+
+function tlsFlags(
+  prefix: string,
+  { certFile, keyFile, trustedCaFile, ...others }: MemberTlsOptions,
+): MemberFlags {
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined)
+    throw new SettingsError(`unknown TLS option "${unknown}"; expected certFile, keyFile or trustedCaFile`);
+  return {
+    [`${prefix}cert-file`]: certFile,
+    [`${prefix}key-file`]: keyFile,
+    [`${prefix}trusted-ca-file`]: trustedCaFile,
+    [`${prefix}client-cert-auth`]: trustedCaFile !== undefined,
+  };
+}
+
+/** Replaces port 0 in listen URLs. A member publishes its URLs before it listens for clients, so it must know them first. */
+async function pickPorts(flags: Map<string, string>): Promise<number[]> {
+  const probes: Server[] = [];
+  const portOf = (probe: Server): number => (probe.address() as AddressInfo).port;
+  const pick = async (url: string): Promise<string> => {
+    const host = /^https?:\/\/\[?([\da-f.:]+|localhost)\]?:0$/i.exec(url)?.[1];
+    if (host === undefined) return url;
+    const probe = createServer((socket) => socket.destroy());
+    probes.push(probe);
+    await once(
+      probe.listen({ port: 0, host: host === 'localhost' ? '127.0.0.1' : host, exclusive: true }),
+      'listening',
+    );
+    return `${url.slice(0, -1)}${portOf(probe)}`;
+  };
+  try {
+    for (const flag of ['listen-client-urls', 'listen-peer-urls']) {
+      flags.set(flag, (await Promise.all((flags.get(flag) ?? '').split(',').map(pick))).join(','));
+    }
+    return probes.map(portOf);
+  } finally {
+    await Promise.all(probes.map((probe) => once(probe.close(), 'close')));
+  }
+}

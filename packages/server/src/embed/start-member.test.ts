@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { resolveSettings } from './member-settings.ts';
+import { startMember } from './start-member.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'quorate-start-'));
+after(() => rmSync(directory, { recursive: true, force: true }));
+
+test('a member on port 0 advertises its real endpoint, and keeps its data across a restart', async () => {
+  const options = { dataDir: join(directory, 'restart'), clientPort: 0 };
+  await using first = await startMember(options);
+  await fetch(`${first.endpoints[0]}/v2/keys/a?value=kept`, { method: 'PUT' });
+  await first.stop();
+  await first.stopped;
+  await using second = await startMember(options);
+  const [endpoint] = second.endpoints;
+  assert.match(await (await fetch(`${endpoint}/v2/keys/a`)).text(), /"kept"/);
+  assert.equal(await (await fetch(`${endpoint}/v2/machines`)).text(), endpoint);
+  assert.deepEqual([first.isLeader, second.isLeader], [false, true]);
+});
+
+test('a picked port that is taken before the member binds it is replaced', async (t) => {
+  const rival = createServer();
+  t.after(() => rival.close());
+  const ports: (number | undefined)[] = [];
+  await using member = await startMember({ dataDir: join(directory, 'race'), clientPort: 0 }, (config) => {
+    if (ports.push(config.listenClientUrls[0]?.port) === 1) rival.listen(ports[0], '127.0.0.1');
+    return config;
+  });
+  assert.ok(ports.length > 1);
+  assert.deepEqual(member.endpoints, [`http://127.0.0.1:${ports.at(-1)}`]);
+});
+
+test('a trusted CA turns on client certificates, and flags override options', async () => {
+  const clientTls = { certFile: 'cert.pem', keyFile: 'key.pem', trustedCaFile: 'ca.pem' };
+  const { config } = await resolveSettings({
+    dataDir: 'd',
+    host: '::1',
+    clientTls,
+    name: 'a',
+    flags: { name: 'b' },
+  });
+  assert.deepEqual(config.advertiseClientUrls, ['https://[::1]:2379']);
+  assert.equal(config.clientTls.clientCertAuth, true);
+  assert.equal(config.initialCluster, 'b=http://[::1]:2380');
+});
+
+test('invalid options are rejected by name before anything is written', async () => {
+  const dataDir = join(directory, 'invalid');
+  for (const [options, message] of [
+    [{ dataDir: '' }, /"dataDir"/],
+    [{ port: 0 }, /unknown option "port"/],
+    [{ clientPort: 70_000 }, /70000/],
+    [{ clientTls: { ca: 'ca.pem' } }, /unknown TLS option "ca"/],
+    [{ flags: { typo: 1 } }, /typo/],
+    [{ flags: { 'log-level': 'debug' } }, /"logger"/],
+  ] as const) {
+    await assert.rejects(startMember({ dataDir, clientPort: 0, ...options } as never), {
+      name: 'SettingsError',
+      message,
+    });
+  }
+  assert.equal(existsSync(dataDir), false);
+});
