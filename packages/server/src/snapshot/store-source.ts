@@ -7,6 +7,8 @@ import {
   type BackendSnapshot,
   type EtcdBucket,
   type ExtraMeta,
+  isAuthRecordBucket,
+  keyedByName,
   LmdbBackend,
   pieceBytes,
   readPosition,
@@ -171,9 +173,10 @@ class ViewSource implements StoreSource {
   plan(extraMeta: ExtraMeta): Promise<StoreFile> {
     const view = this.#view;
     assert(view !== undefined, 'the plan comes after the pin');
-    const plan = writeEtcdSnapshot((bucket) =>
-      bucket === 'meta' ? withExtra(entriesOf(view, bucket), extraMeta) : entriesOf(view, bucket),
-    );
+    const plan = writeEtcdSnapshot((bucket) => {
+      if (isAuthRecordBucket(bucket)) return keyedByName(bucket, entriesOf(view, bucket));
+      return bucket === 'meta' ? withExtra(entriesOf(view, bucket), extraMeta) : entriesOf(view, bucket);
+    });
     const chunks = plan.databaseChunks();
     const digest = createHash('sha256');
     let chunk: Uint8Array = new Uint8Array(0);

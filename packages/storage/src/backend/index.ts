@@ -1,5 +1,6 @@
 // The store behind everything but the log: named buckets, batched commits, in LMDB or in memory.
 
+export * from './auth-keys.ts';
 export { type IndexPortion, memoryOfPortion, portionMarks, portionNumbers } from './index-portion.ts';
 export { LmdbBackend, type LmdbBackendOptions } from './lmdb-backend.ts';
 export { MemoryBackend, type MemoryBackendOptions } from './memory-backend.ts';

@@ -1,5 +1,7 @@
 // A store as a file of etcd's.
+
 import { compareBytes } from '@quorate/base';
+import { isAuthRecordBucket, keyedByName } from '../backend/auth-keys.ts';
 import { type EtcdSnapshotPlan, writeEtcdSnapshot } from '../bbolt/index.ts';
 import type { StoreView } from './store-view.ts';
 
@@ -8,9 +10,10 @@ export type ExtraMeta = readonly (readonly [key: Uint8Array, value: Uint8Array])
 
 /** Lays out the file of a pinned view; reads everything once. @throws BboltError INVALID_INPUT */
 export function planStoreFile(view: StoreView, extraMeta: ExtraMeta = []): EtcdSnapshotPlan {
-  return writeEtcdSnapshot((bucket, pass) =>
-    bucket === 'meta' ? withExtra(view.entries('meta'), extraMeta) : view.runs(bucket, pass),
-  );
+  return writeEtcdSnapshot((bucket, pass) => {
+    if (isAuthRecordBucket(bucket)) return keyedByName(bucket, view.entries(bucket));
+    return bucket === 'meta' ? withExtra(view.entries('meta'), extraMeta) : view.runs(bucket, pass);
+  });
 }
 
 /** A bucket `meta` (a handful of records) with others in their places. */
