@@ -1,0 +1,225 @@
+// Users, roles and the auth revision: replicated state in etcd's buckets. Which changes fail, and which advance the revision,
+// must match Go etcd exactly, or a mixed cluster diverges. A method that throws an EtcdError has changed nothing.
+import { asBuffer, compareBytes, emptyBytes, equalBytes, errors, utf8Bytes } from '@quorate/base';
+import { type Permission, PermissionType, Role, User } from '@quorate/proto';
+import { type KeyRange, KeyRanges } from './key-ranges.ts';
+import { type AuthBackend, Records } from './records.ts';
+
+/** The name of both the superuser and the role that permits everything. */
+export const ROOT = 'root';
+
+const ENABLED_KEY = utf8Bytes('authEnabled');
+const REVISION_KEY = utf8Bytes('authRevision');
+const FIRST_REVISION = 1;
+
+export type Access = 'read' | 'write';
+
+/** What a user's roles add up to. */
+export interface Grants extends Readonly<Record<Access, KeyRanges>> {
+  readonly isRoot: boolean;
+}
+
+export class AuthStore {
+  readonly #backend: AuthBackend;
+  readonly #users: Records<User>;
+  readonly #roles: Records<Role>;
+  /** Filled on demand, cleared by every change. */
+  readonly #grants = new Map<string, Grants>();
+  /** The revision at which a user's password was set, if that happened after `#loadedRevision`. */
+  readonly #passwordRevisions = new Map<string, number>();
+  readonly #loadedRevision: number;
+  #enabled: boolean;
+  #revision: number;
+
+  constructor(backend: AuthBackend) {
+    this.#backend = backend;
+    this.#users = new Records(backend, 'authUsers', User);
+    this.#roles = new Records(backend, 'authRoles', Role);
+    this.#enabled = backend.get('auth', ENABLED_KEY)?.[0] === 1;
+    const stored = backend.get('auth', REVISION_KEY);
+    const revision = stored?.length === 8 ? Number(asBuffer(stored).readBigUInt64BE()) : 0;
+    this.#revision = Math.max(revision, FIRST_REVISION);
+    this.#loadedRevision = this.#revision;
+  }
+
+  get enabled(): boolean {
+    return this.#enabled;
+  }
+
+  get revision(): number {
+    return this.#revision;
+  }
+
+  findUser(name: string): User | undefined {
+    return this.#users.get(name);
+  }
+
+  /** @throws EtcdError userNotFound */
+  user(name: string): User {
+    const user = this.#users.get(name);
+    if (user === undefined) throw errors.userNotFound;
+    return user;
+  }
+
+  /** @throws EtcdError roleNotFound */
+  role(name: string): Role {
+    const role = this.#roles.get(name);
+    if (role === undefined) throw errors.roleNotFound;
+    return role;
+  }
+
+  userNames(): string[] {
+    return this.#users.names();
+  }
+
+  roleNames(): string[] {
+    return this.#roles.names();
+  }
+
+  /** Undefined if the user does not exist. */
+  grants(name: string): Grants | undefined {
+    return this.#grants.get(name) ?? this.#compileGrants(name);
+  }
+
+  /** Whether the user is known to have kept one password since `revision`. Local knowledge: apply must not use it. */
+  hasSamePasswordSince(name: string, revision: number): boolean {
+    if (this.#users.get(name) === undefined) return false;
+    return revision >= (this.#passwordRevisions.get(name) ?? this.#loadedRevision);
+  }
+
+  /** Unlike every other change, this one leaves the revision as it is. */
+  enable(): void {
+    if (this.#enabled) return;
+    const root = this.grants(ROOT);
+    if (root === undefined) throw errors.rootUserNotExist;
+    if (!root.isRoot) throw errors.rootRoleNotExist;
+    this.#enabled = true;
+    this.#backend.put('auth', ENABLED_KEY, Uint8Array.of(1));
+  }
+
+  disable(): void {
+    if (!this.#enabled) return;
+    this.#enabled = false;
+    this.#backend.put('auth', ENABLED_KEY, Uint8Array.of(0));
+    this.#advance();
+  }
+
+  /** `hash` is undefined for a user without a password. It is called only if the user can be added. */
+  addUser(name: string, hash: (() => Uint8Array) | undefined): void {
+    if (name === '') throw errors.userEmpty;
+    if (this.#users.get(name) !== undefined) throw errors.userAlreadyExist;
+    const options = { noPassword: hash === undefined };
+    this.#saveUser({ name: utf8Bytes(name), password: hash?.() ?? emptyBytes, roles: [], options });
+    this.#passwordRevisions.set(name, this.#revision);
+  }
+
+  deleteUser(name: string): void {
+    this.#protectRoot(name);
+    this.#users.delete(this.user(name));
+    this.#passwordRevisions.delete(name);
+    this.#advance();
+  }
+
+  /** A user that was created without a password stays without one. */
+  changePassword(name: string, hash: () => Uint8Array): void {
+    const user = this.user(name);
+    this.#saveUser({ ...user, password: user.options?.noPassword === true ? emptyBytes : hash() });
+    this.#passwordRevisions.set(name, this.#revision);
+  }
+
+  grantRole(name: string, role: string): void {
+    const user = this.user(name);
+    if (role !== ROOT && this.#roles.get(role) === undefined) throw errors.roleNotFound;
+    if (user.roles.includes(role)) return;
+    // Go members find a role by binary search in byte order.
+    const roles = [...user.roles, role].sort((a, b) => compareBytes(utf8Bytes(a), utf8Bytes(b)));
+    this.#saveUser({ ...user, roles });
+  }
+
+  revokeRole(name: string, role: string): void {
+    if (role === ROOT) this.#protectRoot(name);
+    const user = this.user(name);
+    if (!user.roles.includes(role)) throw errors.roleNotGranted;
+    this.#saveUser(withoutRole(user, role));
+  }
+
+  addRole(name: string): void {
+    if (name === '') throw errors.roleEmpty;
+    if (this.#roles.get(name) !== undefined) throw errors.roleAlreadyExist;
+    this.#saveRole({ name: utf8Bytes(name), keyPermission: [] });
+  }
+
+  deleteRole(name: string): void {
+    this.#protectRoot(name);
+    this.#roles.delete(this.role(name));
+    for (const user of this.#users.values()) {
+      if (user.roles.includes(name)) this.#users.put(withoutRole(user, name));
+    }
+    this.#advance();
+  }
+
+  grantPermission(name: string, permission: Permission): void {
+    const role = this.role(name);
+    // etcd replaces only the first permission that starts at this key. A later one for the same range stays beside the new one.
+    const first = role.keyPermission.find(({ key }) => equalBytes(key, permission.key));
+    const keyPermission =
+      first !== undefined && isSameRange(first, permission)
+        ? role.keyPermission.map((held) => (held === first ? permission : held))
+        : [...role.keyPermission, permission].sort((a, b) => compareBytes(a.key, b.key));
+    this.#saveRole({ ...role, keyPermission });
+  }
+
+  revokePermission(name: string, range: KeyRange): void {
+    const role = this.role(name);
+    const keyPermission = role.keyPermission.filter((held) => !isSameRange(held, range));
+    if (keyPermission.length === role.keyPermission.length) throw errors.permissionNotGranted;
+    this.#saveRole({ ...role, keyPermission });
+  }
+
+  #protectRoot(name: string): void {
+    if (this.#enabled && name === ROOT) throw errors.invalidAuthManagement;
+  }
+
+  #saveUser(user: User): void {
+    this.#users.put(user);
+    this.#advance();
+  }
+
+  #saveRole(role: Role): void {
+    this.#roles.put(role);
+    this.#advance();
+  }
+
+  #advance(): void {
+    this.#revision++;
+    this.#grants.clear();
+    const stored = Buffer.alloc(8);
+    stored.writeBigUInt64BE(BigInt(this.#revision));
+    this.#backend.put('auth', REVISION_KEY, stored);
+  }
+
+  #compileGrants(name: string): Grants | undefined {
+    const user = this.#users.get(name);
+    if (user === undefined) return undefined;
+    const held = user.roles.flatMap((role) => this.#roles.get(role)?.keyPermission ?? []);
+    const rangesOf = (type: PermissionType): KeyRanges =>
+      new KeyRanges(
+        held.filter(({ permType }) => permType === type || permType === PermissionType.READWRITE),
+      );
+    const grants: Grants = {
+      isRoot: user.roles.includes(ROOT),
+      read: rangesOf(PermissionType.READ),
+      write: rangesOf(PermissionType.WRITE),
+    };
+    this.#grants.set(name, grants);
+    return grants;
+  }
+}
+
+function withoutRole(user: User, role: string): User {
+  return { ...user, roles: user.roles.filter((held) => held !== role) };
+}
+
+function isSameRange(a: KeyRange, b: KeyRange): boolean {
+  return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
+}

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { isValidRange, type KeyRange, KeyRanges } from './key-ranges.ts';
+
+const ALPHABET = [0, 1, 2, 255];
+const key = fc.array(fc.constantFrom(...ALPHABET), { maxLength: 2 }).map((bytes) => Uint8Array.from(bytes));
+const range = fc.record({ key, rangeEnd: key });
+/** One byte longer than any bound, so that every gap between two ranges contains one. */
+const universe = ALPHABET.flatMap((a) => [
+  [a],
+  ...ALPHABET.flatMap((b) => [
+    [a, b],
+    [a, b, 0],
+  ]),
+]).map((bytes) => Buffer.from(bytes));
+
+function contains({ key, rangeEnd }: KeyRange, candidate: Buffer): boolean {
+  if (key.length === 0 || rangeEnd.length === 0) return candidate.equals(key);
+  return candidate.compare(key) >= 0 && (String(rangeEnd) === '0' || candidate.compare(rangeEnd) < 0);
+}
+
+test('a range is covered exactly if each of its keys is in some permission', () => {
+  fc.assert(
+    fc.property(fc.array(range, { maxLength: 6 }), range.filter(isValidRange), (held, asked) => {
+      const expected = universe.every(
+        (one) => !contains(asked, one) || held.some((grant) => contains(grant, one)),
+      );
+      assert.equal(new KeyRanges(held).covers(asked.key, asked.rangeEnd), expected);
+    }),
+    { numRuns: 3000 },
+  );
+});

@@ -1,0 +1,26 @@
+// Limits and defaults of authentication.
+
+/** bbolt's key limit: a longer user or role name would crash a Go member. */
+export const MAX_NAME_BYTES = 32_768;
+
+/** bcrypt ignores everything after this many bytes. */
+export const MAX_PASSWORD_BYTES = 72;
+export const MIN_BCRYPT_COST = 4;
+export const DEFAULT_BCRYPT_COST = 10;
+export const MAX_BCRYPT_COST = 31;
+
+/** bcrypt shares libuv's four threads with the WAL's fsync, which must always find a free one. */
+export const MAX_RUNNING_HASHES = 2;
+/** Password checks that may wait for a thread. */
+export const MAX_WAITING_HASHES = 1024;
+
+export const DEFAULT_TOKEN_TTL_MS = 300_000;
+/** Simple tokens per member. Past it the oldest is dropped, and its client logs in again. */
+export const MAX_SIMPLE_TOKENS = 200_000;
+
+/** JWTs whose signature need not be verified again. */
+export const MAX_CACHED_JWTS = 10_000;
+/** Distinct JWTs that may wait for signature verification. */
+export const MAX_PENDING_JWTS = 1024;
+/** While tokens are in use, the key files are read again this often. */
+export const JWT_KEY_RELOAD_MS = 1000;

@@ -1,0 +1,92 @@
+// bcrypt on libuv's threads, behind a bounded queue. The v2 and v3 APIs of a member share one instance.
+import { createRequire } from 'node:module';
+import { availableParallelism } from 'node:os';
+import type * as Bcrypt from '@node-rs/bcrypt';
+import { BoundedQueue, EtcdError, errors, GrpcCode } from '@quorate/base';
+import { DEFAULT_BCRYPT_COST, MAX_PASSWORD_BYTES, MAX_RUNNING_HASHES, MAX_WAITING_HASHES } from './limits.ts';
+
+export const passwordTooLong = new EtcdError(
+  GrpcCode.InvalidArgument,
+  `bcrypt: password length exceeds ${MAX_PASSWORD_BYTES} bytes`,
+);
+export const tooManyPasswordChecks = new EtcdError(
+  GrpcCode.ResourceExhausted,
+  `etcdserver: ${MAX_WAITING_HASHES} password checks are already waiting; retry later`,
+);
+
+/** The request on whose behalf work is queued. Work for a cancelled request is skipped. */
+export interface Cancellable {
+  readonly cancelled: boolean;
+}
+
+let loaded: typeof Bcrypt | undefined;
+
+/** A member without users never loads the addon. */
+function bcrypt(): typeof Bcrypt {
+  loaded ??= createRequire(import.meta.url)('@node-rs/bcrypt') as typeof Bcrypt;
+  return loaded;
+}
+
+export class Passwords {
+  readonly #cost: number;
+  readonly #waiting = new BoundedQueue<() => void>(MAX_WAITING_HASHES);
+  /** One core is left to the event loop. */
+  #freeThreads = Math.max(1, Math.min(MAX_RUNNING_HASHES, availableParallelism() - 1));
+
+  constructor(cost: number = DEFAULT_BCRYPT_COST) {
+    this.#cost = cost;
+  }
+
+  /** @throws EtcdError passwordTooLong, tooManyPasswordChecks */
+  async hash(password: string | Uint8Array): Promise<string> {
+    if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) throw passwordTooLong;
+    const bytes = significantBytes(password);
+    return this.#run(() => bcrypt().hash(bytes, this.#cost), undefined);
+  }
+
+  /**
+   * A missing or malformed hash matches nothing but takes the usual time, so that timing does not reveal which users exist.
+   * @throws EtcdError tooManyPasswordChecks, requestCanceled
+   */
+  verify(password: string | Uint8Array, hash: string, request?: Cancellable): Promise<boolean> {
+    const bytes = significantBytes(password);
+    return this.#run(async () => {
+      if (isBcryptHash(hash)) return bcrypt().verify(bytes, hash);
+      await bcrypt().hash(bytes, this.#cost);
+      return false;
+    }, request);
+  }
+
+  /** For a committed entry, which can neither be refused nor wait behind logins. One call at a time; `salt` has 16 bytes. */
+  hashCommitted(password: string, salt: Uint8Array): Promise<string> {
+    return bcrypt().hash(significantBytes(password), this.#cost, salt);
+  }
+
+  /** The same result, on the calling thread. */
+  hashCommittedSync(password: string, salt: Uint8Array): string {
+    return bcrypt().hashSync(significantBytes(password), this.#cost, salt);
+  }
+
+  async #run<T>(work: () => Promise<T>, request: Cancellable | undefined): Promise<T> {
+    if (this.#freeThreads > 0) this.#freeThreads--;
+    else if (this.#waiting.isFull) throw tooManyPasswordChecks;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    try {
+      if (request?.cancelled === true) throw errors.requestCanceled;
+      return await work();
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#freeThreads++;
+      else next();
+    }
+  }
+}
+
+export function isBcryptHash(text: string): boolean {
+  return /^\$2[abxy]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}$/.test(text);
+}
+
+/** Older versions of etcd accepted longer passwords and hashed their beginning. */
+function significantBytes(password: string | Uint8Array): Uint8Array {
+  return Buffer.from(Buffer.from(password).subarray(0, MAX_PASSWORD_BYTES));
+}
