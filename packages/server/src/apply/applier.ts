@@ -1,7 +1,7 @@
 // Applies requests of the log to the key-value store, leases, alarms and cluster attributes. Everything here is replicated:
 // the outcome may depend on nothing but the log and the state made from it.
 
-import { AssertionError, EtcdError, errors, FatalError, GrpcCode } from '@quorate/base';
+import { AssertionError, EtcdError, errors, GrpcCode } from '@quorate/base';
 import {
   AlarmAction,
   type AlarmMember,
@@ -11,7 +11,7 @@ import {
   type DeleteRangeRequest,
   type PutRequest,
 } from '@quorate/proto';
-import type { Backend, MvccStore } from '@quorate/storage';
+import type { MvccStore } from '@quorate/storage';
 import type {
   AlarmResult,
   ApplyResult,
@@ -26,7 +26,6 @@ import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import { CHECKPOINT_PERSIST_VERSION } from '../membership/version.ts';
 import type { Alarms } from './alarms.ts';
-import { changesAuth, isAuthOp } from './auth-changes.ts';
 import type { LogOp } from './internal-op.ts';
 import { LargeDeletes, type Steps } from './large-deletes.ts';
 import { DELETE_STEP_KEYS, MAX_ANSWER_BYTES } from './limits.ts';
@@ -43,13 +42,12 @@ export interface AuthApplier {
 }
 
 export interface ApplierOptions {
-  readonly backend: Backend;
   readonly kv: MvccStore;
   readonly lessor: Lessor;
   readonly alarms: Alarms;
   readonly cluster: Cluster;
   readonly quota: Quota;
-  readonly auth: AuthApplier | undefined;
+  readonly auth: AuthApplier;
   /** Keep lease checkpoints on disk whatever the cluster version. */
   readonly persistLeaseCheckpoints: boolean;
   /** Default DELETE_STEP_KEYS. */
@@ -65,13 +63,12 @@ export interface CompactionProgress {
 }
 
 export class Applier {
-  readonly #backend: Backend;
   readonly #kv: MvccStore;
   readonly #lessor: Lessor;
   readonly #alarms: Alarms;
   readonly #cluster: Cluster;
   readonly #quota: Quota;
-  readonly #auth: AuthApplier | undefined;
+  readonly #auth: AuthApplier;
   readonly #persistLeaseCheckpoints: boolean;
   readonly #onAlarm: (alarm: AlarmMember, raised: boolean) => void;
   /** Set by a write that did not fit the quota: it is applied everywhere, but its owner is to be told noSpace. */
@@ -81,7 +78,6 @@ export class Applier {
   #steps: Steps<ApplyResult> | undefined;
 
   constructor(options: ApplierOptions) {
-    this.#backend = options.backend;
     this.#kv = options.kv;
     this.#lessor = options.lessor;
     this.#alarms = options.alarms;
@@ -100,7 +96,7 @@ export class Applier {
    */
   apply(op: LogOp, index: number, wantResult: boolean): ApplyResult | undefined {
     this.#exceededQuota = false;
-    if (this.#auth !== undefined) this.#auth.check(op, op.requester);
+    this.#auth.check(op, op.requester);
     switch (op.kind) {
       case 'put':
         return this.#put(op.request, wantResult);
@@ -158,17 +154,8 @@ export class Applier {
       case 'downgradeInfo':
         throw new AssertionError(`${op.kind} is applied by applyCluster`);
       default:
-        if (this.#auth !== undefined) return this.#auth.apply(op, index);
-        if (this.canApply(op)) return undefined;
-        throw new FatalError(
-          `log entry ${index} changes users or roles (${op.kind}), and this version has none: come here with a data directory or a snapshot instead of joining, or stay with Go etcd`,
-        );
+        return this.#auth.apply(op, index);
     }
-  }
-
-  /** Whether a request in the log can be applied here as the other members apply it. */
-  canApply(op: LogOp): boolean {
-    return this.#auth !== undefined || !isAuthOp(op) || !changesAuth(op, this.#backend);
   }
 
   /** Applies a request about the cluster itself; needed by the v2 store even when the backend has seen the entry. */

@@ -21,8 +21,8 @@ import { Alarms } from '../apply/alarms.ts';
 import { Applier, alarmName } from '../apply/applier.ts';
 import { MAX_RECOMMENDED_QUOTA_BYTES } from '../apply/limits.ts';
 import { Quota } from '../apply/quota.ts';
+import type { PeerTransport } from '../contracts/transport.ts';
 import { type DataPaths, dataPaths, makeDataDirs } from '../datadir/data-dir.ts';
-import { AUTH_ENABLED_KEY, refuseAuthEnabled } from '../datadir/refuse-auth.ts';
 import { type LeaseBucket, Lessor } from '../lease/lessor.ts';
 import {
   DEFAULT_DOWNGRADE_CHECK_MS,
@@ -42,6 +42,7 @@ import type { MemberSettings } from '../member/member-parts.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { Cluster, storedMembers } from '../membership/cluster.ts';
 import { BackendUsage } from './backend-usage.ts';
+import { createAuth } from './create-auth.ts';
 import { goOnAlone } from './force-new-cluster.ts';
 import { foundingPeers } from './new-cluster.ts';
 import { type OpenedLog, openLog } from './open-log.ts';
@@ -93,7 +94,6 @@ async function assemble(
   };
   const backend = await openBackend(options, paths, (error) => report(error));
   cleanups.push(() => backend.close());
-  if (options.auth === undefined) refuseAuthEnabled(backend.get('auth', AUTH_ENABLED_KEY), paths.backendDir);
 
   const v2 = new V2Store();
   if (log.snapshot !== undefined) v2.recover(log.snapshot.data);
@@ -143,14 +143,33 @@ async function assemble(
   if (Number.isFinite(quota.limitBytes) && quota.limitBytes > MAX_RECOMMENDED_QUOTA_BYTES) {
     logger.warn('quota exceeds the maximum value', { 'quota-size-bytes': quota.limitBytes });
   }
-  const applier = new Applier({
+  let transport: PeerTransport | undefined;
+  const auth = createAuth({
+    settings: options.authSettings ?? {},
+    clock,
+    random,
+    logger,
     backend,
+    kv,
+    lessor,
+    cluster,
+    log: {
+      propose: (op, sink) => member?.propose(op, sink),
+      readBarrier: (sink) => member?.readBarrier(sink),
+      appliedIndex: () => member?.appliedIndex() ?? 0,
+    },
+    memberVersions: () => [
+      options.clusterVersionLimit,
+      ...cluster.members().map(({ id }) => transport?.versionOf(id)),
+    ],
+  });
+  const applier = new Applier({
     kv,
     lessor,
     alarms,
     cluster,
     quota,
-    auth: options.auth,
+    auth: options.auth ?? auth.applier,
     persistLeaseCheckpoints: checkpoints,
     deleteStepKeys: options.deleteStepKeys,
     onAlarm: (alarm, raised) => {
@@ -227,13 +246,14 @@ async function assemble(
     alarms,
     quota,
     applier,
-    hasAuth: options.auth !== undefined,
+    auth: auth.access,
+    entryPasswords: auth.entryPasswords,
     createTransport:
       createTransport === undefined
         ? undefined
         : (receiver) => {
-            const transport = createTransport(receiver, log);
-            cleanups.push(() => transport.stop());
+            transport = createTransport(receiver, log);
+            cleanups.push(() => transport?.stop());
             return transport;
           },
     onReplaced: options.onReplaced,

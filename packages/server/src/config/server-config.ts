@@ -1,6 +1,8 @@
 // The checked configuration of a member, made from raw settings.
 
+import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { RotationSettings } from '../log/log-rotation.ts';
+import { authSettings } from './auth-settings.ts';
 import { defaultHost } from './default-host.ts';
 import { type DiscoverySettings, discoverySettings } from './discovery-settings.ts';
 import { FEATURE_GATES } from './feature-gates.ts';
@@ -117,6 +119,7 @@ export interface ServerConfig {
   readonly logFormat: 'json' | 'console' | undefined;
   /** Undefined: log files are not rotated. */
   readonly logRotation: RotationSettings | undefined;
+  readonly auth?: AuthSettings;
   readonly unsafeNoFsync: boolean;
   readonly initialCorruptCheck: boolean;
   /** 0: members' data is not compared while they run. */
@@ -335,6 +338,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     logLevel: settings.bool('debug') ? 'debug' : settings.text('log-level'),
     logOutputs: settings.list('log-outputs'),
     logFormat: settings.isSet('log-format') ? (settings.text('log-format') as 'json' | 'console') : undefined,
+    auth: authSettings(settings),
     logRotation: logRotation(settings),
     unsafeNoFsync: settings.bool('unsafe-no-fsync'),
     initialCorruptCheck:

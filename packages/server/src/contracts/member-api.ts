@@ -114,6 +114,8 @@ export interface MemberUpdateChange {
 }
 export interface MemberPromoteChange {
   readonly id: bigint;
+  /** The caller's auth token, which a Go leader wants to see when the request is forwarded. */
+  readonly token?: string | undefined;
 }
 
 /** Where the answer to a write goes. Make it a class with fixed fields: one is allocated per request. */

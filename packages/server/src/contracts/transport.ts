@@ -41,7 +41,7 @@ export interface PeerTransport {
     withKeys: boolean,
   ): Promise<{ ttl: number; grantedTtl: number; keys: readonly Uint8Array[] } | undefined>;
   /** Asks the leader to promote a learner. Rejects with the leader's EtcdError, or another when it cannot be reached. */
-  promoteMember(leader: bigint, id: bigint): Promise<void>;
+  promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
   stop(): Promise<void>;
 }
 

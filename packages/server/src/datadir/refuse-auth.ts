@@ -3,23 +3,8 @@
 import { FatalError } from '@quorate/base';
 import type { V2Store } from '@quorate/v2store';
 
-/** In the bucket `auth`. */
-export const AUTH_ENABLED_KEY: Uint8Array = Buffer.from('authEnabled', 'latin1');
-
 /** Where v2 keeps the same, in its tree; users' keys are under /1. */
 export const V2_AUTH_ENABLED_PATH = '/2/enabled';
-
-/**
- * Refuses a key-value store that is under authentication.
- * @param flag what the store has at `AUTH_ENABLED_KEY`
- * @throws FatalError saying what to do
- */
-export function refuseAuthEnabled(flag: Uint8Array | undefined, path: string): void {
-  if (flag?.[0] !== 1) return;
-  throw new FatalError(
-    `authentication is enabled in ${path}, and this version has none: every key would be open to everybody. Disable it in Go etcd first (etcdctl auth disable), or stay with Go etcd`,
-  );
-}
 
 /** The same for the v2 keys. @throws FatalError saying what to do */
 export function refuseV2AuthEnabled(v2: V2Store): void {

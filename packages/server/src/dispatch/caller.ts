@@ -2,13 +2,13 @@
 import type { EtcdError } from '@quorate/base';
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from '@quorate/proto';
 import type { PeerInfo } from '@quorate/wire';
-import type { Requester } from '../contracts/member-api.ts';
+import type { Identity } from '../auth/access-control.ts';
 
 export interface Caller {
   /** Address, and the common name of the verified client certificate. */
   readonly peer: PeerInfo;
   /** User and auth revision. Undefined while auth is off, and for anonymous callers. */
-  identity: Requester | undefined;
+  identity: Identity | undefined;
   /** Why the credentials were rejected, if they were. */
   authError: EtcdError | undefined;
 }
@@ -30,6 +30,8 @@ export interface Authorizer {
   ): Who | EtcdError | Promise<Who | EtcdError>;
   checkUser(who: Who): EtcdError | undefined;
   checkAdmin(who: Who): EtcdError | undefined;
+  checkUserGet(who: Who, name: string): EtcdError | undefined;
+  checkRoleGet(who: Who, role: string): EtcdError | undefined;
   checkRead(who: Who, key: Uint8Array, rangeEnd: Uint8Array): EtcdError | undefined;
   checkPut(who: Who, request: PutRequest): EtcdError | undefined;
   checkDeleteRange(who: Who, request: DeleteRangeRequest): EtcdError | undefined;

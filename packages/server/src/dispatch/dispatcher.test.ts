@@ -23,11 +23,13 @@ class SwitchedAuth implements Authorizer {
   allows = true;
   identify(token: string | undefined): Who | Promise<Who> {
     if (token === undefined) return undefined;
-    const identity = { username: token, authRevision: this.revision };
+    const identity = { username: token, authRevision: this.revision, proof: 'token' as const };
     return token === 'slow' ? sleep(20, identity) : identity;
   }
   checkUser = (who: Who) => (who !== undefined && this.allows ? undefined : errors.permissionDenied);
   checkAdmin = this.checkUser;
+  checkUserGet = this.checkUser;
+  checkRoleGet = this.checkUser;
   checkRead = this.checkUser;
   checkPut = this.checkUser;
   checkDeleteRange = this.checkUser;
@@ -86,7 +88,11 @@ test('a write that a lagging member denies is checked again, and proposed at the
   auth.allows = true;
   catchUp();
   assert.equal((await put.outcome).error, undefined);
-  assert.deepEqual(member.state.proposed.at(-1)?.requester, { username: 'alice', authRevision: 2 });
+  assert.deepEqual(member.state.proposed.at(-1)?.requester, {
+    username: 'alice',
+    authRevision: 2,
+    proof: 'token',
+  });
 });
 
 test('a serializable read is decided without a quorum', async (t) => {

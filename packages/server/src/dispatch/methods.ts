@@ -1,4 +1,5 @@
 // The policy of every v3 RPC, one row each. A handler can be registered only with its row.
+
 import { hex64, prefixRangeEnd } from '@quorate/base';
 import {
   AlarmAction,
@@ -6,6 +7,7 @@ import {
   DowngradeAction,
   type LeaderRequest,
   type RangeRequest,
+  type RequestOp,
   services,
   type TxnRequest,
 } from '@quorate/proto';
@@ -15,10 +17,15 @@ import {
   checkAlarm,
   checkDowngrade,
   checkGrant,
-  checkPermission,
   checkRangeStream,
   checkUrls,
 } from './validation/arguments.ts';
+import {
+  checkNewName,
+  checkPasswordChange,
+  checkPermission,
+  checkUserAdd,
+} from './validation/auth-requests.ts';
 import {
   checkDeleteRange,
   checkPut,
@@ -47,6 +54,7 @@ const write = { category: 'write', barrier: 'if-denied' } as const;
 const userWrite = { permission: anyUser, category: 'write' } as const;
 const userRead = { permission: anyUser, category: 'read' } as const;
 const dataRead = { category: 'read', readsData: true } as const;
+const authRead = { category: 'read', barrier: 'always' } as const;
 const probe = { permission: 'public', category: 'read', barrier: 'never', isProbe: true } as const;
 
 const rangeRead: Columns<RangeRequest> = {
@@ -56,6 +64,7 @@ const rangeRead: Columns<RangeRequest> = {
   subject: subjects.range,
 };
 
+/** The writes of a lock or an election are authorized one by one, when they are proposed. */
 const electionRead: Columns<LeaderRequest> = {
   ...dataRead,
   permission: (auth, who, { name }) => {
@@ -68,7 +77,13 @@ const electionRead: Columns<LeaderRequest> = {
 function txnBarrier(request: TxnRequest): Barrier {
   if (isReadOnlyTxn(request)) return isSerializableTxn(request) ? 'never' : 'always';
   // The handler checks revisions against the current store before it proposes.
-  return readsRevision(request) ? 'always' : 'if-denied';
+  if (readsRevision(request)) return 'always';
+  // At cluster version 3.4, apply does not check nested txns.
+  return request.success.some(isNested) || request.failure.some(isNested) ? 'with-auth' : 'if-denied';
+}
+
+function isNested({ requestTxn }: RequestOp): boolean {
+  return requestTxn !== undefined;
 }
 
 export const methods = {
@@ -183,18 +198,26 @@ export const methods = {
   Auth: {
     AuthEnable: row(Auth.AuthEnable, admin),
     AuthDisable: row(Auth.AuthDisable, admin),
-    AuthStatus: row(Auth.AuthStatus, { permission: 'public', category: 'read' }),
+    AuthStatus: row(Auth.AuthStatus, { ...authRead, permission: 'public' }),
     Authenticate: row(Auth.Authenticate, {
       permission: 'public',
       category: 'admin',
       barrier: 'never',
       subject: subjects.user,
     }),
-    UserAdd: row(Auth.UserAdd, { ...admin, subject: subjects.user }),
+    UserAdd: row(Auth.UserAdd, { ...admin, validate: checkUserAdd, subject: subjects.user }),
     UserDelete: row(Auth.UserDelete, { ...admin, subject: subjects.user }),
-    UserChangePassword: row(Auth.UserChangePassword, { ...admin, subject: subjects.user }),
-    UserGet: row(Auth.UserGet, { ...userRead, subject: subjects.user }),
-    UserList: row(Auth.UserList, { permission: root, category: 'read' }),
+    UserChangePassword: row(Auth.UserChangePassword, {
+      ...admin,
+      validate: checkPasswordChange,
+      subject: subjects.user,
+    }),
+    UserGet: row(Auth.UserGet, {
+      ...authRead,
+      permission: (auth, who, { name }) => auth.checkUserGet(who, name),
+      subject: subjects.user,
+    }),
+    UserList: row(Auth.UserList, { ...authRead, permission: root }),
     UserGrantRole: row(Auth.UserGrantRole, {
       ...admin,
       subject: ({ user, role }) => ({ target: { user, role } }),
@@ -203,10 +226,18 @@ export const methods = {
       ...admin,
       subject: ({ name, role }) => ({ target: { user: name, role } }),
     }),
-    RoleAdd: row(Auth.RoleAdd, { ...admin, subject: ({ name }) => ({ target: { role: name } }) }),
+    RoleAdd: row(Auth.RoleAdd, {
+      ...admin,
+      validate: checkNewName,
+      subject: ({ name }) => ({ target: { role: name } }),
+    }),
     RoleDelete: row(Auth.RoleDelete, { ...admin, subject: subjects.role }),
-    RoleGet: row(Auth.RoleGet, { ...userRead, subject: subjects.role }),
-    RoleList: row(Auth.RoleList, { permission: root, category: 'read' }),
+    RoleGet: row(Auth.RoleGet, {
+      ...authRead,
+      permission: (auth, who, { role }) => auth.checkRoleGet(who, role),
+      subject: subjects.role,
+    }),
+    RoleList: row(Auth.RoleList, { ...authRead, permission: root }),
     RoleGrantPermission: row(Auth.RoleGrantPermission, {
       ...admin,
       validate: checkPermission,
@@ -218,11 +249,11 @@ export const methods = {
     }),
   },
   Lock: {
-    Lock: row(Lock.Lock, { ...userWrite, readsData: true, subject: subjects.named }),
+    Lock: row(Lock.Lock, { ...electionRead, category: 'write' }),
     Unlock: row(Lock.Unlock, { ...userWrite, subject: subjects.range }),
   },
   Election: {
-    Campaign: row(Election.Campaign, { ...userWrite, readsData: true, subject: subjects.named }),
+    Campaign: row(Election.Campaign, { ...electionRead, category: 'write' }),
     Proclaim: row(Election.Proclaim, { ...userWrite, subject: subjects.leaderKey }),
     Resign: row(Election.Resign, { ...userWrite, subject: subjects.leaderKey }),
     Leader: row(Election.Leader, electionRead),

@@ -18,6 +18,14 @@ export class StreamAccess<Request> {
     this.#stream = stream;
   }
 
+  /** For a stream that was opened before this member saw auth enabled. */
+  identifyIfAnonymous(): Promise<void> | undefined {
+    const { identity, authError } = this.caller;
+    return (identity ?? authError) === undefined
+      ? this.#policy.identify(this.#stream, this.caller)
+      : undefined;
+  }
+
   /** Why the caller may not send this message according to local state, if so. */
   check(request: Request): EtcdError | undefined {
     return this.#policy.authorize(this.#method, this.caller, request);

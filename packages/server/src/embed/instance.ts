@@ -161,6 +161,7 @@ export async function startInstance(
   const v3 = registerV3(router, member, {
     clock: systemClock,
     random: systemRandom,
+    clientCertAuth: config.clientTls.clientCertAuth,
     maxTxnOps: config.maxTxnOps,
     maxRequestBytes: config.maxRequestBytes,
     watchProgressIntervalMs: config.watchProgressNotifyIntervalMs,

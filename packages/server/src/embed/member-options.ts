@@ -36,6 +36,7 @@ export function memberOptions(
     hashCompactions: config.compactHashCheck,
     quarantineWhenCorrupt: config.refillCorruptMember,
     servesV2: config.enableV2,
+    authSettings: config.auth ?? {},
     forceNewCluster: config.forceNewCluster,
     downgradeCheckMs: config.downgradeCheckMs,
     ...(config.clusterVersionLimit === '' ? {} : { clusterVersionLimit: config.clusterVersionLimit }),

@@ -12,6 +12,8 @@ export interface ApplyHooks {
   apply(entry: Entry): Steps | undefined;
   /** `apply` or a step threw. Must stop the loop or throw. */
   failed(error: unknown): void;
+  /** False while work that the next entry needs is running on another thread. `drain` does not wait for it. */
+  prepare?(entry: Entry): boolean;
   /** The store has more to write down than it may hold. */
   isStoreBehind(): boolean;
   /** Entries were applied, up to `appliedIndex`. */
@@ -84,13 +86,13 @@ export class ApplyLoop {
 
   #slice(budgetMs: number): void {
     if (Number.isFinite(budgetMs) && this.#hooks.isStoreBehind()) {
-      this.#scheduled = true;
-      this.#clock.setTimer(STORE_POLL_MS, this.#next);
+      this.#poll();
       return;
     }
     this.#running = true;
     const startedMs = this.#clock.nowMs();
     let applied = 0;
+    let isPreparing = false;
     let steps = 0;
     try {
       while (this.#portions.length > 0) {
@@ -98,6 +100,9 @@ export class ApplyLoop {
         while (this.#at < portion.length) {
           // Most entries take next to nothing, but any of them may take longer than a slice.
           if (steps++ > 0 && this.#clock.nowMs() - startedMs >= budgetMs) break;
+          isPreparing =
+            Number.isFinite(budgetMs) && this.#hooks.prepare?.(portion[this.#at] as Entry) === false;
+          if (isPreparing) break;
           const isApplied = this.#step(portion[this.#at] as Entry);
           if (this.#stopped) return;
           if (!isApplied) continue;
@@ -114,7 +119,8 @@ export class ApplyLoop {
       if (this.#stopped) this.#steps?.return();
     }
     if (applied > 0) this.#hooks.progressed(applied, this.#clock.nowMs() - startedMs);
-    if (this.#portions.length > 0) this.#schedule();
+    if (isPreparing) this.#poll();
+    else if (this.#portions.length > 0) this.#schedule();
   }
 
   /** @returns whether the entry is now applied */
@@ -132,6 +138,11 @@ export class ApplyLoop {
     this.#appliedIndex = entry.index;
     this.#appliedTerm = entry.term;
     return true;
+  }
+
+  #poll(): void {
+    this.#scheduled = true;
+    this.#clock.setTimer(STORE_POLL_MS, this.#next);
   }
 
   #schedule(): void {

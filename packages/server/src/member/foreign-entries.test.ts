@@ -99,7 +99,7 @@ test('under a NOSPACE alarm nested puts are applied where an etcd let them in, a
   await trio.stop();
 });
 
-test('questions about users are no changes, and change requests of peers do not get into the log', async () => {
+test('auth entries of peers are applied, and only changes advance the auth revision', async () => {
   const trio = new Trio();
   await trio.start();
   const committed = (): number | undefined => trio.leaders()[0]?.committedIndex();
@@ -108,7 +108,8 @@ test('questions about users are no changes, and change requests of peers do not 
   await proposeElsewhere(trio, { authDisable: AuthDisableRequest.create() });
   assert.equal(committed(), before + 2);
   await proposeElsewhere(trio, { authUserAdd: AuthUserAddRequest.create({ name: 'ann' }) });
-  assert.equal(committed(), before + 2);
+  for (const { auth } of trio.members)
+    assert.deepEqual([auth.store.userNames(), auth.revision], [['ann'], 2]);
   await proposeElsewhere(trio, { txn: TxnRequest.create({ success: [putOf('a')] }) });
   assert.deepEqual(keys(trio), [1, 1, 1]);
   await trio.stop();

@@ -1,5 +1,6 @@
 // What a member proposes by itself: its own attributes, expiry of v2 keys and of leases, lease checkpoints, and, through
 // the version monitor, the cluster version.
+
 import { type Clock, type EtcdError, hex64 } from '@quorate/base';
 import {
   Attributes,
@@ -10,6 +11,7 @@ import {
   V2Request,
 } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
+import type { Requester } from '../contracts/member-api.ts';
 import type { LeaseCheckpointRecord, Lessor } from '../lease/lessor.ts';
 import { attributesPath } from '../membership/cluster.ts';
 import { encodeAttributes } from '../membership/cluster-member.ts';
@@ -28,6 +30,8 @@ export interface HousekeepingOptions extends VersionMonitorOptions {
   readonly clock: Clock;
   readonly v2: V2Store;
   readonly clientURLs: readonly string[];
+  /** The entry header that lets the member revoke any lease. */
+  readonly asRoot: () => Requester | undefined;
   readonly onPublished: () => void;
 }
 
@@ -92,7 +96,7 @@ export class Housekeeping {
         for (const id of ids) {
           const request = LeaseRevokeRequest.create({ ID: id });
           submit(
-            { kind: 'leaseRevoke', request, raw: undefined, requester: undefined },
+            { kind: 'leaseRevoke', request, raw: undefined, requester: this.#options.asRoot() },
             () => {
               counters.leasesExpired++;
             },

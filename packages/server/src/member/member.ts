@@ -6,6 +6,7 @@ import type { V2Store } from '@quorate/v2store';
 import { alarmName } from '../apply/applier.ts';
 import { runRange, toEtcdError } from '../apply/range.ts';
 import { checkWriteTxn, runReadTxn } from '../apply/txn.ts';
+import type { AccessControl } from '../auth/access-control.ts';
 import type {
   FollowerStats,
   LeaseApi,
@@ -33,6 +34,7 @@ export class Member implements MemberApi {
   readonly kv: MvccStore;
   readonly backend: Backend;
   readonly v2: V2Store;
+  readonly auth: AccessControl;
   readonly lease: LeaseApi;
   readonly membership: MembershipApi;
   readonly counters: MemberCounters;
@@ -52,6 +54,7 @@ export class Member implements MemberApi {
     this.clusterId = cluster.clusterId;
     this.kv = parts.kv;
     this.backend = parts.backend;
+    this.auth = parts.auth;
     this.v2 = parts.v2;
     this.membership = cluster;
     this.lease = replica.lease;

@@ -2,6 +2,7 @@
 import type { Clock, Disk, FatalError, Random } from '@quorate/base';
 import type { Backend, BackendOptions, IndexBuilder, StorePosition } from '@quorate/storage';
 import type { AuthApplier } from '../apply/applier.ts';
+import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
 import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
@@ -81,6 +82,8 @@ export interface MemberOptions {
   readonly createTransport?: (receiver: PeerReceiver, cluster: TransportCluster) => PeerTransport;
   /** Questions to a running cluster, for joining it; without it, nobody is asked. */
   readonly inquirer?: ClusterInquirer;
+  readonly authSettings?: AuthSettings;
+  /** Replaces the built-in handling of auth entries and the permission check at apply. */
   readonly auth?: AuthApplier;
   /** Serve no reads while the alarm CORRUPT names this member. Default false, as in etcd. */
   readonly quarantineWhenCorrupt?: boolean;

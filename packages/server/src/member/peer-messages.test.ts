@@ -24,7 +24,7 @@ test('requests and membership changes as members make them are taken', () => {
     change({}),
     change({ type: ConfChangeType.ConfChangeRemoveNode, context: Buffer.alloc(0) }),
   ]) {
-    assert.equal(isApplicable(good, { canApply: () => true }), true);
+    assert.equal(isApplicable(good), true);
   }
 });
 
@@ -41,8 +41,6 @@ test('what would end every member when it is applied is refused', () => {
     change({ nodeID: 0n }),
     change({ type: 9 }),
   ]) {
-    assert.equal(isApplicable(bad, { canApply: () => true }), false, Buffer.from(bad.data).toString('hex'));
+    assert.equal(isApplicable(bad), false, Buffer.from(bad.data).toString('hex'));
   }
-  const put = InternalRaftRequest.create({ put: PutRequest.create({ key: Buffer.from('k') }) });
-  assert.equal(isApplicable(entry(InternalRaftRequest.encode(put)), { canApply: () => false }), false);
 });

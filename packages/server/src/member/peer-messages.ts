@@ -12,7 +12,6 @@ import {
   MessageType,
   type RawNode,
 } from '@quorate/raft';
-import type { Applier } from '../apply/applier.ts';
 import { decodeEntry } from '../apply/entry-decode.ts';
 import { toLogOp } from '../apply/internal-op.ts';
 import type { Logger } from '../contracts/logger.ts';
@@ -24,7 +23,6 @@ export interface PeerMessagesOptions {
   readonly node: RawNode;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly applier: Pick<Applier, 'canApply'>;
   /** Whether all members can live with requests on keys of API 2. */
   readonly takesV2: () => boolean;
 }
@@ -40,12 +38,11 @@ export class PeerMessages {
 
   /** Hands a message to raft. */
   step(message: Message): void {
-    const { node, applier, takesV2 } = this.#options;
+    const { node, takesV2 } = this.#options;
     const isAcceptable =
       isFromPeer(message, node.id) &&
       (message.type !== MessageType.MsgProp ||
-        (message.entries.every((entry) => isApplicable(entry, applier)) &&
-          (takesV2() || !message.entries.some(holdsKeyRequest))));
+        (message.entries.every(isApplicable) && (takesV2() || !message.entries.some(holdsKeyRequest))));
     const refusal = isAcceptable ? node.step(message) : INVALID_MESSAGE;
     if (refusal === INVALID_MESSAGE || refusal === LOCAL_MESSAGE) this.#report(message);
   }
@@ -71,15 +68,16 @@ const V2_WRITES: readonly string[] = ['PUT', 'POST', 'DELETE', 'QGET', 'SYNC'];
  * Whether members know what to do with an entry that another one asks to be put into the log. One that they do not know
  * would end all of them, and again after each start.
  */
-export function isApplicable(entry: Entry, applier: Pick<Applier, 'canApply'>): boolean {
+export function isApplicable(entry: Entry): boolean {
   try {
     if (entry.type === EntryType.EntryConfChange) return isMembershipChange(ConfChange.decode(entry.data));
     if (entry.type !== EntryType.EntryNormal) return false;
     if (entry.data.length === 0) return true;
     const { v2, v3 } = decodeEntry(entry.data, entry.index);
     if (v2 !== undefined) return V2_WRITES.includes(v2.method);
-    const op = v3 === undefined ? undefined : toLogOp(v3, entry.index);
-    return op === undefined || applier.canApply(op);
+    // Throws for a request that this version does not know.
+    if (v3 !== undefined) toLogOp(v3, entry.index);
+    return true;
   } catch (error) {
     if (error instanceof FatalError || error instanceof DecodeError || error instanceof SyntaxError)
       return false;

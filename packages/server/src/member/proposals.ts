@@ -30,7 +30,6 @@ export interface ProposalsOptions {
   readonly quota: Quota;
   readonly alarms: Alarms;
   readonly changes: MembershipChanges;
-  readonly hasAuth: boolean;
   readonly maxRequestBytes: number;
   readonly timeoutMs: number;
   readonly hooks: ProposalHooks;
@@ -278,10 +277,6 @@ export class Proposals {
     proposal: Proposal,
   ): Uint8Array | undefined {
     const logOp = this.#toLogOp(op);
-    if (logOp === undefined) {
-      this.#fail(proposal, errors.notCapable);
-      return undefined;
-    }
     if (!proposal.isInternal && !this.#hasSpace(logOp)) {
       // Refused before it costs space in the log.
       this.#hooks.failed();
@@ -303,8 +298,8 @@ export class Proposals {
     return quota.fits(cost);
   }
 
-  /** The form in which an op goes into the log; undefined without an auth store for one that needs it. */
-  #toLogOp(op: Exclude<RaftOp | InternalOp, MembershipOp | { kind: 'v2' }>): LogOp | undefined {
+  /** The form in which an op goes into the log. */
+  #toLogOp(op: Exclude<RaftOp | InternalOp, MembershipOp | { kind: 'v2' }>): LogOp {
     switch (op.kind) {
       case 'leaseGrant': {
         const { random, lessor } = this.#options;
@@ -326,7 +321,7 @@ export class Proposals {
         return { kind: 'downgradeInfo', request, raw: undefined, requester: op.requester };
       }
       default:
-        return op.kind.startsWith('auth') && !this.#options.hasAuth ? undefined : op;
+        return op;
     }
   }
 

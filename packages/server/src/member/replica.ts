@@ -110,7 +110,7 @@ export class Replica {
   }
 
   #createProposals(parts: MemberParts): Proposals {
-    const { clock, random, node, lessor, quota, alarms, hasAuth, cluster, settings } = parts;
+    const { clock, random, node, lessor, quota, alarms, cluster, settings } = parts;
     const { leadership } = this;
     return new Proposals({
       clock,
@@ -119,7 +119,6 @@ export class Replica {
       lessor,
       quota,
       alarms,
-      hasAuth,
       memberId: cluster.localId,
       changes: new MembershipChanges({
         cluster,
@@ -160,6 +159,8 @@ export class Replica {
       {
         apply: (entry) => this.#apply(entry),
         failed: (error) => this.#applyFailed(error),
+        prepare: ({ data, index }) =>
+          index <= this.#parts.kv.consistentIndex || this.#parts.entryPasswords.prepare(data, index),
         isStoreBehind: () => backend.pendingBytes > MAX_UNCOMMITTED_BYTES,
         progressed: (entries, durationMs) => this.#progressed(entries, durationMs),
       },
@@ -362,6 +363,7 @@ export class Replica {
   #createHousekeeping({ lessor, clock, v2, logger, cluster, settings }: MemberParts): Housekeeping {
     const { counters, leadership, requests } = this;
     return new Housekeeping({
+      asRoot: () => this.#parts.auth.asRoot(),
       lessor,
       clock,
       v2,

@@ -2,7 +2,13 @@
 import { type Clock, EtcdError, errors } from '@quorate/base';
 import type { MvccStore } from '@quorate/storage';
 import type { InternalOp } from '../apply/internal-op.ts';
-import type { ApplyResult, RaftOp, ReadSink, ResultSink } from '../contracts/member-api.ts';
+import type {
+  ApplyResult,
+  MemberPromoteChange,
+  RaftOp,
+  ReadSink,
+  ResultSink,
+} from '../contracts/member-api.ts';
 import type { PeerTransport } from '../contracts/transport.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import type { Leadership } from './leadership.ts';
@@ -48,7 +54,7 @@ export class Requests {
 
   /** A client's write. */
   propose(op: RaftOp, sink: ResultSink): void {
-    if (op.kind === 'memberPromote' && this.#forwardPromotion(op.request.id, sink)) return;
+    if (op.kind === 'memberPromote' && this.#forwardPromotion(op.request, sink)) return;
     if (op.kind === 'memberUpdate') this.#proposeUpToDate(op, sink);
     else this.#propose(op, sink);
   }
@@ -124,13 +130,13 @@ export class Requests {
   }
 
   /** Only the leader knows how far a learner is: the request goes there. False when there is nobody to ask. */
-  #forwardPromotion(id: bigint, sink: ResultSink): boolean {
+  #forwardPromotion({ id, token }: MemberPromoteChange, sink: ResultSink): boolean {
     const { leadership, transport, cluster, kv } = this.#options;
     const { leaderId } = leadership;
     if (!this.#lifecycle.isRunning || leadership.isLocal || leaderId === 0n || transport === undefined) {
       return false;
     }
-    transport.promoteMember(leaderId, id).then(
+    transport.promoteMember(leaderId, id, token).then(
       () => {
         // What the leader has applied is applied here once a read of now is answered.
         this.readBarrier({

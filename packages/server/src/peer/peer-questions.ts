@@ -1,5 +1,5 @@
 // What a follower asks the leader on behalf of its clients: leases live on the leader, promotions are decided there.
-import { EtcdError, errors } from '@quorate/base';
+import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import {
   LeaseInternalRequest,
   LeaseInternalResponse,
@@ -11,6 +11,12 @@ import { LEASES_INTERNAL_PATH, LEASES_PATH, PROMOTE_PATH } from './headers.ts';
 import type { PeerAnswer, PeerHttpClient, PeerRequest } from './http-client.ts';
 import { MAX_LEASE_ANSWER_BYTES, STREAM_TIMEOUT_MS } from './limits.ts';
 import type { UrlPicker } from './url-picker.ts';
+
+/** etcd 3.4 ignores a forwarded token, and a certificate cannot be forwarded. */
+const promotionNotAuthorized = new EtcdError(
+  GrpcCode.FailedPrecondition,
+  'etcdserver: the leader did not accept the forwarded credentials; send MemberPromote to the leader',
+);
 
 const PROTOBUF = { 'Content-Type': 'application/protobuf' };
 
@@ -80,10 +86,16 @@ export async function leaseTimeToLive(
 const PROMOTION_ERRORS: readonly EtcdError[] = [errors.learnerNotReady, errors.memberNotLearner];
 
 /** @throws EtcdError as the leader decided, or Error when it could not be asked */
-export async function promoteMember(client: PeerHttpClient, picker: UrlPicker, id: bigint): Promise<void> {
+export async function promoteMember(
+  client: PeerHttpClient,
+  picker: UrlPicker,
+  id: bigint,
+  token?: string,
+): Promise<void> {
   const answer = await askAny(client, picker, {
     method: 'POST',
     path: `${PROMOTE_PATH}${id}`,
+    headers: token === undefined ? {} : { Authorization: token },
     body: new Uint8Array(0),
   });
   switch (answer.status) {
@@ -101,6 +113,7 @@ export async function promoteMember(client: PeerHttpClient, picker: UrlPicker, i
       throw known ?? new Error(`member promote: unknown error(${text})`);
     }
     default:
+      if (textOf(answer).startsWith('auth: ')) throw promotionNotAuthorized;
       throw new Error(`member promote: unknown error(${textOf(answer)})`);
   }
 }

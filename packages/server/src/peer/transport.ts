@@ -139,8 +139,8 @@ export class EtcdTransport implements PeerTransport {
     return leaseTimeToLive(this.#options.client, this.#pickerOf(leader), leaseId, withKeys);
   }
 
-  promoteMember(leader: bigint, id: bigint): Promise<void> {
-    return promoteMember(this.#options.client, this.#pickerOf(leader), id);
+  promoteMember(leader: bigint, id: bigint, token?: string): Promise<void> {
+    return promoteMember(this.#options.client, this.#pickerOf(leader), id, token);
   }
 
   stop(): Promise<void> {

@@ -7,7 +7,6 @@ import { LmdbBackend, readEtcdSnapshot, readPosition, Snapshotter, Wal } from '@
 import { V2Store } from '@quorate/v2store';
 import type { Logger } from '../contracts/logger.ts';
 import { type DataPaths, dataPaths } from '../datadir/data-dir.ts';
-import { AUTH_ENABLED_KEY, refuseAuthEnabled } from '../datadir/refuse-auth.ts';
 import { Cluster } from '../membership/cluster.ts';
 import {
   hasUnfinishedInstall,
@@ -99,7 +98,6 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
     'size-bytes': disk.stat(boltPath)?.size,
   });
   try {
-    refuseUnderAuthentication(boltPath, disk);
     const loaded = await stageSnapshot(boltPath, backendDir, {
       ...options,
       onProgress: (records) => logger.info('importing the database of Go etcd', { records }),
@@ -150,16 +148,6 @@ function databaseIndex(path: string, disk: Disk): number {
   const file = readEtcdSnapshot(disk, path);
   try {
     return readPosition((key) => file.get('meta', key)).index;
-  } finally {
-    file.close();
-  }
-}
-
-/** Before anything is moved: the Go etcd that has to disable it finds everything as it left it. @throws FatalError */
-function refuseUnderAuthentication(boltPath: string, disk: Disk): void {
-  const file = readEtcdSnapshot(disk, boltPath, { skipHash: true });
-  try {
-    refuseAuthEnabled(file.get('auth', AUTH_ENABLED_KEY), boltPath);
   } finally {
     file.close();
   }

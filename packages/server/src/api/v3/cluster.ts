@@ -51,8 +51,10 @@ export function registerCluster(dispatcher: Dispatcher, context: V3Context<'memb
     );
   });
   dispatcher.unary(methods.Cluster.MemberPromote, (call, request, caller) => {
+    const token = call.header('token') ?? call.header('authorization');
+    const change = { id: request.ID, token: caller.identity === undefined ? undefined : token };
     member.propose(
-      { kind: 'memberPromote', request: { id: request.ID }, raw: undefined, requester: caller.identity },
+      { kind: 'memberPromote', request: change, raw: undefined, requester: caller.identity },
       new PromotionSink(call, answerMembers, context.options.observer),
     );
   });

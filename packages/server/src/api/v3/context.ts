@@ -1,4 +1,5 @@
 import type { UnaryCall } from '@quorate/wire';
+import type { AccessControl } from '../../auth/access-control.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { Admission } from '../../dispatch/admission.ts';
 import type { AnswerMemory } from './answer-memory.ts';
@@ -13,6 +14,7 @@ import type { Slices } from './sliced.ts';
 /** One per server. `Needs` names the member's methods and properties that a service uses. */
 export interface V3Context<Needs extends keyof MemberApi = never> {
   readonly member: Pick<MemberApi, Needs>;
+  readonly auth: AccessControl;
   readonly headers: ResponseHeaders;
   readonly options: ResolvedOptions;
   readonly admission: Admission;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { services } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
-import type { KeepAliveSink, LeaseApi, MemberApi } from '../../contracts/member-api.ts';
+import type { KeepAliveSink, LeaseApi } from '../../contracts/member-api.ts';
 import { maxPendingKeepAlives } from './limits.ts';
 import { registerV3 } from './register.ts';
 import { FakeStream } from './testing/fake-calls.ts';
@@ -33,7 +33,7 @@ class Leader {
         this.#keepAlive(id, sink);
       },
     };
-    const api = Object.create(member.api, { lease: { value: lease } }) as MemberApi;
+    const api = Object.create(member.api, { lease: { value: lease } }) as typeof member.api;
     registerV3(this.router, api, testWorld);
   }
 

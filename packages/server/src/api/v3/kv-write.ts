@@ -1,5 +1,6 @@
 // KV: Put, DeleteRange, Txn, Compact. A request is decoded once, checked, and handed to the member together with the
 // bytes it came in; the answer is put together from parts.
+
 import type { TxnRequest } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../apply/range.ts';
@@ -14,6 +15,7 @@ import { methods } from '../../dispatch/methods.ts';
 import { failWith, failWithThrown } from '../../dispatch/status.ts';
 import { isReadOnlyTxn, readsRevision } from '../../dispatch/validation/request-shape.ts';
 import { answersFull } from './answer-memory.ts';
+import { proposeWrite } from './authorized-write.ts';
 import type { V3Context } from './context.ts';
 import { bytesTag, fieldPrefix, varintSize, varintTag, writeVarint } from './protobuf-bytes.ts';
 import { CallSink } from './result-sinks.ts';
@@ -38,7 +40,8 @@ export function registerKvWrites(
     else answers.reply(call, [header, fieldPrefix(prevKvField, prevKv.length), prevKv]);
   };
   dispatcher.unary(methods.KV.Put, (call, request, caller, bytes) => {
-    member.propose(
+    proposeWrite(
+      context,
       { kind: 'put', request, raw: bytes, requester: caller.identity },
       new CallSink(call, answerPut),
     );
@@ -50,7 +53,8 @@ export function registerKvWrites(
     else answers.reply(call, deleteRangeParts(headers.field(revision), deleted, prevKvs));
   };
   dispatcher.unary(methods.KV.DeleteRange, (call, request, caller, bytes) => {
-    member.propose(
+    proposeWrite(
+      context,
       { kind: 'deleteRange', request, raw: bytes, requester: caller.identity },
       new CallSink(call, answerDelete),
     );
@@ -84,7 +88,8 @@ export function registerKvWrites(
     } catch (thrown) {
       return failWithThrown(call, thrown);
     }
-    member.propose(
+    proposeWrite(
+      context,
       { kind: 'txn', request, raw: bytes, requester: caller.identity },
       new CallSink(call, answerTxn),
     );

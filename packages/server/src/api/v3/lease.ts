@@ -1,5 +1,6 @@
 // The Lease service. Grants and revocations go through the log; keepalives and remaining times are the leader's to
 // answer, which the member takes care of.
+
 import { type EtcdError, errors } from '@quorate/base';
 import {
   LeaseGrantResponse,
@@ -20,6 +21,7 @@ import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
 import { undecodable } from '../../dispatch/status.ts';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
+import { proposeWrite } from './authorized-write.ts';
 import { replyWith, type V3Context } from './context.ts';
 import { maxPendingKeepAlives } from './limits.ts';
 import { CallSink } from './result-sinks.ts';
@@ -45,7 +47,8 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
     call.reply(context.headers.field(result.revision));
   };
   dispatcher.unary(methods.Lease.LeaseRevoke, (call, request, caller, bytes) => {
-    member.propose(
+    proposeWrite(
+      context,
       { kind: 'leaseRevoke', request, raw: bytes, requester: caller.identity },
       new CallSink(call, answerRevoke),
     );

@@ -1,5 +1,7 @@
 // Puts the whole v3 API on a router.
+
 import type { GrpcRouter } from '@quorate/wire';
+import type { AccessControl } from '../../auth/access-control.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { AnswerMemory } from './answer-memory.ts';
@@ -25,6 +27,8 @@ import { Slices } from './sliced.ts';
 import { registerSnapshot } from './snapshot.ts';
 import { registerWatch } from './watch.ts';
 
+export type V3Member = MemberApi & { readonly auth: AccessControl };
+
 /** The running v3 API. */
 export interface V3Server {
   /** What all large answers hold, also those that the JSON gateway passes on. */
@@ -37,13 +41,18 @@ export interface V3Server {
  * Registers KV, Watch, Lease, Cluster, Maintenance, Auth, Lock, Election and grpc.health.v1.Health on `router`.
  * @throws Error when one of the paths is taken
  */
-export function registerV3(router: GrpcRouter, member: MemberApi, options: V3Options): V3Server {
+export function registerV3(router: GrpcRouter, member: V3Member, options: V3Options): V3Server {
   const resolved = resolveOptions(options);
   const answers = new AnswerMemory(resolved.maxAnswersBytes);
   const slices = new Slices(resolved.clock);
-  const dispatcher = new Dispatcher(router, member, { ...options, ...resolved });
+  const dispatcher = new Dispatcher(router, member, {
+    ...options,
+    ...resolved,
+    auth: options.auth ?? member.auth,
+  });
   const context: V3Context<keyof MemberApi> = {
     member,
+    auth: member.auth,
     headers: new ResponseHeaders(member),
     options: resolved,
     admission: dispatcher.admission,

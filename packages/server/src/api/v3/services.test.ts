@@ -1,14 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { API_LEVEL, AssertionError, GrpcCode } from '@quorate/base';
-import {
-  AlarmAction,
-  LeaderKey,
-  type LeaderRequest,
-  type LeaderResponse,
-  Permission,
-  services,
-} from '@quorate/proto';
+import { AlarmAction, LeaderKey, type LeaderRequest, type LeaderResponse, services } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
 import { type LogFields, silentLogger } from '../../contracts/logger.ts';
 import { failureOf } from './mvcc-errors.ts';
@@ -141,22 +134,16 @@ test('cluster: members without revision in the header, URLs checked', async () =
   }
 });
 
-test('auth off: what that settles is answered, the rest is unimplemented', async () => {
+test('auth is off at first, and a grant needs a permission', async () => {
   const status = await call(router, Auth.AuthStatus, {});
   assert.deepEqual([status.enabled, status.authRevision], [false, 1]);
   assert.deepEqual(await failure(router, Auth.Authenticate, { name: 'u', password: 'p' }), {
     code: GrpcCode.FailedPrecondition,
     message: 'etcdserver: authentication is not enabled',
   });
-  assert.equal((await failure(router, Auth.UserAdd, { name: 'u' })).code, GrpcCode.Unimplemented);
   assert.equal(
     (await failure(router, Auth.RoleGrantPermission, { name: 'r' })).code,
     GrpcCode.InvalidArgument,
-  );
-  const perm = Permission.create({ key: bytes('a') });
-  assert.equal(
-    (await failure(router, Auth.RoleGrantPermission, { name: 'r', perm })).code,
-    GrpcCode.Unimplemented,
   );
 });
 

@@ -1,5 +1,6 @@
 // What Lock and Election do to the store on behalf of a caller, as steps that can be awaited and called off. These
 // services are rare and long-lived, so promises are fine here.
+
 import { assert, EtcdError, errors, prefixRangeEnd, utf8Bytes } from '@quorate/base';
 import {
   Compare,
@@ -19,10 +20,11 @@ import {
 } from '@quorate/proto';
 import { EventType, type WatchEvent, type Watcher } from '@quorate/storage';
 import { answerTooLarge } from '../../apply/range.ts';
-import type { ApplyResult, RaftOp, ResultSink, TxnResult } from '../../contracts/member-api.ts';
+import type { ApplyResult, ResultSink, TxnResult } from '../../contracts/member-api.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import { checkDeleteRange, checkTxnShape } from '../../dispatch/validation/request-shape.ts';
 import { checkOverlaps } from '../../dispatch/validation/txn-overlap.ts';
+import { authorizeWrite, proposeWrite, type UserWrite } from './authorized-write.ts';
 import type { V3Context } from './context.ts';
 import { defaultSessionTtlSeconds, takeBackRetryMs } from './limits.ts';
 import { refusalOf } from './mvcc-errors.ts';
@@ -81,7 +83,7 @@ export class Session {
   async lease(id: bigint): Promise<bigint> {
     if (id !== 0n) return id;
     const request = LeaseGrantRequest.create({ TTL: defaultSessionTtlSeconds });
-    const op: RaftOp = { kind: 'leaseGrant', request, raw: undefined, requester: this.#caller.identity };
+    const op: UserWrite = { kind: 'leaseGrant', request, raw: undefined, requester: this.#caller.identity };
     const result = await this.#proposeWhileWanted(op);
     assert(result.kind === 'leaseGrant', 'a grant answers with a grant');
     return result.id;
@@ -94,7 +96,7 @@ export class Session {
   async txn(request: TxnRequest, options?: { readonly whileWanted: true }): Promise<TxnOutcome> {
     const failure = checkTxnShape(request, this.#context.options.maxTxnOps) ?? checkOverlaps(request);
     if (failure !== undefined) throw failure;
-    const op: RaftOp = { kind: 'txn', request, raw: undefined, requester: this.#caller.identity };
+    const op: UserWrite = { kind: 'txn', request, raw: undefined, requester: this.#caller.identity };
     const result = await (options?.whileWanted ? this.#proposeWhileWanted(op) : this.#propose(op));
     const { revision, succeeded, responses } = result as TxnResult;
     if (responses === undefined) throw answerTooLarge;
@@ -128,7 +130,8 @@ export class Session {
     const attempt = (): void => {
       if (member.isStopping()) return;
       member.propose(
-        { kind: 'txn', request, raw: undefined, requester: this.#caller.identity },
+        // As root: a caller that lost its permission must not keep blocking the others.
+        { kind: 'txn', request, raw: undefined, requester: this.#context.auth.asRoot() },
         {
           cancelled: false,
           done: () => {},
@@ -142,6 +145,8 @@ export class Session {
   /** A linearizable read. @throws EtcdError */
   async read(request: RangeRequest): Promise<ReadOutcome> {
     await this.#barrier();
+    const denial = this.#denial(request.key, request.rangeEnd);
+    if (denial !== undefined) throw denial;
     try {
       const { revision, kvs } = this.#context.member.range(request);
       return { revision, kvs: kvs.map((kv) => KeyValue.decode(kv)) };
@@ -171,7 +176,7 @@ export class Session {
   /**
    * Waits for the first event at or after `revision` that `accepts` it. `rangeEnd` undefined: one key. When the
    * revision has been compacted meanwhile, undefined comes back: look again.
-   * @throws EtcdError when the call is cancelled, or the member stops
+   * @throws EtcdError when the call is cancelled, its permission is revoked, or the member stops
    */
   waitForEvent(
     key: Uint8Array,
@@ -183,12 +188,20 @@ export class Session {
     const { watchHub } = member.kv;
     const cancellation = this.#cancellation;
     return new Promise((resolve, reject) => {
-      if (cancellation.cancelled) {
-        reject(errors.requestCanceled);
+      const failure = cancellation.cancelled ? errors.requestCanceled : this.#denial(key, rangeEnd);
+      if (failure !== undefined) {
+        reject(failure);
         return;
       }
       let watcher: Watcher | undefined;
+      const unsubscribe = this.#context.auth.onChange(() => {
+        const denial = this.#denial(key, rangeEnd);
+        if (denial === undefined) return;
+        leave();
+        reject(denial);
+      });
       const leave = (): void => {
+        unsubscribe();
         cancellation.onCancelled = undefined;
         waits.delete(stop);
         if (watcher !== undefined) watchHub.cancel(watcher);
@@ -215,6 +228,7 @@ export class Session {
             return true;
           },
           compacted: () => {
+            unsubscribe();
             cancellation.onCancelled = undefined;
             waits.delete(stop);
             resolve(undefined);
@@ -229,6 +243,16 @@ export class Session {
     });
   }
 
+  #denial(key: Uint8Array, rangeEnd: Uint8Array = noBytes): EtcdError | undefined {
+    return this.#context.auth.checkOpenWatch(this.#caller.identity, key, rangeEnd);
+  }
+
+  #submit(op: UserWrite, sink: ResultSink): void {
+    const denial = authorizeWrite(this.#context.auth, op);
+    if (denial === undefined) proposeWrite(this.#context, op, sink);
+    else sink.failed(denial);
+  }
+
   #barrier(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#context.member.readBarrier({ cancelled: false, ready: resolve, failed: reject });
@@ -236,17 +260,17 @@ export class Session {
   }
 
   /** Proposes what is to be made even if nobody waits for it any more. */
-  #propose(op: RaftOp): Promise<ApplyResult> {
+  #propose(op: UserWrite): Promise<ApplyResult> {
     return new Promise((resolve, reject) => {
-      this.#context.member.propose(op, { cancelled: false, done: resolve, failed: reject });
+      this.#submit(op, { cancelled: false, done: resolve, failed: reject });
     });
   }
 
   /** Proposes what is of use to the caller only; once it is in the log the answer is waited for, for it may need undoing. */
-  #proposeWhileWanted(op: RaftOp): Promise<ApplyResult> {
+  #proposeWhileWanted(op: UserWrite): Promise<ApplyResult> {
     return new Promise((resolve, reject) => {
       if (this.cancelled) reject(errors.requestCanceled);
-      else this.#context.member.propose(op, new WantedSink(this.#cancellation, resolve, reject));
+      else this.#submit(op, new WantedSink(this.#cancellation, resolve, reject));
     });
   }
 }

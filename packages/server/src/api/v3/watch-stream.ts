@@ -2,6 +2,7 @@
 //
 // A blocked stream (its client reads too slowly) takes at most one more batch per watcher, by reference to the shared
 // events, and tells the hub to pause those watchers; what follows is read from history once the stream has drained.
+
 import { type EtcdError, errors, type Timer } from '@quorate/base';
 import { FilterType, type WatchCreateRequest, WatchRequest } from '@quorate/proto';
 import { MvccError, MvccErrorKind, type WatchEvent, type Watcher, type WatchSink } from '@quorate/storage';
@@ -14,26 +15,9 @@ import { type EventsPartCache, eventFieldSize, layOutEvents, takeAtLeast } from 
 import { maxWatchersPerStream, progressRetryMs, requestOverheadBytes } from './limits.ts';
 import { emptyWatchRangeText, refusalOf } from './mvcc-errors.ts';
 import { RepeatedMessage } from './repeated-message.ts';
-import { controlBody, noWatchId, watchIdField } from './watch-response.ts';
-
-/** What the stream knows about one of its watchers. */
-class StreamWatcher {
-  readonly id: number;
-  /** The encoded `watch_id` field. */
-  readonly idField: Uint8Array;
-  readonly fragment: boolean;
-  readonly progressNotify: boolean;
-  /** Nothing was sent since the last progress interval, so a notification is due at the next. */
-  progressDue = true;
-  watcher: Watcher | undefined;
-
-  constructor(id: number, request: WatchCreateRequest) {
-    this.id = id;
-    this.idField = watchIdField(id);
-    this.fragment = request.fragment;
-    this.progressNotify = request.progressNotify;
-  }
-}
+import { StreamWatcher } from './stream-watcher.ts';
+import { WatchAccess } from './watch-access.ts';
+import { controlBody, noWatchId } from './watch-response.ts';
 
 /** A batch that waits for the stream to drain. */
 interface HeldBatch {
@@ -59,7 +43,7 @@ const firstKey = Uint8Array.of(0);
 export class WatchStream implements WatchSink, LeaderBound {
   readonly #context: V3Context<'kv'>;
   readonly #stream: ServerStream;
-  readonly #access: StreamAccess<WatchRequest>;
+  readonly #access: WatchAccess;
   readonly #parts: EventsPartCache;
   readonly #unbind: (() => void) | undefined;
   readonly #onClosed: () => void;
@@ -78,7 +62,7 @@ export class WatchStream implements WatchSink, LeaderBound {
   #progressRetry: Timer | undefined;
 
   constructor(
-    context: V3Context<'kv'>,
+    context: V3Context<'kv' | 'readBarrier'>,
     stream: ServerStream,
     access: StreamAccess<WatchRequest>,
     parts: EventsPartCache,
@@ -86,7 +70,13 @@ export class WatchStream implements WatchSink, LeaderBound {
   ) {
     this.#context = context;
     this.#stream = stream;
-    this.#access = access;
+    this.#access = new WatchAccess(context, stream, access, {
+      open: () => this.#watchers.values(),
+      create: (request) => this.#create(request),
+      refuse: (reason) => this.#refuse(reason),
+      cancel: (id, reason) => this.#cancel(id, reason),
+      resume: () => this.#resume(),
+    });
     this.#parts = parts;
     this.#onClosed = onClosed;
     stream.onMessage = (bytes) => this.#receive(bytes);
@@ -135,12 +125,8 @@ export class WatchStream implements WatchSink, LeaderBound {
       this.abort(undecodable(thrown, 'stream'));
       return;
     }
-    if (request.createRequest !== undefined) {
-      const denial = this.#access.check(request);
-      this.#access.record(request, denial);
-      if (denial === undefined) this.#create(request.createRequest);
-      else this.#refuse(denial.message);
-    } else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
+    if (request.createRequest !== undefined) this.#access.create(request, request.createRequest);
+    else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) this.#answerProgress();
     // A request without any of them is ignored, as etcd does.
   }
@@ -203,12 +189,12 @@ export class WatchStream implements WatchSink, LeaderBound {
     return this.#nextId++;
   }
 
-  #cancel(id: number): void {
+  #cancel(id: number, cancelReason = ''): void {
     const state = this.#watchers.get(id);
     if (state === undefined) return; // ignored, as etcd does
     this.#context.member.kv.watchHub.cancel(state.watcher as Watcher);
     this.#forget(state);
-    this.#send(this.#context.headers.now(), controlBody({ watchId: id, canceled: true }));
+    this.#send(this.#context.headers.now(), controlBody({ watchId: id, canceled: true, cancelReason }));
   }
 
   #forget(state: StreamWatcher): void {
@@ -390,7 +376,11 @@ export class WatchStream implements WatchSink, LeaderBound {
     const paused = this.#paused;
     this.#paused = [];
     for (const watcher of paused) watchHub.resume(watcher);
-    if (!this.#blocked) this.#stream.resume();
+    this.#resume();
+  }
+
+  #resume(): void {
+    if (!this.#blocked && !this.#access.isWaiting) this.#stream.resume();
   }
 
   // ------------------------------------------------------------------------------------------------------ progress
@@ -456,6 +446,7 @@ export class WatchStream implements WatchSink, LeaderBound {
     this.#paused = [];
     this.#progressTimer?.cancel();
     this.#progressRetry?.cancel();
+    this.#access.close();
     this.#unbind?.();
     this.#context.waits.delete(this.#stop);
     this.#onClosed();

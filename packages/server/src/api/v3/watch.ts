@@ -5,7 +5,7 @@ import { EventsPartCache } from './events-part.ts';
 import { WatchStream } from './watch-stream.ts';
 
 /** Registers the Watch service. */
-export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv'>): void {
+export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 'readBarrier'>): void {
   let openStreams = 0;
   const parts = new EventsPartCache(context.options.maxAnswerBytes);
   const closed = (): void => {

@@ -1,5 +1,5 @@
 // Flags for authentication.
-import { type FlagSpec, planned, section } from '../flag-spec.ts';
+import { type FlagSpec, section } from '../flag-spec.ts';
 
 const flag = section('Auth');
 
@@ -8,7 +8,6 @@ export const authFlags: readonly FlagSpec[] = [
     'auth-token',
     'simple',
     "Type of v3 authentication tokens: 'simple', or 'jwt' followed by options.",
-    planned,
   ),
   flag.int('bcrypt-cost', 10, 'bcrypt cost factor for password hashes.', { min: 0 }),
   flag.int('auth-token-ttl', 300, 'Time after which an unused simple token expires, in seconds.', { min: 0 }),

@@ -4,7 +4,6 @@ import {
   AlarmAction,
   type AlarmRequest,
   AlarmType,
-  type AuthRoleGrantPermissionRequest,
   DowngradeAction,
   type DowngradeRequest,
   type LeaseGrantRequest,
@@ -52,9 +51,4 @@ export function checkDowngrade(request: DowngradeRequest): EtcdError | undefined
   if (request.action >= DowngradeAction.VALIDATE && request.action <= DowngradeAction.CANCEL)
     return undefined;
   return new EtcdError(GrpcCode.InvalidArgument, `etcdserver: unknown downgrade action ${request.action}`);
-}
-
-/** A grant without a permission makes a Go member crash. */
-export function checkPermission(request: AuthRoleGrantPermissionRequest): EtcdError | undefined {
-  return request.perm === undefined ? errors.permissionNotGiven : undefined;
 }

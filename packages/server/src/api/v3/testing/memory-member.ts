@@ -1,19 +1,22 @@
 // A member without log and disk for the tests of the api: what is proposed is applied in the next turn.
+
 import { EtcdError, errors, hex64, seededRandom, systemClock } from '@quorate/base';
 import type { AlarmMember } from '@quorate/proto';
 import { MemoryBackend, openMvccStore } from '@quorate/storage';
 import { runRange, toEtcdError } from '../../../apply/range.ts';
 import { checkWriteTxn, putInto, runReadTxn, runWriteTxn } from '../../../apply/txn.ts';
+import { createAuth } from '../../../bootstrap/create-auth.ts';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
+import { silentLogger } from '../../../contracts/logger.ts';
 import type {
   ApplyResult,
   KeepAliveSink,
-  MemberApi,
   RaftOp,
   ReadSink,
   ResultSink,
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
+import type { V3Member } from '../register.ts';
 
 interface TestLease {
   readonly ttl: number;
@@ -36,7 +39,7 @@ export interface MemoryMemberState {
 
 /** The member and its switches. */
 export interface MemoryMember {
-  readonly api: MemberApi;
+  readonly api: V3Member;
   readonly state: MemoryMemberState;
   stop(): Promise<void>;
 }
@@ -162,7 +165,24 @@ export async function createMemoryMember(): Promise<MemoryMember> {
     if (!sink.cancelled) sink.done(result);
   };
 
-  const api: MemberApi = {
+  const { access } = createAuth({
+    settings: {},
+    clock: systemClock,
+    random,
+    logger: silentLogger,
+    backend,
+    kv,
+    lessor: { get: () => undefined, leases: () => [] },
+    cluster: { clusterId: 1n, version: undefined },
+    log: {
+      propose: (op, sink) => api.propose(op, sink),
+      readBarrier: (sink) => api.readBarrier(sink),
+      appliedIndex: () => appliedIndex,
+    },
+    memberVersions: () => [],
+  });
+  const api: V3Member = {
+    auth: access,
     name: 'default',
     memberId,
     clusterId: 0xcdf818194e3a8c32n,

@@ -1,0 +1,28 @@
+// What a Watch stream knows about one of its watchers.
+import { latin1Key } from '@quorate/base';
+import type { WatchCreateRequest } from '@quorate/proto';
+import type { Watcher } from '@quorate/storage';
+import type { WatchedRange } from './watch-access.ts';
+import { watchIdField } from './watch-response.ts';
+
+export class StreamWatcher implements WatchedRange {
+  readonly id: number;
+  readonly key: string;
+  readonly rangeEnd: string;
+  /** The encoded `watch_id` field. */
+  readonly idField: Uint8Array;
+  readonly fragment: boolean;
+  readonly progressNotify: boolean;
+  /** Nothing was sent since the last progress interval, so a notification is due at the next. */
+  progressDue = true;
+  watcher: Watcher | undefined;
+
+  constructor(id: number, request: WatchCreateRequest) {
+    this.id = id;
+    this.key = request.key.length === 0 ? '\0' : latin1Key(request.key);
+    this.rangeEnd = latin1Key(request.rangeEnd);
+    this.idField = watchIdField(id);
+    this.fragment = request.fragment;
+    this.progressNotify = request.progressNotify;
+  }
+}
