@@ -52,7 +52,7 @@ function write(path, text) {
 }
 
 const groups = await Promise.all([
-  bundle({ etcd: compiled('server', 'etcd-main.js') }, { splitting: true }),
+  bundle({ etcd: compiled('etcd', 'main.js') }, { splitting: true }),
   bundle(
     { etcdctl: compiled('ctl', 'etcdctl-main.js'), etcdutl: compiled('ctl', 'etcdutl-main.js') },
     { splitting: true },

@@ -17,6 +17,8 @@ const mayImport = {
   server: below,
   client: ['base', 'tls', 'proto', 'wire'],
   ctl: ['client', 'tls', 'proto', 'storage', 'base', 'wire'],
+  proxy: ['base', 'proto', 'tls', 'wire', 'client'],
+  etcd: ['base', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
   console: ['client'],
   testkit: [...below, 'server', 'client'],
 };
@@ -34,7 +36,7 @@ const libraries = {
   '@node-rs/crc32': ['base', 'storage'],
   koffi: ['base', 'storage'],
   lmdb: ['storage'],
-  'prom-client': ['server'],
+  'prom-client': ['server', 'proxy'],
   ws: ['server'],
   yaml: ['server'],
 };

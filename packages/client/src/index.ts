@@ -17,7 +17,7 @@ export { Auth } from './auth.ts';
 export type { CallSettings } from './caller.ts';
 export { type ClientOptions, EtcdClient } from './client.ts';
 export { Cluster } from './cluster.ts';
-export type { Dial } from './connection.ts';
+export { Connection, type Dial } from './connection.ts';
 export { Election, NotLeaderError } from './election.ts';
 export { type Endpoint, EndpointError, parseEndpoint } from './endpoint.ts';
 export { describeError, hasCode, hasMessage, isEtcdError } from './errors.ts';

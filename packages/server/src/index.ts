@@ -1,6 +1,8 @@
 // What other packages and embedders may use of the server.
 export { createMember } from './bootstrap/create-member.ts';
+export * as commandSupport from './command-support.ts';
 export { type Command, flagsPage, loadCommand, type ServerConfig, SettingsError } from './config/index.ts';
+export type { ProxySettings } from './config/proxy-settings.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
 export type { LogFields, Logger as MemberLogger } from './contracts/logger.ts';
 export type * from './contracts/member-api.ts';

@@ -58,7 +58,7 @@ const kills: Campaign = {
   name: 'kills',
   wanted: 10_000,
   portion: KILLS,
-  programs: ['packages/server/dist/etcd-main.js', ...THREADS],
+  programs: ['packages/etcd/dist/main.js', ...THREADS],
   isOneAfterTheOther: false,
   run: async () => {
     const options = { cycles: KILLS, maxLoadMs: 150, args: ['--snapshot-count', '2000'] };

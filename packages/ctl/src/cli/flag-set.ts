@@ -16,6 +16,11 @@ export interface FlagDefinition {
   readonly usage: string;
 }
 
+/** Defines a flag that has no one-letter form. */
+export function flag(name: string, kind: FlagKind, usage: string, defaultText?: string): FlagDefinition {
+  return defaultText === undefined ? { name, kind, usage } : { name, kind, usage, defaultText };
+}
+
 /** A flag that does not exist, or a value that does not fit. */
 export class FlagError extends Error {
   override readonly name = 'FlagError';

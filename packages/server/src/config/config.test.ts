@@ -122,8 +122,7 @@ test('settings that contradict each other end with code 1 and etcd’s words', (
       ['--listen-client-urls', 'http://127.0.0.1:99999', '--advertise-client-urls', 'http://x:1'],
       'listen tcp: address 99999: invalid port',
     ],
-    [['--proxy', 'on'], '--proxy is not supported by this release'],
-    [['gateway', 'start'], "'etcd gateway' is not supported by this release"],
+    [['--experimental-enable-v2v3'], '--experimental-enable-v2v3 is not supported by this release'],
   ] as const) {
     const error = refusal([...args]);
     assert.equal(error.message, message);

@@ -17,6 +17,15 @@ export const usage = `Usage:
 
   etcd --config-file FILE
     Read the settings from a YAML or JSON file. Other flags and ETCD_* variables are then ignored.
+
+  etcd gateway start [flags]
+    Forward TCP connections to a cluster.
+
+  etcd grpc-proxy start [flags]
+    Proxy the v3 API, with watch coalescing, a cache and namespaces.
+
+  etcd discovery-service [flags]
+    Issue and serve token URLs for --discovery.
 `;
 
 function sections(): Map<string, FlagSpec[]> {

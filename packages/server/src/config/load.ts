@@ -10,9 +10,6 @@ export type Command =
   | { readonly kind: 'version' }
   | { readonly kind: 'serve'; readonly config: ServerConfig; readonly warnings: readonly string[] };
 
-/** Programs of their own that etcd has under the same name. */
-const PLANNED_COMMANDS: readonly string[] = ['gateway', 'grpc-proxy'];
-
 /** Splits off the value of --config-file. */
 function takeConfigFile(args: readonly string[]): {
   readonly path?: string;
@@ -30,6 +27,7 @@ function takeConfigFile(args: readonly string[]): {
 
 /** etcd asks for this of flags and variables only: with a config file the default is advertised. */
 function requireAdvertisedUrls(settings: Settings): void {
+  if (settings.text('proxy') !== 'off') return;
   if (settings.isSet('listen-client-urls') && !settings.isSet('advertise-client-urls')) {
     throw new SettingsError(
       '--advertise-client-urls is required when --listen-client-urls is set explicitly',
@@ -44,9 +42,6 @@ export function loadCommand(
 ): Command {
   if (args.some((word) => /^--?(h|help)$/.test(word))) return { kind: 'help' };
   if (args.some((word) => /^--?version(=true)?$/.test(word))) return { kind: 'version' };
-  const [command = ''] = args;
-  if (PLANNED_COMMANDS.includes(command))
-    throw new SettingsError(`'etcd ${command}' is not supported by this release`);
   const { path = env['ETCD_CONFIG_FILE'], others } = takeConfigFile(args);
   let settings = new Settings();
   // Also beside a config file, where they do not count: they have to be flags.

@@ -8,6 +8,7 @@ import { type DiscoverySettings, discoverySettings } from './discovery-settings.
 import { FEATURE_GATES } from './feature-gates.ts';
 import { parseGoBool, parseGoDuration } from './go-values.ts';
 import { logRotation } from './log-rotation.ts';
+import { type ProxySettings, proxySettings } from './proxy-settings.ts';
 import { refusePlanned, type Settings, SettingsError } from './settings.ts';
 
 /** Where to listen: a TCP address, or a path of a unix socket. */
@@ -77,6 +78,8 @@ export interface ServerConfig {
   readonly initialClusterState: 'new' | 'existing';
   readonly initialClusterToken: string;
   readonly discovery: DiscoverySettings;
+  /** Used by the `etcd` command; `startServer` starts only members. */
+  readonly proxy?: ProxySettings;
   readonly strictReconfigCheck: boolean;
   /** Highest cluster version to agree to (`3.4`); empty for none. */
   readonly clusterVersionLimit: string;
@@ -302,6 +305,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     initialClusterState: settings.text('initial-cluster-state') as 'new' | 'existing',
     initialClusterToken: settings.text('initial-cluster-token'),
     discovery,
+    proxy: proxySettings(settings),
     strictReconfigCheck: settings.bool('strict-reconfig-check'),
     clusterVersionLimit: clusterVersionLimit(settings),
     downgradeCheckMs: settings.durationMs('downgrade-check-time'),

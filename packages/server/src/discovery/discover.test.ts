@@ -7,6 +7,7 @@ import { silentLogger } from '../contracts/logger.ts';
 import type { DiscoveredCluster } from '../contracts/startup.ts';
 import { newMember } from '../membership/cluster-member.ts';
 import { createDiscovery, type DiscoveringMember } from './discover.ts';
+import { isClusterFull } from './find-peers.ts';
 import { steadyClock } from './testing/hurried-clock.ts';
 
 function memberWith(discovery: DiscoverySettings, name = 'a', port = 2380): DiscoveringMember {
@@ -64,10 +65,7 @@ test('the discovery URL is the token of the cluster, and so part of the member i
     await assert.rejects(discover(memberWith(settings, 'b', 1)), {
       message: 'failed to join discovery cluster (discovery: cluster is full)',
     });
-    await assert.rejects(discover(memberWith({ ...settings, fallback: 'proxy' }, 'b', 1)), {
-      message:
-        'failed to join discovery cluster (discovery: cluster is full, and --discovery-fallback=proxy is not supported by this release)',
-    });
+    await assert.rejects(discover(memberWith({ ...settings, fallback: 'proxy' }, 'b', 1)), isClusterFull);
     await assert.rejects(discover({ ...memberWith(settings), initialClusterState: 'existing' }), {
       message: 'discovery URL should not be set when joining existing initial cluster',
     });

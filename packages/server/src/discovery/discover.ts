@@ -73,21 +73,13 @@ async function discoverByRegistry(
   const value = initialClusterText(new Map([[name, peerURLs]]));
   let registry: Registry | undefined;
   try {
-    registry =
-      discovery.kind === 'v2'
-        ? new V2Registry({ ...discovery, clock: parts.clock })
-        : new V3Registry({
-            ...discovery,
-            tls: v3Tls(discovery),
-            secure: isSecure(discovery),
-            clock: parts.clock,
-          });
+    registry = openRegistry(discovery, parts.clock);
     const initialCluster = await joinRegistry(registry, { id, value }, { ...parts, resuming });
     return { initialCluster, initialClusterToken };
   } catch (error) {
     if (!(error instanceof DiscoveryFailure)) throw error;
     advise(error, member, parts.logger);
-    throw new FatalError(`failed to join discovery cluster (${reasonFor(error, discovery)})`, {
+    throw new FatalError(`failed to join discovery cluster (${error.message})`, {
       cause: error,
     });
   } finally {
@@ -95,11 +87,14 @@ async function discoverByRegistry(
   }
 }
 
-function reasonFor(error: DiscoveryFailure, discovery: DiscoverySettings): string {
-  if (error.message !== reasons.fullCluster || discovery.kind !== 'v2' || discovery.fallback !== 'proxy') {
-    return error.message;
-  }
-  return `${error.message}, and --discovery-fallback=proxy is not supported by this release`;
+/** @throws DiscoveryFailure */
+export function openRegistry(
+  discovery: Extract<DiscoverySettings, { kind: 'v2' | 'v3' }>,
+  clock: Clock,
+): Registry {
+  return discovery.kind === 'v2'
+    ? new V2Registry({ ...discovery, clock })
+    : new V3Registry({ ...discovery, tls: v3Tls(discovery), secure: isSecure(discovery), clock });
 }
 
 /** What an operator should look at, as etcd says it. */

@@ -60,14 +60,20 @@ export async function joinRegistry(
   return new Joining(registry, self, options).run();
 }
 
+/** Waits for all members without registering. @returns the initial cluster. @throws DiscoveryFailure (rejects) */
+export function observeRegistry(registry: Registry, options: Omit<JoinOptions, 'resuming'>): Promise<string> {
+  return new Joining(registry, undefined, { ...options, resuming: false }).run();
+}
+
 class Joining {
   readonly #registry: Registry;
-  readonly #self: Registration;
+  /** Undefined for an observer. */
+  readonly #self: Registration | undefined;
   readonly #options: JoinOptions;
   #failures = 0;
   #known = new Set<string>();
 
-  constructor(registry: Registry, self: Registration, options: JoinOptions) {
+  constructor(registry: Registry, self: Registration | undefined, options: JoinOptions) {
     this.#registry = registry;
     this.#self = self;
     this.#options = options;
@@ -77,7 +83,7 @@ class Joining {
     const { logger } = this.#options;
     // A full cluster is left alone.
     await this.#retried('cluster status check', () => this.#look());
-    await this.#register();
+    if (this.#self !== undefined) await this.#register(this.#self);
     for (;;) {
       const look = await this.#retried('waiting for other nodes', () => this.#lookOrWait());
       if (look === undefined) continue;
@@ -92,17 +98,18 @@ class Joining {
   async #look(): Promise<Look> {
     const size = parseSize(await this.#registry.size());
     const { members, position } = await this.#registry.list();
-    const own = members.findIndex(({ id }) => id === this.#self.id);
-    if ((own < 0 && members.length >= size) || own >= size) throw new DiscoveryFailure(reasons.fullCluster);
+    const own = members.findIndex(({ id }) => id === this.#self?.id);
+    const isFull = own < 0 ? members.length >= size : own >= size;
+    if (isFull && this.#self !== undefined) throw new DiscoveryFailure(reasons.fullCluster);
     return { members: members.slice(0, size), size, position };
   }
 
   /** Tries to register until there is an answer. One that got lost on its way may have been a yes. */
-  async #register(): Promise<void> {
+  async #register(self: Registration): Promise<void> {
     let mayBeOurs = this.#options.resuming;
     const answer = await this.#retried('registering this member', async () => {
       try {
-        return await this.#registry.register(this.#self);
+        return await this.#registry.register(self);
       } catch (error) {
         mayBeOurs = true;
         throw error;
@@ -111,7 +118,7 @@ class Joining {
     if (answer === 'registered') return;
     if (mayBeOurs) {
       const { members } = await this.#retried('cluster status check', () => this.#registry.list());
-      if (members.some(({ id, value }) => id === this.#self.id && value === this.#self.value)) return;
+      if (members.some(({ id, value }) => id === self.id && value === self.value)) return;
     }
     throw new DiscoveryFailure(reasons.duplicateId);
   }
@@ -125,7 +132,7 @@ class Joining {
     for (const { id } of look.members) {
       if (this.#known.has(id)) continue;
       hasNews = true;
-      const who = id === this.#self.id ? 'self' : 'peer';
+      const who = id === this.#self?.id ? 'self' : 'peer';
       logger.info(`found ${who} from discovery server`, { 'discovery-url': address, [who]: id });
     }
     this.#known = new Set(look.members.map(({ id }) => id));

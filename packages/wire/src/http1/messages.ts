@@ -258,6 +258,10 @@ export class Http1Response extends EventEmitter implements HttpResponse {
     return this;
   }
 
+  destroy(): void {
+    if (!this.#closed) this.#exchange.socket.destroy();
+  }
+
   /** Whether a writer waits to go on. */
   get wantsDrain(): boolean {
     return this.#drainWanted;

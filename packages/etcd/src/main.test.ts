@@ -17,7 +17,7 @@ test('why a start failed stands in the log, wherever that is, and on stderr', (t
   const { status, stderr } = spawnSync(
     process.execPath,
     [
-      fileURLToPath(new URL('./etcd-main.js', import.meta.url)),
+      fileURLToPath(new URL('./main.js', import.meta.url)),
       ...['--data-dir', join(directory, 'data'), '--log-outputs', log],
       ...['--listen-peer-urls', 'http://127.0.0.1:0', '--listen-client-urls', 'http://127.0.0.1:0'],
       ...['--advertise-client-urls', 'http://127.0.0.1:1'],

@@ -1,0 +1,75 @@
+// `etcd discovery-service`. Without `--endpoints` it keeps its tokens in an embedded member.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { assert, FatalError } from '@quorate/base';
+import type { Flags } from '@quorate/ctl';
+import { DiscoveryService, SHUTDOWN_GRACE_MS } from '@quorate/proxy';
+import { commandSupport, createLogger, type Logger, loadCommand, startServer } from '@quorate/server';
+import { rejectionLog } from '@quorate/tls';
+import { createServer } from '@quorate/wire';
+import { listedEndpoints, listenerTls, listenUrl, ownUser, upstreamTls } from './options.ts';
+import type { OnFatal, Service } from './service.ts';
+
+interface TokenStore {
+  readonly endpoints: readonly string[];
+  stop?(): Promise<void>;
+}
+
+export async function start(flags: Flags, logger: Logger, onFatal: OnFatal): Promise<Service> {
+  const advertiseUrl = flags.string('advertise-url');
+  if (advertiseUrl !== '' && !(/^https?:\/\//.test(advertiseUrl) && URL.canParse(advertiseUrl))) {
+    throw new FatalError(
+      `invalid --advertise-url ${JSON.stringify(advertiseUrl)}: expected an http or https URL`,
+    );
+  }
+  const tls = await listenerTls(flags, logger);
+  const listen = listenUrl(flags, 'listen-addr', tls);
+  const endpoints = listedEndpoints(flags).map(({ text }) => text);
+  const store =
+    endpoints.length > 0 ? { endpoints } : await startEmbeddedStore(flags.string('data-dir'), onFatal);
+  const service = new DiscoveryService({
+    endpoints: store.endpoints,
+    tls: upstreamTls(flags, logger),
+    user: ownUser(flags),
+    advertiseUrl,
+    tokenTtlSeconds: Math.ceil(flags.durationMs('token-ttl') / 1000),
+    logger,
+  });
+  const server = createServer({ http: service.http, onConnectionError: rejectionLog(logger) });
+  await commandSupport.listenAll(server, [listen], tls, 'http');
+  logger.info('started discovery service', { 'new-token-url': `${advertiseUrl || listen.url}/new?size=3` });
+  return {
+    name: 'discovery service',
+    stop: async () => {
+      await server.closeGracefully(SHUTDOWN_GRACE_MS);
+      service.close();
+      await store.stop?.();
+    },
+  };
+}
+
+/** The member listens only on sockets in a private directory. A data directory's path may be too long for a socket. */
+async function startEmbeddedStore(dataDir: string, onFatal: OnFatal): Promise<TokenStore> {
+  const sockets = mkdtempSync(join(tmpdir(), 'etcd-discovery-'));
+  const removeSockets = (): void => rmSync(sockets, { recursive: true, force: true });
+  process.once('exit', removeSockets);
+  const url = `unix://${sockets}/client`;
+  const command = loadCommand(
+    [
+      `--data-dir=${dataDir}`,
+      '--enable-v2',
+      `--listen-client-urls=${url}`,
+      `--advertise-client-urls=${url}`,
+      `--listen-peer-urls=unix://${sockets}/peer`,
+    ],
+    {},
+  );
+  assert(command.kind === 'serve', 'the flags start a member');
+  const member = await startServer(
+    command.config,
+    createLogger({ level: 'warn', outputs: ['stderr'], format: undefined }),
+    onFatal,
+  );
+  return { endpoints: [url], stop: () => member.stop().finally(removeSockets) };
+}

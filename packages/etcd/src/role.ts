@@ -1,0 +1,49 @@
+// Decides whether `etcd` runs as a member or as a v2 proxy. As in etcd, an existing data directory outranks the flags.
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { FatalError } from '@quorate/base';
+import { commandSupport, type Logger, type ServerConfig, startServer } from '@quorate/server';
+import type { OnFatal, Service } from './service.ts';
+
+export async function startMemberOrProxy(
+  config: ServerConfig,
+  logger: Logger,
+  onFatal: OnFatal,
+): Promise<Service> {
+  const { proxy, ...member } = config;
+  const { dataDir, discovery } = config;
+  if (proxy === undefined) return startMember(member, logger, onFatal);
+  const startProxy = async (): Promise<Service> =>
+    (await import('./v2-proxy.ts')).startV2Proxy(config, proxy, logger);
+  const wasProxy = existsSync(join(dataDir, 'proxy'));
+  if (wasProxy || proxy.mode !== 'off') {
+    if (!hasWal(config)) return startProxy();
+    if (wasProxy)
+      throw new FatalError(`invalid datadir: ${dataDir} has both a member and a proxy directory; remove one`);
+    logger.warn('ignored --proxy because the data directory belongs to a member', { 'data-dir': dataDir });
+  }
+  try {
+    return await startMember(member, logger, onFatal);
+  } catch (error) {
+    const fallsBack = discovery.kind === 'v2' && discovery.fallback === 'proxy';
+    if (!fallsBack || !commandSupport.isClusterFull(error) || hasWal(config)) throw error;
+    logger.warn('discovery cluster is full, falling back to proxy');
+    return startProxy();
+  }
+}
+
+/** A start that failed in discovery leaves a member directory too, but no WAL. */
+function hasWal({ dataDir, walDir }: ServerConfig): boolean {
+  const directory = walDir || join(dataDir, 'member', 'wal');
+  return existsSync(directory) && readdirSync(directory).some((name) => name.endsWith('.wal'));
+}
+
+async function startMember(config: ServerConfig, logger: Logger, onFatal: OnFatal): Promise<Service> {
+  const server = await startServer(config, logger, onFatal);
+  return {
+    name: 'etcd server',
+    logFields: { name: config.name, 'data-dir': config.dataDir },
+    isRestarting: () => server.isBetweenMembers,
+    stop: () => server.stop(),
+  };
+}

@@ -1,0 +1,84 @@
+// The life cycle of the process, whatever it serves: signals, fatal errors, exit codes and systemd notification.
+import { AssertionError, FatalError } from '@quorate/base';
+import { commandSupport, type createLogger } from '@quorate/server';
+import { tierUpSoon } from './tier-up.ts';
+
+/** A member, a proxy or the discovery service, once it is ready. */
+export interface Service {
+  /** Names the service in the last log line. */
+  readonly name: string;
+  readonly logFields?: Readonly<Record<string, string>>;
+  /** True while it serves nobody and `stop` could take minutes. */
+  isRestarting?(): boolean;
+  stop(): Promise<void>;
+}
+
+export type OnFatal = (error: FatalError) => void;
+
+export function exitCodeOf(error: unknown): number {
+  return error instanceof FatalError ? error.exitCode : 1;
+}
+
+/** Exits by the signal, as etcd does, so that the parent sees the cause. As pid 1 it exits with 0. */
+function exitBySignal(signal: NodeJS.Signals): void {
+  if (process.pid === 1) process.exit(0);
+  process.removeAllListeners(signal);
+  process.kill(process.pid, signal);
+}
+
+/** Starts the service and resolves when it is ready. It then runs until a signal or a fatal error. */
+export async function runService(
+  logger: ReturnType<typeof createLogger>,
+  start: (onFatal: OnFatal) => Promise<Service>,
+): Promise<void> {
+  tierUpSoon();
+  const logFailure = (error: unknown): void => {
+    const isKnown = error instanceof FatalError;
+    logger.end();
+    logger.error(isKnown ? error.message : 'unexpected failure', {
+      error: isKnown ? String(error.cause ?? error.message) : String((error as Error)?.stack ?? error),
+    });
+  };
+  const die = (error: unknown): void => {
+    logFailure(error);
+    process.exit(exitCodeOf(error));
+  };
+  process.on('uncaughtException', die);
+  process.on('unhandledRejection', die);
+
+  let service: Service | undefined;
+  let stopping = false;
+  const stop = (signal: NodeJS.Signals): void => {
+    if (stopping) return;
+    stopping = true;
+    if (service === undefined || service.isRestarting?.() === true) {
+      // No client is being served, and the files on disk are crash-safe.
+      logger.info('received signal; the start is given up', { signal });
+      exitBySignal(signal);
+      return;
+    }
+    const { name, logFields } = service;
+    logger.info('received signal; shutting down', { signal });
+    service.stop().then(() => {
+      logger.end();
+      logger.info(`closed ${name}`, logFields);
+      exitBySignal(signal);
+    }, die);
+  };
+  // Installed before the start, which may wait long for a quorum: the kernel drops signals that pid 1 does not handle.
+  process.on('SIGTERM', stop);
+  process.on('SIGINT', stop);
+  // etcd ignores these. Node.js would open its debugger on the first and exit on the second.
+  for (const signal of ['SIGUSR1', 'SIGUSR2'] as const)
+    process.on(signal, () => logger.info('ignored signal', { signal }));
+  try {
+    service = await start((error) => {
+      if (error instanceof AssertionError) throw error;
+      die(error);
+    });
+  } catch (error) {
+    logFailure(error);
+    throw error;
+  }
+  commandSupport.notifySystemd(logger, process.env);
+}

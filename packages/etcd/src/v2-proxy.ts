@@ -1,0 +1,77 @@
+// `etcd --proxy on`: starts the v2 proxy from the settings of a member.
+import { systemClock } from '@quorate/base';
+import { readClusterFile, SHUTDOWN_GRACE_MS, V2Proxy } from '@quorate/proxy';
+import { commandSupport, type Logger, type ProxySettings, type ServerConfig } from '@quorate/server';
+import { type ClientTlsOptions, clientTls, rejectionLog } from '@quorate/tls';
+import { createServer } from '@quorate/wire';
+import { presentedCommonName } from './options.ts';
+import type { Service } from './service.ts';
+
+export async function startV2Proxy(
+  config: ServerConfig,
+  settings: ProxySettings,
+  logger: Logger,
+): Promise<Service> {
+  const { dataDir, listenClientUrls } = config;
+  const tls = await commandSupport.memberTls(config, logger);
+  const saved = readClusterFile(dataDir);
+  const peerUrls =
+    saved.length > 0 ? saved : await commandSupport.findPeerUrls(config, { clock: systemClock, logger });
+  logger.info('proxy using peer URLs', { 'peer-urls': peerUrls, 'from-cluster-file': saved.length > 0 });
+
+  // As in etcd, the peer settings also serve for the client ports if there are no client settings.
+  const { certFile, trustedCaFile, auto } = config.clientTls;
+  const toClientPorts = outgoingTls(
+    certFile || trustedCaFile || auto ? config.clientTls : config.peerTls,
+    config,
+    logger,
+  );
+  const commonName = presentedCommonName(toClientPorts);
+  if (commonName !== '') {
+    logger.warn(
+      "members with --client-cert-auth treat requests without credentials as from the user named by the proxy's certificate",
+      { 'common-name': commonName },
+    );
+  }
+  const proxy = new V2Proxy({
+    ...settings,
+    readOnly: settings.mode === 'readonly',
+    dataDir,
+    peerUrls,
+    peerTls: tls.toPeers ?? outgoingTls(config.peerTls, config, logger),
+    clientTls: toClientPorts,
+    logger,
+  });
+  const guard = commandSupport.createGuard(config);
+  const server = createServer({
+    http: (request, response) => {
+      if (!guard(request, response)) proxy.http(request, response);
+    },
+    onConnectionError: rejectionLog(logger),
+  });
+  await commandSupport.listenAll(server, listenClientUrls, tls.clients, 'http');
+  logger.info('v2 proxy started listening on client requests', {
+    urls: listenClientUrls.map(({ url }) => url),
+  });
+  return {
+    name: 'v2 proxy',
+    stop: () => server.closeGracefully(SHUTDOWN_GRACE_MS).then(() => proxy.close()),
+  };
+}
+
+function outgoingTls(
+  files: ServerConfig['clientTls'],
+  config: ServerConfig,
+  logger: Logger,
+): ClientTlsOptions {
+  return clientTls({
+    certFile: files.clientCertFile || files.certFile,
+    keyFile: files.clientKeyFile || files.keyFile,
+    caFile: files.trustedCaFile,
+    insecureSkipVerify: files.auto && files.certFile === '' && files.trustedCaFile === '',
+    cipherSuites: config.cipherSuites,
+    minVersion: config.tlsMinVersion,
+    maxVersion: config.tlsMaxVersion,
+    logger,
+  });
+}

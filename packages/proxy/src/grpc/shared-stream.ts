@@ -1,0 +1,134 @@
+// One stream to a member that all clients with the same identity share. It is reopened when the member is lost.
+import { GrpcCode, systemClock, type Timer } from '@quorate/base';
+import type { ClientStream, GrpcChannel, GrpcError, ServerStream, StreamHandler } from '@quorate/wire';
+import { REOPEN_DELAY_MS } from '../limits.ts';
+import { type Identity, identityOf } from './identity.ts';
+import { endOnError, statusOf } from './status.ts';
+import type { Upstream } from './upstream.ts';
+
+/** Coalesces the client streams of one identity. */
+export interface Hub {
+  accept(client: ServerStream): void;
+  /** A new stream is open. The member knows nothing of what was sent before. */
+  onOpen(): void;
+  onMessage(message: Uint8Array): void;
+  /** The stream failed in a way that clients must see. It is reopened unless the hub closes it. */
+  onError(code: number, message: string): void;
+}
+
+/** The hub's end of the stream. */
+export interface HubStream {
+  /** Does nothing while no stream is open: `onOpen` follows. */
+  send(message: Uint8Array): void;
+  /** Call when the last client has left. */
+  close(): void;
+}
+
+/** The hubs of one RPC, by identity. */
+export class Hubs<T extends Hub> {
+  readonly active: Map<string, T> = new Map();
+  readonly handler: StreamHandler;
+
+  constructor(upstream: Upstream, path: string, create: (stream: HubStream) => T) {
+    const open = (identity: Identity): T => {
+      const { hub } = new SharedStream(upstream, path, identity, create, () =>
+        this.active.delete(identity.key),
+      );
+      this.active.set(identity.key, hub);
+      return hub;
+    };
+    this.handler = (client) => {
+      try {
+        const identity = identityOf(client);
+        (this.active.get(identity.key) ?? open(identity)).accept(client);
+      } catch (error) {
+        client.end(...statusOf(error));
+      }
+    };
+  }
+}
+
+class SharedStream<T extends Hub> implements HubStream {
+  readonly hub: T;
+  readonly #upstream: Upstream;
+  readonly #path: string;
+  readonly #identity: Identity;
+  readonly #onClose: () => void;
+  #stream: ClientStream | undefined;
+  #timer: Timer | undefined;
+  #closed = false;
+
+  constructor(
+    upstream: Upstream,
+    path: string,
+    identity: Identity,
+    create: (stream: HubStream) => T,
+    onClose: () => void,
+  ) {
+    this.#upstream = upstream;
+    this.#path = path;
+    this.#identity = identity;
+    this.#onClose = onClose;
+    this.hub = create(this);
+    upstream.moveListeners.add(this.#onMove);
+    this.#connect();
+  }
+
+  send(message: Uint8Array): void {
+    this.#stream?.send(message);
+  }
+
+  close(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#upstream.moveListeners.delete(this.#onMove);
+    this.#timer?.cancel();
+    this.#cancel();
+    this.#onClose();
+  }
+
+  readonly #onMove = (): void => {
+    if (this.#stream === undefined) return;
+    this.#cancel();
+    this.#connect();
+  };
+
+  #connect(): void {
+    this.#upstream.channel().then(
+      (channel) => this.#open(channel),
+      ({ code, message }: GrpcError) => {
+        // A client that requires a leader prefers an error to waiting for a member.
+        if (this.#identity.metadata?.['hasleader'] === 'true') this.hub.onError(code, message);
+        this.#reconnect();
+      },
+    );
+  }
+
+  #open(channel: GrpcChannel): void {
+    if (this.#closed) return;
+    const stream = channel.stream(this.#path, { metadata: this.#identity.metadata });
+    const end = (code = 0, message = ''): void => {
+      if (this.#stream !== stream) return;
+      this.#cancel();
+      this.#upstream.suspect();
+      const memberLost = code === 0 || code === GrpcCode.Unavailable || code === GrpcCode.Canceled;
+      if (!memberLost || message === 'etcdserver: no leader') this.hub.onError(code, message);
+      this.#reconnect();
+    };
+    stream.onMessage = endOnError({ end }, (message) => this.hub.onMessage(message));
+    stream.onEnd = ({ code, message }) => end(code, message);
+    this.#stream = stream;
+    this.hub.onOpen();
+  }
+
+  #reconnect(): void {
+    if (this.#closed || this.#upstream.connection.closed) return;
+    this.#timer = systemClock.setTimer(REOPEN_DELAY_MS, () => this.#connect());
+  }
+
+  #cancel(): void {
+    const stream = this.#stream;
+    this.#stream = undefined;
+    stream?.cancel();
+  }
+}

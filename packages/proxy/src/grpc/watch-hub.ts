@@ -1,0 +1,198 @@
+// Coalesces the watches of one identity. Every new watcher first gets its own feed, so the member validates it, checks
+// its permission and fixes its start revision. It then moves to an equivalent feed that has not passed its position.
+import { GrpcCode } from '@quorate/base';
+import { type ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
+import type { ServerStream } from '@quorate/wire';
+import { COALESCE_LAG_REVISIONS } from '../limits.ts';
+import type { Namespace } from './namespace.ts';
+import type { Hub, HubStream } from './shared-stream.ts';
+import { SharedResponse } from './watch-encoding.ts';
+import { ProgressRequests } from './watch-progress.ts';
+import { NO_WATCH_ID, type SessionHub, WatchSession } from './watch-session.ts';
+import type { Feed, WatchClient, Watcher } from './watch-types.ts';
+
+export interface WatchHubOptions {
+  readonly namespace: Namespace;
+  /** Size at which responses are split for watchers that allow fragments. */
+  readonly fragmentBytes: number;
+  /** Counts events that were delivered without the member sending them again. */
+  readonly onCoalesced: (events: number) => void;
+}
+
+export class WatchHub implements Hub, SessionHub {
+  header: ResponseHeader | undefined;
+  readonly #stream: HubStream;
+  readonly #options: WatchHubOptions;
+  readonly #clients = new Set<WatchClient>();
+  readonly #progress = new ProgressRequests(() => this.#send({ progressRequest: {} }));
+  /** Feeds whose create request is in flight. Members respond in request order. */
+  #creating: Feed[] = [];
+  readonly #feeds = new Map<number, Feed>();
+  /** For each selector, the feed that others merge into. */
+  readonly #shared = new Map<string, Feed>();
+
+  constructor(stream: HubStream, options: WatchHubOptions) {
+    this.#stream = stream;
+    this.#options = options;
+  }
+
+  /** The number of watches that coalescing saves the member. */
+  get coalescedWatchers(): number {
+    return [...this.#feeds.values()].reduce((sum, { watchers }) => sum + watchers.size - 1, 0);
+  }
+
+  accept(client: ServerStream): void {
+    this.#clients.add(new WatchSession(client, this, this.#options.namespace));
+  }
+
+  leave(client: WatchClient): void {
+    this.#clients.delete(client);
+    if (this.#clients.size > 0) return;
+    this.#progress.close();
+    this.#stream.close();
+  }
+
+  requestProgress(client: WatchClient): void {
+    this.#progress.add(client);
+  }
+
+  /** Creates feeds for watchers that have none: one for each selector and position. */
+  attach(watchers: Iterable<Watcher>): void {
+    const created = new Map<string, Feed>();
+    for (const watcher of watchers) {
+      const { selector, nextRevision, request } = watcher;
+      const key = `${nextRevision}${selector}`;
+      let feed = created.get(key);
+      if (feed === undefined) {
+        feed = { selector, nextRevision, id: undefined, watchers: new Set() };
+        created.set(key, feed);
+        this.#creating.push(feed);
+        // Progress notifications keep the position of an idle feed ahead of compaction.
+        this.#send({
+          createRequest: {
+            ...request,
+            startRevision: nextRevision,
+            watchId: 0,
+            fragment: false,
+            progressNotify: true,
+          },
+        });
+      }
+      feed.watchers.add(watcher);
+      watcher.feed = feed;
+      this.#progress.defer(watcher.client);
+    }
+  }
+
+  detach(watcher: Watcher): void {
+    const { feed } = watcher;
+    watcher.feed = undefined;
+    feed?.watchers.delete(watcher);
+    if (feed?.watchers.size === 0) this.#remove(feed);
+  }
+
+  onOpen(): void {
+    const watchers = [...this.#feeds.values(), ...this.#creating].flatMap((feed) => [...feed.watchers]);
+    this.#creating = [];
+    this.#feeds.clear();
+    this.#shared.clear();
+    this.attach(watchers);
+  }
+
+  onError(code: number, message: string): void {
+    for (const client of this.#clients) client.end(code, message);
+  }
+
+  onMessage(message: Uint8Array): void {
+    const response = WatchResponse.decode(this.#options.namespace.response(WatchResponse, message));
+    const feed = response.created ? this.#creating.shift() : this.#feeds.get(response.watchId);
+    this.header = response.header;
+    if (feed === undefined) {
+      if (response.watchId === NO_WATCH_ID && !response.canceled) this.#progress.onResponse(response);
+    } else if (response.created) this.#onCreated(feed, response);
+    else if (response.canceled || response.compactRevision !== 0) this.#onCanceled(feed, response);
+    else this.#onEvents(feed, response);
+  }
+
+  #onCreated(feed: Feed, response: WatchResponse): void {
+    const upcoming = (response.header?.revision ?? 0) + 1;
+    feed.nextRevision ||= upcoming;
+    for (const watcher of feed.watchers) {
+      watcher.nextRevision ||= upcoming;
+      if (watcher.id === undefined) {
+        if (!watcher.client.confirm(watcher, response)) this.detach(watcher);
+      } else if (response.canceled) {
+        // Usually the token has expired. The client authenticates again and resumes, as after a lost connection.
+        watcher.client.end(
+          GrpcCode.Unavailable,
+          `grpcproxy: cannot resume a watch: ${response.cancelReason}`,
+        );
+      }
+    }
+    if (response.canceled) return;
+    feed.id = response.watchId;
+    this.#feeds.set(feed.id, feed);
+    if (feed.watchers.size === 0) this.#remove(feed);
+    else if (feed.nextRevision === upcoming) this.#coalesce(feed);
+  }
+
+  #onCanceled(feed: Feed, response: WatchResponse): void {
+    const { compactRevision } = response;
+    const unaffected: Watcher[] = [];
+    for (const watcher of feed.watchers) {
+      this.detach(watcher);
+      const isAhead = compactRevision > feed.nextRevision && watcher.nextRevision >= compactRevision;
+      if (isAhead) unaffected.push(watcher);
+      else watcher.client.cancel(watcher, response);
+    }
+    this.attach(unaffected);
+  }
+
+  /** A response without events is a progress notification. */
+  #onEvents(feed: Feed, response: WatchResponse): void {
+    const memberRevision = response.header?.revision ?? 0;
+    const nextRevision = (response.events.at(-1)?.kv?.modRevision ?? memberRevision) + 1;
+    const shared = new SharedResponse(response, this.#options.fragmentBytes);
+    let receivers = 0;
+    for (const watcher of feed.watchers) {
+      const { client } = watcher;
+      if (watcher.nextRevision > nextRevision) continue;
+      if (client.congested) {
+        // The member's history serves as the buffer: the watcher resumes from its position.
+        this.detach(watcher);
+        client.suspended.add(watcher);
+        continue;
+      }
+      for (const body of shared.messagesFor(watcher)) client.deliver(watcher, body);
+      watcher.nextRevision = nextRevision;
+      receivers++;
+    }
+    feed.nextRevision = Math.max(feed.nextRevision, nextRevision);
+    if (receivers > 1) this.#options.onCoalesced((receivers - 1) * response.events.length);
+    if (receivers > 0 && memberRevision - nextRevision < COALESCE_LAG_REVISIONS) this.#coalesce(feed);
+  }
+
+  #coalesce(feed: Feed): void {
+    const target = this.#shared.get(feed.selector);
+    if (target === undefined) this.#shared.set(feed.selector, feed);
+    else if (target !== feed && target.nextRevision <= feed.nextRevision) {
+      for (const watcher of feed.watchers) {
+        watcher.feed = target;
+        target.watchers.add(watcher);
+      }
+      this.#remove(feed);
+    }
+  }
+
+  /** A feed that is still being created is removed when its ID arrives. */
+  #remove(feed: Feed): void {
+    if (feed.id === undefined) return;
+    this.#feeds.delete(feed.id);
+    if (this.#shared.get(feed.selector) === feed) this.#shared.delete(feed.selector);
+    this.#send({ cancelRequest: { watchId: feed.id } });
+  }
+
+  #send(request: Partial<WatchRequest>): void {
+    this.#stream.send(WatchRequest.encode(WatchRequest.create(request)));
+  }
+}

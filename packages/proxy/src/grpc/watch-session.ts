@@ -1,0 +1,156 @@
+// One client's watch stream: its requests, its watch IDs and its flow control.
+import {
+  EMPTY_BYTES,
+  type ResponseHeader,
+  type WatchCreateRequest,
+  WatchRequest,
+  WatchResponse,
+} from '@quorate/proto';
+import type { MessageBytes, ServerStream } from '@quorate/wire';
+import { MAX_WATCH_BUFFER_BYTES } from '../limits.ts';
+import type { Namespace } from './namespace.ts';
+import { byteString } from './range-cache.ts';
+import { endOnError } from './status.ts';
+import type { WatchClient, Watcher } from './watch-types.ts';
+
+/** What a session needs of its hub. */
+export interface SessionHub {
+  /** The latest header from the member. */
+  readonly header: ResponseHeader | undefined;
+  attach(watchers: Iterable<Watcher>): void;
+  detach(watcher: Watcher): void;
+  requestProgress(client: WatchClient): void;
+  leave(client: WatchClient): void;
+}
+
+export const NO_WATCH_ID = -1;
+const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
+
+export class WatchSession implements WatchClient {
+  readonly suspended: Set<Watcher> = new Set();
+  readonly #stream: ServerStream;
+  readonly #hub: SessionHub;
+  readonly #watchers = new Map<number, Watcher>();
+  /** The stream is paused while a create request is in flight, which keeps responses in request order. */
+  #creating: Watcher | undefined;
+  #writable = true;
+  #nextId = 0;
+
+  constructor(stream: ServerStream, hub: SessionHub, namespace: Namespace) {
+    this.#stream = stream;
+    this.#hub = hub;
+    stream.onCancel = () => this.end();
+    stream.onDrain = () => this.#onDrain();
+    stream.onMessage = endOnError(this, (bytes) => {
+      // A copy, because the watcher keeps views into it.
+      this.#onRequest(WatchRequest.decode(new Uint8Array(namespace.request(WatchRequest, bytes))));
+      if (this.#creating !== undefined || !this.#writable) stream.pause();
+    });
+  }
+
+  get congested(): boolean {
+    return !this.#writable && this.#stream.bufferedBytes > MAX_WATCH_BUFFER_BYTES;
+  }
+
+  confirm(watcher: Watcher, response: WatchResponse): boolean {
+    while (this.#watchers.has(this.#nextId)) this.#nextId++;
+    const requestedId = watcher.request.watchId;
+    if (response.canceled) this.#respond({ ...response, watchId: NO_WATCH_ID });
+    else if (requestedId !== 0 && this.#watchers.has(requestedId)) {
+      this.#respond({ ...response, watchId: NO_WATCH_ID, canceled: true, cancelReason: DUPLICATE_ID });
+    } else {
+      const watchId = requestedId || this.#nextId++;
+      watcher.id = watchId;
+      watcher.idField = WatchResponse.encode(WatchResponse.create({ watchId }));
+      this.#watchers.set(watchId, watcher);
+      this.#respond({ ...response, watchId });
+    }
+    this.#creating = undefined;
+    // The hub must finish with this watcher before the next request, which may cancel it.
+    queueMicrotask(() => this.#resume());
+    return watcher.id !== undefined;
+  }
+
+  deliver(watcher: Watcher, body: Uint8Array): void {
+    this.#send([watcher.idField, body]);
+  }
+
+  cancel(watcher: Watcher, response: Partial<WatchResponse>): void {
+    const watchId = watcher.id ?? NO_WATCH_ID;
+    this.#watchers.delete(watchId);
+    this.suspended.delete(watcher);
+    this.#hub.detach(watcher);
+    this.#respond({ ...response, watchId, created: false, canceled: true });
+  }
+
+  progress(response: WatchResponse): void {
+    const nextRevision = (response.header?.revision ?? 0) + 1;
+    // The response promises that every watcher of the stream is exactly at this revision.
+    for (const watcher of this.#watchers.values()) {
+      if (watcher.feed?.id === undefined || watcher.nextRevision > nextRevision) return;
+    }
+    this.#respond(response);
+  }
+
+  end(code?: number, message?: string): void {
+    this.#stream.end(code, message);
+    this.#hub.leave(this);
+    if (this.#creating !== undefined) this.#hub.detach(this.#creating);
+    for (const watcher of this.#watchers.values()) this.#hub.detach(watcher);
+    this.#watchers.clear();
+    this.suspended.clear();
+  }
+
+  #onRequest({ createRequest, cancelRequest, progressRequest }: WatchRequest): void {
+    if (createRequest !== undefined) this.#create(createRequest);
+    else if (progressRequest !== undefined) this.#hub.requestProgress(this);
+    else if (cancelRequest !== undefined) {
+      const watcher = this.#watchers.get(cancelRequest.watchId);
+      if (watcher !== undefined) this.cancel(watcher, { header: this.#hub.header });
+    }
+  }
+
+  #create(request: WatchCreateRequest): void {
+    const { key, rangeEnd, prevKv, filters, watchId, startRevision } = request;
+    if (!Number.isSafeInteger(watchId) || !Number.isSafeInteger(startRevision)) {
+      const cancelReason = 'grpcproxy: the watch ID and the start revision must be less than 2^53';
+      this.#respond({
+        header: this.#hub.header,
+        watchId: NO_WATCH_ID,
+        created: true,
+        canceled: true,
+        cancelReason,
+      });
+      return;
+    }
+    this.#creating = {
+      client: this,
+      request,
+      selector: JSON.stringify([byteString(key), byteString(rangeEnd), prevKv, filters]),
+      id: undefined,
+      idField: EMPTY_BYTES,
+      nextRevision: startRevision,
+      feed: undefined,
+    };
+    this.#hub.attach([this.#creating]);
+  }
+
+  #onDrain(): void {
+    this.#writable = true;
+    this.#hub.attach(this.suspended);
+    this.suspended.clear();
+    this.#resume();
+  }
+
+  #resume(): void {
+    if (this.#creating === undefined && this.#writable) this.#stream.resume();
+  }
+
+  #respond(response: Partial<WatchResponse>): void {
+    this.#send(WatchResponse.encode(WatchResponse.create(response)));
+  }
+
+  #send(message: MessageBytes): void {
+    this.#writable = this.#stream.send(message);
+  }
+}

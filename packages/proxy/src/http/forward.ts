@@ -1,0 +1,197 @@
+// Forwards one HTTP request to a member and streams the response back. Another member is tried only if that cannot
+// apply a write twice.
+import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { systemClock, type Timer } from '@quorate/base';
+import type { Endpoint } from '@quorate/client';
+import type { HttpResponse } from '@quorate/wire';
+import type { EndpointPool } from '../endpoint-pool.ts';
+import { copyResponseHead } from './headers.ts';
+import { respondJson, splitTarget } from './respond.ts';
+import type { HttpTransport, MemberRequest } from './transport.ts';
+
+/** Timeouts of a connection to a member; 0 disables one. */
+export interface HttpTimeouts {
+  readonly dialTimeoutMs: number;
+  readonly writeTimeoutMs: number;
+  readonly readTimeoutMs: number;
+}
+
+export interface ForwardRoute extends HttpTimeouts {
+  readonly pool: EndpointPool;
+  readonly transport: HttpTransport;
+}
+
+/** The member's status code, or the reason why the request was dropped. */
+export type Outcome = number | 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
+
+export function forward(
+  route: ForwardRoute,
+  request: MemberRequest,
+  response: HttpResponse,
+  onOutcome?: (outcome: Outcome) => void,
+): void {
+  new Exchange(route, request, response, onOutcome).attempt();
+}
+
+class Exchange {
+  readonly #route: ForwardRoute;
+  readonly #response: HttpResponse;
+  readonly #onOutcome: ((outcome: Outcome) => void) | undefined;
+  #request: MemberRequest;
+  #tried: Endpoint[] = [];
+  /** The current attempt. Events of earlier attempts are ignored. */
+  #outgoing: ClientRequest | undefined;
+  #incoming: IncomingMessage | undefined;
+  #timer: Timer | undefined;
+  /** The current attempt has a connection, so the member may have received the request. */
+  #connected = false;
+  #headCopied = false;
+  /** The response is a long poll that has delivered nothing yet, so another member can continue it. */
+  #resumable = false;
+
+  constructor(
+    route: ForwardRoute,
+    request: MemberRequest,
+    response: HttpResponse,
+    onOutcome: ((outcome: Outcome) => void) | undefined,
+  ) {
+    this.#route = route;
+    this.#request = request;
+    this.#response = response;
+    this.#onOutcome = onOutcome;
+    response.on('close', () => this.#abandon());
+    response.on('drain', () => this.#incoming?.resume());
+  }
+
+  attempt(): void {
+    if (this.#response.destroyed) return;
+    const endpoint = this.#route.pool.pick(this.#tried);
+    if (endpoint === undefined) {
+      const count = this.#tried.length;
+      if (count === 0) this.#drop(503, 'zero_endpoints', 'zero endpoints currently available');
+      else this.#drop(502, 'failed_getting_response', `unable to get response from ${count} endpoint(s)`);
+      return;
+    }
+    this.#tried.push(endpoint);
+    this.#connected = false;
+    let outgoing: ClientRequest;
+    try {
+      outgoing = this.#route.transport.send(endpoint, this.#request);
+    } catch (error) {
+      this.#drop(400, 'failed_sending_request', `cannot forward the request: ${(error as Error).message}`);
+      return;
+    }
+    this.#outgoing = outgoing;
+    const onError = (error: Error): void => {
+      if (this.#outgoing === outgoing) this.#onError(endpoint, error);
+    };
+    outgoing.on('error', onError);
+    outgoing.on('socket', (socket) => this.#onSocket(outgoing, socket));
+    outgoing.on('response', (incoming) => this.#onResponse(endpoint, incoming.on('error', onError)));
+  }
+
+  #onSocket(outgoing: ClientRequest, socket: Socket): void {
+    const { dialTimeoutMs, writeTimeoutMs, readTimeoutMs } = this.#route;
+    const onConnect = (): void => {
+      this.#connected = true;
+      this.#setTimeout(writeTimeoutMs, 'write timeout');
+    };
+    if (outgoing.reusedSocket) onConnect();
+    else {
+      this.#setTimeout(dialTimeoutMs, 'dial timeout');
+      socket.once('encrypted' in socket ? 'secureConnect' : 'connect', onConnect);
+    }
+    outgoing.on('finish', () => {
+      if (this.#outgoing === outgoing) this.#timer?.cancel();
+    });
+    if (readTimeoutMs === 0) return;
+    outgoing.setTimeout(readTimeoutMs, () => {
+      if (this.#resumable) {
+        // An idle long poll is not a member failure. v2 clients poll again after an empty body.
+        this.#abandon();
+        this.#response.end();
+      } else outgoing.destroy(new Error('read timeout'));
+    });
+  }
+
+  #setTimeout(delayMs: number, reason: string): void {
+    this.#timer?.cancel();
+    if (delayMs > 0)
+      this.#timer = systemClock.setTimer(delayMs, () => this.#outgoing?.destroy(new Error(reason)));
+  }
+
+  #onResponse(endpoint: Endpoint, incoming: IncomingMessage): void {
+    const response = this.#response;
+    this.#incoming = incoming;
+    this.#tried = [endpoint];
+    if (!this.#headCopied) {
+      this.#headCopied = true;
+      copyResponseHead(incoming, response);
+      this.#onOutcome?.(response.statusCode);
+      if (response.statusCode === 200 && !response.hasHeader('content-length')) this.#prepareLongPoll();
+    } else if (incoming.statusCode !== 200) {
+      this.#abort();
+      return;
+    }
+    incoming.on('data', (chunk: Buffer) => {
+      this.#resumable = false;
+      if (!response.write(chunk)) incoming.pause();
+    });
+    incoming.on('end', () => {
+      if (this.#incoming !== incoming) return;
+      this.#outgoing = undefined;
+      response.end();
+    });
+  }
+
+  /** Pins a long poll to the index at which it started, so that no event is missed on another member. */
+  #prepareLongPoll(): void {
+    const [path, search] = splitTarget(this.#request.path);
+    const query = new URLSearchParams(search);
+    const index = Number(this.#response.getHeader('x-etcd-index'));
+    if (this.#request.method !== 'GET' || !query.has('wait') || !Number.isSafeInteger(index)) return;
+    if (Number(query.get('waitIndex')) === 0) query.set('waitIndex', String(index + 1));
+    this.#request = { ...this.#request, path: `${path}?${query}` };
+    this.#resumable = true;
+    this.#response.flushHeaders();
+  }
+
+  #onError(endpoint: Endpoint, error: Error): void {
+    this.#abandon();
+    this.#route.pool.markFailed(endpoint, error);
+    const { method } = this.#request;
+    const repeatable = !this.#connected || method === 'GET' || method === 'HEAD';
+    if (this.#headCopied ? this.#resumable : repeatable) this.attempt();
+    else {
+      this.#drop(
+        502,
+        'failed_getting_response',
+        `no response from ${endpoint.text} (${error.message}); the request may have been applied`,
+      );
+    }
+  }
+
+  #drop(status: number, outcome: Outcome, message: string): void {
+    if (this.#headCopied) {
+      this.#abort();
+      return;
+    }
+    this.#onOutcome?.(outcome);
+    respondJson(this.#response, status, { message: `httpproxy: ${message}` });
+  }
+
+  /** Disconnects the client, which must not mistake a truncated response for a complete one. */
+  #abort(): void {
+    this.#abandon();
+    this.#response.destroy?.();
+  }
+
+  #abandon(): void {
+    const outgoing = this.#outgoing;
+    this.#outgoing = undefined;
+    this.#incoming = undefined;
+    this.#timer?.cancel();
+    outgoing?.destroy();
+  }
+}

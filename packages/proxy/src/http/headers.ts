@@ -1,0 +1,47 @@
+// The headers that cross an HTTP proxy (RFC 9110 §7.6.1).
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import type { HttpRequest, HttpResponse } from '@quorate/wire';
+
+const HOP_BY_HOP: ReadonlySet<string> = new Set([
+  'connection',
+  'expect',
+  'host',
+  'http2-settings',
+  'keep-alive',
+  'proxy-authenticate',
+  'proxy-authorization',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+]);
+
+/** The headers to send to a member for a client's request. */
+export function requestHeaders({ headers, socket }: HttpRequest, bodyBytes: number): OutgoingHttpHeaders {
+  const forwarded: OutgoingHttpHeaders = {};
+  for (const name in headers) {
+    if (!HOP_BY_HOP.has(name) && !name.startsWith(':')) forwarded[name] = headers[name];
+  }
+  // node:http would send the body of a GET or DELETE unframed, and the member would parse it as another request.
+  if (bodyBytes > 0) forwarded['content-length'] = bodyBytes;
+  if (socket.remoteAddress) {
+    const prior = headers['x-forwarded-for'];
+    forwarded['x-forwarded-for'] =
+      prior === undefined ? socket.remoteAddress : `${prior}, ${socket.remoteAddress}`;
+  }
+  return forwarded;
+}
+
+/** Copies a member's status and headers. CORS headers are left out, because the proxy has its own policy. */
+export function copyResponseHead(
+  { statusCode = 502, rawHeaders }: IncomingMessage,
+  response: HttpResponse,
+): void {
+  response.statusCode = statusCode;
+  for (let i = 0; i < rawHeaders.length; i += 2) {
+    const name = rawHeaders[i] as string;
+    const lower = name.toLowerCase();
+    if (HOP_BY_HOP.has(lower) || lower.startsWith('access-control-')) continue;
+    response.setHeader(name, rawHeaders[i + 1] as string);
+  }
+}

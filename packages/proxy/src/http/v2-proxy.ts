@@ -1,0 +1,85 @@
+// The v2 proxy (`etcd --proxy on`): an HTTP reverse proxy that follows the cluster's membership.
+import { ByteCollector, type Timer } from '@quorate/base';
+import type { ClientTlsOptions, HttpHandler, HttpRequest, HttpResponse } from '@quorate/wire';
+import { EndpointPool } from '../endpoint-pool.ts';
+import { MAX_HTTP_BODY_BYTES, MAX_PENDING_REQUEST_BYTES } from '../limits.ts';
+import { type ForwardRoute, forward, type HttpTimeouts } from './forward.ts';
+import { requestHeaders } from './headers.ts';
+import { type RefreshOptions, refreshMembers } from './member-refresh.ts';
+import { respondJson, respondText, splitTarget } from './respond.ts';
+import { HttpTransport } from './transport.ts';
+import { V2Metrics } from './v2-metrics.ts';
+
+export interface V2ProxyOptions extends RefreshOptions, HttpTimeouts {
+  /** Reject every method except GET. */
+  readonly readOnly: boolean;
+  /** How long a member is avoided after it has failed. */
+  readonly failureWaitMs: number;
+  /** TLS settings for the members' client ports. */
+  readonly clientTls?: ClientTlsOptions | undefined;
+}
+
+/** Starts reading the member list when constructed. Serve `http` with `createServer` of @quorate/wire. */
+export class V2Proxy {
+  readonly #readOnly: boolean;
+  readonly #route: ForwardRoute;
+  readonly #refresh: Timer;
+  readonly #metrics = new V2Metrics();
+  #pendingBytes = 0;
+
+  constructor(options: V2ProxyOptions) {
+    const pool = new EndpointPool(options.failureWaitMs, options.logger);
+    this.#readOnly = options.readOnly;
+    this.#route = { ...options, pool, transport: new HttpTransport(options.clientTls) };
+    this.#refresh = refreshMembers(pool, options);
+  }
+
+  readonly http: HttpHandler = (request, response) => {
+    const { method = 'GET', url = '/' } = request;
+    const [path] = splitTarget(url);
+    if (this.#readOnly && method !== 'GET') {
+      respondJson(response, 501, { message: 'httpproxy: this proxy is read-only' });
+    } else if (path === '/metrics') {
+      void this.#metrics.registry.metrics().then((text) => respondText(response, 200, text));
+    } else if (path === '/v2/config/local/proxy') {
+      respondJson(response, 200, { endpoints: this.#route.pool.endpoints.map(({ text }) => text) });
+    } else {
+      this.#readBody(request, response, (body) => {
+        const headers = requestHeaders(request, body.length);
+        forward(this.#route, { method, path: url, headers, body }, response, this.#metrics.begin(method));
+      });
+    }
+  };
+
+  close(): void {
+    this.#refresh.cancel();
+    this.#route.transport.close();
+  }
+
+  /** Buffers a body, which counts against the shared limit until the response closes. */
+  #readBody(request: HttpRequest, response: HttpResponse, onBody: (body: Buffer) => void): void {
+    let body: ByteCollector | undefined = new ByteCollector();
+    let tooLarge = false;
+    const release = (): void => {
+      this.#pendingBytes -= body?.length ?? 0;
+      body = undefined;
+    };
+    response.on('close', release);
+    request.on('error', release);
+    request.on('data', (chunk) => {
+      if (body === undefined) return;
+      body.append(chunk);
+      this.#pendingBytes += chunk.length;
+      tooLarge = body.length > MAX_HTTP_BODY_BYTES;
+      if (tooLarge || this.#pendingBytes > MAX_PENDING_REQUEST_BYTES) release();
+    });
+    request.on('end', () => {
+      if (body !== undefined) onBody(body.bytes);
+      else if (tooLarge)
+        respondJson(response, 413, {
+          message: `httpproxy: request body is larger than ${MAX_HTTP_BODY_BYTES} bytes`,
+        });
+      else respondJson(response, 503, { message: 'httpproxy: request buffer limit exceeded; retry later' });
+    });
+  }
+}
