@@ -10,7 +10,7 @@ import { filesUnder, root } from './setup.mjs';
 
 const dist = join(root, 'dist');
 const compiled = (name, file = '') => join(root, 'packages', name, 'dist', file);
-const LIBRARIES = ['client', 'server'];
+const LIBRARIES = ['client', 'server', 'testing'];
 
 const workers = readdirSync(join(root, 'packages'))
   .flatMap((name) => filesUnder(compiled(name)))

@@ -20,6 +20,7 @@ const mayImport = {
   proxy: ['base', 'proto', 'tls', 'wire', 'client'],
   etcd: ['base', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
   console: ['client'],
+  testing: ['server', 'client'],
   testkit: [...below, 'server', 'client'],
 };
 /** Packages from the registry that the product may use, and where. */
@@ -94,7 +95,7 @@ function checkLayers(where, file, imported) {
 function checkFile(name, file) {
   const where = relative(root, file);
   const text = withoutComments(readFileSync(file, 'utf8'));
-  const isTest = file.endsWith('.test.ts') || where.includes('/testing/');
+  const isTest = file.endsWith('.test.ts') || /\/src\/(.*\/)?testing\//.test(where);
   for (const match of text.matchAll(importPattern)) {
     const target = match[1] ?? match[2];
     if (target.startsWith('.')) {

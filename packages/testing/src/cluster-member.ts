@@ -1,0 +1,137 @@
+/** One member of a test cluster. Clients and each of its peers reach it through links of their own. */
+import { join } from 'node:path';
+import { EtcdClient } from '@quorate/client';
+import { type RunningMember, type ServerConfig, startMember } from '@quorate/server';
+import { Link } from './link.ts';
+import { startOptions, type TestOptions } from './test-member.ts';
+
+/** How long a start, or the wait for a leader, may take. */
+export const QUORUM_TIMEOUT_MS = 30_000;
+
+export interface TestClusterMember {
+  readonly name: string;
+  /** The same after a restart. */
+  readonly endpoints: readonly string[];
+  /** A client of this member alone. */
+  readonly client: EtcdClient;
+  /** Stops the member and keeps its data. */
+  stop(): Promise<void>;
+  /** Stops the member if it is running, and starts it again. Resolves once it serves clients, which takes a quorum. */
+  restart(): Promise<void>;
+}
+
+export class ClusterMember implements TestClusterMember {
+  readonly name: string;
+  readonly client = new EtcdClient({ endpoints: [] });
+  readonly #dataDir: string;
+  readonly #options: TestOptions;
+  readonly #clientLink = new Link();
+  /** By the member that dials. The link of this member to itself is its advertised peer URL. */
+  readonly #peerLinks = new Map<ClusterMember, Link>();
+  #running: RunningMember | undefined;
+  #starting = new AbortController();
+  /** Starts and stops run one at a time. */
+  #lastOperation: Promise<unknown> = Promise.resolve();
+  #isDisposed = false;
+
+  constructor(name: string, directory: string, options: TestOptions) {
+    this.name = name;
+    this.#dataDir = join(directory, name);
+    this.#options = options;
+  }
+
+  get endpoints(): readonly string[] {
+    return [this.#clientLink.url];
+  }
+
+  get isLeader(): boolean {
+    return this.#running?.isLeader === true;
+  }
+
+  async openLinks(members: readonly ClusterMember[]): Promise<void> {
+    for (const member of members) this.#peerLinks.set(member, new Link());
+    for (const link of this.#links) await link.listen();
+    this.client.setEndpoints(this.endpoints);
+  }
+
+  linkFrom(peer: ClusterMember): Link {
+    return this.#peerLinks.get(peer) as Link;
+  }
+
+  stop(): Promise<void> {
+    this.#starting.abort(new Error(`member ${this.name} was stopped while it was starting`));
+    this.#starting = new AbortController();
+    return this.#enqueue(() => this.#stop());
+  }
+
+  restart(): Promise<void> {
+    if (this.#isDisposed)
+      return Promise.reject(new Error(`cannot restart member ${this.name}: the cluster is stopped`));
+    if (this.#starting.signal.aborted) this.#starting = new AbortController();
+    const starting = this.#starting;
+    return this.#enqueue(() => this.#stop().then(() => this.#start(starting)));
+  }
+
+  async dispose(): Promise<void> {
+    this.#isDisposed = true;
+    this.client.close();
+    await Promise.all(this.#links.map((link) => link.close()));
+    await this.stop();
+  }
+
+  get #links(): Link[] {
+    return [this.#clientLink, ...this.#peerLinks.values()];
+  }
+
+  get #peerUrl(): string {
+    return this.linkFrom(this).url;
+  }
+
+  #enqueue(operation: () => Promise<void>): Promise<void> {
+    const result = this.#lastOperation.then(operation, operation);
+    this.#lastOperation = result;
+    return result;
+  }
+
+  async #stop(): Promise<void> {
+    await this.#running?.stop();
+    this.#running = undefined;
+    for (const link of this.#links) link.targetPort = undefined;
+  }
+
+  async #start(starting: AbortController): Promise<void> {
+    const members = [...this.#peerLinks.keys()];
+    const routes = new Map(members.map((peer) => [peer.#peerUrl, peer.linkFrom(this).url]));
+    const connectLinks = (config: ServerConfig): ServerConfig => {
+      this.#clientLink.targetPort = config.listenClientUrls[0]?.port;
+      for (const link of this.#peerLinks.values()) link.targetPort = config.listenPeerUrls[0]?.port;
+      return { ...config, peerRoutes: routes };
+    };
+    const options = startOptions(this.#dataDir, this.#options);
+    const timer = setTimeout(() => {
+      starting.abort(
+        new Error(
+          `member ${this.name} found no quorum in ${QUORUM_TIMEOUT_MS} ms; heal the partition or restart a majority together`,
+        ),
+      );
+    }, QUORUM_TIMEOUT_MS);
+    try {
+      this.#running = await startMember(
+        {
+          ...options,
+          name: this.name,
+          initialCluster: Object.fromEntries(members.map((member) => [member.name, member.#peerUrl])),
+          flags: {
+            ...options.flags,
+            'advertise-client-urls': this.endpoints,
+            'initial-advertise-peer-urls': this.#peerUrl,
+          },
+          signal: starting.signal,
+        },
+        connectLinks,
+      );
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
