@@ -63,7 +63,7 @@ export function connectTls(options: ConnectOptions): TLSSocket {
       refusal(verifyServer(new X509Certificate(raw), host), 'ERR_TLS_CERT_ALTNAME_INVALID'));
   if (context === undefined) return connect({ ...options, checkServerIdentity: checkName });
 
-  // Node.js only records OpenSSL's verdict; the listener below enforces it, in the same turn as Node.js would.
+  // Node.js only records OpenSSL's verdict; `verify` decides, at the moment when Node.js would.
   const socket = connect({
     ...options,
     secureContext: context.secureContext,
@@ -72,18 +72,26 @@ export function connectTls(options: ConnectOptions): TLSSocket {
     checkServerIdentity: () => undefined,
   });
   if (options.rejectUnauthorized === false) return socket;
-  return socket.on('secureConnect', () => {
-    let error: Error | undefined;
+  const verify = (): Error | undefined => {
     try {
-      error =
+      return (
         refusal(context.trust.verify(socket), String(socket.authorizationError ?? 'CERT_UNTRUSTED')) ??
-        checkName(options.servername || options.host || 'localhost', socket.getPeerCertificate(true));
-    } catch (thrown) {
-      error = thrown as Error;
+        checkName(options.servername || options.host || 'localhost', socket.getPeerCertificate(true))
+      );
+    } catch (error) {
+      return error as Error;
     }
+  };
+  // A listener could not keep the event from the other listeners, which take it to mean that the server is trusted.
+  const emit = socket.emit.bind(socket);
+  socket.emit = (event: string, ...values: unknown[]): boolean => {
+    if (event !== 'secureConnect') return emit(event, ...values);
+    const error = verify();
     socket.authorized = !error;
     if (error) socket.destroy(error);
-  });
+    return socket.authorized && emit(event);
+  };
+  return socket;
 }
 
 /** Whether trust is configured by means that only Node.js can evaluate. */

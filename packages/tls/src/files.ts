@@ -86,6 +86,17 @@ export function readKeyPair(certFile: string, keyFile: string): KeyPair {
   return { cert, key };
 }
 
+/** When the first of a file's certificates expires; undefined if it is not a readable certificate file. */
+export function earliestExpiry(path: string): Date | undefined {
+  try {
+    const blocks = statSync(path).isFile() ? pemBlocks(readFileSync(path, 'latin1'), 'CERTIFICATE') : [];
+    const times = blocks.map((block) => Date.parse(new X509Certificate(block).validTo));
+    return times.length === 0 ? undefined : new Date(Math.min(...times));
+  } catch {
+    return undefined;
+  }
+}
+
 /** Changes whenever the file is written, replaced or removed. */
 function fileState(path: string): string {
   try {

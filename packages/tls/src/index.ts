@@ -2,6 +2,7 @@
 export { type ClientTlsSettings, clientTls } from './client-tls.ts';
 export { type ClientTlsOptions, connectTls, TlsAgent } from './connect.ts';
 export { describeTlsError, TlsError, type TlsLogger } from './errors.ts';
+export { earliestExpiry } from './files.ts';
 export { alternativeNames, commonName, matchesHost, verifiedCommonName } from './names.ts';
 export { isUsableCipherSuite, type ProtocolSettings, protocolOptions } from './protocol.ts';
 export { RejectedHandshake, rejectionLog } from './rejection-log.ts';

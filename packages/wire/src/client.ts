@@ -192,7 +192,7 @@ class Channel implements GrpcChannel {
     });
     this.#connectTimer = timer;
     socket.on(options.tls === undefined ? 'connect' : 'secureConnect', () => {
-      this.#connected = !socket.destroyed;
+      this.#connected = true;
     });
     socket.on('data', (chunk: Buffer) => connection.receive(chunk));
     socket.on('error', (error) => {
@@ -237,7 +237,7 @@ class Channel implements GrpcChannel {
         `connection error: desc = "error reading server preface: ${this.#target} closed the connection (${hint})"`,
       );
     }
-    const reason = DIAL_FAILURES.get(code) ?? describeTlsError(error);
+    const reason = DIAL_FAILURES.get(failure === undefined ? 'ECONNRESET' : code) ?? describeTlsError(error);
     return new Error(
       `connection error: desc = "transport: Error while dialing dial ${this.#target}: ${reason}"`,
     );
