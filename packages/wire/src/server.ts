@@ -110,7 +110,7 @@ class Server implements WireServer {
               port: address.port ?? 0,
               reusePort: address.reusePort === true,
             };
-      server.listen({ ...where, backlog: LISTEN_BACKLOG }, () => {
+      server.listen({ ...where, backlog: LISTEN_BACKLOG, ipv6Only: address.ipv6Only }, () => {
         server.off('error', reject);
         server.on('error', (error) => this.#reportError(error, ''));
         const listener = describe(server, secure, address);

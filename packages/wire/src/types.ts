@@ -163,6 +163,8 @@ export interface ListenAddress {
   readonly plainToo?: boolean;
   /** Set SO_REUSEPORT. Node.js ignores it before 22.12. */
   readonly reusePort?: boolean;
+  /** With the host `::`, do not accept IPv4 connections. */
+  readonly ipv6Only?: boolean;
   /** Which protocols the listener serves; default both. A gRPC request on an http-only listener goes to `http`. */
   readonly serve?: 'all' | 'grpc' | 'http';
 }

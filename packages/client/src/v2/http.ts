@@ -2,9 +2,13 @@
 import { type ClientRequest, type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { clearTimer, systemClock, type Timer } from '@quorate/base';
+import { describeTlsError, TlsAgent } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions } from '@quorate/wire';
 import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../limits.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
+
+/** As in the global agent of Node.js, which plain requests use. */
+const IDLE_CONNECTION_MS = 5000;
 
 export interface V2HttpOptions {
   readonly tls: ClientTlsOptions | undefined;
@@ -63,6 +67,7 @@ export class V2Http {
   #endpoints: readonly URL[];
   /** The endpoint that answered last; tried first. */
   #preferred = 0;
+  readonly #tlsAgent = new TlsAgent({ keepAlive: true, timeout: IDLE_CONNECTION_MS });
   readonly #options: V2HttpOptions;
 
   /** Throws TypeError for an endpoint that is no URL. */
@@ -156,7 +161,7 @@ export class V2Http {
       const remaining = (request.deadlineMs ?? Number.POSITIVE_INFINITY) - performance.now();
       const sent: ClientRequest =
         url.protocol === 'https:'
-          ? requestHttps(url, { ...settings, ...(tls ?? {}) })
+          ? requestHttps(url, { ...settings, ...tls, agent: this.#tlsAgent })
           : requestHttp(url, settings);
       const total = timer(remaining, () => sent.destroy(new V2DeadlineError()));
       const toHeaders = timer(headerTimeoutMs, () => sent.destroy(new Error('request timed out')));
@@ -186,6 +191,8 @@ export class V2Http {
       });
       sent.on('error', (error) => {
         settle();
+        const description = describeTlsError(error);
+        if (description !== error.message) error.message = description;
         reject(connected || error instanceof V2DeadlineError ? error : new NotSentError(error));
       });
       sent.end(request.body);

@@ -2,6 +2,7 @@
 import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import type { V2Client, V2Member } from '@quorate/client';
+import { TlsAgent } from '@quorate/tls';
 import { ExitError } from '../cli/exit.ts';
 import { stderr, stdout } from '../cli/output.ts';
 import { quote } from '../go/quote.ts';
@@ -61,7 +62,7 @@ function askHealth(context: V2Context, url: string): Promise<boolean> {
   const timeout = context.global.durationMs('total-timeout');
   return new Promise((resolve, reject) => {
     const target = `${url}/health`;
-    const options = { timeout, ...(context.tls() ?? {}) };
+    const options = { timeout, ...context.tls(), agent: new TlsAgent() };
     const request = url.startsWith('https:') ? httpsGet(target, options) : httpGet(target, { timeout });
     request.on('timeout', () => request.destroy(new Error(`Get ${JSON.stringify(target)}: i/o timeout`)));
     request.on('error', reject);

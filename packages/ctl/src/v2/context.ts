@@ -1,10 +1,10 @@
 /** What a v2 command works with: the global flags, its own flags, a client. */
-import { readFileSync } from 'node:fs';
 import { NoEndpointsError, V2Client, V2ClusterError, V2DeadlineError } from '@quorate/client';
 import type { ClientTlsOptions } from '@quorate/wire';
 import { ExitError } from '../cli/exit.ts';
 import { stderr } from '../cli/output.ts';
 import { askSecret } from '../cli/stdin.ts';
+import { commandTls } from '../cli/tls.ts';
 import { discoverEndpoints } from '../v3/discovery.ts';
 import type { GoFlags } from './go-flags.ts';
 
@@ -132,18 +132,11 @@ export class V2Context {
   }
 
   /** TLS settings of the certificate flags. Throws ExitError. */
-  tls(): ClientTlsOptions | undefined {
+  tls(): ClientTlsOptions {
     const ca = this.#setting('ca-file', 'ETCDCTL_CA_FILE');
     const cert = this.#setting('cert-file', 'ETCDCTL_CERT_FILE');
     const key = this.#setting('key-file', 'ETCDCTL_KEY_FILE');
-    if (ca === '' && cert === '' && key === '') return undefined;
-    if ((cert === '') !== (key === '')) {
-      throw plainFailure(`KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`);
-    }
-    return {
-      ...(ca === '' ? {} : { ca: readPem(ca) }),
-      ...(cert === '' ? {} : { cert: readPem(cert), key: readPem(key) }),
-    };
+    return commandTls({ caFile: ca, certFile: cert, keyFile: key }, plainFailure);
   }
 
   async #credentials(): Promise<{ username?: string; password?: string }> {
@@ -157,14 +150,6 @@ function isConnectionError(error: unknown): boolean {
   if (error instanceof V2DeadlineError) return true;
   if (!(error instanceof V2ClusterError)) return false;
   return error.unreachable && !error.reasons.includes('request timed out');
-}
-
-function readPem(file: string): Buffer {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    throw plainFailure(`open ${file}: ${(error as Error).message}`);
-  }
 }
 
 /** Splits `name:password`; asks for a missing password. */

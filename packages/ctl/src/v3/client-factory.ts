@@ -1,12 +1,10 @@
 /** Clients as the global flags ask for: endpoints, TLS, credentials. */
-import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { createSecureContext } from 'node:tls';
 import { type ClientOptions, EndpointError, EtcdClient } from '@quorate/client';
-import { type ClientTlsOptions, systemRoots } from '@quorate/wire';
+import type { ClientTlsOptions } from '@quorate/wire';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { askSecret } from '../cli/stdin.ts';
+import { commandTls } from '../cli/tls.ts';
 
 /** Where to find certificates; empty names: none. */
 export interface TlsFiles {
@@ -32,7 +30,9 @@ export function openClient(
 ): EtcdClient {
   const options: ClientOptions = {
     endpoints,
-    tls,
+    // Without options the client would trust only the roots of Node.js, not the system's.
+    tls:
+      tls ?? (endpoints.every((endpoint) => endpoint.includes('://')) ? commandTls({}, badArgs) : undefined),
     dialTimeoutMs: flags.durationMs('dial-timeout'),
     keepaliveTimeMs: flags.durationMs('keepalive-time'),
     keepaliveTimeoutMs: flags.durationMs('keepalive-timeout') || undefined,
@@ -50,35 +50,13 @@ export function openClient(
 
 /** TLS settings from files; undefined: no TLS. Throws ExitError. */
 export function loadTls(files: TlsFiles): ClientTlsOptions | undefined {
-  const { cert, key, cacert, serverName } = files;
-  const wanted = cert !== '' || key !== '' || cacert !== '' || serverName !== '';
+  const { cert, key, cacert, serverName, insecureSkipVerify } = files;
+  const wanted = cert !== '' || key !== '' || cacert !== '' || serverName !== '' || insecureSkipVerify;
   if (!wanted && files.insecureTransport) return undefined;
-  if ((cert === '') !== (key === '')) {
-    throw badArgs(`KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`);
-  }
-  const pems = {
-    ...(cert !== '' ? { cert: readPem(cert), key: readPem(key) } : {}),
-    ca: cacert === '' ? systemRoots() : readPem(cacert),
-  };
-  try {
-    createSecureContext(pems);
-    if (cacert !== '') new X509Certificate(pems.ca as Buffer);
-  } catch (error) {
-    throw badArgs(`the certificates cannot be used: ${(error as Error).message}`);
-  }
-  return {
-    ...pems,
-    ...(serverName !== '' ? { servername: serverName } : {}),
-    rejectUnauthorized: !files.insecureSkipVerify,
-  };
-}
-
-function readPem(file: string): Buffer {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    throw badArgs(`open ${file}: ${(error as Error).message}`);
-  }
+  return commandTls(
+    { certFile: cert, keyFile: key, caFile: cacert, serverName, insecureSkipVerify },
+    badArgs,
+  );
 }
 
 /** TLS settings of the global flags. */

@@ -20,6 +20,7 @@ export interface ListenUrl {
   readonly port: number;
   /** Path of the socket for unix schemes, else empty. */
   readonly path: string;
+  readonly reusePort?: boolean;
 }
 
 /** How much history automatic compaction keeps. */
@@ -62,6 +63,8 @@ export interface ServerConfig {
   /** After which streams between members count as broken. */
   readonly raftReadTimeoutMs: number;
   readonly raftWriteTimeoutMs: number;
+  /** Source address of connections to peers; by default the kernel chooses. */
+  readonly memberLocalAddress?: string | undefined;
   readonly preVote: boolean;
   /** For embedders: the URL to dial in place of a peer's advertised URL. */
   readonly peerRoutes?: ReadonlyMap<string, string>;

@@ -1,5 +1,6 @@
 // `--discovery-srv`: the initial cluster out of DNS SRV records.
 import { lookup, Resolver } from 'node:dns/promises';
+import { resolveSrv } from '@quorate/wire';
 import type { Logger } from '../contracts/logger.ts';
 import { DiscoveryFailure } from './failures.ts';
 
@@ -34,7 +35,7 @@ export function dnsResolver(servers: readonly string[] = []): DnsResolver {
   const resolver = new Resolver();
   if (servers.length > 0) resolver.setServers(servers);
   return {
-    srv: (name) => resolver.resolveSrv(name),
+    srv: (name) => resolveSrv(name, resolver),
     address: async (host) => {
       const found = await lookup(host, { all: true });
       const best = found.find(({ family }) => family === 4) ?? found[0];

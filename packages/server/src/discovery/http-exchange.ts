@@ -7,9 +7,8 @@ import {
 } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
 import type { Clock } from '@quorate/base';
-import { systemRoots } from '@quorate/wire';
+import { clientTls, connectTls, TlsAgent } from '@quorate/tls';
 import { DiscoveryFailure, RegistryUnavailable } from './failures.ts';
 import { MAX_ANSWER_BYTES, MAX_REDIRECTS } from './limits.ts';
 
@@ -182,7 +181,7 @@ class Attempt {
     // An agent, even none, would make a connection of its own.
     if (socket !== undefined) request = httpRequest({ ...options, createConnection: () => socket });
     else if (to.protocol === 'https:')
-      request = httpsRequest({ ...options, agent: false, ca: systemRoots() });
+      request = httpsRequest({ ...options, ...clientTls({}), agent: new TlsAgent() });
     else request = httpRequest({ ...options, agent: false });
     this.#watch(request);
     request.on('response', (response) => this.#read(response));
@@ -200,7 +199,9 @@ class Attempt {
     };
     const options = { method: 'CONNECT', host, port, path: hostPort, headers, agent: false } as const;
     const request =
-      proxy.protocol === 'https:' ? httpsRequest({ ...options, ca: systemRoots() }) : httpRequest(options);
+      proxy.protocol === 'https:'
+        ? httpsRequest({ ...options, ...clientTls({}), agent: new TlsAgent() })
+        : httpRequest(options);
     this.#watch(request);
     request.on('response', ({ statusCode }) => this.#refusedByProxy(proxy, statusCode));
     request.on('connect', ({ statusCode }, socket) => {
@@ -213,7 +214,7 @@ class Attempt {
         socket.destroy();
         return;
       }
-      const secure = connectTls({ socket, servername, ca: systemRoots() });
+      const secure = connectTls({ socket, servername, ...clientTls({}) });
       secure.once('error', (error) => this.fail(unavailable(error)));
       secure.once('secureConnect', () => ready(secure));
     });

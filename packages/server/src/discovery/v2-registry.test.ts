@@ -9,7 +9,7 @@ import { after, test } from 'node:test';
 import { permanent } from '@quorate/v2store';
 import { DirectMember, listenDirect } from '../api/v2/testing/direct-member.ts';
 import { silentLogger } from '../contracts/logger.ts';
-import { selfSignedKeyPair } from '../tls/self-signed.ts';
+import { testKeyPair } from '../tls/testing/key-pair.ts';
 import { joinRegistry } from './join-registry.ts';
 import { steadyClock } from './testing/hurried-clock.ts';
 import { parseDiscoveryUrl, V2Registry } from './v2-registry.ts';
@@ -177,7 +177,7 @@ test('TLS services are checked against the system’s authorities, through a pro
   const directory = mkdtempSync(join(tmpdir(), 'quorate-discovery-'));
   const before = process.env['SSL_CERT_FILE'];
   try {
-    const pair = selfSignedKeyPair(directory, ['localhost'], 1);
+    const pair = await testKeyPair(directory, ['localhost']);
     const cert = join(directory, 'cert.pem');
     const plain = new URL(await service('1'));
     const secure = await listening(

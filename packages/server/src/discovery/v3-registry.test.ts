@@ -15,7 +15,7 @@ import { createServer, GrpcRouter, type WireServer } from '@quorate/wire';
 import { registerV3, type V3Server } from '../api/v3/register.ts';
 import { createMemoryMember, type MemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
 import { silentLogger } from '../contracts/logger.ts';
-import { selfSignedKeyPair } from '../tls/self-signed.ts';
+import { testKeyPair } from '../tls/testing/key-pair.ts';
 import { joinRegistry } from './join-registry.ts';
 import { hurriedClock, steadyClock } from './testing/hurried-clock.ts';
 import { parseEndpoint } from './v3-endpoint.ts';
@@ -218,7 +218,7 @@ test('users log in, tokens that ran out are renewed, and refusals end it', async
 
 test('endpoints that say https, and the others unless told otherwise, are spoken to in TLS', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-discovery-'));
-  const pair = selfSignedKeyPair(directory, ['127.0.0.1'], 1);
+  const pair = await testKeyPair(directory, ['127.0.0.1']);
   const router = new GrpcRouter();
   router.unary(services.KV.Range.path, (call) => {
     const kv = { key: utf8Bytes('k'), createRevision: 1, modRevision: 1, version: 1, lease: 0n };

@@ -30,7 +30,7 @@ import { banner } from './banner.ts';
 import { clientPages } from './client-pages.ts';
 import { createClientServer } from './client-server.ts';
 import { PEER_CONNECTIONS } from './connection-limits.ts';
-import { listenAll } from './listeners.ts';
+import { connectionErrorLog, listenAll } from './listeners.ts';
 import { memberOptions } from './member-options.ts';
 import { PeerNetwork } from './peer-network.ts';
 import { startCompactor } from './start-compactor.ts';
@@ -78,12 +78,8 @@ export async function startInstance(
   const { walDir } = dataPaths(config.dataDir, config.walDir);
   if (config.initialClusterState === 'existing' && nodeDisk.stat(walDir) === undefined) network.expectStore();
   const servers: WireServer[] = [];
-  const logRejected =
-    (level: 'debug' | 'warn') =>
-    (error: Error, remoteAddress: string): void =>
-      logger.named('embed/listener')[level]('rejected connection', { 'remote-addr': remoteAddress, error });
   const open = (http: HttpHandler, grpc?: GrpcRouter): WireServer => {
-    const server = createClientServer(config, http, grpc, logRejected('debug'));
+    const server = createClientServer(config, http, grpc, connectionErrorLog(logger, 'client'));
     servers.push(server);
     return server;
   };
@@ -93,8 +89,7 @@ export async function startInstance(
     http: network.handler,
     clock: systemClock,
     limits: PEER_CONNECTIONS,
-    // Few come here but members, and one that is kept out is missed.
-    onConnectionError: logRejected('warn'),
+    onConnectionError: connectionErrorLog(logger, 'peer'),
   });
   let member: Member;
   let onReplaced: () => void = () => {};
@@ -298,6 +293,7 @@ export async function startInstance(
     for (const { host, port, path } of listeners) {
       logger.named('embed/serve').info('serving client traffic', { address: path ?? `${host}:${port}` });
     }
-    if (config.showBanner !== false && process.stderr.isTTY === true) process.stderr.write(banner(config));
+    if (config.showBanner !== false && config.logFormat !== 'json' && process.stderr.isTTY === true)
+      process.stderr.write(banner(config));
   }
 }

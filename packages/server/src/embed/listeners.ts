@@ -2,8 +2,24 @@
 import { rmSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { FatalError } from '@quorate/base';
+import { RejectedHandshake, rejectionLog } from '@quorate/tls';
 import type { ListenAddress, Listener, ServerTlsOptions, WireServer } from '@quorate/wire';
 import type { ListenUrl } from '../config/index.ts';
+import type { Logger } from '../log/logger.ts';
+
+/** Logs rejected handshakes as warnings, and other connection errors too if they are on the peer port. */
+export function connectionErrorLog(
+  root: Logger,
+  endpoint: 'client' | 'peer',
+): (error: Error, remoteAddress: string) => void {
+  const logger = root.named('embed/listener');
+  const message = `rejected connection on ${endpoint} endpoint`;
+  const logHandshake = rejectionLog(logger, message);
+  return (error, remoteAddress) => {
+    if (error instanceof RejectedHandshake) logHandshake(error, remoteAddress);
+    else logger[endpoint === 'peer' ? 'warn' : 'debug'](message, { 'remote-addr': remoteAddress, error });
+  };
+}
 
 function isTlsUrl(url: ListenUrl): boolean {
   return url.scheme === 'https' || url.scheme === 'unixs';
@@ -13,7 +29,7 @@ function isTlsUrl(url: ListenUrl): boolean {
 function bindAddress(url: ListenUrl): ListenAddress {
   if (url.path !== '') return { path: url.path };
   const host = url.host === 'localhost' ? '127.0.0.1' : url.host === '' ? '::' : url.host;
-  return { host, port: url.port };
+  return { host, port: url.port, reusePort: url.reusePort === true };
 }
 
 /** Removes the socket of a process that was killed: its path would be taken for ever. */
@@ -37,6 +53,7 @@ export async function listenAll(
   serve: NonNullable<ListenAddress['serve']> = 'all',
 ): Promise<Listener[]> {
   const listeners: Listener[] = [];
+  const ipv6Wildcards: ListenAddress[] = [];
   for (const url of urls) {
     const twin = urls.find(
       (other) =>
@@ -49,14 +66,16 @@ export async function listenAll(
     }
     try {
       if (statSync(url.path, { throwIfNoEntry: false })?.isSocket() === true) await removeIfDead(url.path);
-      listeners.push(
-        await server.listen({
-          ...bindAddress(url),
-          tls: isTlsUrl(url) ? (tls ?? false) : false,
-          plainToo: twin !== undefined && !isTlsUrl(twin),
-          serve,
-        }),
-      );
+      const address: ListenAddress = {
+        ...bindAddress(url),
+        tls: isTlsUrl(url) ? (tls ?? false) : false,
+        plainToo: twin !== undefined && !isTlsUrl(twin),
+        serve,
+      };
+      const listener = await server.listen(address);
+      listeners.push(listener);
+      if (url.host === '0.0.0.0')
+        ipv6Wildcards.push({ ...address, host: '::', port: listener.port, ipv6Only: true });
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       const where = url.path === '' ? `${url.host}:${url.port}` : url.path;
@@ -66,5 +85,8 @@ export async function listenAll(
       });
     }
   }
+  // As in Go, 0.0.0.0 includes IPv6. A second socket keeps IPv4 clients' addresses unmapped. It is optional: the
+  // machine may have no IPv6, or another URL may hold the port.
+  for (const address of ipv6Wildcards) await server.listen(address).catch(() => undefined);
   return listeners;
 }

@@ -1,6 +1,7 @@
 // The peer side of a server: its port, which is open before there is a member, and the connections to the others.
 import { API_LEVEL, type Clock, systemRandom } from '@quorate/base';
 import type { Message } from '@quorate/raft';
+import type { ClientTlsOptions } from '@quorate/tls';
 import type { HttpHandler } from '@quorate/wire';
 import type { ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
@@ -10,7 +11,7 @@ import type { Logger } from '../log/logger.ts';
 import { compareVersions, parseVersion, SERVER_VERSION } from '../membership/version.ts';
 import type { PeerView } from '../ops/metrics/network-metrics.ts';
 import type { Identity } from '../peer/headers.ts';
-import { type PeerClientTls, PeerHttpClient } from '../peer/http-client.ts';
+import { PeerHttpClient } from '../peer/http-client.ts';
 import { createInquirer } from '../peer/inquirer.ts';
 import { type AskHash, createHashAsker } from '../peer/peer-hash.ts';
 import { PeerPort } from '../peer/peer-port.ts';
@@ -53,11 +54,11 @@ export class PeerNetwork {
   /** Waits for a store to come. */
   #thread: IntakeThread | undefined;
 
-  constructor(config: ServerConfig, tls: PeerClientTls | undefined, clock: Clock, logger: Logger) {
+  constructor(config: ServerConfig, tls: ClientTlsOptions | undefined, clock: Clock, logger: Logger) {
     this.#config = config;
     this.#clock = clock;
     this.#logger = logger.named('peer/transport');
-    this.#client = new PeerHttpClient(tls, config.peerRoutes);
+    this.#client = new PeerHttpClient(tls, config.peerRoutes, config.memberLocalAddress);
   }
 
   get handler(): HttpHandler {

@@ -15,7 +15,7 @@ import type { MemberApi } from '../contracts/member-api.ts';
 import { type LogFields, type Logger, silentLogger } from '../log/logger.ts';
 import type { Member } from '../member/member.ts';
 import { request } from '../member/testing/fixtures.ts';
-import { selfSignedKeyPair } from '../tls/self-signed.ts';
+import { testKeyPair } from '../tls/testing/key-pair.ts';
 import { startServer } from './server.ts';
 import { testConfig } from './testing/fixtures.ts';
 
@@ -60,7 +60,7 @@ test('peers that are refused are found in the log', async (t) => {
   const logger: Logger = {
     ...silentLogger,
     warn: (message, fields) => {
-      if (message === 'rejected connection') refusals.push(fields);
+      if (message === 'rejected connection on peer endpoint') refusals.push(fields);
     },
     named: () => logger,
   };
@@ -127,7 +127,7 @@ test('a snapshot that raft has no use for leaves no second store behind', async 
 
 test('a server whose member has ended to begin anew says so until the next one is there', async (t) => {
   const certificates = mkdtempSync(join(tmpdir(), 'quorate-server-'));
-  selfSignedKeyPair(certificates, ['localhost'], 1);
+  await testKeyPair(certificates, ['localhost']);
   const files = ['--cert-file', join(certificates, 'cert.pem'), '--key-file', join(certificates, 'key.pem')];
   const { config } = await testConfig(t, () => files);
   let fail: (error: Error) => void = () => {};

@@ -41,6 +41,8 @@ export async function startServer(
 ): Promise<EmbeddedServer> {
   signal?.throwIfAborted();
   logStart(config, logger);
+  const tls = await memberTls(config, logger);
+  signal?.throwIfAborted();
   let isStopping = false;
   let tellStopping: () => void = () => {};
   const stopping = new Promise<void>((resolve) => {
@@ -49,9 +51,8 @@ export async function startServer(
   let isBetweenMembers = true;
   const shared: Shared = {
     logger,
-    // Read once: a member that begins anew needs no more of the files than one that goes on.
-    tls: memberTls(config, logger),
-    metrics: createMetrics(),
+    tls,
+    metrics: createMetrics(tls.expiries),
     snapshots: new SnapshotReceiveCounters(),
     refills: { count: 0 },
     stopping,
@@ -119,6 +120,7 @@ function logStart(config: ServerConfig, logger: Logger): void {
     'data-dir': config.dataDir,
     'wal-dir': config.walDir,
     'snapshot-count': config.snapshotCount,
+    'snapshot-catchup-entries': config.snapshotCatchupEntries,
     'heartbeat-interval': formatGoDuration(config.heartbeatIntervalMs),
     'election-timeout': formatGoDuration(config.electionTimeoutMs),
     'initial-advertise-peer-urls': config.initialAdvertisePeerUrls,

@@ -6,6 +6,7 @@ export function enabledFeatures(config: ServerConfig): readonly Feature[] {
   const enabled: Partial<Record<FeatureGate, boolean>> = {
     CompactHashCheck: config.compactHashCheck,
     InitialCorruptCheck: config.initialCorruptCheck,
+    SetMemberLocalAddr: config.memberLocalAddress !== undefined,
     FastLeaseKeepAlive: true,
     TxnModeWriteWithSharedBuffer: true,
     // The remaining time of long leases is always written down.

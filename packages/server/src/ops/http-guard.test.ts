@@ -1,12 +1,14 @@
 // Which requests the host whitelist lets through, over every protocol that carries them.
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { request as requestHttp } from 'node:http';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { request as requestHttps } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createServer, type HttpRequest, type WireServer } from '@quorate/wire';
-import { makeCertificate } from '../tls/self-signed.ts';
+import { testKeyPair } from '../tls/testing/key-pair.ts';
 import { createGuard, createUpgradeGuard } from './http-guard.ts';
 
 let server: WireServer;
@@ -20,12 +22,9 @@ before(async () => {
       if (!guard(request, response)) response.end('in');
     },
   });
-  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const validity = { from: new Date(0), to: new Date(Date.now() + 1e9) };
-  const tls = {
-    cert: makeCertificate(['localhost'], privateKey, publicKey, validity),
-    key: privateKey.export({ type: 'sec1', format: 'pem' }),
-  };
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-guard-'));
+  const tls = await testKeyPair(directory, ['localhost']);
+  rmSync(directory, { recursive: true });
   plainPort = (await server.listen({ host: '127.0.0.1', port: 0 })).port;
   tlsPort = (await server.listen({ host: '127.0.0.1', port: 0, tls })).port;
 });

@@ -47,8 +47,13 @@ class LabelledCounter {
 }
 
 /** Makes the metrics of a member that is about to start, and of those that replace it in this process. */
-export function createMetrics(): Metrics {
+export function createMetrics(certificateExpiries: () => Sample[] = () => []): Metrics {
   const page = new Exposition();
+  page.gauges(
+    'quorate_tls_certificate_expiry_timestamp_seconds',
+    'When the first certificate in a certificate or CA file expires.',
+    certificateExpiries,
+  );
   /** What is read off the member that runs. */
   const memberPart = new Exposition();
   const processPart = addProcessMetrics(page);

@@ -1,23 +1,12 @@
 // HTTP/1.1 requests to other members, plain or over TLS. Nothing here throws: where members are is for the log to say, and what
 // cannot be asked for there must not end whoever reads it.
 import { Agent, type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest, type RequestOptions, Agent as TlsAgent } from 'node:https';
-import type { checkServerIdentity, SecureContext, SecureContextOptions } from 'node:tls';
+import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { EtcdError, GrpcCode } from '@quorate/base';
-import { ADDRESS_ATTEMPT_MS } from '@quorate/wire';
-import { lookupHost } from './host-lookup.ts';
+import { type ClientTlsOptions, TlsAgent } from '@quorate/tls';
 import { IDLE_CONNECTION_MS, MAX_ANSWER_BYTES } from './limits.ts';
-import { addressOf } from './peer-address.ts';
+import { addressOf, tcpTarget } from './peer-address.ts';
 import { StreamCall, type StreamCallEvents, type StreamRequest } from './stream-call.ts';
-
-/** TLS towards peers: our certificate, and whose certificates we believe. */
-export interface PeerClientTls extends SecureContextOptions {
-  /** False with certificates that members make for themselves: nothing can be checked then, as in etcd. */
-  readonly rejectUnauthorized: boolean;
-  readonly checkServerIdentity?: typeof checkServerIdentity;
-  /** Made of all this, so that it is not made for each connection. */
-  readonly secureContext?: SecureContext;
-}
 
 export interface PeerRequest {
   readonly method: 'GET' | 'POST' | 'OPTIONS';
@@ -53,14 +42,19 @@ export interface StreamEvents {
 }
 
 export class PeerHttpClient {
-  readonly #tls: PeerClientTls | undefined;
+  readonly #tls: ClientTlsOptions | undefined;
   /** For short requests; idle connections close before the peer closes them. */
   readonly #agent: Agent;
   readonly #tlsAgent: TlsAgent;
+  readonly #localAddress: string | undefined;
   readonly #route: (url: string) => string;
 
-  /** @param routes the URL to dial in place of a peer's advertised URL */
-  constructor(tls?: PeerClientTls, routes?: ReadonlyMap<string, string>) {
+  /**
+   * @param routes the URL to dial in place of a peer's advertised URL
+   * @param localAddress the source address of all connections; by default the kernel chooses
+   */
+  constructor(tls?: ClientTlsOptions, routes?: ReadonlyMap<string, string>, localAddress?: string) {
+    this.#localAddress = localAddress;
     this.#route = (url) => routes?.get(url) ?? url;
     this.#tls = tls;
     const options = { keepAlive: true, timeout: IDLE_CONNECTION_MS, maxFreeSockets: 8 };
@@ -85,7 +79,11 @@ export class PeerHttpClient {
 
   /** Opens a stream of a peer. */
   stream(request: StreamRequest, events: StreamCallEvents): StreamCall {
-    return new StreamCall({ ...request, url: this.#route(request.url) }, this.#tls, events);
+    return new StreamCall(
+      { ...request, url: this.#route(request.url), localAddress: this.#localAddress },
+      this.#tls,
+      events,
+    );
   }
 
   /** Opens an exchange on a connection of its own. The owner ends the request and reads the response. */
@@ -191,10 +189,8 @@ export class PeerHttpClient {
         ...request.headers,
         ...(request.body === undefined ? {} : { 'Content-Length': request.body.length }),
       },
-      ...(socketPath === undefined
-        ? { host, port, lookup: lookupHost, autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS }
-        : { host, socketPath }),
-      ...(secure ? { ...this.#tls, agent: pooled ? this.#tlsAgent : false } : {}),
+      ...(socketPath === undefined ? tcpTarget(host, port, this.#localAddress) : { host, socketPath }),
+      ...(secure ? { ...this.#tls, agent: pooled ? this.#tlsAgent : new TlsAgent() } : {}),
     };
     try {
       if (!secure) return httpRequest({ ...options, agent: pooled ? this.#agent : false });

@@ -1,9 +1,8 @@
 // Where a member's URL leads: `http://host:port`, `https://…`, `unix://…` or `unixs://…`.
-import { connect as connectNet, isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { connect as connectNet, isIP, type Socket, type TcpSocketConnectOpts } from 'node:net';
+import { type ClientTlsOptions, connectTls } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS } from '@quorate/wire';
 import { lookupHost } from './host-lookup.ts';
-import type { PeerClientTls } from './http-client.ts';
 
 const MAX_PORT = 65_535;
 
@@ -18,10 +17,10 @@ export interface PeerAddress {
 }
 
 export function addressOf(url: string): PeerAddress {
-  const [, scheme = '', authority = ''] = /^([a-z]+):\/\/([^/]*)/i.exec(url) ?? [];
+  const [, scheme = '', rest = '', authority = ''] = /^([a-z]+):(?:\/\/)?(([^/]*).*)/i.exec(url) ?? [];
   const secure = scheme === 'https' || scheme === 'unixs';
   if (scheme.startsWith('unix')) {
-    return { secure, authority: 'localhost', host: 'localhost', port: 0, socketPath: authority };
+    return { secure, authority: 'localhost', host: 'localhost', port: 0, socketPath: rest };
   }
   const [, host = authority, port = secure ? '443' : '80'] = /^(.*):([0-9]+)$/.exec(authority) ?? [];
   return {
@@ -34,15 +33,22 @@ export function addressOf(url: string): PeerAddress {
   };
 }
 
+export function tcpTarget(
+  host: string,
+  port: number,
+  localAddress: string | undefined,
+): TcpSocketConnectOpts {
+  const source = localAddress === undefined ? {} : { localAddress, family: isIP(localAddress) };
+  return { host, port, lookup: lookupHost, autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS, ...source };
+}
+
 /** Opens a connection that HTTP/1.1 is to be spoken on. */
 export function dial(
   { secure, host, port, socketPath }: PeerAddress,
-  tls: PeerClientTls | undefined,
+  tls: ClientTlsOptions | undefined,
+  localAddress?: string,
 ): Socket {
-  const target =
-    socketPath === undefined
-      ? { host, port, lookup: lookupHost, autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS }
-      : { path: socketPath };
+  const target = socketPath === undefined ? tcpTarget(host, port, localAddress) : { path: socketPath };
   const socket = secure
     ? connectTls({
         ...target,

@@ -2,7 +2,7 @@
 // its reader there is nothing that a heartbeat would have to pass besides.
 import { validateHeaderValue } from 'node:http';
 import { Socket } from 'node:net';
-import type { PeerClientTls } from './http-client.ts';
+import type { ClientTlsOptions } from '@quorate/tls';
 import { addressOf, dial } from './peer-address.ts';
 import { ResponseError, type ResponseEvents, ResponseReader } from './response-reader.ts';
 
@@ -12,6 +12,7 @@ export interface StreamRequest {
   readonly headers: Readonly<Record<string, string>>;
   /** Time for the head of the answer. */
   readonly timeoutMs: number;
+  readonly localAddress?: string | undefined;
 }
 
 export interface StreamCallEvents extends ResponseEvents {
@@ -25,7 +26,7 @@ export class StreamCall {
   readonly #timer: NodeJS.Timeout;
   #over = false;
 
-  constructor(request: StreamRequest, tls: PeerClientTls | undefined, events: StreamCallEvents) {
+  constructor(request: StreamRequest, tls: ClientTlsOptions | undefined, events: StreamCallEvents) {
     this.#events = events;
     const reader = new ResponseReader({
       answered: (status, headers) => {
@@ -83,11 +84,11 @@ export class StreamCall {
 }
 
 /** Dials and asks. What cannot be asked for fails as a connection does, in a later turn. */
-function ask(request: StreamRequest, tls: PeerClientTls | undefined): Socket {
+function ask(request: StreamRequest, tls: ClientTlsOptions | undefined): Socket {
   try {
     const address = addressOf(request.url);
     const head = headOf(address.authority, request);
-    const socket = dial(address, tls);
+    const socket = dial(address, tls, request.localAddress);
     socket.write(head, 'latin1');
     return socket;
   } catch (error) {

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { describeError, type EtcdClient, prefixRange } from '@quorate/client';
+import { TlsAgent } from '@quorate/tls';
 import type { Invocation } from '../../cli/command.ts';
 import { ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
@@ -266,7 +267,7 @@ async function residentBytes(context: CommandContext, endpoint: string, moment: 
 
 function fetchText(url: string, tls: object | undefined): Promise<string> {
   return new Promise((resolve, reject) => {
-    const request = tls === undefined ? httpGet(url) : httpsGet(url, tls);
+    const request = tls === undefined ? httpGet(url) : httpsGet(url, { ...tls, agent: new TlsAgent() });
     request.on('error', reject);
     request.on('response', (response) => {
       let text = '';
