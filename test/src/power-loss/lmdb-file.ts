@@ -1,6 +1,8 @@
 // Reads an LMDB data file without LMDB (the layout of lmdb 3.5: mdb.c, MDB_page_header, MDB_meta, MDB_node) and judges it as a whole:
 // every page up to the last one is in a tree, holds a value, or is listed as free, and none is two of these.
+
 import { strict as assert } from 'node:assert';
+import { crc32c } from '@quorate/base';
 
 const HEADER_BYTES = 24;
 const MAGIC = 0xbeefc0de;
@@ -43,9 +45,14 @@ export class LmdbFile {
   check(visit: RecordVisitor): void {
     this.uses.fill(1, 0, 2);
     this.walk(this.number(this.meta + MAIN_TREE + ROOT), (name, value, flags) => {
+      if (value.toString('latin1') === 'quorate store format 2') return;
       assert(flags & DATABASE, 'the main tree holds databases');
       const bucket = name.toString('latin1', 0, name.length - 1); // with a zero at its end
-      this.walk(value.readUIntLE(ROOT, 6), (key, data) => visit(bucket, key, data));
+      this.walk(value.readUIntLE(ROOT, 6), (key, data) => {
+        const payload = data.subarray(0, -4);
+        assert.equal(data.readUInt32LE(payload.length), crc32c(payload, crc32c(key)), 'the checksum matches');
+        visit(bucket, key, payload);
+      });
     });
     this.walk(this.number(this.meta + FREE_TREE + ROOT), (_, pages) => this.useFreePages(pages));
     assert.equal(this.uses.indexOf(0), -1, 'every page is used or free');

@@ -258,11 +258,12 @@ class Run {
         );
       return true;
     });
+    // Revision 0, the latest: at a compacted one, only members that were not restarted have the compaction's hash.
     await order('equal hashes', async () => {
       const hashes = await Promise.all(
         members.map((member) =>
           this.#cluster.call([member], async (client, timeoutMs) => {
-            const { hash, compactRevision } = await client.maintenance.hashKv(member.url, revision, {
+            const { hash, compactRevision } = await client.maintenance.hashKv(member.url, 0, {
               timeoutMs,
             });
             return `${hash}@${compactRevision}`;

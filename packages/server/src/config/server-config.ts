@@ -135,6 +135,7 @@ export interface ServerConfig {
   readonly compactHashCheckTimeMs: number;
   /** A member whose data differs from the majority's serves no reads and fetches it anew. */
   readonly refillCorruptMember: boolean;
+  readonly bootstrapDefragThresholdBytes?: number;
 }
 
 const DEFAULT_CLIENT_URL = 'http://localhost:2379';
@@ -354,6 +355,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     compactHashCheck:
       settings.bool('experimental-compact-hash-check-enabled') || featureGate(settings, 'CompactHashCheck'),
     compactHashCheckTimeMs: compactHashCheckTime(settings),
+    bootstrapDefragThresholdBytes: settings.int('bootstrap-defrag-threshold-megabytes') * 2 ** 20,
     refillCorruptMember: settings.bool('refill-corrupt-member'),
   };
 }

@@ -16,4 +16,4 @@ export type CheckedMember = Pick<
   | 'propose'
   | 'readBarrier'
   | 'revision'
-> & { readonly backend: SizedStore };
+> & { readonly backend: SizedStore & Pick<MemberApi['backend'], 'damage'> };

@@ -7,3 +7,5 @@ export const MAX_REFILLS = 3;
 /** Rounds over all sources before a member goes on with the store that it has, and the pause between them. */
 export const REFILL_ROUNDS = 5;
 export const REFILL_PAUSE_MS = 2000;
+/** A damaged member that cannot raise its alarm, for lack of a quorum, resyncs after this many attempts. */
+export const DAMAGE_ALARM_TRIES = 5;

@@ -71,6 +71,8 @@ export class Quarantine {
   async look(): Promise<void> {
     const { member, logger } = this.#options;
     const { memberId, kv } = member;
+    // Equal hashes do not make a damaged store sound; damage-response.ts deals with it.
+    if (member.backend.damage !== undefined) return;
     // The alarm stops writes: once it has been applied everywhere, everybody stands at the same revision.
     await readPoint(member);
     const { hash, compactRevision, currentRevision } = await kv.hashByRevision(0);

@@ -10,6 +10,8 @@ export interface RefillOrder {
   readonly clusterId: bigint;
   /** All other members. */
   readonly others: readonly OtherMember[];
+  /** The store failed its own checks, so it takes no majority to tell that another one is better. */
+  readonly isDamaged?: boolean;
 }
 
 export interface OtherMember {
@@ -49,6 +51,7 @@ export function readOrder(path: string): RefillOrder | undefined {
         urls: urls.map(String),
         isSource: isSource === true,
       })),
+      ...(value.isDamaged === true ? { isDamaged: true } : {}),
     };
   } catch (cause) {
     throw new FatalError(`cannot read ${path}: ${(cause as Error).message}`, { cause });
@@ -63,6 +66,7 @@ export function removeOrder(path: string): void {
 interface OrderFile {
   readonly memberId: string;
   readonly clusterId: string;
+  readonly isDamaged?: boolean;
   readonly others: readonly {
     readonly id: string;
     readonly urls: readonly string[];

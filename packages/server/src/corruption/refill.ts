@@ -30,6 +30,8 @@ export type RefillStep = 'fetched' | 'verified' | 'recorded' | 'switched';
 /** Orders that one process has carried out, with success or without. */
 export interface RefillAttempts {
   count: number;
+  /** Restarts after a read found damage. */
+  restarts?: number;
 }
 
 export interface RefillOptions {
@@ -68,7 +70,7 @@ export async function refillIfOrdered(options: RefillOptions): Promise<boolean> 
       'old-store': paths.backendDir + CORRUPT_SUFFIX,
     });
   } else {
-    logger.error('no member gives its store: going on with the one that is in doubt', {
+    logger.error('resync failed: no member sent its store', {
       'local-member-id': hex64(order.memberId),
     });
   }
@@ -132,7 +134,7 @@ async function fetchFrom(
     const { index, term } = snapshot.metadata;
     await buildStore(file, fetched, { atLeast: { index, term } });
     options.step?.('fetched');
-    await verify(options, fetched, order);
+    if (order.isDamaged !== true) await verify(options, fetched, order);
     placeFetched(paths.backendDir);
     options.step?.('verified');
     return snapshot;
@@ -146,9 +148,11 @@ async function fetchFrom(
 async function verify(options: RefillOptions, directory: string, order: RefillOrder): Promise<void> {
   const { own, timeoutMs } = await hashOf(directory, options.timeoutMs);
   const answers = new Map<bigint, PeerHash>();
+  // At the compacted revision a member responds with the hash from before that compaction.
+  const revision = own.revision === own.compactRevision ? 0 : own.revision;
   const questions = order.others.map(async ({ id, urls }) => {
     const { clusterId } = order;
-    const answer = await options.ask({ urls, clusterId, revision: own.revision, timeoutMs, probe: false });
+    const answer = await options.ask({ urls, clusterId, revision, timeoutMs, probe: false });
     if (answer.kind === 'hash') answers.set(id, { ...answer.found, revision: own.revision });
   });
   await Promise.all(questions);

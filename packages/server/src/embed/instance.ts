@@ -1,5 +1,7 @@
 // One member with everything that is served on it: its ports, its APIs, and what looks after its data.
+
 import { type DiskLock, type FatalError, nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { LmdbBackend } from '@quorate/storage';
 import { createServer, GrpcRouter, type HttpHandler, type Listener, type WireServer } from '@quorate/wire';
 import { registerV3 } from '../api/v3/register.ts';
 import { createMember } from '../bootstrap/create-member.ts';
@@ -7,9 +9,11 @@ import type { ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { Asking } from '../corruption/ask-all.ts';
 import { startChecks } from '../corruption/checks.ts';
+import { DamageResponse } from '../corruption/damage-response.ts';
 import { checkInitially } from '../corruption/initial-check.ts';
 import { Quarantine } from '../corruption/quarantine.ts';
-import { type RefillAttempts, refillIfOrdered } from '../corruption/refill.ts';
+import { readyStore } from '../corruption/ready-store.ts';
+import type { RefillAttempts } from '../corruption/refill.ts';
 import { orderPath, writeOrder } from '../corruption/refill-order.ts';
 import { dataPaths, lockDataDir } from '../datadir/data-dir.ts';
 import { refuseV2AuthEnabled } from '../datadir/refuse-auth.ts';
@@ -24,7 +28,7 @@ import { createOpsHandler } from '../ops/ops-http.ts';
 import { reportSlowRequests } from '../ops/slow-requests.ts';
 import { StartPages } from '../ops/start-pages.ts';
 import type { SnapshotReceiveCounters } from '../peer/snapshot-receive-counters.ts';
-import { prepareStore, type StagedIndex } from '../snapshot/index.ts';
+import type { StagedIndex } from '../snapshot/index.ts';
 import type { MemberTls } from '../tls/tls.ts';
 import { banner } from './banner.ts';
 import { clientPages } from './client-pages.ts';
@@ -101,6 +105,12 @@ export async function startInstance(
     onFailed = resolve;
   });
   let isServing = false;
+  const damage = new DamageResponse({
+    clock: systemClock,
+    logger: logger.named('server/corruption'),
+    attempts: refills,
+    restart: config.refillCorruptMember ? onReplaced : undefined,
+  });
   let dataLock: DiskLock | undefined;
   try {
     await listenAll(peerServer, config.listenPeerUrls, tls.peers);
@@ -109,29 +119,31 @@ export async function startInstance(
     }
     await tryClientPorts();
     dataLock = lockDataDir(nodeDisk, dataPaths(config.dataDir, config.walDir));
-    await refillIfOrdered({
-      attempts: refills,
-      dataDir: config.dataDir,
-      walDir: config.walDir,
-      disk: nodeDisk,
-      clock: systemClock,
-      logger: logger.named('server/corruption'),
-      ask: network.askHash,
-      timeoutMs: hashTimeoutMs,
-      fetch: (memberId, clusterId, url, path) => network.fetchSnapshot(memberId, clusterId, url, path),
-    });
-    await prepareStore({
-      dataDir: config.dataDir,
-      walDir: config.walDir,
-      disk: nodeDisk,
-      logger: logger.named('server/snapshot'),
-    });
-    member = await createMember(connectedOptions());
+    const index = await readyStore(
+      {
+        resyncs: config.refillCorruptMember,
+        defragThresholdBytes: config.bootstrapDefragThresholdBytes ?? 0,
+        onProgress: (revisions) => metrics.memberObserver.restoring?.(revisions),
+        attempts: refills,
+        dataDir: config.dataDir,
+        walDir: config.walDir,
+        disk: nodeDisk,
+        clock: systemClock,
+        logger: logger.named('server/store'),
+        ask: network.askHash,
+        timeoutMs: hashTimeoutMs,
+        fetch: (memberId, clusterId, url, path) => network.fetchSnapshot(memberId, clusterId, url, path),
+      },
+      stagedIndex,
+    );
+    member = await createMember({ ...connectedOptions(), stagedIndex: index });
+    damage.start(member);
     shared.memberIsThere();
   } catch (error) {
     peerServer.destroy();
     for (const server of servers) server.destroy();
     network.close();
+    damage.stop();
     dataLock?.release();
     throw error;
   }
@@ -203,6 +215,7 @@ export async function startInstance(
       compactor?.stop();
       stopChecks();
       quarantine?.stop();
+      damage.stop();
       v3.close();
       await Promise.all(servers.map((server) => server.closeGracefully(closeTimeoutMs)));
       // Peers are served to the end: leadership is handed over on the way out.
@@ -236,7 +249,13 @@ export async function startInstance(
       observer: metrics.memberObserver,
       createTransport: (receiver, cluster) => network.createTransport(receiver, cluster),
       inquirer: network.inquirer,
-      ...(stagedIndex === undefined ? {} : { stagedIndex }),
+      openBackend: (directory, options) =>
+        new LmdbBackend({
+          ...options,
+          directory,
+          isVerified: true,
+          onDamage: (error) => damage.found(error),
+        }),
       ...(config.initialCorruptCheck
         ? {
             beforeStart: (starting) =>
@@ -249,6 +268,7 @@ export async function startInstance(
         : {}),
       onReplaced,
       onFatal: (error) => {
+        if (isServing && damage.recoversFrom(error)) return;
         onFailed();
         onFatal(error);
       },

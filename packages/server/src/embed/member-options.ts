@@ -33,7 +33,8 @@ export function memberOptions(
     compactionBatchLimit: config.compactionBatchLimit,
     compactionSleepIntervalMs: config.compactionSleepIntervalMs,
     slowApplyMs: config.warningApplyDurationMs,
-    hashCompactions: config.compactHashCheck,
+    // Always, as in Go etcd: HashKV at a compacted revision responds with this hash.
+    hashCompactions: true,
     quarantineWhenCorrupt: config.refillCorruptMember,
     servesV2: config.enableV2,
     authSettings: config.auth ?? {},

@@ -19,8 +19,8 @@ export interface SnapshotBody {
 
 /** The form in which the key-value store comes behind the message, as a media type. */
 export const BBOLT_FORM = 'application/octet-stream';
-/** Pages of LMDB's file (storage/pages), then their CRC-32, big-endian. Between members of ours only. */
-export const PAGES_FORM = 'application/vnd.quorate.pages';
+/** Pages of LMDB's file (storage/pages), then their CRC-32, big-endian. The version is the newest store format that may be sent. */
+export const PAGES_FORM = 'application/vnd.quorate.pages.v2';
 
 /** Where the store goes while it comes. */
 export interface StoreSink<T> {

@@ -51,6 +51,8 @@ export interface SnapshotSenderOptions {
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
   readonly #sending = new Map<bigint, ClientRequest | undefined>();
+  /** Peers whose last transfer of pages failed. Making a bbolt file verifies every record, so it finds damage on this side. */
+  readonly #fallsBack = new WeakSet<Peer>();
   #stopped = false;
 
   constructor(options: SnapshotSenderOptions) {
@@ -117,6 +119,9 @@ export class SnapshotSender {
         ...fields,
         took: `${(clock.nowMs() - startedMs).toFixed(0)}ms`,
       });
+    } catch (error) {
+      if (isPages) this.#fallsBack.add(peer);
+      throw error;
     } finally {
       store.close();
     }
@@ -124,6 +129,7 @@ export class SnapshotSender {
 
   /** Go's members answer 405, and a file they would not understand would take the place of their store. */
   async #takesPages(peer: Peer): Promise<boolean> {
+    if (this.#fallsBack.delete(peer)) return false;
     const { client, identity } = this.#options;
     const headers = requestHeaders(identity);
     const url = peer.picker.pick();

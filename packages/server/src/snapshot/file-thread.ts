@@ -15,8 +15,11 @@ export class FileThread {
   readonly #worker: Worker;
   readonly #waiting: Waiting[] = [];
   #failure: Error | undefined;
+  readonly #damaged: (detail: string) => Error;
 
-  constructor(data: FileWorkerData) {
+  /** @param damaged is told when the thread reads a damaged record, and makes the error */
+  constructor(data: FileWorkerData, damaged: (detail: string) => Error) {
+    this.#damaged = damaged;
     // Flags of the process (a profiler, an --input-type) are not meant for this thread.
     this.#worker = new Worker(workerUrl('snapshot-file-worker'), {
       workerData: data,
@@ -72,6 +75,7 @@ export class FileThread {
     const waiting = this.#waiting.shift();
     if (this.#waiting.length === 0) this.#worker.unref();
     if (reply.kind === 'failed') waiting?.reject(new Error(reply.message));
+    else if (reply.kind === 'damaged') waiting?.reject(this.#damaged(reply.detail));
     else waiting?.resolve(reply);
   }
 

@@ -39,7 +39,7 @@ export const ASIDE_SUFFIX = '.before-import';
  */
 export async function prepareStore(options: PrepareOptions): Promise<void> {
   const paths = dataPaths(options.dataDir, options.walDir);
-  if (!existsSync(paths.boltPath) && !hasUnfinishedInstall(paths.backendDir)) return;
+  if (!needsPreparation(paths)) return;
   const release = lock(options.disk, paths);
   try {
     // The store that is there first: it may be the newer one.
@@ -52,6 +52,11 @@ export async function prepareStore(options: PrepareOptions): Promise<void> {
   } finally {
     release();
   }
+}
+
+/** Whether `prepareStore` has anything to do. */
+export function needsPreparation(paths: DataPaths): boolean {
+  return existsSync(paths.boltPath) || hasUnfinishedInstall(paths.backendDir);
 }
 
 /** Nobody else may be at work here: neither a member of ours nor a Go etcd, which locks its log. */

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { parentPort, workerData } from 'node:worker_threads';
 import { crc32 } from 'node:zlib';
 import { assert } from '@quorate/base';
-import { type PagePacker, pieceBytes, planStoreFile, StoreView } from '@quorate/storage';
+import { type PagePacker, pieceBytes, planStoreFile, StoreDamageError, StoreView } from '@quorate/storage';
 import type { FileOrder, FileReply, FileWorkerData } from './file-protocol.ts';
 import { SUM_BYTES } from './limits.ts';
 
@@ -50,7 +50,7 @@ async function answer(order: FileOrder): Promise<FileReply> {
     }
     case 'plan': {
       assert(view !== undefined, 'the plan comes after the pin');
-      const plan = planStoreFile(view, order.extraMeta);
+      const plan = planStoreFile(view, order.extraMeta, order.extraBucket);
       chunks = digested(plan.databaseChunks());
       return { kind: 'planned', sizeBytes: plan.databaseBytes };
     }
@@ -71,10 +71,16 @@ async function answer(order: FileOrder): Promise<FileReply> {
   }
 }
 
+function failureReply(error: Error): FileReply {
+  return error instanceof StoreDamageError
+    ? { kind: 'damaged', detail: error.detail }
+    : { kind: 'failed', message: error.message };
+}
+
 port.on('message', (order: FileOrder) => {
   answer(order).then(
     // A piece has memory of its own, which goes along.
     (reply) => port.postMessage(reply, reply.kind === 'piece' ? [reply.bytes.buffer as ArrayBuffer] : []),
-    (error: Error) => port.postMessage({ kind: 'failed', message: error.message } satisfies FileReply),
+    (error: Error) => port.postMessage(failureReply(error)),
   );
 });

@@ -6,6 +6,7 @@ import {
   type Backend,
   type BackendSnapshot,
   type EtcdBucket,
+  type ExtraBucket,
   type ExtraMeta,
   isAuthRecordBucket,
   keyedByName,
@@ -38,7 +39,7 @@ export interface StoreSource {
   /** Commits what has been written, then holds on to that moment or one a little later. @returns which it is */
   pin(): Promise<StorePosition>;
   /** Lays the file out. `extraMeta`: records for its bucket `meta` that the store does not have. */
-  plan(extraMeta: ExtraMeta): Promise<StoreFile>;
+  plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile>;
   /** Instead of `plan`: the pages of the store, and their CRC-32. Undefined when it has none. */
   readonly planPages: (() => Promise<StoreFile>) | undefined;
   close(): void;
@@ -58,7 +59,7 @@ class ThreadSource implements StoreSource {
 
   constructor(backend: LmdbBackend) {
     this.#backend = backend;
-    this.#thread = new FileThread({ directory: backend.directory });
+    this.#thread = new FileThread({ directory: backend.directory }, (detail) => backend.reportDamage(detail));
   }
 
   async pin(): Promise<StorePosition> {
@@ -76,8 +77,8 @@ class ThreadSource implements StoreSource {
     return { index, term };
   }
 
-  async plan(extraMeta: ExtraMeta): Promise<StoreFile> {
-    const { sizeBytes } = await this.#thread.ask({ kind: 'plan', extraMeta }, 'planned');
+  async plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile> {
+    const { sizeBytes } = await this.#thread.ask({ kind: 'plan', extraMeta, extraBucket }, 'planned');
     return new ThreadFile(this.#thread, sizeBytes, () => this.close());
   }
 
@@ -170,13 +171,13 @@ class ViewSource implements StoreSource {
     return readPosition((key) => meta.find(([other]) => Buffer.compare(key, other) === 0)?.[1]);
   }
 
-  plan(extraMeta: ExtraMeta): Promise<StoreFile> {
+  plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile> {
     const view = this.#view;
     assert(view !== undefined, 'the plan comes after the pin');
     const plan = writeEtcdSnapshot((bucket) => {
       if (isAuthRecordBucket(bucket)) return keyedByName(bucket, entriesOf(view, bucket));
       return bucket === 'meta' ? withExtra(entriesOf(view, bucket), extraMeta) : entriesOf(view, bucket);
-    });
+    }, extraBucket);
     const chunks = plan.databaseChunks();
     const digest = createHash('sha256');
     let chunk: Uint8Array = new Uint8Array(0);

@@ -1,8 +1,8 @@
 // A bucket read from end to end in runs: keys and values side by side in one piece of memory, no object per record.
 import type { EntryRun } from '../entry-run.ts';
 import { entryRunBytes, entryRunRecords } from './limits.ts';
-import type { LmdbDatabase, LmdbRoot, LmdbTransaction } from './lmdb-module.ts';
-import { openScanned } from './scanned-database.ts';
+import type { LmdbDatabase, LmdbTransaction } from './lmdb-module.ts';
+import { openScanned, type ScannedStore } from './scanned-database.ts';
 import type { BucketName } from './types.ts';
 
 const firstKey = Buffer.from([0]);
@@ -17,8 +17,8 @@ export class EntryRunReader {
   #count = 0;
   #withValues = true;
 
-  constructor(root: LmdbRoot, bucket: BucketName) {
-    this.#database = openScanned(root, bucket, {
+  constructor(store: ScannedStore, bucket: BucketName) {
+    this.#database = openScanned(store, bucket, {
       key: (source, start, end) => {
         this.#sizes[2 * this.#count] = end - start;
         this.#copy(source, start, end);

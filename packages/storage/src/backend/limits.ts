@@ -1,5 +1,4 @@
 // Bounds of the backend.
-import { SEGMENT_BYTES } from '../wal/limits.ts';
 
 /** A commit is due this long after the first uncommitted write, as etcd's backend-batch-interval. */
 export const defaultCommitIntervalMs = 100;
@@ -7,13 +6,14 @@ export const defaultCommitIntervalMs = 100;
 export const defaultCommitRecords = 10_000;
 /** Longest key LMDB takes with 4 KiB pages. */
 export const maxKeyBytes = 1978;
-/** Address space reserved for the data file; nothing is used before it is written. */
-export const defaultMapSizeBytes = 1024 * 2 ** 30;
-/**
- * Room that a defragmentation leaves on the disk beside its copy: writes go on meanwhile, and a log or a store that finds none ends
- * the member.
- */
-export const defragmentSpareBytes = 2 * SEGMENT_BYTES;
+/** The smallest map of the data file where address space is unlimited: twice the default quota. It grows with the file. */
+export const defaultMapSizeBytes = 4 * 2 ** 30;
+/** Room in the map for the pages that one transaction copies. */
+export const mapHeadroomBytes = 64 * 2 ** 20;
+/** Disk space that a copy of the store leaves for the writes that go on meanwhile, */
+export const defragmentSpareBytes = 4 * 2 ** 20;
+/** plus this part of the copy's size, since a larger copy takes longer. */
+export const defragmentSpareShare = 0.1;
 /** Readers of the LMDB environment at one time (main thread, worker, snapshots, exports). */
 export const maxLmdbReaders = 254;
 /** Named databases in the environment: the buckets and some room. */

@@ -1,10 +1,12 @@
 // The backend on LMDB. The main thread gathers writes and reads through a memory map; a thread of its own commits.
 // Until a commit is reported its writes are answered from memory, so a read never waits and never sees less than was
 // written. Several commits may be under way; they are done in the order in which they were cut.
-import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync } from 'node:fs';
+
+import { renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { assert, type Clock, compareBytes, keyFromLatin1, latin1Key, nodeDisk } from '@quorate/base';
+import { checkStoreFile } from '../pages/scan.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import type { IndexPortion } from './index-portion.ts';
 import {
@@ -12,7 +14,6 @@ import {
   defaultCommitRecords,
   defaultMapSizeBytes,
   defragmentPollMs,
-  defragmentSpareBytes,
   indexPortionsAhead,
   maxKeyBytes,
   readChunkRecords,
@@ -28,6 +29,14 @@ import {
   tombstoneKeyBytes,
   writeRevisionKey,
 } from './revision-key.ts';
+import {
+  COPY_SUFFIX,
+  checkRoomForCopy,
+  clearDefragmentation,
+  OLD_SUFFIX,
+  storeFilePath,
+} from './store-directory.ts';
+import { StoreDamageError } from './store-format.ts';
 import {
   abandonedText,
   type Backend,
@@ -47,29 +56,20 @@ import { type WriterDone, WriterThread } from './writer-thread.ts';
 export interface LmdbBackendOptions extends BackendOptions {
   /** The environment's directory, e.g. `…/member/snap/db.lmdb`; made if missing. */
   readonly directory: string;
-  /** Address space for the data file. Default limits.defaultMapSizeBytes. */
+  /** Initial address space for the data file. Default limits.defaultMapSizeBytes. */
   readonly mapSizeBytes?: number;
   /** Room that a defragmentation leaves on the disk. Default limits.defragmentSpareBytes. */
   readonly defragmentSpareBytes?: number;
-}
-
-const COPY_SUFFIX = '.defrag';
-const OLD_SUFFIX = '.old';
-
-/**
- * Clears up after an interrupted defragmentation. The copy takes the environment's place in two renamings, and only
- * when it is complete and flushed: so a missing environment beside a copy means that the copy is it.
- */
-function clearDefragmentation(directory: string): void {
-  const copy = directory + COPY_SUFFIX;
-  if (!existsSync(directory) && existsSync(copy)) renameSync(copy, directory);
-  rmSync(copy, { recursive: true, force: true });
-  rmSync(directory + OLD_SUFFIX, { recursive: true, force: true });
+  /** The caller has just scanned the file, so it is not scanned again before LMDB maps it. */
+  readonly isVerified?: boolean;
+  /** Called once, inside the read that first finds damage. */
+  readonly onDamage?: (error: StoreDamageError) => void;
 }
 
 export class LmdbBackend implements Backend {
   readonly counters = { commits: 0, recordsCommitted: 0, lastCommitDurationMs: 0 } satisfies BackendCounters;
   readonly directory: string;
+  damage: StoreDamageError | undefined;
   private readonly clock: Clock;
   private readonly options: LmdbBackendOptions;
   private readonly scheduler: CommitScheduler;
@@ -95,7 +95,7 @@ export class LmdbBackend implements Backend {
   private readonly longKey = Buffer.alloc(tombstoneKeyBytes);
   private readonly shortKey = this.longKey.subarray(0, revisionKeyBytes);
 
-  /** @throws what LMDB says when the directory holds no usable environment */
+  /** @throws StoreDamageError, StoreFormatError, and what LMDB says when the directory holds no usable environment */
   constructor(options: LmdbBackendOptions) {
     this.options = options;
     this.clock = options.clock;
@@ -105,10 +105,11 @@ export class LmdbBackend implements Backend {
       mapSizeBytes: options.mapSizeBytes ?? defaultMapSizeBytes,
     };
     clearDefragmentation(options.directory);
+    if (options.isVerified !== true) checkStoreFile(storeFilePath(options.directory));
     this.environment = this.openEnvironment();
     // Names that were given just now, or by a process that was killed before it came to this.
-    syncDirectory(this.directory);
-    syncDirectory(dirname(this.directory));
+    nodeDisk.syncDirectory(this.directory);
+    nodeDisk.syncDirectory(dirname(this.directory));
     this.lastSize = this.environment.size();
     this.findLastRevision();
     this.scheduler = new CommitScheduler({
@@ -117,7 +118,20 @@ export class LmdbBackend implements Backend {
       records: options.commitRecords ?? defaultCommitRecords,
       commit: () => this.cut('due'),
     });
-    this.writer = new WriterThread(this.settings, (error) => this.fail(error));
+    this.writer = new WriterThread(
+      this.settings,
+      (error) => this.fail(error),
+      (detail) => this.reportDamage(detail),
+    );
+  }
+
+  reportDamage(detail: string): StoreDamageError {
+    const error = new StoreDamageError(storeFilePath(this.directory), detail);
+    if (this.damage === undefined) {
+      this.damage = error;
+      this.options.onDamage?.(error);
+    }
+    return error;
   }
 
   get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
@@ -396,8 +410,10 @@ export class LmdbBackend implements Backend {
     }
   }
 
-  private openEnvironment(): LmdbEnvironment {
-    return new LmdbEnvironment(this.settings.directory, this.settings.mapSizeBytes);
+  private openEnvironment(directory = this.directory): LmdbEnvironment {
+    return new LmdbEnvironment(directory, this.settings.mapSizeBytes, {
+      damaged: (detail) => this.reportDamage(detail),
+    });
   }
 
   private findLastRevision(): void {
@@ -515,7 +531,12 @@ export class LmdbBackend implements Backend {
     const copy = this.directory + COPY_SUFFIX;
     const old = this.directory + OLD_SUFFIX;
     rmSync(copy, { recursive: true, force: true });
-    this.checkRoom();
+    checkRoomForCopy(
+      'defragment',
+      this.directory,
+      this.lastSize.bytesInUse,
+      this.options.defragmentSpareBytes,
+    );
     await this.writer.ask({ kind: 'defragment', directory: copy });
     // Views of the old file must be gone before it is.
     while (this.openSnapshots > 0) {
@@ -538,26 +559,15 @@ export class LmdbBackend implements Backend {
     await rm(old, { recursive: true, force: true });
   }
 
-  /** @throws Error when a copy would leave too little of the disk */
-  private checkRoom(): void {
-    const neededBytes =
-      this.lastSize.bytesInUse + (this.options.defragmentSpareBytes ?? defragmentSpareBytes);
-    const { freeBytes } = nodeDisk.space(this.directory);
-    if (freeBytes >= neededBytes) return;
-    throw new Error(
-      `not enough room on the disk to defragment: ${neededBytes} bytes are needed, ${freeBytes} are free`,
-    );
-  }
-
   /** Both threads go over to the copy: first the readers here, at once; then the writer, with what waits there. */
   private async takeOver(copy: string, old: string): Promise<void> {
     try {
       const before = this.environment;
-      this.environment = new LmdbEnvironment(copy, this.settings.mapSizeBytes);
+      this.environment = this.openEnvironment(copy);
       void before.close();
       renameSync(this.directory, old);
       renameSync(copy, this.directory);
-      syncDirectory(dirname(this.directory));
+      nodeDisk.syncDirectory(dirname(this.directory));
       const reply = await this.writer.ask({ kind: 'adopt' });
       if (reply.size !== undefined) this.lastSize = reply.size;
     } catch (error) {
@@ -576,14 +586,5 @@ export class LmdbBackend implements Backend {
       this.exchange = undefined;
       over();
     };
-  }
-}
-
-function syncDirectory(path: string): void {
-  const directory = openSync(path, 'r');
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
   }
 }

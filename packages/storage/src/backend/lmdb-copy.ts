@@ -70,7 +70,7 @@ export class LmdbCopy {
   /** Copies and catches up until little is left. On failure nothing of the copy remains. */
   async run(): Promise<void> {
     try {
-      mkdirSync(this.directory, { recursive: true });
+      mkdirSync(this.directory, { recursive: true, mode: 0o700 });
       await this.from.root.backup(this.directory, true);
       this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes);
       this.to.beginFreePages();
@@ -120,13 +120,12 @@ export class LmdbCopy {
       for (const key of touched.removed) to.bucket('key').removeSync(key);
     });
     for (const [name, keys] of touched.changed) {
-      const bucket = this.from.bucket(name);
       to.root.transactionSync(() => {
         for (const text of keys) {
           const key = keyFromLatin1(text);
-          const value = bucket.getBinary(key);
+          const value = this.from.get(name, key);
           if (value === undefined) to.bucket(name).removeSync(key);
-          else to.bucket(name).putSync(key, value);
+          else to.put(name, key, value);
         }
       });
     }
@@ -148,8 +147,8 @@ export class LmdbCopy {
         );
         const last = entries[entries.length - 1];
         if (last === undefined) return;
-        to.root.transactionSync(() => {
-          for (const { key, value } of entries) to.bucket('key').putSync(key, value);
+        to.write(defragmentSliceBytes, () => {
+          for (const { key, value } of entries) to.put('key', key, value);
         });
         start = Buffer.concat([last.key, Buffer.alloc(1)]);
         await new Promise((resolve) => setImmediate(resolve));

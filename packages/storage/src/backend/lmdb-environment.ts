@@ -1,11 +1,15 @@
 // An LMDB environment as this package uses it: one directory, one named database per bucket, raw bytes on both sides.
 // The main thread, the writer thread and readers elsewhere each open the same directory; within a process they share
 // one memory map.
-import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
+
+import { closeSync, existsSync, fchmodSync, fstatSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32c } from '@quorate/base';
 import type { EntryRun } from '../entry-run.ts';
+import { PageError } from '../pages/errors.ts';
+import { readNewestMeta } from '../pages/packer.ts';
 import { EntryRunReader } from './entry-runs.ts';
-import { maxLmdbDatabases, maxLmdbReaders } from './limits.ts';
+import { mapHeadroomBytes, maxLmdbDatabases, maxLmdbReaders } from './limits.ts';
 import {
   type LmdbDatabase,
   type LmdbRangeOptions,
@@ -14,8 +18,22 @@ import {
   type LmdbTransaction,
   openLmdb,
 } from './lmdb-module.ts';
+import { checkAddressSpace, initialMapBytes } from './map-size.ts';
 import { readUint64, tombstoneKeyBytes } from './revision-key.ts';
-import { openScanned } from './scanned-database.ts';
+import { openScanned, type ScannedStore } from './scanned-database.ts';
+import {
+  checksumBytes,
+  currentStoreFormat,
+  databaseName,
+  decodeMarker,
+  encodeMarker,
+  hasValidChecksum,
+  markerKey,
+  mismatchText,
+  StoreDamageError,
+  type StoreFormat,
+  withChecksum,
+} from './store-format.ts';
 import { type BackendEntry, type BackendSize, type BucketName, bucketNames } from './types.ts';
 
 /** Name of the data file in the environment's directory. */
@@ -23,26 +41,31 @@ export const dataFileName = 'data.mdb';
 
 const firstKey = Buffer.from([0]);
 
-/** Where the first page of a data file has LMDB's mark and the size of its pages (of lmdb 3.5.6). */
-const markOffset = 24;
-const pageSizeOffset = 48;
-const mark = 0xbeefc0de;
+const FILE_MODE = 0o600;
 
-/** LMDB (of lmdb 3.5.6) ends the process when it does not take a file for one of its own. @throws Error about such a file */
-function checkDataFile(directory: string): void {
-  const path = join(directory, dataFileName);
-  if (!existsSync(path)) return;
-  const start = Buffer.alloc(pageSizeOffset + 4);
+/** LMDB (of lmdb 3.5.6) crashes on a file without meta pages. @returns the file's size @throws StoreDamageError */
+function checkDataFile(path: string): number {
+  if (!existsSync(path)) return 0;
   const file = openSync(path, 'r+'); // as LMDB will
   try {
-    const { size } = fstatSync(file);
-    if (size === 0) return;
-    readSync(file, start, 0, start.length, 0);
-    if (start.readUInt32LE(markOffset) === mark && size >= 2 * start.readUInt32LE(pageSizeOffset)) return;
+    const { size, mode, uid } = fstatSync(file);
+    if (size > 0) readNewestMeta(file);
+    // LMDB's own copies are readable by everybody.
+    if ((mode & 0o077) !== 0 && uid === process.getuid?.()) makePrivate(file);
+    return size;
+  } catch (error) {
+    throw error instanceof PageError ? new StoreDamageError(path, error.message) : error;
   } finally {
     closeSync(file);
   }
-  throw new Error(`${path} is damaged: it does not begin as a database of LMDB`);
+}
+
+function makePrivate(file: number): void {
+  try {
+    fchmodSync(file, FILE_MODE);
+  } catch {
+    // Some volumes have fixed modes; the store works on them all the same.
+  }
 }
 
 function pagesOf(stats: LmdbStats): number {
@@ -70,8 +93,8 @@ class RevisionScanner {
   private visit: ScanVisitor = () => false;
   private goesOn = true;
 
-  constructor(root: LmdbRoot) {
-    this.database = openScanned(root, 'key', {
+  constructor(store: ScannedStore) {
+    this.database = openScanned(store, 'key', {
       key: (source, start, end) => {
         this.main = readUint64(source, start);
         this.sub = readUint64(source, start + 9);
@@ -101,19 +124,33 @@ class RevisionScanner {
   }
 }
 
+export interface EnvironmentOptions {
+  /** For a new store; an existing one keeps its format. */
+  readonly format?: StoreFormat;
+  /** Is told of damage, and makes the error that the read throws. */
+  readonly damaged?: (detail: string) => StoreDamageError;
+}
+
+/** Checksums are added, verified and removed here: callers see values as etcd stores them. */
 export class LmdbEnvironment {
+  readonly format: StoreFormat;
+  private readonly file: string;
+  private readonly options: EnvironmentOptions;
   readonly root: LmdbRoot;
   private readonly databases: Record<BucketName, LmdbDatabase>;
   private readonly scanner: RevisionScanner;
   private readonly runReaders = new Map<BucketName, EntryRunReader>();
 
   /** Opens (and creates) the environment in a directory. @throws what LMDB says: not a database, no space, in use */
-  constructor(directory: string, mapSizeBytes: number) {
-    checkDataFile(directory);
+  constructor(directory: string, mapSizeBytes: number, options: EnvironmentOptions = {}) {
+    this.options = options;
+    this.file = join(directory, dataFileName);
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
     this.root = openLmdb({
       path: directory,
       noSubdir: false,
-      mapSize: mapSizeBytes,
+      mapSize: initialMapBytes(this.file, checkDataFile(this.file), mapSizeBytes),
+      permissionsMode: FILE_MODE,
       maxDbs: maxLmdbDatabases,
       maxReaders: maxLmdbReaders,
       encoding: 'binary',
@@ -127,9 +164,15 @@ export class LmdbEnvironment {
       noMetaSync: true,
       overlappingSync: false,
     });
+    try {
+      this.format = this.settleFormat();
+    } catch (error) {
+      void this.root.close();
+      throw error;
+    }
     const databases: Partial<Record<BucketName, LmdbDatabase>> = {};
     for (const name of bucketNames) {
-      databases[name] = this.root.openDB(name, {
+      databases[name] = this.root.openDB(databaseName(name, this.format), {
         encoding: 'binary',
         keyEncoding: 'binary',
         useVersions: false,
@@ -137,7 +180,45 @@ export class LmdbEnvironment {
       });
     }
     this.databases = databases as Record<BucketName, LmdbDatabase>;
-    this.scanner = new RevisionScanner(this.root);
+    this.scanner = new RevisionScanner(this);
+  }
+
+  /** Reads the marker. In a new store it is the first thing written. */
+  private settleFormat(): StoreFormat {
+    const marker = this.root.getBinary(markerKey);
+    if (marker !== undefined) return decodeMarker(marker, this.file);
+    if (this.root.getStats().entryCount > 0) return 1;
+    const format = this.options.format ?? currentStoreFormat;
+    if (format > 1) this.root.transactionSync(() => this.root.putSync(markerKey, encodeMarker(format)));
+    return format;
+  }
+
+  /** Reports damage. @returns the error to throw */
+  damaged(detail: string): StoreDamageError {
+    return this.options.damaged?.(detail) ?? new StoreDamageError(this.file, detail);
+  }
+
+  /** Commits `action`, which adds about `bytes`. @throws FatalError when the map could not grow, and what LMDB says */
+  write(bytes: number, action: () => void): void {
+    const { lastPageNumber, pageSize, mapSize } = this.databases.meta.getStats();
+    const reach = lastPageNumber * pageSize + 2 * bytes + mapHeadroomBytes / 2;
+    if (reach > mapSize) checkAddressSpace(this.file, 2 * reach);
+    this.root.transactionSync(action);
+  }
+
+  /** The length of a stored value without its checksum. @throws StoreDamageError */
+  private verify(name: BucketName, key: Uint8Array, stored: Uint8Array): number {
+    const { length } = stored;
+    if (this.format === 1) return length;
+    if (hasValidChecksum(crc32c(key), stored, 0, length)) return length - checksumBytes;
+    throw this.damaged(mismatchText(name, key));
+  }
+
+  /** The records of a range, verified. @throws StoreDamageError */
+  *entries(name: BucketName, range: LmdbRangeOptions): Generator<BackendEntry, void, void> {
+    for (const { key, value } of this.databases[name].getRange(range)) {
+      yield { key, value: value.subarray(0, this.verify(name, key, value)) };
+    }
   }
 
   /**
@@ -164,13 +245,14 @@ export class LmdbEnvironment {
   runs(name: BucketName, transaction: LmdbTransaction, withValues: boolean): Generator<EntryRun, void, void> {
     let reader = this.runReaders.get(name);
     if (reader === undefined) {
-      reader = new EntryRunReader(this.root, name);
+      reader = new EntryRunReader(this, name);
       this.runReaders.set(name, reader);
     }
     return reader.runs(transaction, withValues);
   }
 
-  bucket(name: BucketName): LmdbDatabase {
+  /** For keys only: values go through `get`, `entries`, `put` and `append`. */
+  bucket(name: BucketName): Pick<LmdbDatabase, 'getKeys' | 'removeSync'> {
     return this.databases[name];
   }
 
@@ -178,7 +260,7 @@ export class LmdbEnvironment {
   get(name: BucketName, key: Uint8Array): Uint8Array | undefined {
     const shared = this.databases[name].getBinaryFast(key);
     if (shared === undefined) return undefined;
-    const { length } = shared;
+    const length = this.verify(name, key, shared);
     const copy = Buffer.allocUnsafe(length);
     copy.set(new Uint8Array(shared.buffer, shared.byteOffset, length));
     return copy;
@@ -186,7 +268,16 @@ export class LmdbEnvironment {
 
   /** Inside a transaction: adds the greatest key of a bucket. @returns false when it is not the greatest */
   append(name: BucketName, key: Uint8Array, value: Uint8Array): boolean {
-    return this.databases[name].putSync(key, value, { append: true });
+    return this.databases[name].putSync(key, this.toStored(key, value), { append: true });
+  }
+
+  /** Inside a transaction: sets a key. */
+  put(name: BucketName, key: Uint8Array, value: Uint8Array): void {
+    this.databases[name].putSync(key, this.toStored(key, value));
+  }
+
+  private toStored(key: Uint8Array, value: Uint8Array): Uint8Array {
+    return this.format === 1 ? value : withChecksum(key, value);
   }
 
   /** Size of the file and how much of it is used, from the counters LMDB keeps. */
@@ -223,7 +314,7 @@ export class LmdbEnvironment {
     if (end !== undefined) options.end = end;
     if (limit > 0 && Number.isFinite(limit)) options.limit = limit;
     if (transaction !== undefined) options.transaction = transaction;
-    for (const entry of this.databases[name].getRange(options)) {
+    for (const entry of this.entries(name, options)) {
       entries.push(entry);
       bytes += entry.key.length + entry.value.length;
       if (bytes >= maxBytes) break;

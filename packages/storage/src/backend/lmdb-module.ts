@@ -23,6 +23,7 @@ export interface LmdbStats {
   readonly overflowPages: number;
   readonly entryCount: number;
   readonly lastPageNumber: number;
+  readonly mapSize: number;
   readonly root: LmdbStats;
   readonly free: LmdbStats;
 }

@@ -51,4 +51,10 @@ export type WriterReply =
       readonly size: BackendSize | undefined;
       readonly portion: IndexPortion | undefined;
     }
-  | { readonly kind: 'failed'; readonly id: number; readonly message: string };
+  | {
+      readonly kind: 'failed';
+      readonly id: number;
+      readonly message: string;
+      /** The detail of a StoreDamageError. */
+      readonly damage: string | undefined;
+    };

@@ -1,4 +1,5 @@
 // The work of the writer thread; see lmdb-worker.ts.
+
 import { closeSync, fdatasyncSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, crc32c, latin1Key, nodeDisk } from '@quorate/base';
@@ -9,6 +10,7 @@ import { LmdbCopy } from './lmdb-copy.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { encodeRevisionKey, revisionKeyBytes, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
+import { StoreDamageError } from './store-format.ts';
 import {
   type BackendSize,
   type BucketName,
@@ -61,7 +63,8 @@ export class LmdbWriter {
     };
     const failed = (error: unknown): void => {
       const message = error instanceof Error ? error.message : String(error);
-      this.reply({ kind: 'failed', id: request.id, message }, []);
+      const damage = error instanceof StoreDamageError ? error.detail : undefined;
+      this.reply({ kind: 'failed', id: request.id, message, damage }, []);
     };
     try {
       switch (request.kind) {
@@ -145,7 +148,7 @@ export class LmdbWriter {
     // After a failure nothing may be committed: what failed came before.
     if (this.failure !== undefined) throw new Error(this.failure);
     try {
-      this.environment.root.transactionSync(() => this.write(request));
+      this.environment.write(request.bytes.length, () => this.write(request));
       if (request.flush || !this.isDurable) {
         fdatasyncSync(this.fileDescriptor);
         this.isDurable = true;
@@ -181,12 +184,13 @@ export class LmdbWriter {
       environment.bucket('key').removeSync(dead ? revisionKey : shortKey);
     }
     for (let at = 0; at < changes.length; at += 5) {
-      const bucket = environment.bucket(bucketNames[changes[at] as number] as BucketName);
+      const bucket = bucketNames[changes[at] as number] as BucketName;
       const keyOffset = changes[at + 1] as number;
       const key = bytes.subarray(keyOffset, keyOffset + (changes[at + 2] as number));
       const valueOffset = changes[at + 3] as number;
-      if (valueOffset < 0) bucket.removeSync(key);
-      else bucket.putSync(key, bytes.subarray(valueOffset, valueOffset + (changes[at + 4] as number)));
+      if (valueOffset < 0) environment.bucket(bucket).removeSync(key);
+      else
+        environment.put(bucket, key, bytes.subarray(valueOffset, valueOffset + (changes[at + 4] as number)));
     }
   }
 

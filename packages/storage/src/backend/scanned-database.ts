@@ -1,5 +1,7 @@
 // A bucket seen through codecs that copy nothing: whoever scans it takes keys and values where LMDB's binding put them.
+import { crc32c } from '@quorate/base';
 import type { LmdbDatabase, LmdbRoot } from './lmdb-module.ts';
+import { checksumBytes, databaseName, hasValidChecksum, type StoreFormat } from './store-format.ts';
 import type { BucketName } from './types.ts';
 
 /** What is done with each record, key first; bytes are valid during the call only. */
@@ -9,9 +11,19 @@ export interface RecordTaker {
   value(bytes: Uint8Array, length: number): void;
 }
 
-/** Opens a bucket whose records go to `taker` while a range of it is read; keys to start from are written raw. */
-export function openScanned(root: LmdbRoot, bucket: BucketName, taker: RecordTaker): LmdbDatabase {
-  return root.openDB(bucket, {
+/** The environment that is scanned. */
+export interface ScannedStore {
+  readonly root: LmdbRoot;
+  readonly format: StoreFormat;
+  /** Reports damage. @returns the error to throw */
+  damaged(detail: string): Error;
+}
+
+/** Opens a bucket whose verified records go to `taker` while a range of it is read; keys to start from are written raw. */
+export function openScanned(store: ScannedStore, bucket: BucketName, taker: RecordTaker): LmdbDatabase {
+  const hasChecksums = store.format > 1;
+  let keyCrc = 0;
+  return store.root.openDB(databaseName(bucket, store.format), {
     useVersions: false,
     cache: false,
     keyEncoder: {
@@ -20,6 +32,7 @@ export function openScanned(root: LmdbRoot, bucket: BucketName, taker: RecordTak
         return start + key.length;
       },
       readKey: (source: Uint8Array, start: number, end: number): number => {
+        if (hasChecksums) keyCrc = crc32c(source, 0, start, end);
         taker.key(source, start, end);
         return 0;
       },
@@ -27,7 +40,9 @@ export function openScanned(root: LmdbRoot, bucket: BucketName, taker: RecordTak
     encoder: {
       encode: (value: Uint8Array): Uint8Array => value,
       decode: (value: Uint8Array, length: number): number => {
-        taker.value(value, length);
+        if (!hasChecksums) taker.value(value, length);
+        else if (hasValidChecksum(keyCrc, value, 0, length)) taker.value(value, length - checksumBytes);
+        else throw store.damaged(`checksum mismatch in bucket ${bucket}`);
         return 0;
       },
     },

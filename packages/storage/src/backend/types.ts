@@ -2,6 +2,7 @@
 // batches that are committed as one transaction, readable at once.
 
 import type { IndexPortion } from './index-portion.ts';
+import type { StoreDamageError } from './store-format.ts';
 
 /** Buckets as etcd names them, in the order of their bytes (the order in which Maintenance.Hash walks them). */
 export const bucketNames = [
@@ -138,6 +139,11 @@ export interface Backend {
   forceCommit(): Promise<void>;
   /** Keys and values written and not yet known to be committed: they are held in memory. Who writes much waits while these are many. */
   readonly pendingBytes: number;
+
+  /** The first damage that a read found. Reads of a damaged record throw StoreDamageError. */
+  readonly damage?: StoreDamageError | undefined;
+  /** Records damage that was found outside the backend. @returns the error to throw */
+  reportDamage?(detail: string): StoreDamageError;
 
   size(): BackendSize;
   readonly counters: BackendCounters;

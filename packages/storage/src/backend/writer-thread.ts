@@ -30,9 +30,11 @@ export class WriterThread {
   private nextRequest = 1;
   private refusal: Error | undefined;
   private closing = false;
+  private readonly damaged: (detail: string) => Error;
 
-  /** `onEnd` is told when the thread ends on its own. */
-  constructor(settings: WriterSettings, onEnd: (error: Error) => void) {
+  /** `onEnd` is told when the thread ends on its own, `damaged` when it reads a damaged record. */
+  constructor(settings: WriterSettings, onEnd: (error: Error) => void, damaged: (detail: string) => Error) {
+    this.damaged = damaged;
     // Flags of the process (an --input-type, a profiler) are not meant for this thread.
     this.worker = new Worker(workerUrl(), { workerData: settings, name: 'backend', execArgv: [] });
     this.worker.unref();
@@ -81,6 +83,6 @@ export class WriterThread {
     if (this.requests.size === 0) this.worker.unref();
     if (waiting === undefined) return;
     if (reply.kind === 'done') waiting.done(reply);
-    else waiting.failed(new Error(reply.message));
+    else waiting.failed(reply.damage === undefined ? new Error(reply.message) : this.damaged(reply.damage));
   }
 }

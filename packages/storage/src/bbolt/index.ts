@@ -8,6 +8,7 @@ export {
   type EtcdSnapshot,
   type EtcdSnapshotPlan,
   type EtcdSnapshotStatus,
+  type ExtraBucket,
   etcdSnapshotStatus,
   readEtcdSnapshot,
   SNAPSHOT_HASH_BYTES,

@@ -9,6 +9,9 @@ export {
   scheduledCompactKey,
   termKey,
 } from './position.ts';
+export { copyStoreFile, rewriteStore } from './rewrite.ts';
+export { checkStorageVersion, storageVersionKey } from './storage-version.ts';
 export { StoreBuilder } from './store-builder.ts';
 export { type ExtraMeta, planStoreFile, withExtra } from './store-file.ts';
 export { StoreView } from './store-view.ts';
+export { readV2Backup, type V2Backup, v2Bucket } from './v2-backup.ts';

@@ -1,5 +1,7 @@
 // A file of etcd's as a store: everything in it is checked on the way, nothing is kept in memory.
+
 import { assert, compareBytes } from '@quorate/base';
+import { authRecordKey, isAuthRecordBucket } from '../backend/auth-keys.ts';
 import { maxKeyBytes } from '../backend/limits.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
 import { BboltBucket, BboltError, type EtcdSnapshot } from '../bbolt/index.ts';
@@ -14,7 +16,9 @@ import {
   termKey,
 } from './position.ts';
 import { RevisionOrder } from './revision-order.ts';
+import { checkStorageVersion } from './storage-version.ts';
 import type { StoreBuilder } from './store-builder.ts';
+import { v2BucketName } from './v2-backup.ts';
 
 /** What a load did. */
 export interface LoadedFile {
@@ -37,13 +41,14 @@ export interface LoadOptions {
 /**
  * Copies a snapshot into a store; yields the number of records now and then, so that the caller can pause. The caller
  * finishes the builder.
- * @throws BboltError CORRUPT for what is not a store of etcd's
+ * @throws BboltError CORRUPT for what is not a store of etcd's, StoreFormatError for a newer one
  */
 export function* loadStoreFile(
   file: EtcdSnapshot,
   builder: StoreBuilder,
   options: LoadOptions = {},
 ): Generator<number, LoadedFile, void> {
+  checkStorageVersion(file);
   const foreignBuckets = findForeignBuckets(file);
   const checker = new RevisionChecker();
   let records = 0;
@@ -51,12 +56,13 @@ export function* loadStoreFile(
     if (options.restart?.without.includes(bucket) === true) continue;
     for (const [key, value] of file.entries(bucket)) {
       if (bucket === 'key') checker.check(key, value);
-      else if (key.length > maxKeyBytes) {
+      else if (key.length > maxKeyBytes && !isAuthRecordBucket(bucket)) {
         throw new BboltError('CORRUPT', `bucket ${bucket} has a key of ${key.length} bytes`);
       }
       // Which members vote is kept in the log and in the .snap files; what a store says of it would only grow old.
       if (bucket === 'meta' && compareBytes(key, confStateKey) === 0) continue;
-      builder.append(bucket, key, value);
+      if (isAuthRecordBucket(bucket)) builder.put(bucket, authRecordKey(key), value);
+      else builder.append(bucket, key, value);
       yield ++records;
     }
   }
@@ -69,7 +75,7 @@ export function* loadStoreFile(
 }
 
 function findForeignBuckets(file: EtcdSnapshot): string[] {
-  const names: readonly string[] = bucketNames;
+  const names: readonly string[] = [...bucketNames, v2BucketName];
   const foreign: string[] = [];
   for (const [key, value] of file.file.root.entries()) {
     const name = key.toString('latin1');

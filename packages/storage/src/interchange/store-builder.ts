@@ -1,10 +1,12 @@
 // Makes a store from scratch, in one thread and without an owner: records come bucket by bucket in ascending order.
 // Nothing may rely on it before `finish`: the caller builds under another name and renames when that has returned.
+
 import { closeSync, fsyncSync, mkdirSync, openSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assert } from '@quorate/base';
 import { defaultMapSizeBytes, maxKeyBytes } from '../backend/limits.ts';
 import { dataFileName, LmdbEnvironment } from '../backend/lmdb-environment.ts';
+import { currentStoreFormat, type StoreFormat } from '../backend/store-format.ts';
 import type { BucketName } from '../backend/types.ts';
 import { BUILD_TRANSACTION_BYTES, BUILD_TRANSACTION_RECORDS } from './limits.ts';
 
@@ -23,10 +25,14 @@ export class StoreBuilder {
   #waitingBytes = 0;
 
   /** Makes the directory, which must not exist. @throws what the file system or LMDB says */
-  constructor(directory: string, mapSizeBytes = defaultMapSizeBytes) {
+  constructor(
+    directory: string,
+    mapSizeBytes = defaultMapSizeBytes,
+    format: StoreFormat = currentStoreFormat,
+  ) {
     mkdirSync(directory, { mode: 0o700 });
     this.#directory = directory;
-    this.#environment = new LmdbEnvironment(directory, mapSizeBytes);
+    this.#environment = new LmdbEnvironment(directory, mapSizeBytes, { format });
   }
 
   /** Adds a record whose key is the greatest of its bucket so far. The bytes must stay as they are. */
@@ -76,11 +82,11 @@ export class StoreBuilder {
   #flush(): void {
     if (this.#waiting.length === 0) return;
     const environment = this.#environment;
-    environment.root.transactionSync(() => {
+    environment.write(this.#waitingBytes, () => {
       for (const { bucket, key, value, append } of this.#waiting) {
         if (value === undefined) environment.bucket(bucket).removeSync(key);
         else if (append) assert(environment.append(bucket, key, value), 'records come in ascending order');
-        else environment.bucket(bucket).putSync(key, value);
+        else environment.put(bucket, key, value);
       }
     });
     this.#waiting = [];

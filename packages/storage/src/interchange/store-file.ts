@@ -2,18 +2,24 @@
 
 import { compareBytes } from '@quorate/base';
 import { isAuthRecordBucket, keyedByName } from '../backend/auth-keys.ts';
-import { type EtcdSnapshotPlan, writeEtcdSnapshot } from '../bbolt/index.ts';
+import { type EtcdSnapshotPlan, type ExtraBucket, writeEtcdSnapshot } from '../bbolt/index.ts';
+import { clusterVersionKey, withStorageVersion } from './storage-version.ts';
 import type { StoreView } from './store-view.ts';
 
 /** Records for the bucket `meta` that go into the file only; they take the place of the store's own. */
 export type ExtraMeta = readonly (readonly [key: Uint8Array, value: Uint8Array])[];
 
 /** Lays out the file of a pinned view; reads everything once. @throws BboltError INVALID_INPUT */
-export function planStoreFile(view: StoreView, extraMeta: ExtraMeta = []): EtcdSnapshotPlan {
+export function planStoreFile(
+  view: StoreView,
+  extraMeta: ExtraMeta = [],
+  extraBucket?: ExtraBucket,
+): EtcdSnapshotPlan {
+  const meta = withStorageVersion(view.entries('meta'), view.get('cluster', clusterVersionKey));
   return writeEtcdSnapshot((bucket, pass) => {
     if (isAuthRecordBucket(bucket)) return keyedByName(bucket, view.entries(bucket));
-    return bucket === 'meta' ? withExtra(view.entries('meta'), extraMeta) : view.runs(bucket, pass);
-  });
+    return bucket === 'meta' ? withExtra(meta, extraMeta) : view.runs(bucket, pass);
+  }, extraBucket);
 }
 
 /** A bucket `meta` (a handful of records) with others in their places. */

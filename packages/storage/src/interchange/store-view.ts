@@ -82,6 +82,6 @@ export class StoreView {
   ): Iterable<{ readonly key: Uint8Array; readonly value: Uint8Array }> {
     assert(this.#transaction !== undefined, 'the view is pinned before it is read');
     const options = { start, transaction: this.#transaction };
-    return this.#environment.bucket(bucket).getRange(limit === undefined ? options : { ...options, limit });
+    return this.#environment.entries(bucket, limit === undefined ? options : { ...options, limit });
   }
 }

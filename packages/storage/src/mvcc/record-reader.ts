@@ -1,6 +1,6 @@
 // From a slot or a revision to the encoded record: memory first, then the backend.
 
-import { assert } from '@quorate/base';
+import { AssertionError } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import type { PendingRevisions } from '../backend/pending-revisions.ts';
 import type { KeyIndex } from './key-index.ts';
@@ -36,7 +36,8 @@ export class RecordReader {
       if (at >= 0) return this.staged.view(at);
     }
     const record = this.backend.getRevision(main, sub, false);
-    assert(record !== undefined, `revision ${main}/${sub} is in the index but not in the backend`);
-    return record;
+    if (record !== undefined) return record;
+    const detail = `revision ${main}/${sub} is in the index but not in the backend`;
+    throw this.backend.reportDamage?.(detail) ?? new AssertionError(detail);
   }
 }

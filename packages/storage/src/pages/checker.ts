@@ -1,7 +1,17 @@
 // Reads a file of a store as the packer lays it out, page by page while it comes: checks that it is a whole one, so that
 // LMDB may be let loose on it, and hands its records over in their order.
-import { compareBytes } from '@quorate/base';
+
+import { compareBytes, crc32c } from '@quorate/base';
 import { maxKeyBytes } from '../backend/limits.ts';
+import {
+  checksumBytes,
+  databaseName,
+  decodeMarker,
+  hasValidChecksum,
+  markerKey,
+  mismatchText,
+  type StoreFormat,
+} from '../backend/store-format.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
 import { PageError } from './errors.ts';
 import {
@@ -69,8 +79,18 @@ interface WaitingLeaf {
 
 const noKey: Buffer = Buffer.alloc(0);
 
+export interface CheckerOptions {
+  /** What messages call the file. */
+  readonly name?: string;
+  /** If given, a record with a wrong checksum is reported here and skipped, and is no error. */
+  readonly onMismatch?: ((text: string) => void) | undefined;
+}
+
 export class PageChecker {
-  readonly #visit: RecordVisitor;
+  /** Known from the third page on. */
+  format: StoreFormat = 1;
+  readonly #options: CheckerOptions;
+  #visit: RecordVisitor;
   /** Number of the next page. */
   #next = 0;
   #first: Buffer | undefined;
@@ -88,8 +108,9 @@ export class PageChecker {
   /** Where the nodes of the leaf that came last begin; a page has no more of them than this. */
   #starts = new Int32Array(0);
 
-  constructor(visit: RecordVisitor) {
+  constructor(visit: RecordVisitor, options: CheckerOptions = {}) {
     this.#visit = visit;
+    this.#options = options;
   }
 
   /** Size of the file; undefined before its first page has come. */
@@ -179,18 +200,19 @@ export class PageChecker {
       const node = this.#leafNode(page, at);
       const key = node + nodeHeadBytes;
       const value = key + page.readUInt16LE(node + 6);
+      if (at === 0 && page.readUInt16LE(node + 4) === 0 && markerKey.equals(page.subarray(key, value))) {
+        this.#marker(page.subarray(value, value + page.readUInt32LE(node)));
+        continue;
+      }
       if (page.readUInt16LE(node + 4) !== namedTree || page.readUInt32LE(node) !== treeBytes) {
         throw new PageError('the main tree has a record that is no bucket');
       }
       // The binding ends names with a zero byte.
-      const name = page.toString('latin1', key, value - 1) as BucketName;
-      const before = this.#buckets[at - 1];
-      if (
-        page[value - 1] !== 0 ||
-        !bucketNames.includes(name) ||
-        (before !== undefined && before.name >= name)
-      ) {
-        throw new PageError(`there is no bucket ${JSON.stringify(name)}`);
+      const stored = page.toString('latin1', key, value - 1);
+      const name = bucketNames.find((bucket) => databaseName(bucket, this.format) === stored);
+      const before = this.#buckets.at(-1);
+      if (page[value - 1] !== 0 || name === undefined || (before !== undefined && before.name >= name)) {
+        throw new PageError(`there is no bucket ${JSON.stringify(stored)}`);
       }
       const tree = readTree(page, value);
       const pages = pagesOf(tree);
@@ -209,6 +231,23 @@ export class PageChecker {
     }
     if (next !== lastPage + 1) throw new PageError(`the buckets end in front of page ${next}`);
     this.#endPage = 3;
+  }
+
+  /** From here on records are verified, and the visitor sees them without their checksums. */
+  #marker(value: Buffer): void {
+    const { name = 'the received store', onMismatch } = this.#options;
+    this.format = decodeMarker(value, name);
+    if (this.format === 1) throw new PageError('the format marker is invalid');
+    const visit = this.#visit;
+    this.#visit = (bucket, page, keyStart, keyEnd, bytes, start, end) => {
+      if (hasValidChecksum(crc32c(page, 0, keyStart, keyEnd), bytes, start, end)) {
+        visit(bucket, page, keyStart, keyEnd, bytes, start, end - checksumBytes);
+        return;
+      }
+      const text = mismatchText(bucket, page.subarray(keyStart, keyEnd));
+      if (onMismatch === undefined) throw new PageError(text);
+      onMismatch(text);
+    };
   }
 
   /** Goes on to the next bucket that has pages if the present one ends in front of `number`. */

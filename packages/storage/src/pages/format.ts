@@ -29,7 +29,7 @@ export const namedTree = 0x02;
 const MAGIC = 0xbeefc0de;
 const DATA_VERSION = 2;
 /** The tree of free pages has numbers for keys. */
-const INTEGER_KEY = 0x08;
+export const INTEGER_KEY = 0x08;
 const META_MAP_SIZE = headBytes + 16;
 const META_FREE = headBytes + 24;
 const META_MAIN = META_FREE + treeBytes;
@@ -162,6 +162,11 @@ export function readMeta(page: Buffer): Meta | undefined {
     lastPage: readCount(page, META_LAST_PAGE),
     transaction: readCount(page, META_TRANSACTION),
   };
+}
+
+/** The tree of free pages that a meta page names. */
+export function readFreeTree(page: Buffer): Tree {
+  return readTree(page, META_FREE);
 }
 
 /** Writes a meta page, without free pages, into `page`, which is zeroed. */

@@ -4,4 +4,5 @@ export { PageError } from './errors.ts';
 export { pieceBytes } from './limits.ts';
 export { PagePacker } from './packer.ts';
 export { PagedStore, type PagedStoreResult } from './paged-store.ts';
+export { checkStoreFile, isStoreFile, type ScanOptions, type StoreScan, scanStoreFile } from './scan.ts';
 export { StoreRecords } from './store-records.ts';

@@ -42,7 +42,8 @@ export function readNewestMeta(file: number): Meta {
   const second = Buffer.alloc(metaBytes);
   if (one !== undefined) readSync(file, second, 0, metaBytes, one.pageBytes);
   const other = readMeta(second);
-  if (one === undefined || other === undefined) throw new PageError('the file is not one of LMDB, version 2');
+  if (one === undefined || other === undefined)
+    throw new PageError('the file is not one of LMDB, version 2: a meta page is missing or invalid');
   return other.transaction > one.transaction ? other : one;
 }
 
@@ -109,13 +110,21 @@ export class PagePacker {
   #piece: Buffer;
   #filled: number;
   #ended = false;
+  readonly #onUsed: ((first: number, pages: number) => void) | undefined;
 
   /**
    * @param meta what to lay out; held by its reader until the end
    * @param makePiece gives memory of `pieceBytes` for a piece
+   * @param onUsed is told which pages of the file hold data
    * @throws PageError when it is not laid out like a store
    */
-  constructor(file: number, meta: PinnedState, makePiece = newPiece) {
+  constructor(
+    file: number,
+    meta: PinnedState,
+    makePiece = newPiece,
+    onUsed?: (first: number, pages: number) => void,
+  ) {
+    this.#onUsed = onUsed;
     const { pageBytes, main } = meta;
     if (main.depth !== 1) throw new PageError(`the main tree has ${main.depth} levels`);
     this.#file = file;
@@ -250,6 +259,7 @@ export class PagePacker {
     const pages = Math.min(long.pages - long.at, (pieceBytes - this.#filled) / pageBytes);
     const target = this.#piece.subarray(this.#filled, this.#filled + pages * pageBytes);
     this.#fill(long.from + long.at, target);
+    this.#onUsed?.(long.from + long.at, pages);
     if (long.at === 0) {
       if (target.readUInt16LE(18) !== longPage || readCount(target, 0) !== long.from) {
         throw new PageError(`page ${long.from} does not begin a long value`);
@@ -276,6 +286,7 @@ export class PagePacker {
       const at = (number - ahead.from) * pageBytes;
       ahead.pages.copy(page, 0, at, at + pageBytes);
     } else this.#fill(number, page);
+    this.#onUsed?.(number, 1);
     if (readCount(page, 0) !== number || !(readCount(page, 8) <= this.#transaction)) {
       throw new PageError(`page ${number} says that it is page ${readCount(page, 0)}`);
     }
@@ -283,11 +294,12 @@ export class PagePacker {
 
   /** Reads pages, the first of which is `number`. */
   #fill(number: number, target: Buffer): void {
-    if (!Number.isSafeInteger(number) || number < 2) throw new PageError(`there is no page ${number}`);
+    if (!Number.isSafeInteger(number * this.#pageBytes) || number < 2)
+      throw new PageError(`there is no page ${number}`);
     let at = 0;
     while (at < target.length) {
       const read = readSync(this.#file, target, at, target.length - at, number * this.#pageBytes + at);
-      if (read === 0) throw new PageError(`the file ends in front of page ${number}`);
+      if (read === 0) throw new PageError(`the file is truncated before page ${number}`);
       at += read;
     }
   }
@@ -305,6 +317,7 @@ function bucketsOf(leaf: Buffer): Bucket[] {
   for (let at = 0; at < nodes; at++) {
     const node = nodeOf(leaf, at);
     const value = node + nodeHeadBytes + leaf.readUInt16LE(node + 6);
+    if (at === 0 && leaf.readUInt16LE(node + 4) === 0) continue; // the format marker
     if (leaf.readUInt16LE(node + 4) !== namedTree || leaf.readUInt32LE(node) !== treeBytes) {
       throw new PageError('the main tree has a record that is no bucket');
     }
@@ -314,6 +327,6 @@ function bucketsOf(leaf: Buffer): Bucket[] {
 }
 
 /** Where a node of a page begins. */
-function nodeOf(page: Buffer, at: number): number {
+export function nodeOf(page: Buffer, at: number): number {
   return headBytes + page.readUInt16LE(headBytes + 2 * at);
 }

@@ -298,7 +298,10 @@ test('a snapshot that was recorded and not taken over asks nothing of the entrie
 
 test('entries after a gap are an error', () => {
   const wal = Wal.create(nodeDisk, directory, METADATA, options());
-  wal.save({ term: 1, vote: 0n, commit: 1 }, [entry(1), entry(5)]);
+  wal.save({ term: 1, vote: 0n, commit: 1 }, [entry(1)]);
+  // The snapshot explains the gap only to a reader that starts from it.
+  wal.appendSnapshot({ index: 4, term: 1, confState: undefined });
+  wal.save(undefined, [entry(5)]);
   wal.close();
   assert.throws(() => reopened(), code('SLICE_OUT_OF_RANGE'));
 });

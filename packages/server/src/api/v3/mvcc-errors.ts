@@ -1,6 +1,6 @@
 // Refusals of the store as errors of requests.
 import { AssertionError, EtcdError, errors, FatalError, GrpcCode } from '@quorate/base';
-import { MvccError, MvccErrorKind } from '@quorate/storage';
+import { MvccError, MvccErrorKind, StoreDamageError } from '@quorate/storage';
 import { answerTooLarge } from '../../apply/range.ts';
 import type { Logger } from '../../contracts/logger.ts';
 
@@ -10,6 +10,7 @@ export const emptyWatchRangeText = 'mvcc: watcher range is empty';
 /** The request's error for a refusal of the store; what is no refusal is thrown on. */
 export function refusalOf(thrown: unknown): EtcdError {
   if (thrown instanceof EtcdError) return thrown;
+  if (thrown instanceof StoreDamageError) return errors.corrupt;
   if (!(thrown instanceof MvccError)) throw thrown;
   switch (thrown.kind) {
     case MvccErrorKind.compacted:
@@ -30,7 +31,8 @@ export function refusalOf(thrown: unknown): EtcdError {
  * copy, is logged and ends that work, not the member; bugs and what the member cannot outlive are thrown on.
  */
 export function failureOf(thrown: unknown, method: string, logger: Logger): EtcdError {
-  if (thrown instanceof EtcdError || thrown instanceof MvccError) return refusalOf(thrown);
+  if (thrown instanceof EtcdError || thrown instanceof MvccError || thrown instanceof StoreDamageError)
+    return refusalOf(thrown);
   if (thrown instanceof AssertionError || thrown instanceof FatalError) throw thrown;
   const error = thrown instanceof Error ? thrown.message : String(thrown);
   logger.warn('failed to serve a request', { method, error });

@@ -18,7 +18,7 @@ export const tuningFlags: readonly FlagSpec[] = [
   flag.bool(
     'experimental-compact-hash-check-enabled',
     false,
-    'Hash the data at each compaction and compare the hashes between members.',
+    'Compare the hashes of compactions between members.',
   ),
   flag.duration('compact-hash-check-time', '1m0s', 'Interval between comparisons of compaction hashes.', {
     aliases: ['experimental-compact-hash-check-time'],
@@ -51,7 +51,7 @@ export const tuningFlags: readonly FlagSpec[] = [
     'bootstrap-defrag-threshold-megabytes',
     0,
     'Defragment at startup if that frees at least this many megabytes; 0 disables it.',
-    { ...noop, aliases: ['experimental-bootstrap-defrag-threshold-megabytes'] },
+    { min: 0, aliases: ['experimental-bootstrap-defrag-threshold-megabytes'] },
   ),
   flag.duration('downgrade-check-time', '5s', 'Interval between checks for a finished downgrade.', {
     aliases: ['experimental-downgrade-check-time'],

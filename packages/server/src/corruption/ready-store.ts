@@ -1,0 +1,61 @@
+// Everything that a start does to the store before it is opened: verify it, resync it if it is damaged, finish an
+// interrupted install or import, and upgrade its format.
+import { StoreDamageError } from '@quorate/storage';
+import { type DataPaths, dataPaths } from '../datadir/data-dir.ts';
+import { rewriteIfNeeded, type VerifiedStore, verifyStore } from '../datadir/verify-store.ts';
+import { prepareStore, type StagedIndex } from '../snapshot/index.ts';
+import { needsPreparation } from '../snapshot/prepare.ts';
+import { damageOrder } from './damage-order.ts';
+import { type RefillOptions, refillIfOrdered } from './refill.ts';
+import { orderPath, writeOrder } from './refill-order.ts';
+
+export interface ReadyStoreOptions extends Omit<RefillOptions, 'step'> {
+  /** Whether a damaged store is replaced by a copy from another member. */
+  readonly resyncs: boolean;
+  readonly defragThresholdBytes: number;
+  readonly onProgress: (revisions: number) => void;
+}
+
+/**
+ * @param received the index of a store that this process has just received and verified
+ * @returns the key index of the store
+ * @throws FatalError (rejects)
+ */
+export async function readyStore(
+  options: ReadyStoreOptions,
+  received: StagedIndex | undefined,
+): Promise<StagedIndex> {
+  const paths = dataPaths(options.dataDir, options.walDir);
+  const isRefilled = await refillIfOrdered(options);
+  if (received !== undefined && !isRefilled) {
+    await prepareStore(options);
+    return received;
+  }
+  if (needsPreparation(paths)) {
+    // The preparation opens the present store, and may replace it.
+    await verifyOrResync(options, paths);
+    await prepareStore(options);
+  }
+  const store = await verifyOrResync(options, paths);
+  await rewriteIfNeeded(paths.backendDir, store, options.defragThresholdBytes, options.logger);
+  return store;
+}
+
+async function verifyOrResync(options: ReadyStoreOptions, paths: DataPaths): Promise<VerifiedStore> {
+  const { disk, clock, logger } = options;
+  const onProgress = (revisions: number): void => {
+    logger.info('restoring key index', { revisions });
+    options.onProgress(revisions);
+  };
+  try {
+    return await verifyStore(paths, onProgress);
+  } catch (error) {
+    if (!(error instanceof StoreDamageError)) throw error;
+    logger.error('the store is CORRUPT', { path: error.file, damage: error.detail });
+    const order = options.resyncs ? damageOrder(disk, clock, paths) : undefined;
+    if (order === undefined) throw error;
+    writeOrder(orderPath(paths.memberDir), order);
+    if (!(await refillIfOrdered(options))) throw error;
+    return verifyStore(paths, onProgress);
+  }
+}

@@ -1,0 +1,40 @@
+// The directory of a store, and the copies that are made beside it.
+import { existsSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { nodeDisk } from '@quorate/base';
+import { defragmentSpareBytes, defragmentSpareShare } from './limits.ts';
+import { dataFileName } from './lmdb-environment.ts';
+
+export const COPY_SUFFIX = '.defrag';
+export const OLD_SUFFIX = '.old';
+
+/** The one file that holds the data of the store in `directory`. */
+export function storeFilePath(directory: string): string {
+  return join(directory, dataFileName);
+}
+
+/**
+ * Cleans up after an interrupted defragmentation. The copy replaces the store in two renames, and only when it is
+ * complete and flushed, so a copy without a store beside it is the store.
+ */
+export function clearDefragmentation(directory: string): void {
+  const copy = directory + COPY_SUFFIX;
+  if (!existsSync(directory) && existsSync(copy)) renameSync(copy, directory);
+  rmSync(copy, { recursive: true, force: true });
+  rmSync(directory + OLD_SUFFIX, { recursive: true, force: true });
+}
+
+/** @throws Error when a copy of the data would leave less than `spareBytes` of the disk */
+export function checkRoomForCopy(
+  purpose: string,
+  directory: string,
+  bytesInUse: number,
+  spareBytes = defragmentSpareBytes + Math.ceil(bytesInUse * defragmentSpareShare),
+): void {
+  const neededBytes = bytesInUse + spareBytes;
+  const { freeBytes } = nodeDisk.space(directory);
+  if (freeBytes >= neededBytes) return;
+  throw new Error(
+    `not enough room on the disk to ${purpose}: ${neededBytes} bytes are needed, ${freeBytes} are free`,
+  );
+}

@@ -1,0 +1,72 @@
+// The v2 store inside a snapshot file: a bucket of its own, which Go etcd ignores. The record `manifest` is JSON, and
+// the records `tree/<number>` are the pieces of the v2 store in the JSON of a .snap file.
+import { StoreFormatError } from '../backend/store-format.ts';
+import { BboltBucket, BboltError, type EtcdSnapshot, type ExtraBucket } from '../bbolt/index.ts';
+import { readPosition, type StorePosition } from './position.ts';
+
+export const v2BucketName = 'quorate_v2';
+const FORMAT = 1;
+const PIECE_BYTES = 2 ** 20;
+const manifestKey = Buffer.from('manifest');
+
+/** The saved v2 store; `withheld` if v2 authentication kept it from the caller. */
+export type V2Backup = Uint8Array | 'withheld';
+
+interface Manifest extends StorePosition {
+  readonly format: number;
+  readonly withheld: boolean;
+  readonly bytes: number;
+}
+
+/** The bucket for a snapshot of the v3 store at `position`. */
+export function v2Bucket(backup: V2Backup, { index, term }: StorePosition): ExtraBucket {
+  const tree = backup === 'withheld' ? new Uint8Array(0) : backup;
+  const manifest: Manifest = {
+    format: FORMAT,
+    index,
+    term,
+    withheld: backup === 'withheld',
+    bytes: tree.length,
+  };
+  const records: [Uint8Array, Uint8Array][] = [[manifestKey, Buffer.from(JSON.stringify(manifest))]];
+  for (let at = 0; at < tree.length; at += PIECE_BYTES) {
+    records.push([
+      Buffer.from(`tree/${String(records.length).padStart(8, '0')}`),
+      tree.subarray(at, at + PIECE_BYTES),
+    ]);
+  }
+  return { name: v2BucketName, records };
+}
+
+/**
+ * Undefined if the file has no v2 data. `outdated` if Go etcd has carried the bucket along since it restored a snapshot.
+ * @throws BboltError CORRUPT, StoreFormatError
+ */
+export function readV2Backup(snapshot: EtcdSnapshot): V2Backup | 'outdated' | undefined {
+  const bucket = snapshot.file.bucket(v2BucketName);
+  if (bucket === undefined) return undefined;
+  const manifest = parseManifest(bucket.get(manifestKey));
+  if (manifest.format !== FORMAT) {
+    throw new StoreFormatError(
+      `the v2 data of the snapshot has format ${JSON.stringify(manifest.format)}, and this version of Quorate reads format ${FORMAT}. Use the version that saved it`,
+    );
+  }
+  const { index, term } = readPosition((key) => snapshot.get('meta', key));
+  if (manifest.index !== index || manifest.term !== term) return 'outdated';
+  if (manifest.withheld === true) return 'withheld';
+  const pieces: Buffer[] = [];
+  for (const [key, value] of bucket.entries()) {
+    if (!key.equals(manifestKey) && !(value instanceof BboltBucket)) pieces.push(value);
+  }
+  const tree = Buffer.concat(pieces);
+  if (tree.length !== manifest.bytes) throw new BboltError('CORRUPT', 'its v2 data is incomplete');
+  return tree;
+}
+
+function parseManifest(bytes: Buffer | undefined): Partial<Record<keyof Manifest, unknown>> {
+  try {
+    return { ...(JSON.parse(bytes?.toString() ?? '') as object) };
+  } catch {
+    throw new BboltError('CORRUPT', 'the manifest of its v2 data is unreadable');
+  }
+}

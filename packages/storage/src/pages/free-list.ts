@@ -1,0 +1,130 @@
+// Checks LMDB's list of free pages. It holds no data, but LMDB crashes on a malformed list, and overwrites data if the
+// list names a page that is in use. A record is a count and that many 64-bit entries: a page number, zero for an empty
+// slot, or the negated length of a run, followed by the run's first page.
+import { readSync } from 'node:fs';
+import { PageError } from './errors.ts';
+import {
+  branchPage,
+  headBytes,
+  INTEGER_KEY,
+  leafPage,
+  longPage,
+  longValue,
+  longValuePages,
+  type Meta,
+  nodeHeadBytes,
+  readChild,
+  readCount,
+  readFreeTree,
+  readMeta,
+} from './format.ts';
+import { maxDepth } from './limits.ts';
+import { nodeOf } from './packer.ts';
+
+const ENTRY_BYTES = 8;
+/** The bits of a tree's flags that select its key order and layout. */
+const LAYOUT_FLAGS = 0x7e;
+
+export class FreeListChecker {
+  readonly #file: number;
+  readonly #meta: Meta;
+  readonly #used: Uint8Array;
+  readonly #records: Buffer[] = [];
+
+  /** @param used has an element for each page of the file: 1 if it holds data */
+  constructor(file: number, meta: Meta, used: Uint8Array) {
+    this.#file = file;
+    this.#meta = meta;
+    this.#used = used;
+  }
+
+  /** @throws PageError, or RangeError for an offset outside its page */
+  check(): void {
+    const { transaction, lastPage, main } = this.#meta;
+    // LMDB finds the meta page of a transaction by its parity.
+    const page = this.#read(transaction % 2, 1);
+    const tree = readFreeTree(page);
+    const isValid =
+      readMeta(page)?.transaction === transaction &&
+      main.flags === 0 &&
+      (tree.flags & LAYOUT_FLAGS) === INTEGER_KEY &&
+      tree.depth <= maxDepth;
+    if (!isValid) throw new PageError('the newest meta page is invalid');
+    if (tree.root !== -1) this.#walk(tree.root, tree.depth);
+    if (this.#records.length !== tree.records) throw new PageError('free page records are missing');
+    const freePages = this.#records.reduce((sum, record) => sum + this.#countFree(record), 0);
+    // Free pages at the end may never have been written.
+    if (!(lastPage >= this.#used.lastIndexOf(1) && lastPage < this.#used.length + freePages)) {
+      throw new PageError(`page ${lastPage} is not the last one`);
+    }
+  }
+
+  #read(first: number, pages: number): Buffer {
+    const { pageBytes } = this.#meta;
+    if (!(first >= 0 && first + pages <= this.#used.length))
+      throw new PageError(`the file is truncated before page ${first}`);
+    if (this.#used.subarray(first, first + pages).includes(1))
+      throw new PageError(`page ${first} is used twice`);
+    this.#used.fill(1, first, first + pages);
+    const bytes = Buffer.alloc(pages * pageBytes);
+    readSync(this.#file, bytes, 0, bytes.length, first * pageBytes);
+    return bytes;
+  }
+
+  #readKind(first: number, pages: number, kind: number): Buffer {
+    const page = this.#read(first, pages);
+    if (
+      readCount(page, 0) === first &&
+      readCount(page, 8) <= this.#meta.transaction &&
+      page.readUInt16LE(18) === kind
+    )
+      return page;
+    throw new PageError(`page ${first} has an invalid header`);
+  }
+
+  #walk(number: number, depth: number): void {
+    const page = this.#readKind(number, 1, depth > 1 ? branchPage : leafPage);
+    const lower = page.readUInt16LE(20);
+    const upper = page.readUInt16LE(22);
+    if (lower < 2 || lower % 2 !== 0 || lower > upper)
+      throw new PageError(`page ${number} has invalid bounds`);
+    for (let at = 0; at < lower / 2; at++) {
+      const node = nodeOf(page, at);
+      if (node < headBytes + upper) throw new PageError(`node ${at} of page ${number} lies outside`);
+      if (depth > 1) this.#walk(readChild(page, node), depth - 1);
+      else this.#records.push(this.#valueOf(page, node));
+    }
+  }
+
+  #valueOf(page: Buffer, node: number): Buffer {
+    const size = page.readUInt32LE(node);
+    const flags = page.readUInt16LE(node + 4);
+    const start = node + nodeHeadBytes + ENTRY_BYTES;
+    const freedBy = readCount(page, node + nodeHeadBytes);
+    if (page.readUInt16LE(node + 6) === ENTRY_BYTES && freedBy > 0 && freedBy <= this.#meta.transaction) {
+      if (flags === 0 && start + size <= page.length) return page.subarray(start, start + size);
+      if (flags === longValue) {
+        const pages = longValuePages(size, this.#meta.pageBytes);
+        return this.#readKind(readCount(page, start), pages, longPage).subarray(headBytes, headBytes + size);
+      }
+    }
+    throw new PageError(`page ${readCount(page, 0)} has an invalid record`);
+  }
+
+  #countFree(record: Buffer): number {
+    const entryAt = (at: number): number => Number(record.readBigInt64LE(at * ENTRY_BYTES));
+    const entries = Number(record.readBigUInt64LE(0));
+    let freePages = 0;
+    for (let at = 1; at <= entries; at++) {
+      const entry = entryAt(at);
+      if (entry === 0) continue;
+      const first = entry < 0 ? entryAt(++at) : entry;
+      const end = first + (entry < 0 ? -entry : 1);
+      if (first < 2 || end > this.#meta.lastPage + 1 || this.#used.subarray(first, end).includes(1)) {
+        throw new PageError(`page ${first} is listed as free but is not`);
+      }
+      freePages += end - first;
+    }
+    return freePages;
+  }
+}

@@ -1,0 +1,179 @@
+import assert from 'node:assert/strict';
+import {
+  closeSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { seededRandom, systemClock } from '@quorate/base';
+import {
+  LmdbBackend,
+  type LmdbBackendOptions,
+  StoreDamageError,
+  type StoreFormat,
+  StoreFormatError,
+  storeFilePath,
+} from '../backend/index.ts';
+import { LmdbEnvironment } from '../backend/lmdb-environment.ts';
+import { planStoreFile, rewriteStore, StoreBuilder, StoreView } from '../interchange/index.ts';
+import { type StoreScan, scanStoreFile } from './scan.ts';
+
+function open(directory: string, options: Partial<LmdbBackendOptions> = {}): LmdbBackend {
+  return new LmdbBackend({ clock: systemClock, directory, onError: assert.ifError, ...options });
+}
+
+/** A store with short and long values, branch pages and free pages. */
+async function createStore(t: TestContext, format: StoreFormat = 2) {
+  const root = mkdtempSync(join(tmpdir(), 'quorate-scan-'));
+  t.after(() => rmSync(root, { recursive: true, force: true }));
+  const directory = join(root, 'db.lmdb');
+  await new StoreBuilder(directory, undefined, format).finish();
+  const backend = open(directory);
+  for (let main = 2; main < 100; main++) {
+    const value = Buffer.from(`balance=${main};`.padEnd(main % 40 === 0 ? 9000 : 100));
+    backend.appendRevision(main, 0, false, value, 0, value.length);
+    if (main % 30 === 0) await backend.forceCommit();
+  }
+  backend.put('alarm', Buffer.from('empty'), Buffer.alloc(0));
+  backend.put('lease', Buffer.from('id'), Buffer.from('ttl=1000'));
+  await backend.forceCommit();
+  // Either meta page may be taken for the newest; the WAL would replay the difference.
+  backend.put('lease', Buffer.from('id'), Buffer.from('ttl=1000'));
+  const hash = await backend.hashAll();
+  await backend.close();
+  return { directory, file: storeFilePath(directory), hash };
+}
+
+async function scan(file: string): Promise<StoreScan & { text: string }> {
+  let text = '';
+  const found = await scanStoreFile(file, (bucket, page, keyStart, keyEnd, bytes, start, end) => {
+    text += `${bucket} ${page.toString('hex', keyStart, keyEnd)} ${bytes.toString('latin1', start, end)}\n`;
+  });
+  return { ...found, text };
+}
+
+/** Overwrites in place, as a disk would under a running member. */
+function overwrite(file: string, text: string, replacement: string): void {
+  const bytes = readFileSync(file);
+  const descriptor = openSync(file, 'r+');
+  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1))
+    writeSync(descriptor, replacement, at);
+  closeSync(descriptor);
+}
+
+function* damagedCopies(sound: Buffer): Generator<Buffer> {
+  const random = seededRandom(1);
+  const flips = Number(process.env['QUORATE_FLIPS_PER_PAGE'] ?? 4);
+  for (let page = 0; page < sound.length; page += 4096) {
+    yield sound.subarray(0, page + 100);
+    yield Buffer.from(sound).fill(0, page, page + 4096);
+    yield Buffer.from(sound).fill(0, page + 3584, page + 4096);
+    for (let flip = 0; flip < flips; flip++) {
+      const copy = Buffer.from(sound);
+      // Headers are at the start of a page, records at its end.
+      const offset = random.nextBelow(flip % 4 < 2 ? 170 : 4096);
+      const at = page + (flip % 2 === 0 ? offset : 4095 - offset);
+      copy.writeUInt8(copy.readUInt8(at) ^ (1 << random.nextBelow(8)), at);
+      yield copy;
+    }
+  }
+}
+
+test('a truncated, zeroed or flipped file is refused by name, or has every record and takes writes', async (t) => {
+  const { directory, file } = await createStore(t);
+  const { text } = await scan(file);
+  const outcomes = { refused: 0, repaired: 0 };
+  for (const copy of damagedCopies(readFileSync(file))) {
+    writeFileSync(file, copy);
+    const found = await scan(file).catch((error: Error) => error);
+    if (found instanceof Error) {
+      assert.ok(found instanceof StoreDamageError || found instanceof StoreFormatError, found);
+      assert.ok(found.message.startsWith(file));
+      assert.throws(() => open(directory), { message: found.message });
+      outcomes.refused++;
+      continue;
+    }
+    if (found.freeListDamage !== undefined) {
+      await rewriteStore(directory, found, 2);
+      outcomes.repaired++;
+    }
+    const environment = new LmdbEnvironment(directory, 2 ** 20);
+    environment.write(0, () => environment.put('lease', Buffer.from('id'), Buffer.from('ttl=1000')));
+    await environment.close();
+    assert.equal((await scan(file)).text, text);
+  }
+  assert.ok(outcomes.refused > 20 && outcomes.repaired > 0, JSON.stringify(outcomes));
+});
+
+test('every way of reading refuses a record that changed after the store was opened', async (t) => {
+  const { directory, file } = await createStore(t);
+  const reported: string[] = [];
+  const backend = open(directory, { onDamage: ({ detail }) => reported.push(detail) });
+  const view = new StoreView(directory);
+  overwrite(file, 'balance=10;', 'balance=90;');
+  overwrite(file, 'ttl=1000', 'ttl=9000');
+  assert.throws(() => backend.getRevision(10, 0, false), StoreDamageError);
+  assert.throws(() => backend.readRevisions(0, 0, 100, 100, 1e6), StoreDamageError);
+  assert.throws(() => backend.get('lease', Buffer.from('id')), StoreDamageError);
+  assert.throws(() => backend.range('lease', Buffer.alloc(1), undefined, 0), StoreDamageError);
+  await assert.rejects(backend.hashAll(), StoreDamageError);
+  await assert.rejects(
+    backend.hashRevisions({ revision: 99, compactRevision: 0, skip: new Float64Array() }),
+    StoreDamageError,
+  );
+  view.pin();
+  assert.throws(() => planStoreFile(view), StoreDamageError);
+  await view.close();
+  await backend.defragment();
+  assert.throws(() => backend.getRevision(10, 0, false), StoreDamageError, 'a copy gets no fresh checksum');
+  assert.equal(backend.getRevision(11, 0, false)?.length, 100);
+  assert.deepEqual(reported, ['checksum mismatch in revision 10.0']);
+  await backend.close();
+});
+
+test('a rewrite changes the format in either direction, and no hash', async (t) => {
+  const { directory, file, hash } = await createStore(t, 1);
+  assert.equal((await scan(file)).format, 1);
+  for (const format of [2, 1] as const) {
+    await rewriteStore(directory, await scan(file), format);
+    assert.equal((await scan(file)).format, format);
+    const backend = open(directory);
+    assert.equal(await backend.hashAll(), hash);
+    await backend.close();
+  }
+});
+
+test('a newer format is refused by name and left unchanged', async (t) => {
+  const { directory, file } = await createStore(t);
+  overwrite(file, 'store format 2', 'store format 9');
+  const before = readFileSync(file);
+  assert.throws(() => open(directory), /data\.mdb has store format 9.*formats 1 to 2/);
+  assert.throws(() => new StoreView(directory), StoreFormatError);
+  assert.ok(before.equals(readFileSync(file)));
+});
+
+test('the map grows under an open snapshot, and files stay private through a defragmentation', async (t) => {
+  const { directory } = await createStore(t);
+  const backend = open(directory, { mapSizeBytes: 2 ** 20 });
+  const snapshot = await backend.snapshot();
+  for (let main = 100; main < 112; main++) {
+    const value = Buffer.alloc(2 ** 20, main);
+    backend.appendRevision(main, 0, false, value, 0, value.length);
+    await backend.forceCommit();
+    assert.deepEqual(backend.getRevision(main, 0, false), value);
+  }
+  assert.equal(snapshot.read('key', undefined, 1e9).length, 98);
+  snapshot.close();
+  await backend.defragment();
+  await backend.close();
+  const modes = ['.', ...readdirSync(directory)].map((name) => statSync(join(directory, name)).mode & 0o777);
+  assert.deepEqual(modes, [0o700, 0o600, 0o600]);
+});

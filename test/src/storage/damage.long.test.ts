@@ -1,0 +1,71 @@
+// A damaged store is never served: a member of a cluster resyncs, a single member refuses.
+import assert from 'node:assert/strict';
+import { truncateSync } from 'node:fs';
+import { test } from 'node:test';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { overwrite, storeFile } from './store-file.ts';
+
+const PATIENCE_MS = 60_000;
+
+function flipBalance(member: TestMember): void {
+  overwrite(storeFile(member.dataDir), 'balance=1000', 'balance=9000');
+}
+
+async function hasAlarm(member: TestMember): Promise<boolean> {
+  return JSON.stringify(await member.call('maintenance/alarm', {})).includes('CORRUPT');
+}
+
+function resynced(member: TestMember, times: number): Promise<true> {
+  return eventually(`resync ${times}`, PATIENCE_MS, async () => {
+    assert.equal(member.log.split('has been fetched anew').length - 1, times, member.log.slice(-3000));
+    assert.equal(await hasAlarm(member), false);
+    return true as const;
+  });
+}
+
+test('a member resyncs, whether its start, a read or an applied entry finds the damage', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
+  t.after(() => cluster.dispose());
+  const leader = await cluster.leader();
+  const member = cluster.members.find((one) => one !== leader) as TestMember;
+  await leader.put('account', 'balance=1000');
+  await leader.v2('PUT', '/tree?value=kept');
+  await member.end('SIGTERM');
+  truncateSync(storeFile(member.dataDir), 10_000);
+  cluster.startMember(member, 'new');
+  await resynced(member, 1);
+
+  flipBalance(member);
+  await assert.rejects(member.get('account', { serializable: true }), /corrupt cluster/);
+  await resynced(member, 2);
+  assert.match(leader.log, /alarm raised.*CORRUPT/);
+
+  flipBalance(member);
+  await leader.call('kv/put', { key: btoa('account'), ignore_value: true }, PATIENCE_MS);
+  await resynced(member, 3);
+  assert.equal(await member.get('account'), 'balance=1000');
+  await cluster.equalHashes();
+  await cluster.equalV2();
+});
+
+test('a single member raises CORRUPT, reports unhealthy, and does not start again', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours'] });
+  t.after(() => cluster.dispose());
+  const member = await cluster.leader();
+  await member.put('account', 'balance=1000');
+  await member.hashKv(0); // commits the store
+  flipBalance(member);
+  await assert.rejects(member.hashKv(0), /corrupt cluster/);
+  await eventually('the alarm', PATIENCE_MS, async () => (await hasAlarm(member)) || undefined);
+  assert.equal((await fetch(`${member.clientURL}/health`)).status, 503);
+  await member.end('SIGTERM');
+  cluster.startMember(member, 'new');
+  await member.ended();
+  await eventually(
+    'the advice',
+    PATIENCE_MS,
+    async () =>
+      /data\.mdb is damaged: checksum mismatch in revision 2\.0.*snapshot restore/.test(member.log) ||
+      undefined,
+  );
+});
