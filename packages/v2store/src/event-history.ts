@@ -3,27 +3,32 @@
 
 import { assert } from '@quorate/base';
 import { V2Error, V2ErrorCode } from './errors.ts';
-import type { V2Event } from './event.ts';
-import { eventHistoryCapacity, eventHistoryChars } from './limits.ts';
+import type { NodeView, V2Event } from './event.ts';
+import { eventHistoryCapacity, eventHistoryChars, shortKeyChars } from './limits.ts';
 import { cleanPath } from './path.ts';
+import { textBytes } from './size.ts';
 
 /** Ring of events. Its cursors are part of a saved store, so they move exactly as etcd's do. */
 export class EventHistory {
   readonly capacity: number;
-  readonly #maxChars: number;
+  #maxBytes: number;
   readonly #events: (V2Event | undefined)[];
-  /** Characters of the values in the events. */
-  #chars = 0;
+  /** The size of the event in each slot, and their sum. */
+  readonly #slotBytes: number[];
+  #bytes = 0;
+  /** A restored ring is measured on first use: a clone that is only saved never is. */
+  #isMeasured = false;
   #size = 0;
   #front = 0;
   #back = 0;
   #startIndex = 0;
   #lastIndex = 0;
 
-  constructor(capacity: number = eventHistoryCapacity, maxChars: number = eventHistoryChars) {
+  constructor(capacity: number = eventHistoryCapacity, maxBytes: number = eventHistoryChars) {
     assert(capacity > 0, 'an event history holds at least one event');
     this.capacity = capacity;
-    this.#maxChars = maxChars;
+    this.#maxBytes = maxBytes;
+    this.#slotBytes = new Array<number>(capacity).fill(0);
     this.#events = new Array<V2Event | undefined>(capacity).fill(undefined);
   }
 
@@ -38,8 +43,6 @@ export class EventHistory {
   ): EventHistory {
     const history = new EventHistory(slots.length);
     for (let at = 0; at < slots.length; at++) history.#events[at] = slots[at];
-    for (let at = 0; at < size; at++)
-      history.#chars += charsOf(slots[(front + at) % slots.length] as V2Event);
     history.#size = size;
     history.#front = front;
     history.#back = back;
@@ -70,19 +73,42 @@ export class EventHistory {
     return this.#lastIndex;
   }
 
-  add(event: V2Event): void {
-    this.#chars += charsOf(event);
-    while (this.#size === this.capacity || (this.#chars > this.#maxChars && this.#size > 0))
-      this.#dropOldest();
+  /** @returns the size of the event */
+  add(event: V2Event): number {
+    if (!this.#isMeasured) this.limitTo(this.#maxBytes);
+    if (this.#size === this.capacity) this.#dropOldest();
     this.#events[this.#back] = event;
+    const bytes = this.#measure(this.#back);
     this.#back = (this.#back + 1) % this.capacity;
     this.#size++;
     this.#lastIndex = event.node.modifiedIndex;
     this.#startIndex = (this.#events[this.#front] as V2Event).node.modifiedIndex;
+    this.limitTo(this.#maxBytes);
+    return bytes;
+  }
+
+  /** Sets the size limit and drops the oldest events beyond it. The newest one always stays. */
+  limitTo(maxBytes: number): void {
+    this.#maxBytes = maxBytes;
+    if (!this.#isMeasured)
+      for (let at = 0; at < this.#size; at++) this.#measure((this.#front + at) % this.capacity);
+    this.#isMeasured = true;
+    while (this.#bytes > maxBytes && this.#size > 1) {
+      this.#dropOldest();
+      this.#startIndex = (this.#events[this.#front] as V2Event).node.modifiedIndex;
+    }
+  }
+
+  #measure(slot: number): number {
+    const { node, prevNode } = this.#events[slot] as V2Event;
+    const bytes = bytesOf(node) + (prevNode === undefined ? 0 : bytesOf(prevNode));
+    this.#slotBytes[slot] = bytes;
+    this.#bytes += bytes;
+    return bytes;
   }
 
   #dropOldest(): void {
-    this.#chars -= charsOf(this.#events[this.#front] as V2Event);
+    this.#bytes -= this.#slotBytes[this.#front] as number;
     this.#events[this.#front] = undefined;
     this.#front = (this.#front + 1) % this.capacity;
     this.#size--;
@@ -115,8 +141,8 @@ export class EventHistory {
   }
 }
 
-function charsOf({ node, prevNode }: V2Event): number {
-  return (node.value?.length ?? 0) + (prevNode?.value?.length ?? 0);
+function bytesOf({ key, value }: NodeView): number {
+  return textBytes(value ?? '') + (key.length > shortKeyChars ? textBytes(key) : 0);
 }
 
 function withSlash(path: string): string {

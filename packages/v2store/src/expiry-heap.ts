@@ -26,9 +26,14 @@ export class ExpiryHeap {
     return this.#nodes[0];
   }
 
-  /** All nodes in it, in no useful order. */
-  values(): Iterable<TreeNode> {
-    return this.#nodes;
+  /** A time before which at most `count` nodes expire; undefined if there are no more than that. */
+  boundOf(count: number): ExpireTime | undefined {
+    // Every later node descends from one of these.
+    let soonest: TreeNode | undefined;
+    for (const node of this.#nodes.slice(count, 2 * count + 1)) {
+      if (soonest === undefined || expiresBefore(node, soonest)) soonest = node;
+    }
+    return soonest?.expiration;
   }
 
   push(node: TreeNode): void {

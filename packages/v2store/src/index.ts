@@ -25,6 +25,7 @@ export { cleanPath, compareUtf8 } from './path.ts';
 export type { KeyTrim } from './render.ts';
 export { eventJson } from './render.ts';
 export { SaveJob } from './save.ts';
+export { textBytes } from './size.ts';
 export { StoreStats } from './stats.ts';
 export type { Expected, TtlOptions } from './store.ts';
 export { permanent, V2Store } from './store.ts';

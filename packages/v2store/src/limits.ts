@@ -3,7 +3,7 @@
 /** Events kept for watchers that ask for a past index (etcd: 1000). */
 export const eventHistoryCapacity = 1000;
 
-/** Characters of all values in those events: a history of longer ones reaches less far back. It is in every saved store. */
+/** Default size of the values and long keys in those events: a history of longer ones reaches less far back. It is in every saved store. */
 export const eventHistoryChars = 256 * 1024 * 1024;
 
 /** Events that may wait for one watcher; one more removes the watcher (etcd: 100). */
@@ -27,5 +27,20 @@ export const charsPerNode = 512;
 /** Nodes that servers list in one go; larger listings are made in slices of this size (about two milliseconds). */
 export const inlineListingNodes = 2000;
 
-/** Bytes of JSON that are parsed in one go. Twice as many have to fit in a string, which holds 512 MiB. */
-export const jsonPartBytes = 128 * 1024 * 1024;
+/** Bytes of JSON that are parsed in one go; their text is on the heap beside the tree that is being built. */
+export const jsonPartBytes = 8 * 1024 * 1024;
+
+/** Characters that are escaped in one go: each escape takes memory until its string is complete. */
+export const escapeChunkChars = 32 * 1024;
+
+/** What a node costs beside its path and value. */
+export const nodeOverheadBytes = 320;
+
+/** Keys up to this length do not count against the size of the history; its capacity bounds them. */
+export const shortKeyChars = 256;
+
+/** Nodes of deleted directories that are released in one step. */
+export const sweepStepNodes = 2000;
+
+/** About so many nodes expire with one SYNC entry at most. */
+export const expiryBatchNodes = 4096;

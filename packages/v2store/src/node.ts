@@ -5,6 +5,7 @@ import { NodeView } from './event.ts';
 import { type ExpireTime, ttlSeconds } from './expire-time.ts';
 import { charsPerNode } from './limits.ts';
 import { compareUtf8, isHiddenName } from './path.ts';
+import { nodeBytes } from './size.ts';
 
 /** A file (`children` undefined) or a directory. */
 export class TreeNode {
@@ -24,6 +25,8 @@ export class TreeNode {
   expiration: ExpireTime | undefined;
   /** Place in the expiry heap, -1 when it is not in it. Owned by expiry-heap.ts. */
   heapIndex = -1;
+  /** What this node costs, without its children. */
+  readonly sizeBytes: number;
 
   constructor(
     path: string,
@@ -43,6 +46,7 @@ export class TreeNode {
     this.createdIndex = createdIndex;
     this.modifiedIndex = modifiedIndex;
     this.expiration = expiration;
+    this.sizeBytes = nodeBytes(parent?.sizeBytes, name, value);
   }
 }
 

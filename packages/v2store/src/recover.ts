@@ -13,8 +13,6 @@ export interface RecoveredState {
   readonly index: number;
   readonly stats: StoreStats;
   readonly history: EventHistory;
-  /** Nodes with a TTL. */
-  readonly expiring: readonly TreeNode[];
 }
 
 type JsonObject = Readonly<Record<string, unknown>>;
@@ -30,10 +28,9 @@ export function recoverStore(saved: Uint8Array): RecoveredState {
     );
   }
   const store = objectAt(parsed, 'store');
-  const expiring: TreeNode[] = [];
   const rootObject = objectAt(store['Root'], 'Root');
   const index = numberAt(store['CurrentIndex'], 'CurrentIndex');
-  const root = readTree(rootObject, index, expiring);
+  const root = readTree(rootObject, index);
   return {
     root,
     index,
@@ -41,7 +38,6 @@ export function recoverStore(saved: Uint8Array): RecoveredState {
     history: readHistory(
       objectAt(objectAt(store['WatcherHub'], 'WatcherHub')['EventHistory'], 'EventHistory'),
     ),
-    expiring,
   };
 }
 
@@ -92,8 +88,8 @@ function timeAt(value: unknown, where: string): ExpireTime | undefined {
   }
 }
 
-function readTree(rootObject: JsonObject, index: number, expiring: TreeNode[]): TreeNode {
-  const root = readNode(rootObject, '/', '', undefined, index, expiring);
+function readTree(rootObject: JsonObject, index: number): TreeNode {
+  const root = readNode(rootObject, '/', '', undefined, index);
   if (root.children === undefined) fail('a directory', 'Root');
   const pending: { from: JsonObject; node: TreeNode }[] = [{ from: rootObject, node: root }];
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
@@ -104,7 +100,7 @@ function readTree(rootObject: JsonObject, index: number, expiring: TreeNode[]): 
       const path = childPath(node, name);
       if (name === '' || name.includes('/')) fail('a path segment', `name of ${path}`);
       const child = objectAt(saved[name], path);
-      const childNode = readNode(child, path, name, node, index, expiring);
+      const childNode = readNode(child, path, name, node, index);
       children.set(name, childNode);
       if (childNode.children !== undefined) pending.push({ from: child, node: childNode });
     }
@@ -118,7 +114,6 @@ function readNode(
   name: string,
   parent: TreeNode | undefined,
   index: number,
-  expiring: TreeNode[],
 ): TreeNode {
   const saved = from['Children'];
   const isDir = saved !== null && saved !== undefined;
@@ -130,9 +125,7 @@ function readNode(
   const value = stringAt(from['Value'], `Value of ${path}`);
   const expiration = timeAt(from['ExpireTime'], `ExpireTime of ${path}`);
   const children = isDir ? new Map<string, TreeNode>() : undefined;
-  const node = new TreeNode(path, name, parent, value, children, created, modified, expiration);
-  if (expiration !== undefined) expiring.push(node);
-  return node;
+  return new TreeNode(path, name, parent, value, children, created, modified, expiration);
 }
 
 function readStats(from: JsonObject): StoreStats {

@@ -55,3 +55,13 @@ export function cloneStats(stats: StoreStats): StoreStats {
   for (const name of storeStatNames) copy[name] = stats[name];
   return copy;
 }
+
+/** The counters of each kind of write: successes, failures. */
+export const counterNames = {
+  set: ['setsSuccess', 'setsFail'],
+  create: ['createSuccess', 'createFail'],
+  update: ['updateSuccess', 'updateFail'],
+  delete: ['deleteSuccess', 'deleteFail'],
+  compareAndSwap: ['compareAndSwapSuccess', 'compareAndSwapFail'],
+  compareAndDelete: ['compareAndDeleteSuccess', 'compareAndDeleteFail'],
+} as const;

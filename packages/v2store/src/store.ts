@@ -5,9 +5,8 @@ import { assert } from '@quorate/base';
 import { type CaptureScope, TreeCapture } from './capture.ts';
 import { V2Error, V2ErrorCode } from './errors.ts';
 import { NodeView, type V2Action, V2Event, type V2Result } from './event.ts';
-import { EventHistory } from './event-history.ts';
-import { compareExpireTimes, type ExpireTime, ttlSeconds } from './expire-time.ts';
-import { ExpiryHeap } from './expiry-heap.ts';
+import { type ExpireTime, ttlSeconds } from './expire-time.ts';
+import { Inventory } from './inventory.ts';
 import { minExpirationSeconds, storeVersion } from './limits.ts';
 import { ListingJob } from './listing.ts';
 import { childPath, listingOf, TreeNode, viewOf } from './node.ts';
@@ -15,7 +14,8 @@ import { cleanPath } from './path.ts';
 import { recoverStore } from './recover.ts';
 import type { KeyTrim } from './render.ts';
 import { SaveJob } from './save.ts';
-import { StoreStats, storeStatsJson } from './stats.ts';
+import { nodeBytes, ownText } from './size.ts';
+import { counterNames, StoreStats, storeStatsJson } from './stats.ts';
 import { type V2Watcher, WatcherHub } from './watcher-hub.ts';
 
 /** Expiration of a write. */
@@ -49,16 +49,24 @@ export class V2Store {
   #root: TreeNode;
   #index = 0;
   #stats = new StoreStats();
-  readonly #hub = new WatcherHub();
-  readonly #expiry = new ExpiryHeap();
+  readonly #hub: WatcherHub;
+  #inventory: Inventory;
   /** Walks in progress that must go on seeing the tree as it was when they began. */
   readonly #captures = new Set<TreeCapture>();
 
-  /** @param namespaces top-level directories made at index 0; etcd makes `/0` (cluster) and `/1` (keys) */
-  constructor(namespaces: readonly string[] = ['/0', '/1']) {
+  /**
+   * @param namespaces top-level directories made at index 0; etcd makes `/0` (cluster) and `/1` (keys)
+   * @param options `historyBytes` limits the size of the event history
+   */
+  constructor(
+    namespaces: readonly string[] = ['/0', '/1'],
+    options: { readonly historyBytes?: number } = {},
+  ) {
+    this.#hub = new WatcherHub(options.historyBytes);
     this.#namespaces = namespaces;
     this.#readOnly = new Set([...namespaces, '/']);
     this.#root = emptyRoot();
+    this.#inventory = new Inventory(this.#root);
     for (const namespace of namespaces) this.#addNamespace(namespace);
   }
 
@@ -74,12 +82,42 @@ export class V2Store {
 
   /** Whether some node has a TTL: only then is SYNC proposed. */
   get hasTtlKeys(): boolean {
-    return this.#expiry.size > 0;
+    return this.nextExpiration !== undefined;
   }
 
   /** When the next node expires. */
   get nextExpiration(): ExpireTime | undefined {
-    return this.#expiry.peek()?.expiration;
+    return this.#inventory.nextToExpire()?.expiration;
+  }
+
+  /** The time for the next SYNC entry: `now`, or earlier if too many nodes are due for one entry. Undefined if none is. */
+  expiryCutoff(now: ExpireTime): ExpireTime | undefined {
+    return this.#inventory.expiryCutoff(now);
+  }
+
+  /** The memory that the tree costs (see size.ts). */
+  get sizeBytes(): number {
+    return this.#inventory.sizeBytes;
+  }
+
+  /** By how much writing a value would change `sizeBytes`, missing directories included. */
+  growthOf(path: string, value: string): number {
+    const names = cleanPath(path).split('/');
+    let node: TreeNode | undefined = this.#root;
+    let bytes = node.sizeBytes;
+    let growth = 0;
+    for (let at = 1; at < names.length; at++) {
+      const name = names[at] as string;
+      node = node?.children?.get(name);
+      bytes = nodeBytes(bytes, name, at === names.length - 1 ? value : '');
+      growth += bytes - (node?.sizeBytes ?? 0);
+    }
+    return growth;
+  }
+
+  /** Releases more of a large deleted directory; only `sizeBytes` shows it. @returns whether to call again */
+  sweep(): boolean {
+    return this.#inventory.sweep();
   }
 
   /** Watchers waiting. */
@@ -113,7 +151,7 @@ export class V2Store {
   advanceTo(index: number): void {
     if (index <= this.#index) return;
     this.#index = index;
-    this.#hub.history = new EventHistory();
+    this.#hub.clearHistory();
   }
 
   /**
@@ -181,20 +219,10 @@ export class V2Store {
     }
     const prev = viewOf(node, undefined, nowMs);
     const index = ++this.#index;
-    if (isDir) this.#retime(node, ttl.expiration);
-    else this.#rewrite(node, ttl.refresh ? node.value : value, index, ttl.expiration);
-    const newValue = isDir ? undefined : ttl.refresh ? node.value : value;
-    const event = this.#writeEvent(
-      'update',
-      clean,
-      newValue,
-      isDir,
-      index,
-      node.createdIndex,
-      ttl,
-      prev,
-      nowMs,
-    );
+    const newValue = isDir ? undefined : ttl.refresh ? node.value : ownText(value);
+    if (newValue === undefined) this.#retime(node, ttl.expiration);
+    else this.#rewrite(node, newValue, index, ttl.expiration);
+    const event = writeEvent('update', prev, newValue, index, ttl, nowMs);
     return this.#counted('update', this.#publish(event));
   }
 
@@ -207,20 +235,9 @@ export class V2Store {
     if (node instanceof V2Error) return this.#counted('compareAndSwap', node);
     const prev = viewOf(node, undefined, nowMs);
     const index = ++this.#index;
-    const newValue = ttl.refresh ? node.value : value;
+    const newValue = ttl.refresh ? node.value : ownText(value);
     this.#rewrite(node, newValue, index, ttl.expiration);
-    const created = node.createdIndex;
-    const event = this.#writeEvent(
-      'compareAndSwap',
-      clean,
-      newValue,
-      false,
-      index,
-      created,
-      ttl,
-      prev,
-      nowMs,
-    );
+    const event = writeEvent('compareAndSwap', prev, newValue, index, ttl, nowMs);
     return this.#counted('compareAndSwap', this.#publish(event));
   }
 
@@ -237,7 +254,9 @@ export class V2Store {
         return this.#counted('delete', new V2Error(V2ErrorCode.dirNotEmpty, node.path, this.#index));
       }
     }
-    return this.#counted('delete', this.#removeAndTell('delete', node, nowMs));
+    const event = this.#removeAndTell('delete', node, nowMs);
+    this.sweep();
+    return this.#counted('delete', event);
   }
 
   /** Deletes a file that has the expected value and index. */
@@ -254,11 +273,12 @@ export class V2Store {
   /** Removes every node whose time is up at `cutoff`. Called by applying a SYNC entry, with its time, only. */
   deleteExpired(cutoff: ExpireTime, nowMs: number): void {
     for (;;) {
-      const node = this.#expiry.peek();
-      if (node === undefined || compareExpireTimes(node.expiration as ExpireTime, cutoff) > 0) return;
+      const node = this.#inventory.nextToExpire(cutoff);
+      if (node === undefined) break;
       this.#stats.expireCount++;
       this.#removeAndTell('expire', node, nowMs);
     }
+    this.sweep();
   }
 
   /**
@@ -292,8 +312,7 @@ export class V2Store {
     this.#root = state.root;
     this.#index = state.index;
     this.#stats = state.stats;
-    this.#expiry.clear();
-    for (const node of state.expiring) this.#expiry.push(node);
+    this.#inventory = new Inventory(state.root);
     for (const namespace of this.#namespaces) {
       if (this.#find(namespace) instanceof V2Error) this.#addNamespace(namespace);
     }
@@ -315,10 +334,12 @@ export class V2Store {
       path.startsWith('/') && name !== '' && !name.includes('/'),
       'a namespace is one segment below the root',
     );
-    this.#childrenOf(this.#root).set(
-      name,
-      new TreeNode(path, name, this.#root, '', new Map(), 0, 0, undefined),
-    );
+    this.#insert(new TreeNode(path, name, this.#root, '', new Map(), 0, 0, undefined));
+  }
+
+  #insert(node: TreeNode): void {
+    this.#childrenOf(node.parent as TreeNode).set(node.name, node);
+    this.#inventory.add(node);
   }
 
   #childrenOf(dir: TreeNode): Map<string, TreeNode> {
@@ -370,13 +391,14 @@ export class V2Store {
   /** create and set: puts a new node at the path, making directories on the way. */
   #put(
     action: 'create' | 'set',
-    path: string,
+    givenPath: string,
     dir: boolean,
     value: string,
     wanted: ExpireTime | undefined,
     nowMs: number,
     refresh = false,
   ): V2Result {
+    const path = ownText(givenPath);
     if (this.#readOnly.has(path)) return this.#readOnlyError();
     const expiration = wanted !== undefined && wanted.seconds < minExpirationSeconds ? undefined : wanted;
     const index = this.#index + 1;
@@ -388,21 +410,18 @@ export class V2Store {
       return parent;
     }
     const name = path.slice(nameAt);
-    const siblings = this.#childrenOf(parent);
-    const old = siblings.get(name);
+    const old = this.#childrenOf(parent).get(name);
     let prev: NodeView | undefined;
     if (old !== undefined) {
       if (action === 'create') return new V2Error(V2ErrorCode.nodeExist, path, this.#index);
       if (old.children !== undefined) return new V2Error(V2ErrorCode.notFile, path, this.#index);
       prev = viewOf(old, undefined, nowMs);
-      this.#expiry.remove(old);
       this.#noteRemoved(old);
     }
     const children = dir ? new Map<string, TreeNode>() : undefined;
-    const text = dir ? '' : value;
+    const text = dir ? '' : ownText(value);
     const node = new TreeNode(path, name, parent, text, children, index, index, expiration);
-    siblings.set(name, node);
-    if (expiration !== undefined) this.#expiry.push(node);
+    this.#insert(node);
     this.#index = index;
     const event = new V2Event(action, viewOf(node, undefined, nowMs), prev, index, refresh);
     return this.#publish(event);
@@ -412,15 +431,26 @@ export class V2Store {
   #makeDirs(path: string, end: number, index: number): Found {
     let node = this.#root;
     let start = 1;
+    let copy = '';
     while (start < end) {
       const slash = path.indexOf('/', start);
       const stop = slash === -1 || slash > end ? end : slash;
       const name = path.slice(start, stop);
-      const children = this.#childrenOf(node);
-      let child = children.get(name);
+      let child = this.#childrenOf(node).get(name);
       if (child === undefined) {
-        child = new TreeNode(path.slice(0, stop), name, node, '', new Map(), index, index, undefined);
-        children.set(name, child);
+        // A directory may outlive the long key that made it; it keeps at most twice its own path alive.
+        if (copy.length < stop) copy = ownText(path.slice(0, 2 * stop));
+        child = new TreeNode(
+          copy.slice(0, stop),
+          copy.slice(start, stop),
+          node,
+          '',
+          new Map(),
+          index,
+          index,
+          undefined,
+        );
+        this.#insert(child);
       } else if (child.children === undefined) {
         return new V2Error(V2ErrorCode.notDir, child.path, this.#index);
       }
@@ -432,32 +462,19 @@ export class V2Store {
 
   /** Puts a new version of a file in the place of the old one. */
   #rewrite(old: TreeNode, value: string, index: number, expiration: ExpireTime | undefined): void {
-    const parent = old.parent as TreeNode;
-    const node = new TreeNode(
-      old.path,
-      old.name,
-      parent,
-      value,
-      undefined,
-      old.createdIndex,
-      index,
-      expiration,
-    );
-    this.#expiry.remove(old);
+    const { path, name, parent, createdIndex } = old;
     this.#noteRemoved(old);
-    this.#childrenOf(parent).set(old.name, node);
-    if (expiration !== undefined) this.#expiry.push(node);
+    this.#insert(new TreeNode(path, name, parent, value, undefined, createdIndex, index, expiration));
   }
 
   /** Changes the TTL of a directory. */
   #retime(dir: TreeNode, expiration: ExpireTime | undefined): void {
     for (const capture of this.#captures) capture.noteRetimed(dir);
-    this.#expiry.remove(dir);
-    dir.expiration = expiration;
-    if (expiration !== undefined) this.#expiry.push(dir);
+    this.#inventory.retime(dir, expiration);
   }
 
   #noteRemoved(node: TreeNode): void {
+    this.#inventory.remove(node);
     if (this.#captures.size === 0) return;
     for (const capture of this.#captures) capture.noteRemoved(node);
   }
@@ -469,60 +486,10 @@ export class V2Store {
     const isDir = action !== 'compareAndDelete' && node.children !== undefined;
     const gone = new NodeView(node.path, undefined, isDir, undefined, index, node.createdIndex, undefined, 0);
     const event = new V2Event(action, gone, prev, index, false);
-    this.#expiry.remove(node);
-    if (node.children !== undefined && node.children.size > 0) this.#removeBelow(node, node.children, event);
+    if (isDir) this.#hub.notifyBelow(event, node, (path) => !(this.#find(path) instanceof V2Error));
     this.#childrenOf(node.parent as TreeNode).delete(node.name);
     this.#noteRemoved(node);
     return this.#publish(event);
-  }
-
-  /**
-   * What hangs on the nodes below a directory that goes away: their TTLs and the watchers on them. The subtree is
-   * walked unless it is larger than the number of TTLs and watched paths; then those are looked through instead.
-   */
-  #removeBelow(dir: TreeNode, children: Map<string, TreeNode>, event: V2Event): void {
-    const bound = this.#expiry.size + this.#hub.watchedPathCount;
-    if (bound === 0) return;
-    const below: TreeNode[] = [];
-    const pending = [children];
-    for (let next = pending.pop(); next !== undefined && below.length <= bound; next = pending.pop()) {
-      for (const child of next.values()) {
-        if (below.push(child) > bound) break;
-        if (child.children !== undefined) pending.push(child.children);
-      }
-    }
-    if (below.length <= bound) {
-      for (const node of below) {
-        this.#expiry.remove(node);
-        this.#hub.notifyAt(event, node.path, true);
-      }
-      return;
-    }
-    const prefix = `${dir.path}/`;
-    const expiring: TreeNode[] = [];
-    for (const node of this.#expiry.values()) if (node.path.startsWith(prefix)) expiring.push(node);
-    for (const node of expiring) this.#expiry.remove(node);
-    const watched: string[] = [];
-    for (const path of this.#hub.watchedPaths) if (path.startsWith(prefix)) watched.push(path);
-    for (const path of watched) {
-      if (!(this.#find(path) instanceof V2Error)) this.#hub.notifyAt(event, path, true);
-    }
-  }
-
-  #writeEvent(
-    action: V2Action,
-    path: string,
-    value: string | undefined,
-    isDir: boolean,
-    index: number,
-    createdIndex: number,
-    ttl: TtlOptions,
-    prev: NodeView,
-    nowMs: number,
-  ): V2Event {
-    const left = ttl.expiration === undefined ? 0 : ttlSeconds(ttl.expiration, nowMs);
-    const view = new NodeView(path, value, isDir, undefined, index, createdIndex, ttl.expiration, left);
-    return new V2Event(action, view, prev, index, ttl.refresh);
   }
 
   /** Puts an event in the history and, unless it is a refresh, before the watchers. */
@@ -533,39 +500,27 @@ export class V2Store {
   }
 
   #counted(
-    kind: 'create' | 'set' | 'update' | 'delete' | 'compareAndSwap' | 'compareAndDelete',
+    kind: keyof typeof counterNames,
     result: V2Result,
     countsAsSuccess = !(result instanceof V2Error),
   ): V2Result {
-    const stats = this.#stats;
-    switch (kind) {
-      case 'set':
-        if (countsAsSuccess) stats.setsSuccess++;
-        else stats.setsFail++;
-        break;
-      case 'create':
-        if (countsAsSuccess) stats.createSuccess++;
-        else stats.createFail++;
-        break;
-      case 'update':
-        if (countsAsSuccess) stats.updateSuccess++;
-        else stats.updateFail++;
-        break;
-      case 'delete':
-        if (countsAsSuccess) stats.deleteSuccess++;
-        else stats.deleteFail++;
-        break;
-      case 'compareAndSwap':
-        if (countsAsSuccess) stats.compareAndSwapSuccess++;
-        else stats.compareAndSwapFail++;
-        break;
-      case 'compareAndDelete':
-        if (countsAsSuccess) stats.compareAndDeleteSuccess++;
-        else stats.compareAndDeleteFail++;
-        break;
-    }
+    this.#stats[counterNames[kind][countsAsSuccess ? 0 : 1]]++;
     return result;
   }
+}
+
+/** The event of a change to an existing node. */
+function writeEvent(
+  action: V2Action,
+  prev: NodeView,
+  value: string | undefined,
+  index: number,
+  { expiration, refresh }: TtlOptions,
+  nowMs: number,
+): V2Event {
+  const left = expiration === undefined ? 0 : ttlSeconds(expiration, nowMs);
+  const view = new NodeView(prev.key, value, prev.dir, undefined, index, prev.createdIndex, expiration, left);
+  return new V2Event(action, view, prev, index, refresh);
 }
 
 function emptyRoot(): TreeNode {

@@ -4,7 +4,8 @@
 import { V2Error, V2ErrorCode } from './errors.ts';
 import type { V2Event } from './event.ts';
 import { EventHistory } from './event-history.ts';
-import { watcherBufferCapacity } from './limits.ts';
+import { eventHistoryChars, watcherBufferCapacity } from './limits.ts';
+import type { TreeNode } from './node.ts';
 import { isHiddenBelow } from './path.ts';
 
 /**
@@ -26,8 +27,9 @@ export class V2Watcher {
   error: V2Error | undefined = undefined;
   #ended = false;
   #buffer: V2Event[] = [];
-  #taken = 0;
   readonly #detach: (watcher: V2Watcher) => void;
+  /** Holds this watcher while events wait in its buffer. */
+  readonly #lagging: Set<V2Watcher> | undefined;
 
   constructor(
     key: string,
@@ -36,6 +38,7 @@ export class V2Watcher {
     sinceIndex: number,
     startIndex: number,
     detach: (watcher: V2Watcher) => void,
+    lagging?: Set<V2Watcher>,
   ) {
     this.key = key;
     this.recursive = recursive;
@@ -43,6 +46,7 @@ export class V2Watcher {
     this.sinceIndex = sinceIndex;
     this.startIndex = startIndex;
     this.#detach = detach;
+    this.#lagging = lagging;
   }
 
   /** No event will come after those in the buffer. */
@@ -52,18 +56,14 @@ export class V2Watcher {
 
   /** Events waiting. */
   get buffered(): number {
-    return this.#buffer.length - this.#taken;
+    return this.#buffer.length;
   }
 
   /** The next event, oldest first; `undefined` when none waits. */
   take(): V2Event | undefined {
-    const event = this.#buffer[this.#taken];
+    const event = this.#buffer.shift();
     if (event === undefined) return undefined;
-    this.#taken++;
-    if (this.#taken === this.#buffer.length) {
-      this.#buffer = [];
-      this.#taken = 0;
-    }
+    if (this.#buffer.length === 0) this.#lagging?.delete(this);
     return event;
   }
 
@@ -71,8 +71,22 @@ export class V2Watcher {
   remove(): void {
     this.onReady = undefined;
     this.#buffer = [];
-    this.#taken = 0;
+    this.#lagging?.delete(this);
     this.end(undefined);
+  }
+
+  /** @internal If an event up to `index` still waits, drops the buffer and ends the watch with error 401. */
+  evictUpTo(index: number, storeIndex: number): void {
+    const oldest = this.#buffer[0]?.node.modifiedIndex;
+    if (oldest === undefined || oldest > index) return;
+    this.#buffer = [];
+    this.#lagging?.delete(this);
+    this.error = new V2Error(
+      V2ErrorCode.eventIndexCleared,
+      `the watcher is too slow; events from index ${oldest} were dropped`,
+      storeIndex,
+    );
+    this.end(this.error);
   }
 
   /** @internal Ends the watch, events in the buffer can still be taken. */
@@ -98,6 +112,7 @@ export class V2Watcher {
     this.#buffer.push(event);
     if (!this.stream) this.end(undefined);
     else if (this.buffered === 1) this.onReady?.();
+    if (this.buffered > 0) this.#lagging?.add(this);
   }
 }
 
@@ -108,21 +123,24 @@ export class WatcherHub {
   #count = 0;
   readonly #detach = (watcher: V2Watcher): void => this.#remove(watcher);
 
-  constructor(history: EventHistory = new EventHistory()) {
-    this.history = history;
+  readonly #historyBytes: number;
+  readonly #lagging = new Set<V2Watcher>();
+  /** The index at the last look at lagging watchers, and the size of the events since. */
+  #checkedIndex = 0;
+  #uncheckedBytes = 0;
+
+  constructor(historyBytes: number = eventHistoryChars) {
+    this.#historyBytes = historyBytes;
+    this.history = new EventHistory(undefined, historyBytes);
+  }
+
+  clearHistory(): void {
+    this.history = new EventHistory(undefined, this.#historyBytes);
   }
 
   /** Watchers waiting. */
   get count(): number {
     return this.#count;
-  }
-
-  /** Distinct paths that are watched. */
-  get watchedPaths(): Iterable<string> {
-    return this.#byPath.keys();
-  }
-  get watchedPathCount(): number {
-    return this.#byPath.size;
   }
 
   /** A watch on a clean path from `sinceIndex` (at least 1) on. */
@@ -135,7 +153,15 @@ export class WatcherHub {
   ): V2Watcher | V2Error {
     let found = this.history.scan(key, recursive, sinceIndex, storeIndex);
     if (found instanceof V2Error) return found;
-    const watcher = new V2Watcher(key, recursive, stream, sinceIndex, storeIndex, this.#detach);
+    const watcher = new V2Watcher(
+      key,
+      recursive,
+      stream,
+      sinceIndex,
+      storeIndex,
+      this.#detach,
+      this.#lagging,
+    );
     while (found !== undefined) {
       watcher.replay(found);
       if (!stream) return watcher;
@@ -155,12 +181,17 @@ export class WatcherHub {
 
   /** Remembers an event that nobody is told of (a refresh). */
   record(event: V2Event): void {
-    this.history.add(event);
+    this.#uncheckedBytes += this.history.add(event);
+    if (this.#uncheckedBytes <= this.#historyBytes) return;
+    // Buffers share their events, so bounding their age bounds all of them together.
+    for (const watcher of this.#lagging) watcher.evictUpTo(this.#checkedIndex, event.etcdIndex);
+    this.#checkedIndex = event.etcdIndex;
+    this.#uncheckedBytes = 0;
   }
 
   /** Remembers an event and tells the watchers on its path and on the directories above it. */
   notify(event: V2Event): void {
-    this.history.add(event);
+    this.record(event);
     if (this.#count === 0) return;
     const key = event.node.key;
     this.notifyAt(event, '/', false);
@@ -168,6 +199,22 @@ export class WatcherHub {
       this.notifyAt(event, key.slice(0, slash), false);
     }
     if (key !== '/') this.notifyAt(event, key, false);
+  }
+
+  /** Tells the watchers on the nodes below a deleted directory. Walks the subtree or the watched paths, whichever is smaller. */
+  notifyBelow(event: V2Event, dir: TreeNode, exists: (path: string) => boolean): void {
+    const nodes = [dir];
+    for (const { children } of nodes) {
+      if (children === undefined) continue;
+      if (nodes.length + children.size > this.#byPath.size) {
+        const prefix = `${dir.path}/`;
+        for (const path of this.#byPath.keys())
+          if (path.startsWith(prefix) && exists(path)) this.notifyAt(event, path, true);
+        return;
+      }
+      for (const child of children.values()) nodes.push(child);
+    }
+    for (const { path } of nodes.slice(1)) this.notifyAt(event, path, true);
   }
 
   /** Tells the watchers on one path; `deleted`: the path went away with the directory of the event. */
@@ -187,6 +234,7 @@ export class WatcherHub {
    * does not reach back to what they have seen (`seenIndex`: the old store's index).
    */
   recover(history: EventHistory, seenIndex: number, storeIndex: number): void {
+    history.limitTo(this.#historyBytes);
     this.history = history;
     const waiting: V2Watcher[] = [];
     for (const watchers of this.#byPath.values()) waiting.push(...watchers);

@@ -1,0 +1,76 @@
+// Tracks the total size of the tree's nodes and which of them expire. A deleted directory leaves the tree at once; the
+// nodes below it are released from here in bounded steps.
+import { compareExpireTimes, type ExpireTime } from './expire-time.ts';
+import { ExpiryHeap } from './expiry-heap.ts';
+import { expiryBatchNodes, sweepStepNodes } from './limits.ts';
+import type { TreeNode } from './node.ts';
+
+export class Inventory {
+  /** Includes deleted nodes that are not released yet. */
+  sizeBytes = 0;
+  readonly #expiry = new ExpiryHeap();
+  readonly #unreleased: Iterator<TreeNode>[] = [];
+
+  /** Takes stock of a whole tree. */
+  constructor(root: TreeNode) {
+    const pending = [root];
+    for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
+      this.add(node);
+      for (const child of node.children?.values() ?? []) pending.push(child);
+    }
+  }
+
+  add(node: TreeNode): void {
+    this.sizeBytes += node.sizeBytes;
+    if (node.expiration !== undefined) this.#expiry.push(node);
+  }
+
+  /** Releases a node; those below it are left to `sweep`. */
+  remove(node: TreeNode): void {
+    this.sizeBytes -= node.sizeBytes;
+    this.#expiry.remove(node);
+    if (node.children !== undefined) this.#unreleased.push(node.children.values());
+  }
+
+  retime(dir: TreeNode, expiration: ExpireTime | undefined): void {
+    this.#expiry.remove(dir);
+    dir.expiration = expiration;
+    if (expiration !== undefined) this.#expiry.push(dir);
+  }
+
+  /** Releases some nodes of deleted directories. @returns whether more may be left */
+  sweep(): boolean {
+    for (let left = sweepStepNodes; left > 0; left--) {
+      const next = this.#unreleased.at(-1)?.next();
+      if (next === undefined) return false;
+      if (next.done === true) this.#unreleased.pop();
+      else this.remove(next.value);
+    }
+    return true;
+  }
+
+  /** The node of the tree that expires first, unless that is after `cutoff`. Independent of how far the sweep is. */
+  nextToExpire(cutoff?: ExpireTime): TreeNode | undefined {
+    for (let node = this.#expiry.peek(); node !== undefined; node = this.#expiry.peek()) {
+      if (cutoff !== undefined && compareExpireTimes(node.expiration as ExpireTime, cutoff) > 0) break;
+      if (this.#unreleased.length === 0 || isInTree(node)) return node;
+      this.#expiry.remove(node);
+    }
+    return undefined;
+  }
+
+  /** See V2Store.expiryCutoff. */
+  expiryCutoff(now: ExpireTime): ExpireTime | undefined {
+    const first = this.#expiry.peek()?.expiration;
+    if (first === undefined || compareExpireTimes(first, now) > 0) return undefined;
+    const bound = this.#expiry.boundOf(expiryBatchNodes);
+    return bound !== undefined && compareExpireTimes(bound, now) < 0 ? bound : now;
+  }
+}
+
+function isInTree(start: TreeNode): boolean {
+  for (let node = start; node.parent !== undefined; node = node.parent) {
+    if (node.parent.children?.get(node.name) !== node) return false;
+  }
+  return true;
+}
