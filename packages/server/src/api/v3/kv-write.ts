@@ -48,9 +48,14 @@ export function registerKvWrites(
   });
 
   const answerDelete = (call: UnaryCall, result: DeleteRangeResult): void => {
-    const { revision, deleted, prevKvs } = result;
+    const { revision, deleted, prevKvFields } = result;
+    const prevKvs = prevKvFields === undefined ? result.prevKvs : [];
     if (prevKvs === undefined) failWith(call, answerTooLarge);
-    else answers.reply(call, deleteRangeParts(headers.field(revision), deleted, prevKvs));
+    else
+      answers.reply(
+        call,
+        deleteRangeParts(headers.field(revision), deleted, prevKvs).concat(prevKvFields ?? []),
+      );
   };
   dispatcher.unary(methods.KV.DeleteRange, (call, request, caller, bytes) => {
     proposeWrite(

@@ -5,6 +5,7 @@ import { type RangeRequest, SortTarget } from '@quorate/proto';
 import type { RangeScan } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../apply/range.ts';
+import type { SlicedSort } from '../../apply/sliced-sort.ts';
 import { failWith } from '../../dispatch/status.ts';
 import { isInKeyOrder, readLimit } from '../../dispatch/validation/range-order.ts';
 import { answersFull } from './answer-memory.ts';
@@ -21,7 +22,6 @@ import { RangeBody } from './range-body.ts';
 import { rangeTail } from './range-response.ts';
 import { RangeRows } from './range-rows.ts';
 import type { SlicedTask } from './sliced.ts';
-import type { SlicedSort } from './sliced-sort.ts';
 
 type LargeRangeContext = V3Context<'kv' | 'revision'>;
 

@@ -2,9 +2,9 @@
 // of numbers. No object is made for a row: a hundred thousand of them would be copied about by the garbage collector.
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
 import { KeyValueReader } from '@quorate/storage';
+import { SlicedSort } from '../../apply/sliced-sort.ts';
 import type { ChunkPool } from './chunk-pool.ts';
 import { RangeBody } from './range-body.ts';
-import { SlicedSort } from './sliced-sort.ts';
 
 const reader = new KeyValueReader();
 const other = new KeyValueReader();

@@ -5,7 +5,14 @@
 
 import { type EtcdError, errors, type Timer } from '@quorate/base';
 import { FilterType, type WatchCreateRequest, WatchRequest } from '@quorate/proto';
-import { MvccError, MvccErrorKind, type WatchEvent, type Watcher, type WatchSink } from '@quorate/storage';
+import {
+  countEvents,
+  MvccError,
+  MvccErrorKind,
+  type WatchEvent,
+  type Watcher,
+  type WatchSink,
+} from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import type { LeaderBound } from '../../dispatch/admission.ts';
 import { undecodable } from '../../dispatch/status.ts';
@@ -41,6 +48,7 @@ const fragmentTrue = Uint8Array.of(7 << 3, 1);
 const firstKey = Uint8Array.of(0);
 
 export class WatchStream implements WatchSink, LeaderBound {
+  readonly acceptsRuns = true;
   readonly #context: V3Context<'kv'>;
   readonly #stream: ServerStream;
   readonly #access: WatchAccess;
@@ -281,7 +289,7 @@ export class WatchStream implements WatchSink, LeaderBound {
       state.progressDue = false;
       idFields.push(state.idField);
     }
-    this.#context.options.observer?.watchEvents(events.length * count);
+    this.#context.options.observer?.watchEvents(countEvents(events) * count);
     const part = this.#partOf(events, (watchers[from] as Watcher).prevKv);
     if (part === undefined) return;
     const messages = repeated.layOut(this.#context.headers.field(revision), idFields, part);
@@ -303,7 +311,7 @@ export class WatchStream implements WatchSink, LeaderBound {
     const header = this.#context.headers.field(revision);
     const { prevKv } = state.watcher as Watcher;
     state.progressDue = false;
-    this.#context.options.observer?.watchEvents(events.length);
+    this.#context.options.observer?.watchEvents(countEvents(events));
     // Before they are laid out: all together may be too large for a message.
     if (state.fragment && events.length > 1) {
       const room = this.#fragmentBytes() - header.length - state.idField.length;

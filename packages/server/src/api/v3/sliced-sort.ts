@@ -1,1 +1,0 @@
-export { SlicedSort } from '../../apply/sliced-sort.ts';
