@@ -28,6 +28,8 @@ export class Lease {
   queuedMs = Number.POSITIVE_INFINITY;
   /** Whether the lease has its entry in the checkpoint heap (it has at most one). */
   inCheckpointHeap = false;
+  /** For a lease from before this reign: whether it was renewed since. Undefined once it is treated like any other. */
+  inherited: 'idle' | 'renewed' | undefined = undefined;
   /** A shorter remaining time was given to the log and may still be applied: on the primary, until a reset has been. */
   shortening = false;
   /** The newest reset of the remaining time that was given to the log, while it is not known whether it is in. */

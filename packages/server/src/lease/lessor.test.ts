@@ -213,7 +213,7 @@ test('leases come back from their records, without a deadline until promotion', 
 
 test('leases piled up by a promotion expire below the revoke pace', () => {
   const { lessor, clock } = setUp();
-  for (let id = 1n; id <= 3000n; id++) lessor.grant(id, 10);
+  for (let id = 1n; id <= 3 * LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION; id++) lessor.grant(id, 10);
   lessor.promote(0);
   const startMs = clock.nowMs() + 10_000;
   const perSecond = new Map<number, number>();
@@ -222,12 +222,13 @@ test('leases piled up by a promotion expire below the revoke pace', () => {
     perSecond.set(second, (perSecond.get(second) ?? 0) + 1);
     assert.ok(lease.expiryMs >= startMs, 'no lease is shortened');
   }
-  for (const count of perSecond.values()) assert.ok(count <= 750, `${count} in one second`);
+  for (const count of perSecond.values())
+    assert.ok(count <= LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION, `${count} in one second`);
 });
 
 test('a lease that a promotion gave more time than its own expires a full TTL after it was renewed', () => {
   const { clock, lessor, expired } = setUp();
-  const count = BigInt(10 * LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
+  const count = BigInt(2 * LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
   for (let id = 1n; id <= count; id++) lessor.grant(id, 5);
   lessor.promote(2000);
   const last = lessor.leases().at(-1)?.id ?? 0n;
@@ -237,8 +238,7 @@ test('a lease that a promotion gave more time than its own expires a full TTL af
   lessor.tick();
   assert.equal(expired.flat().includes(last), false);
   clock.skip(1);
-  lessor.tick();
-  lessor.tick();
+  for (let batch = 0; batch < count / 500n; batch++) lessor.expireDue();
   assert.ok(expired.flat().includes(last));
 });
 

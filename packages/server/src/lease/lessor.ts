@@ -1,64 +1,36 @@
 // Leases: grant, revoke and attach are replicated facts; expiry and renewal are the primary's (the leader's) business.
 // The lessor never expires a lease by itself: it names expired leases, and the member revokes them through the log.
+
 import { assert, type Clock, errors, latin1Key } from '@quorate/base';
 import { Lease as LeaseRecord } from '@quorate/proto';
+import { Countdown } from './countdown.ts';
 import { ExpirySpread } from './expiry-spread.ts';
 import { LargeMap } from './large-map.ts';
 import { Lease, type RenewSink } from './lease.ts';
+import type {
+  CheckpointRule,
+  LeaseBucket,
+  LeaseCheckpointRecord,
+  LessorEffects,
+  LessorOptions,
+} from './lessor-options.ts';
 import {
+  INHERITED_CHECKPOINTS_PER_TTL,
   LEASE_CHECKPOINT_ENTRIES_PER_TICK,
   LEASE_CHECKPOINT_INTERVAL_MS,
   LEASE_CHECKPOINTS_PER_ENTRY,
   LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION,
   LEASE_REVOKE_RETRY_MS,
-  LEASE_REVOKES_PER_TICK,
+  LEASE_REVOKES_PER_BATCH,
   LEASE_WAITERS_PER_LEASE,
   LEASES_QUEUED_PER_TURN,
+  MAX_EAGER_CHECKPOINTS,
   MAX_LEASE_TTL_SECONDS,
   REVOKED_LEASES_KEPT,
 } from './limits.ts';
 import { TimeHeap } from './time-heap.ts';
 
-/** Where lease records are kept; writes join the backend transaction of the entry being applied. */
-export interface LeaseBucket {
-  put(key: Uint8Array, value: Uint8Array): void;
-  delete(key: Uint8Array): void;
-  entries(): Iterable<readonly [Uint8Array, Uint8Array]>;
-}
-
-/** Remaining time of one lease, as checkpoint entries carry it. */
-export interface LeaseCheckpointRecord {
-  readonly id: bigint;
-  readonly remainingTtlSeconds: number;
-}
-
-/** What the lessor asks the log to do. Called from `tick` and `renew`, on the primary only. */
-export interface LessorEffects {
-  /** These leases are past their deadline. Named again after LEASE_REVOKE_RETRY_MS while they still exist. */
-  expired(ids: readonly bigint[]): void;
-  /** Write these remaining times down, in the order of the calls; `checkpointEnded` must be called once for each. */
-  checkpoint(records: readonly LeaseCheckpointRecord[]): void;
-  /** For metrics. */
-  granted?(ttlSeconds: number): void;
-}
-
-/**
- * Remaining times are written down from time to time, or those that were are taken back, because whoever leads next may not reset
- * them on renewals; or neither.
- */
-export type CheckpointRule = 'made' | 'taken back' | 'left';
-
-export interface LessorOptions {
-  readonly clock: Clock;
-  readonly bucket: LeaseBucket;
-  /** Shorter TTLs are lifted to this. */
-  readonly minTtlSeconds: number;
-  readonly effects: LessorEffects;
-  /** What happens now with remaining times. Those that another leader has written are reset by renewals in any case. */
-  readonly checkpoints: () => CheckpointRule;
-  readonly checkpointIntervalMs?: number;
-  readonly revokeRetryMs?: number;
-}
+export type { CheckpointRule, LeaseBucket, LeaseCheckpointRecord };
 
 export interface LessorCounters {
   granted: number;
@@ -98,11 +70,20 @@ export class Lessor {
   #reign = 0;
   /** When this reign began, with the extension. */
   #begunMs = 0;
+  #extendMs = 0;
+  readonly #countdown: Countdown;
+  /** The countdown's time when this reign began. */
+  #countedMs = 0;
+  #hasLeader = false;
+  /** When the current leader and the one before it were first seen. */
+  #electedMs = Number.NEGATIVE_INFINITY;
+  #previousElectedMs = Number.NEGATIVE_INFINITY;
   /** Where leases of before this reign expire in it. */
   #spread = new ExpirySpread(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
 
   constructor(options: LessorOptions) {
     this.#clock = options.clock;
+    this.#countdown = new Countdown(options.clock);
     this.#bucket = options.bucket;
     this.minTtlSeconds = options.minTtlSeconds;
     this.#effects = options.effects;
@@ -162,6 +143,7 @@ export class Lessor {
     deleteKeys(lease.sortedKeys());
     this.#leases.delete(id);
     lease.alive = false;
+    this.#countdown.cancel(id);
     this.#dropRevoked(lease);
     this.#bucket.delete(leaseKey(id));
     this.counters.revoked++;
@@ -175,6 +157,8 @@ export class Lessor {
     // A record that was kept must not come back after a reset, whoever keeps them by then.
     const isReset = remainingTtlSeconds === 0 && lease.remainingTtlSeconds > 0;
     lease.remainingTtlSeconds = remainingTtlSeconds;
+    if (remainingTtlSeconds > 0) this.#countdown.start(id, remainingTtlSeconds);
+    else this.#countdown.cancel(id);
     if (persist || isReset) this.#save(lease);
     if (this.#primary) this.#scheduleCheckpoint(lease);
   }
@@ -273,6 +257,7 @@ export class Lessor {
     }
     if (lease.mayBeShortened) {
       // The shortened time must be gone, on record and on its way there, before the client may count on the full one.
+      this.#refresh(lease);
       this.#wait(lease, sink);
       if (lease.reset !== undefined) return;
       const records = [{ id, remainingTtlSeconds: 0 }];
@@ -294,6 +279,8 @@ export class Lessor {
     this.#primary = true;
     this.#reign++;
     this.#begunMs = this.#clock.nowMs() + extendMs;
+    this.#extendMs = extendMs;
+    this.#countedMs = this.#countdown.elapsedMs();
     this.#spread = new ExpirySpread(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
     this.#enterAll(this.#reign, this.#leases.values());
   }
@@ -310,14 +297,35 @@ export class Lessor {
     for (const lease of this.#awaited) this.#settle(lease, (waiter) => waiter.notPrimary());
   }
 
-  /** Looks for expired leases and due checkpoints; to be called every LEASE_TICK_MS. */
-  tick(): void {
-    if (!this.#primary) return;
-    const expired = this.#takeExpired(LEASE_REVOKES_PER_TICK);
+  /** The cluster has another leader, or none (0n). Time without a leader does not count against leases. */
+  leaderChanged(leaderId: bigint): void {
+    this.#hasLeader = leaderId !== 0n;
+    this.#updateCountdown(this.#checkpointRule());
+    if (!this.#hasLeader) return;
+    this.#previousElectedMs = this.#electedMs;
+    this.#electedMs = this.#clock.nowMs();
+  }
+
+  /** Names the next batch of expired leases, if there are any. */
+  expireDue(): void {
+    const expired = this.#takeExpired(LEASE_REVOKES_PER_BATCH);
     if (expired.length > 0) this.#effects.expired(expired);
+  }
+
+  /** Looks for expired leases and due checkpoints; to be called every LEASE_TICK_MS on every member. */
+  tick(): void {
     const rule = this.#checkpointRule();
+    this.#updateCountdown(rule);
+    if (!this.#primary) return;
+    this.expireDue();
     if (rule === 'made') this.#makeCheckpoints();
     else if (rule === 'taken back') this.#takeBackCheckpoints();
+  }
+
+  #updateCountdown(rule: CheckpointRule): void {
+    this.#countdown.running = this.#hasLeader && rule === 'made';
+    // A Go leader renews without clearing the checkpoint.
+    if (rule === 'taken back') this.#countdown.cancelAll();
   }
 
   #makeCheckpoints(): void {
@@ -377,9 +385,9 @@ export class Lessor {
       lease.inCheckpointHeap = false;
       if (!lease.alive) this.#revokedInCheckpointHeap--;
       if (!lease.alive || lease.expiryMs <= nowMs) continue;
-      const remainingTtlSeconds = Math.ceil((lease.expiryMs - nowMs) / 1000);
-      // Renewed a moment ago, there is nothing to tell yet; being renewed, there will not be.
-      if (remainingTtlSeconds >= lease.ttlSeconds || lease.reset !== undefined) {
+      const remainingTtlSeconds = this.#secondsToCheckpoint(lease, nowMs);
+      if (remainingTtlSeconds === undefined) {
+        if (lease.inherited === 'renewed') lease.inherited = undefined;
         this.#scheduleCheckpoint(lease);
         continue;
       }
@@ -387,6 +395,16 @@ export class Lessor {
       due.push({ id: lease.id, remainingTtlSeconds });
     }
     return due;
+  }
+
+  /** Undefined for a lease that was just renewed or is being renewed. */
+  #secondsToCheckpoint({ inherited, reset, expiryMs, ttlSeconds }: Lease, nowMs: number): number | undefined {
+    if (inherited === 'renewed' || reset !== undefined) return undefined;
+    // Every leader adds the extension; on record it would pile up.
+    if (inherited === 'idle')
+      return Math.min(ttlSeconds, Math.max(1, Math.ceil((expiryMs - this.#extendMs - nowMs) / 1000)));
+    const seconds = Math.ceil((expiryMs - nowMs) / 1000);
+    return seconds < ttlSeconds ? seconds : undefined;
   }
 
   /** Queues all leases, some in each turn. Until then a lease may expire late, and is renewed as ever. */
@@ -411,7 +429,13 @@ export class Lessor {
       lease.expiryMs = Number.POSITIVE_INFINITY;
       return;
     }
-    lease.expiryMs = this.#begunMs + this.#spread.take(lease.effectiveTtlSeconds()) * 1000;
+    const remainingMs = Math.min(
+      lease.effectiveTtlSeconds() * 1000,
+      this.#countdown.deadlineMs(lease.id) - this.#countedMs,
+    );
+    const second = Math.ceil(remainingMs / 1000);
+    lease.expiryMs = this.#begunMs + remainingMs + (this.#spread.take(second) - second) * 1000;
+    lease.inherited = 'idle';
     this.#queueExpiry(lease);
     this.#scheduleCheckpoint(lease);
   }
@@ -432,6 +456,7 @@ export class Lessor {
   /** From now on; but a lease of before this reign keeps the extension, within which the leader before may have renewed it. */
   #refresh(lease: Lease): void {
     const ttlMs = lease.ttlSeconds * 1000;
+    if (lease.inherited === 'idle') lease.inherited = 'renewed';
     const keptMs = Math.min(lease.expiryMs, this.#begunMs + ttlMs);
     lease.expiryMs = Math.max(this.#clock.nowMs() + ttlMs, keptMs);
     this.#queueExpiry(lease);
@@ -447,9 +472,22 @@ export class Lessor {
 
   #scheduleCheckpoint(lease: Lease): void {
     if (lease.inCheckpointHeap) return;
-    if (lease.effectiveTtlSeconds() * 1000 <= this.#checkpointIntervalMs) return;
+    let delayMs = this.#checkpointIntervalMs;
+    if (lease.inherited === 'idle') delayMs = Math.min(delayMs, this.#inheritedDelayMs(lease));
+    else if (lease.effectiveTtlSeconds() * 1000 <= delayMs) return;
     lease.inCheckpointHeap = true;
-    this.#checkpointHeap.push(this.#clock.nowMs() + this.#checkpointIntervalMs, lease);
+    this.#checkpointHeap.push(this.#clock.nowMs() + delayMs, lease);
+  }
+
+  /**
+   * Without a checkpoint the next leader change would restart the lease again. But a checkpoint makes the next renewal
+   * a log write, so with many leases and stable leadership their clients get half a TTL to show up first.
+   */
+  #inheritedDelayMs(lease: Lease): number {
+    const ttlMs = lease.ttlSeconds * 1000;
+    if (lease.shortening) return Math.max(1000, ttlMs / INHERITED_CHECKPOINTS_PER_TTL);
+    const isUnstable = this.#electedMs - this.#previousElectedMs < ttlMs;
+    return isUnstable || this.size <= MAX_EAGER_CHECKPOINTS ? 0 : ttlMs / 2;
   }
 
   #save(lease: Lease): void {

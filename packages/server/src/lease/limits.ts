@@ -7,12 +7,11 @@ export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 /** How often expiry and checkpoints are looked at. */
 export const LEASE_TICK_MS = 500;
 
-/** Expired leases handed to revocation per second. */
-export const LEASE_REVOKES_PER_SECOND = 1000;
-export const LEASE_REVOKES_PER_TICK = (LEASE_REVOKES_PER_SECOND * LEASE_TICK_MS) / 1000;
+/** Expired leases revoked together. The next batch follows as soon as this one is applied. */
+export const LEASE_REVOKES_PER_BATCH = 500;
 
-/** After a promotion at most this share of the revoke pace may fall due in one second. */
-export const LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION = (LEASE_REVOKES_PER_SECOND * 3) / 4;
+/** After a promotion at most this many leases fall due in one second. */
+export const LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION = 10_000;
 
 /** Leases that are queued in one turn after a promotion: there may be millions. */
 export const LEASES_QUEUED_PER_TURN = 2000;
@@ -22,6 +21,12 @@ export const LEASE_REVOKE_RETRY_MS = 3000;
 
 /** A lease living longer than this gets its remaining time written down at this interval. */
 export const LEASE_CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
+/** A lease that was not renewed since the last leader change is checkpointed this often per TTL, at most once a second. */
+export const INHERITED_CHECKPOINTS_PER_TTL = 8;
+/** A new leader checkpoints up to this many leases at once; with more, it first gives their clients time to renew. */
+export const MAX_EAGER_CHECKPOINTS = 1000;
+/** A longer gap between two lease ticks is a pause of the process, and does not count against leases. */
+export const MAX_COUNTDOWN_STEP_MS = 1000;
 /** Leases in one checkpoint entry. */
 export const LEASE_CHECKPOINTS_PER_ENTRY = 1000;
 /** Checkpoint entries per tick. */
@@ -33,7 +38,7 @@ export const LEASE_WAITERS_PER_LEASE = 1024;
 /** Entries of a map that grows without holding up the loop. */
 export const MAP_PART_ENTRIES = 2 ** 18;
 
-assert(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION < LEASE_REVOKES_PER_SECOND, 'piled-up expiries must drain');
+assert(MAX_COUNTDOWN_STEP_MS > LEASE_TICK_MS, 'a regular tick is no pause');
 
 /** So many revoked leases more than live ones wait for their time before they are swept out. */
 export const REVOKED_LEASES_KEPT = 10_000;

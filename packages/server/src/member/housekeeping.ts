@@ -45,6 +45,7 @@ export class Housekeeping {
   #published: 'not yet' | 'as v2' | 'as v3' = 'not yet';
   #publishing = false;
   #syncInFlight = false;
+  #revokesInFlight = 0;
   #nextSyncMs = 0;
 
   constructor(options: HousekeepingOptions) {
@@ -93,15 +94,18 @@ export class Housekeeping {
       cancelled: false,
       ready: () => {
         if (!leadership.isLocal) return;
+        this.#revokesInFlight += ids.length;
         for (const id of ids) {
           const request = LeaseRevokeRequest.create({ ID: id });
           submit(
             { kind: 'leaseRevoke', request, raw: undefined, requester: this.#options.asRoot() },
             () => {
               counters.leasesExpired++;
+              this.#revokeEnded();
             },
             (error) => {
               logger.warn('failed to revoke lease', { 'lease-id': hex64(id), error: error.message });
+              this.#revokeEnded();
             },
           );
         }
@@ -109,6 +113,11 @@ export class Housekeeping {
       // They are named again after a while if they are still there.
       failed: ignore,
     });
+  }
+
+  /** A backlog drains as fast as the log takes it, and client requests get in between the batches. */
+  #revokeEnded(): void {
+    if (--this.#revokesInFlight === 0 && !this.#stopped) this.#options.lessor.expireDue();
   }
 
   checkpointLeases(records: readonly LeaseCheckpointRecord[]): void {

@@ -60,6 +60,7 @@ export class Leadership {
       lessor.demote();
     }
     if (!isNew) return false;
+    lessor.leaderChanged(state.leader);
     this.leaderSinceMs = clock.wallMs();
     if (state.leader !== 0n) counters.leaderChangesSeen++;
     return true;

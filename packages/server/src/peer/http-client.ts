@@ -57,7 +57,7 @@ export class PeerHttpClient {
     this.#localAddress = localAddress;
     this.#route = (url) => routes?.get(url) ?? url;
     this.#tls = tls;
-    const options = { keepAlive: true, timeout: IDLE_CONNECTION_MS, maxFreeSockets: 8 };
+    const options = { keepAlive: true, timeout: IDLE_CONNECTION_MS, maxFreeSockets: 64 };
     this.#agent = new Agent(options);
     this.#tlsAgent = new TlsAgent(options);
   }

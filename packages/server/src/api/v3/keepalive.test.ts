@@ -72,3 +72,14 @@ test('keepalive: requests that had to wait for one another came when they came',
   stream.onHalfClose?.();
   await stream.ended();
 });
+
+test('keepalive: renewals start while an earlier one waits, and are answered after it', async () => {
+  const leader = new Leader();
+  const stream = new FakeStream(leader.router, services.Lease.LeaseKeepAlive);
+  for (let id = 1; id <= 10; id++) stream.write({ ID: BigInt(id) });
+  assert.deepEqual([leader.cameMs.length, stream.received.length], [10, 0]);
+  leader.release?.();
+  stream.onHalfClose?.();
+  await stream.ended();
+  assert.equal(stream.received.length, 10);
+});

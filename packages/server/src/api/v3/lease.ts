@@ -23,7 +23,7 @@ import { undecodable } from '../../dispatch/status.ts';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import { proposeWrite } from './authorized-write.ts';
 import { replyWith, type V3Context } from './context.ts';
-import { maxPendingKeepAlives } from './limits.ts';
+import { maxConcurrentKeepAlives, maxPendingKeepAlives } from './limits.ts';
 import { CallSink } from './result-sinks.ts';
 
 type LeaseContext = V3Context<'lease' | 'propose' | 'revision'>;
@@ -110,20 +110,50 @@ interface WaitingRenewal {
   readonly cameMs: number;
 }
 
+/** A renewal under way. */
+class StartedRenewal implements KeepAliveSink {
+  /** Set once it is known. */
+  response: Uint8Array[] | undefined;
+  readonly #stream: KeepAliveStream;
+  readonly #id: bigint;
+  /** Taken before the renewal, so that its revision is never later than a revocation that followed. */
+  readonly #header: Uint8Array;
+
+  constructor(stream: KeepAliveStream, id: bigint, header: Uint8Array) {
+    this.#stream = stream;
+    this.#id = id;
+    this.#header = header;
+  }
+
+  get cancelled(): boolean {
+    return this.#stream.cancelled;
+  }
+
+  renewed(ttl: number): void {
+    this.response = [
+      this.#header,
+      LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ ID: this.#id, TTL: ttl })),
+    ];
+    this.#stream.sendResponses();
+  }
+
+  failed(error: EtcdError): void {
+    this.#stream.abort(error);
+  }
+}
+
 /**
- * One keepalive stream. Requests are answered in the order they came, one at a time, as a client may count on; while
+ * One keepalive stream. Requests are answered in the order they came, as a client may count on; while
  * many wait, reading stops.
  */
-class KeepAliveStream implements KeepAliveSink, LeaderBound {
+class KeepAliveStream implements LeaderBound {
   readonly #context: LeaseContext;
   readonly #stream: ServerStream;
   readonly #access: StreamAccess<LeaseKeepAliveRequest>;
   readonly #unbind: (() => void) | undefined;
   readonly #stop = (): void => this.abort(errors.stopped);
   readonly #waiting: WaitingRenewal[] = [];
-  #current: bigint | undefined;
-  /** Header taken before the renewal, so that a revision in it never lies behind a revocation that followed. */
-  #header: Uint8Array;
+  readonly #started: StartedRenewal[] = [];
   /** While 'resuming', reading goes on in a later turn. */
   #reading: 'on' | 'paused' | 'resuming' = 'on';
   /** Requests are only gathered: whoever set this asks for their renewals. */
@@ -136,7 +166,6 @@ class KeepAliveStream implements KeepAliveSink, LeaderBound {
     this.#access = access;
     this.#context = context;
     this.#stream = stream;
-    this.#header = context.headers.now();
     stream.onMessage = (bytes) => this.#receive(bytes);
     stream.onHalfClose = () => {
       this.#halfClosed = true;
@@ -155,18 +184,15 @@ class KeepAliveStream implements KeepAliveSink, LeaderBound {
     return this.#ended;
   }
 
-  renewed(ttl: number): void {
-    if (this.#ended) return;
-    const body = LeaseKeepAliveResponse.encode(
-      LeaseKeepAliveResponse.create({ ID: this.#current as bigint, TTL: ttl }),
-    );
-    this.#current = undefined;
-    if (!this.#stream.send([this.#header, body])) this.#blocked = true;
+  /** Sends the responses that are next in order. */
+  sendResponses(): void {
+    while (!this.#ended) {
+      const response = this.#started[0]?.response;
+      if (response === undefined) break;
+      this.#started.shift();
+      if (!this.#stream.send(response)) this.#blocked = true;
+    }
     this.#next();
-  }
-
-  failed(error: EtcdError): void {
-    this.abort(error);
   }
 
   abort(error: EtcdError): void {
@@ -191,7 +217,7 @@ class KeepAliveStream implements KeepAliveSink, LeaderBound {
       return;
     }
     this.#waiting.push({ id: request.ID, cameMs: this.#context.options.clock.nowMs() });
-    if (this.#waiting.length >= maxPendingKeepAlives && this.#reading === 'on') {
+    if (this.#waiting.length + this.#started.length >= maxPendingKeepAlives && this.#reading === 'on') {
       this.#reading = 'paused';
       this.#stream.pause();
     }
@@ -202,12 +228,12 @@ class KeepAliveStream implements KeepAliveSink, LeaderBound {
   #next(): void {
     if (this.#gathering) return;
     this.#gathering = true;
-    while (!this.#ended && !this.#blocked && this.#current === undefined) {
+    while (!this.#ended && !this.#blocked && this.#started.length < maxConcurrentKeepAlives) {
       const next = this.#waiting.shift();
       if (next === undefined) break;
-      this.#current = next.id;
-      this.#header = this.#context.headers.now();
-      this.#context.member.lease.keepAlive(next.id, this, next.cameMs);
+      const renewal = new StartedRenewal(this, next.id, this.#context.headers.now());
+      this.#started.push(renewal);
+      this.#context.member.lease.keepAlive(next.id, renewal, next.cameMs);
     }
     this.#gathering = false;
     if (this.#reading === 'paused' && this.#waiting.length <= maxPendingKeepAlives >> 1) {
@@ -215,7 +241,7 @@ class KeepAliveStream implements KeepAliveSink, LeaderBound {
       // Not now: what a client sent ahead may be many times what waits here, and would hold the loop as a whole.
       this.#context.options.clock.defer(() => this.#resume());
     }
-    const isIdle = this.#waiting.length === 0 && this.#current === undefined && !this.#blocked;
+    const isIdle = this.#waiting.length === 0 && this.#started.length === 0 && !this.#blocked;
     if (this.#halfClosed && isIdle && !this.#ended) {
       this.#leave();
       this.#stream.end();

@@ -32,9 +32,6 @@ export const rangeSliceBudgetMs = 0.5;
 /** How often a large read of the present begins anew because a compaction overtook it. */
 export const maxRangeRestarts = 3;
 
-/** Key-values sorted or merged between two looks at the clock. */
-export const sortStepItems = 256;
-
 /** Large answers are put together in pieces of this size, */
 export const responseChunkBytes = 256 * 1024;
 /** which are kept for the next one; those that nobody took for so long are let go. */
@@ -76,6 +73,8 @@ export const progressRetryMs = 100;
 
 /** Keepalive requests of one stream that wait for their answer before the stream is paused. */
 export const maxPendingKeepAlives = 1_024;
+/** Renewals of one stream that run together, so that those which need a log write share it. */
+export const maxConcurrentKeepAlives = 32;
 
 /** Bytes of one snapshot message, as etcd sends them. */
 export const snapshotChunkBytes = 32 * 1024;
