@@ -1,7 +1,9 @@
 // Decides whether this member can serve a call now, and enforces the `hasleader` metadata.
+
 import { assert, type Clock, type EtcdError, errors, type Timer } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
 import type { MemberApi } from '../contracts/member-api.ts';
+import { ElectionWait } from './election-wait.ts';
 import { leaderlessElectionTimeouts } from './limits.ts';
 import type { Column, Method } from './method.ts';
 import { type CallCounts, RequestCounter } from './request-counter.ts';
@@ -12,7 +14,7 @@ export interface LeaderBound {
   abort(error: EtcdError): void;
 }
 
-export type AdmittingMember = Pick<MemberApi, 'isLearner' | 'isQuarantined' | 'leaderId'>;
+export type AdmittingMember = Pick<MemberApi, 'isLearner' | 'isQuarantined' | 'leaderId' | 'onLeaderChange'>;
 
 export interface AdmissionOptions {
   readonly clock: Clock;
@@ -30,6 +32,7 @@ function holds<Request>(column: Column<Request, boolean>, request: Request | und
 }
 
 export class Admission {
+  readonly election: ElectionWait;
   readonly #member: AdmittingMember;
   readonly #counter: RequestCounter | undefined;
   readonly #options: AdmissionOptions;
@@ -42,6 +45,12 @@ export class Admission {
     const { observer, clock } = options;
     if (observer !== undefined) this.#counter = new RequestCounter(observer, clock);
     this.#options = options;
+    this.election = new ElectionWait(member, clock, options.electionTimeoutMs);
+  }
+
+  /** Whether a unary call should wait for the election under way. Streams open at once; `bindToLeader` guards them. */
+  awaitsElection(call: CallContext): boolean {
+    return this.election.isOpen && call.header(leaderHeader) === 'true';
   }
 
   /** Why the call cannot be served now, if so. A stream is admitted when it opens, before it has a request. */
@@ -52,7 +61,8 @@ export class Admission {
     const version = call.header(versionHeader) ?? 'unknown';
     if (request === undefined) this.#counter?.stream(version);
     else this.#counter?.unary(version);
-    if (member.leaderId() === 0n && call.header(leaderHeader) === 'true') return errors.noLeader;
+    if (member.leaderId() === 0n && !this.election.isOpen && call.header(leaderHeader) === 'true')
+      return errors.noLeader;
     return member.isQuarantined() && holds(method.readsData, request) ? errors.corrupt : undefined;
   }
 
@@ -69,6 +79,7 @@ export class Admission {
   /** Stops the monitor; for the end of the process and of tests. */
   close(): void {
     this.#counter?.close();
+    this.election.close();
     this.#monitor?.cancel();
     this.#monitor = undefined;
     this.#leaderBound.clear();

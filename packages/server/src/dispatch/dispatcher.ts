@@ -43,7 +43,12 @@ export class Dispatcher {
       handle,
       refuse: failWith,
     };
-    this.#router.unary(method.codec.path, (received, bytes) => {
+    const dispatch: Parameters<GrpcRouter['unary']>[1] = (received, bytes) => {
+      if (this.admission.awaitsElection(received)) {
+        return this.admission.election.hold(() => {
+          if (!received.cancelled) dispatch(received, bytes);
+        });
+      }
       let request: Request;
       try {
         request = method.codec.request.decode(bytes);
@@ -56,7 +61,8 @@ export class Dispatcher {
       const refusal =
         this.admission.refuse(method, call, request) ?? method.validate?.(request, this.#validation);
       new PendingCall(endpoint, call, request, caller, bytes, refusal).begin();
-    });
+    };
+    this.#router.unary(method.codec.path, dispatch);
   }
 
   /** One request and a stream of responses. For observers it is complete once it is accepted or refused. */

@@ -19,3 +19,7 @@ export const maxCountedVersionLength = 32;
 
 /** Election timeouts without a leader after which streams that asked for a leader (`hasleader`) are ended. */
 export const leaderlessElectionTimeouts = 3;
+
+/** Election timeouts after the loss of a leader during which new `hasleader` calls wait for the next one, and how many. */
+export const electionWaitTimeouts = 2;
+export const maxCallsAwaitingLeader = 20_000;
