@@ -19,7 +19,7 @@ function setUp(node: object, unappliedBytes: () => number): Proposals {
     alarms: { noSpace: false },
     maxRequestBytes: 1000,
     timeoutMs: 7000,
-    hooks: { appliedIndex: () => 7, unappliedBytes, failed() {} },
+    hooks: { isMidEntry: () => false, appliedIndex: () => 7, unappliedBytes, failed() {} },
   } as unknown as ProposalsOptions);
 }
 

@@ -1,6 +1,7 @@
 // Requests on their way into the log: queued, turned into entries once a turn, and kept until their entry is applied.
+
 import { type Clock, EtcdError, errors, type Random } from '@quorate/base';
-import { ConfChange, DowngradeInfoSetRequest, V2Request } from '@quorate/proto';
+import { ConfChange, DowngradeInfoSetRequest } from '@quorate/proto';
 import { type Entry, EntryType, newEntry, type RawNode } from '@quorate/raft';
 import type { Alarms } from '../apply/alarms.ts';
 import type { InternalOp, LogOp } from '../apply/internal-op.ts';
@@ -19,6 +20,7 @@ import {
 import { isMembershipOp, type MembershipChanges, type MembershipOp } from './membership-changes.ts';
 import { PendingRing, Proposal } from './pending.ts';
 import { RequestIds } from './request-id.ts';
+import { encodeV2Entry } from './v2-entry.ts';
 import { isAboutKeys } from './v2-keeping.ts';
 
 export interface ProposalsOptions {
@@ -250,7 +252,7 @@ export class Proposals {
         return undefined;
       }
       op.request.ID = proposal.id;
-      data = V2Request.encode(op.request);
+      data = encodeV2Entry(op.request);
     } else if (isMembershipOp(op)) data = this.#encodeChange(op, proposal);
     else data = this.#encodeRequest(op, proposal);
     if (data === undefined) return undefined;

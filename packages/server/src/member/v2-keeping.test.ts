@@ -5,7 +5,7 @@ import { nodeDisk, systemClock } from '@quorate/base';
 import { V2Request } from '@quorate/proto';
 import { EntryType, MessageType, newEntry, newMessage } from '@quorate/raft';
 import { Wal } from '@quorate/storage';
-import { isBareV2 } from '../apply/entry-decode.ts';
+import { decodeEntry } from '../apply/entry-decode.ts';
 import type { MembershipResult, RaftOp } from '../contracts/member-api.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import type { Member } from './member.ts';
@@ -62,7 +62,7 @@ test('no request on keys gets into a log that a Go etcd without API 2 reads', as
 });
 
 test('a member publishes itself, and the version, in the kind of entries that every member reads', async () => {
-  for (const [clusterVersionLimit, isBare] of [
+  for (const [clusterVersionLimit, hasV2Form] of [
     ['3.4', true],
     ['3.7', false],
   ] as const) {
@@ -78,8 +78,8 @@ test('a member publishes itself, and the version, in the kind of entries that ev
       ({ type, data }) => type === EntryType.EntryNormal && data.length > 0,
     );
     assert.deepEqual(
-      normal.map(({ data }) => isBareV2(data)),
-      [isBare, isBare],
+      normal.map(({ data }) => decodeEntry(data, 0).v2 !== undefined),
+      [hasV2Form, hasV2Form],
     );
     place.remove();
   }
