@@ -1,8 +1,10 @@
 // Taking part in a cluster that may be running: joining it, or making sure that it is not when one is founded.
+
 import { FatalError, hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { ClusterInquirer, RemoteCluster } from '../contracts/remote-cluster.ts';
 import type { MemberOptions } from '../member/options.ts';
+import { replacementAdvice } from '../membership/replacement.ts';
 import { type InitialCluster, parseInitialCluster } from '../membership/urls.ts';
 import { compareVersions, parseVersion, SERVER_VERSION, type Version } from '../membership/version.ts';
 import type { FoundedCluster } from './new-cluster.ts';
@@ -199,6 +201,8 @@ export async function checkNotBootstrapped(
   const cluster = await options.inquirer.members(urls, BOOTSTRAPPED_TIMEOUT_MS);
   const member = cluster?.members.find(({ id }) => id === founding.local.id);
   if (member !== undefined && member.clientURLs.length > 0) {
-    throw new FatalError(`member ${hex64(founding.local.id)} has already been bootstrapped`);
+    throw new FatalError(
+      `member ${hex64(founding.local.id)} has already been bootstrapped, but its data is gone. ${replacementAdvice(member.id)}`,
+    );
   }
 }

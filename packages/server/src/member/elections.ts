@@ -8,7 +8,7 @@ import type { Cluster } from '../membership/cluster.ts';
 import type { ApplyLoop } from './apply-loop.ts';
 import type { Leadership } from './leadership.ts';
 import type { Lifecycle } from './lifecycle.ts';
-import { CAMPAIGN_SPREAD, HASTY_CAMPAIGNS } from './limits.ts';
+import { CAMPAIGN_SPREAD, HAND_OVER_ATTEMPTS, HASTY_CAMPAIGNS, STOP_POLL_MS } from './limits.ts';
 import type { LogDriver } from './log-driver.ts';
 
 export interface ElectionsOptions {
@@ -23,6 +23,7 @@ export interface ElectionsOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly heartbeatMs: number;
+  readonly electionMs: number;
   readonly requestTimeoutMs: number;
   readonly hastensFirstElection: boolean;
 }
@@ -69,31 +70,46 @@ export class Elections {
     this.#campaignSoon(HASTY_CAMPAIGNS);
   }
 
-  /** Who would lead in this member's place: the voter that has been connected for longest. */
-  heir(): bigint | undefined {
-    const { cluster, transport } = this.#options;
-    let heir: bigint | undefined;
-    let since = Number.POSITIVE_INFINITY;
-    for (const { id } of cluster.votingMembers()) {
-      const activeSince = id === cluster.localId ? undefined : transport?.activeSinceMs(id);
-      if (activeSince === undefined || activeSince >= since) continue;
-      since = activeSince;
-      heir = id;
-    }
-    return heir;
+  /** Who would lead in this member's place: of the connected voters with the most log, the longest connected. */
+  heir(excluded: readonly bigint[] = []): bigint | undefined {
+    const { cluster, node, transport } = this.#options;
+    const candidates = node.status().progress.flatMap(({ id, isLearner, match }) => {
+      const isEligible = id !== cluster.localId && !isLearner && !excluded.includes(id);
+      const sinceMs = isEligible ? transport?.activeSinceMs(id) : undefined;
+      return sinceMs === undefined ? [] : [{ id, match, sinceMs }];
+    });
+    return candidates.sort((a, b) => b.match - a.match || a.sinceMs - b.sinceMs)[0]?.id;
   }
 
   /** Hands leadership over before a stop, so that the others need no election. Best effort: they have one if it fails. */
-  async handOver(heir: bigint): Promise<void> {
+  async handOver(first: bigint): Promise<void> {
     const { cluster, logger } = this.#options;
-    const fields = { 'local-member-id': hex64(cluster.localId), 'transferee-member-id': hex64(heir) };
-    logger.info('leadership transfer starting', fields);
-    try {
-      await this.moveLeader(heir);
-      logger.info('leadership transfer finished', fields);
-    } catch (error) {
-      logger.warn('leadership transfer failed', { ...fields, error: (error as Error).message });
+    const tried: bigint[] = [];
+    for (
+      let heir: bigint | undefined = first;
+      heir !== undefined && tried.length < HAND_OVER_ATTEMPTS;
+      heir = this.heir(tried)
+    ) {
+      tried.push(heir);
+      const fields = { 'local-member-id': hex64(cluster.localId), 'transferee-member-id': hex64(heir) };
+      logger.info('leadership transfer starting', fields);
+      const error = await this.#offer(heir);
+      if (error === undefined) return logger.info('leadership transfer finished', fields);
+      logger.warn('leadership transfer failed', { ...fields, error });
     }
+  }
+
+  /** Waits no longer than raft does for a transfer. @returns why it failed; undefined once any other member leads */
+  async #offer(heir: bigint): Promise<string | undefined> {
+    const { leadership, transport, clock, electionMs } = this.#options;
+    const deadlineMs = clock.nowMs() + electionMs;
+    this.#transfer(heir);
+    while (leadership.isLocal || leadership.leaderId === 0n) {
+      if (transport?.activeSinceMs(heir) === undefined) return 'the transferee disconnected';
+      if (clock.nowMs() >= deadlineMs) return errors.timeout.message;
+      await new Promise<void>((resolve) => clock.setTimer(STOP_POLL_MS, resolve));
+    }
+    return undefined;
   }
 
   /** Offers leadership to an heir, if this member leads and there is one, and does not wait for it to be taken. */

@@ -111,6 +111,12 @@ export const LEARNER_READY_SHARE = 0.9;
 export const CAMPAIGN_SPREAD = 4;
 /** Campaigns of that kind in a row; after them the election timeout holds again. */
 export const HASTY_CAMPAIGNS = 4;
+/** Members that a stopping leader offers leadership to, for at most an election timeout each. */
+export const HAND_OVER_ATTEMPTS = 2;
+/** Heartbeats that are more than this many intervals apart count as late, as in etcd. */
+export const LATE_HEARTBEAT_INTERVALS = 2;
+/** Late heartbeats are logged at most this often. */
+export const LATE_HEARTBEAT_REPORT_MS = 5000;
 /** A graceful stop waits so long for requests in flight. */
 export const STOP_DRAIN_MS = 3000;
 /** How often it looks whether they are done. */

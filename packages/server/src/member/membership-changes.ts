@@ -95,7 +95,9 @@ export class MembershipChanges {
 
   #mayAdd(isLearner: boolean): void {
     if (!isLearner && !this.#cluster.isReadyToAddVoter()) throw errors.memberNotEnoughStarted;
-    if (this.#connectedVoters() < this.#cluster.votingMembers().length) throw errors.unhealthy;
+    // As in etcd 3.7: the connected voters must be a quorum with the new member counted as down. A lone voter may grow.
+    const voters = this.#cluster.votingMembers().length;
+    if (voters > 1 && 2 * this.#connectedVoters() <= voters + 1) throw errors.unhealthy;
   }
 
   #mayRemove(id: bigint): void {

@@ -1,6 +1,8 @@
 // What peers, and the connections to them, tell this member.
+import { FatalError, hex64 } from '@quorate/base';
 import { type Message, MessageType, type RawNode } from '@quorate/raft';
 import type { PeerReceiver } from '../contracts/transport.ts';
+import { replacementAdvice } from '../membership/replacement.ts';
 import {
   FOLLOWERS_RETRY_MS,
   MAX_UNAPPLIED_BYTES,
@@ -26,6 +28,8 @@ export class PeerInbox implements PeerReceiver {
   readonly #messages: PeerMessages;
   #waiting: WaitingRequest[] = [];
   #waitingBytes = 0;
+  /** Since when the leader has been counting on entries that the log does not have. */
+  #logLostSinceMs: number | undefined;
 
   constructor(parts: MemberParts, replica: Replica) {
     this.#parts = parts;
@@ -48,6 +52,7 @@ export class PeerInbox implements PeerReceiver {
     // As if they were lost on the way: the log would go on at the pace of the others and fill the memory. A leader sends them again.
     if (bringsEntries(message) && loop.waitingBytes > MAX_UNAPPLIED_BYTES) return;
     this.#messages.step(message);
+    if (message.type === MessageType.MsgHeartbeat) this.#checkLog(message);
     // A client of that follower waits.
     if (message.type === MessageType.MsgProp) driver.followerAwaits(this.#node.lastIndex);
     requests.scheduleFlush();
@@ -62,6 +67,27 @@ export class PeerInbox implements PeerReceiver {
     const isBusy = this.#node.isChangingMembership || this.#replica.loop.isMidEntry;
     if (isBusy && changesMembership(entries)) return true;
     return this.#node.leader === 0n && this.#replica.softwareOf(from)?.isOurs === false;
+  }
+
+  /**
+   * A heartbeat commits only what this member has acknowledged. If the log ends before that, the leader will never send
+   * those entries again. One stray message does not stop the member: the claim must stand for an election timeout.
+   */
+  #checkLog({ from, term, commit }: Message): void {
+    const { node, clock, settings } = this.#parts;
+    if (from !== node.leader || term !== node.term) return;
+    if (commit <= node.lastIndex) {
+      this.#logLostSinceMs = undefined;
+      return;
+    }
+    this.#logLostSinceMs ??= clock.nowMs();
+    if (clock.nowMs() - this.#logLostSinceMs < settings.electionMs) return;
+    this.reportFailure(
+      new FatalError(
+        `the log has lost entries: member ${hex64(node.id)} acknowledged index ${commit}, but its log ends at ${node.lastIndex}. ` +
+          `Its data was wiped or rolled back. ${replacementAdvice(node.id)}`,
+      ),
+    );
   }
 
   #hold(request: WaitingRequest): void {

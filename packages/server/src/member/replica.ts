@@ -13,6 +13,7 @@ import { checkpointRule } from './checkpoint-rule.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { Elections } from './elections.ts';
 import { Housekeeping } from './housekeeping.ts';
+import { LateHeartbeats } from './late-heartbeats.ts';
 import { Leadership } from './leadership.ts';
 import { LeaseService } from './lease-service.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -55,6 +56,7 @@ export class Replica {
   readonly #machine: StateMachine;
   readonly #quotaAlarm: QuotaAlarm;
   readonly #roster: PeerRoster;
+  readonly #lateHeartbeats: LateHeartbeats;
   readonly #submit: Submit = (op, done, failed) => this.requests.submit(op, done, failed);
   #ticker: Timer | undefined;
   #nextLeaseTickMs = 0;
@@ -63,6 +65,7 @@ export class Replica {
     this.#parts = parts;
     this.counters = new Counters(parts.lessor.counters);
     this.statistics = new Statistics(parts.settings.name, parts.cluster.localId, parts.clock);
+    this.#lateHeartbeats = new LateHeartbeats(parts);
     this.receiver = new PeerInbox(parts, this);
     this.#transport = parts.createTransport?.(this.receiver);
     // In dependency order. A component reaches one that is created later only through a hook.
@@ -233,6 +236,7 @@ export class Replica {
       lifecycle,
       transport: this.#transport,
       heartbeatMs: settings.heartbeatMs,
+      electionMs: settings.electionMs,
       requestTimeoutMs: settings.requestTimeoutMs,
       hastensFirstElection: settings.hastensFirstElection,
       leadership,
@@ -505,6 +509,7 @@ export class Replica {
   #tick(): void {
     const { clock, node, lessor } = this.#parts;
     const nowMs = clock.nowMs();
+    this.counters.heartbeatSendFailures += this.#lateHeartbeats.tick(nowMs);
     // Nobody else has a vote that a new election could win sooner: raft's own timer, too, leaves the one under way alone.
     if (!this.leadership.isSoleVoter || !node.awaitsVotes) node.tick();
     this.elections.campaignIfAlone();

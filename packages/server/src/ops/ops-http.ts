@@ -14,6 +14,8 @@ export interface OpsOptions {
   metrics(): Promise<{ readonly contentType: string; readonly body: string }>;
   /** Counts the answers of the health pages. */
   readonly counters: HealthCounters;
+  /** For a port that opens before the client port: whether that one accepts connections. */
+  readonly servesClients?: () => boolean;
 }
 
 /** Sends a whole answer. */
@@ -26,6 +28,7 @@ export function respond(response: HttpResponse, status: number, contentType: str
 
 const TEXT = 'text/plain; charset=utf-8';
 const JSON_TYPE = 'application/json';
+const NOT_LISTENING = 'the client port is not open';
 
 function refuseMethod(request: HttpRequest, response: HttpResponse, allowed: readonly string[]): boolean {
   if (allowed.includes(request.method ?? '')) return false;
@@ -45,10 +48,14 @@ export function createOpsHandler(
   };
 
   const health = async (url: URL, response: HttpResponse): Promise<void> => {
-    const { healthy, reason } = await checkHealth(member, {
-      serializable: url.searchParams.get('serializable') === 'true',
+    const serializable = url.searchParams.get('serializable') === 'true';
+    const found = await checkHealth(member, {
+      serializable,
       exclude: new Set(url.searchParams.getAll('exclude')),
     });
+    // The serializable form serves as a liveness probe.
+    const isEarly = found.healthy && !serializable && options.servesClients?.() === false;
+    const { healthy, reason } = isEarly ? { healthy: false, reason: `STARTING:${NOT_LISTENING}` } : found;
     options.counters.health(healthy);
     if (!healthy) options.logger.warn('serving /health false', { reason });
     respond(response, healthy ? 200 : 503, JSON_TYPE, JSON.stringify({ health: String(healthy), reason }));
@@ -71,6 +78,10 @@ export function createOpsHandler(
       options.counters.check(group === '/livez' ? 'livez' : 'readyz', check.name, reason === undefined);
       if (reason !== undefined) failed = true;
       lines.push(reason === undefined ? `[+]${check.name} ok\n` : `[-]${check.name} failed: ${reason}\n`);
+    }
+    if (!failed && group === '/readyz' && options.servesClients?.() === false) {
+      failed = true;
+      lines.push(`[-]client_listener failed: ${NOT_LISTENING}\n`);
     }
     if (failed) {
       options.logger.warn(`serving ${group} false`, { checks: lines.join('').trim() });

@@ -5,7 +5,7 @@ import { startServer } from '../embed/server.ts';
 import { testConfig } from '../embed/testing/fixtures.ts';
 import { silentLogger } from '../log/logger.ts';
 import { createMetrics, type Metrics } from './metrics.ts';
-import { respond } from './ops-http.ts';
+import { createOpsHandler, respond } from './ops-http.ts';
 import { StartPages } from './start-pages.ts';
 
 let server: WireServer;
@@ -57,4 +57,20 @@ test('between one member and the next the metrics page lacks what was read off t
   const page = await get('/metrics');
   assert.match(page, /^200 [\s\S]*\nprocess_start_time_seconds \d/);
   assert.doesNotMatch(page, /etcd_server_id/);
+});
+
+test('a member is not ready before its client port is open', async (t) => {
+  const running = await startServer((await testConfig(t)).config, silentLogger, assert.ifError);
+  try {
+    let isOpen = false;
+    const options = { logger: silentLogger, metrics: metrics.render, counters: metrics.health };
+    pages.memberIsThere(createOpsHandler(running.member, { ...options, servesClients: () => isOpen }));
+    assert.match(await get('/readyz'), /^503 .*client_listener failed/s);
+    assert.match(await get('/health'), /^503 .*STARTING/);
+    for (const path of ['/livez', '/health?serializable=true']) assert.match(await get(path), /^200/);
+    isOpen = true;
+    for (const path of ['/readyz', '/health']) assert.match(await get(path), /^200/);
+  } finally {
+    await running.stop();
+  }
 });

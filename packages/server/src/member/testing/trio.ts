@@ -20,6 +20,10 @@ export class Trio {
   readonly receivers = new Map<bigint, PeerReceiver>();
   /** Messages of these members go nowhere. */
   readonly cutOff = new Set<bigint>();
+  /** Members whose connections are known to be down. */
+  readonly disconnected = new Set<bigint>();
+  /** The version that peers report. */
+  version: string | undefined;
   sent = 0;
   /** Sees every message that is sent, though it may go nowhere. Snapshots go no further: the store that belongs to them is not carried here. */
   onSend: ((message: Message) => void) | undefined;
@@ -88,8 +92,8 @@ export class Trio {
       addPeer() {},
       removePeer() {},
       updatePeer() {},
-      activeSinceMs: () => 0,
-      versionOf: () => undefined,
+      activeSinceMs: (id) => (this.disconnected.has(id) ? undefined : 0),
+      versionOf: () => this.version,
       softwareOf: () => ({ version: '3.7.0', isOurs: true }),
       renewLease: (leader, id) =>
         new Promise((resolve, reject) => {
