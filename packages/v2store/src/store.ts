@@ -141,6 +141,12 @@ export class V2Store {
     return found instanceof V2Error ? undefined : found.value;
   }
 
+  /** The names in a directory, hidden ones included. Like `valueAt`, it is not counted in the statistics. */
+  childNames(path: string): string[] {
+    const found = this.#find(cleanPath(path));
+    return found instanceof V2Error ? [] : [...(found.children?.keys() ?? [])];
+  }
+
   /** Whether there is nothing below a path. */
   isEmpty(path: string): boolean {
     const found = this.#find(cleanPath(path));
