@@ -27,7 +27,12 @@ export function logRotation(settings: Settings): RotationSettings | undefined {
       '--log-outputs requires a single file path when --log-rotate-config-json is defined',
     );
   }
-  const values = fields(settings.text('log-rotation-config-json'));
+  return parseRotation(settings.text('log-rotation-config-json'));
+}
+
+/** @throws SettingsError */
+export function parseRotation(json: string): RotationSettings {
+  const values = fields(json);
   const count = (name: string): number => {
     const value = values.get(name) ?? 0;
     if (!Number.isSafeInteger(value) || (value as number) < 0) {

@@ -6,6 +6,7 @@ import {
   createWriteStream,
   fchmodSync,
   fstatSync,
+  ftruncateSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -81,11 +82,15 @@ export class RotatingFile {
   /** Appends a line, to a new file if it does not fit any more. @throws what the system says */
   write(line: Buffer): void {
     if (this.#size > 0 && this.#size + line.length > this.#maxBytes) this.#rotate();
-    for (let rest = line; rest.length > 0; ) {
-      const written = writeSync(this.#fd, rest);
-      this.#size += written;
-      rest = rest.subarray(written);
+    let written = 0;
+    try {
+      while (written < line.length) written += writeSync(this.#fd, line, written);
+    } catch (error) {
+      // A full disk must not leave half a line for the next one to continue.
+      if (written > 0) ftruncateSync(this.#fd, fstatSync(this.#fd).size - written);
+      throw error;
     }
+    this.#size += written;
   }
 
   close(): void {
