@@ -8,6 +8,12 @@ import { type DiscoverySettings, discoverySettings } from './discovery-settings.
 import { FEATURE_GATES } from './feature-gates.ts';
 import { parseGoBool, parseGoDuration } from './go-values.ts';
 import { logRotation } from './log-rotation.ts';
+import {
+  type AuditSettings,
+  auditSettings,
+  type TracingSettings,
+  tracingSettings,
+} from './observer-settings.ts';
 import { type ProxySettings, proxySettings } from './proxy-settings.ts';
 import { refusePlanned, type Settings, SettingsError } from './settings.ts';
 
@@ -125,6 +131,8 @@ export interface ServerConfig {
   readonly logFormat: 'json' | 'console' | undefined;
   /** Undefined: log files are not rotated. */
   readonly logRotation: RotationSettings | undefined;
+  readonly audit?: AuditSettings | undefined;
+  readonly tracing?: TracingSettings | undefined;
   readonly auth?: AuthSettings;
   readonly unsafeNoFsync: boolean;
   readonly initialCorruptCheck: boolean;
@@ -348,6 +356,8 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     logFormat: settings.isSet('log-format') ? (settings.text('log-format') as 'json' | 'console') : undefined,
     auth: authSettings(settings),
     logRotation: logRotation(settings),
+    audit: auditSettings(settings),
+    tracing: tracingSettings(settings),
     unsafeNoFsync: settings.bool('unsafe-no-fsync'),
     initialCorruptCheck:
       settings.bool('experimental-initial-corrupt-check') || featureGate(settings, 'InitialCorruptCheck'),

@@ -4,20 +4,22 @@ import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { createV2Handler } from '../api/v2/index.ts';
 import type { AnswerMemory } from '../api/v3/answer-memory.ts';
 import type { ServerConfig } from '../config/index.ts';
-import type { MemberApi } from '../contracts/member-api.ts';
+import type { RequestObserver } from '../dispatch/completion.ts';
 import { createGateway } from '../gateway/gateway.ts';
 import type { Logger } from '../log/logger.ts';
+import type { Member } from '../member/member.ts';
 import { createGuard, openAccessHeaders } from '../ops/http-guard.ts';
 import type { Metrics } from '../ops/metrics.ts';
 import { createOpsHandler, respond, serveDebugVars } from '../ops/ops-http.ts';
 
 export function clientPages(
   config: ServerConfig,
-  member: MemberApi,
+  member: Member,
   metrics: Metrics,
   router: GrpcRouter,
   answers: AnswerMemory,
   logger: Logger,
+  requestObserver: RequestObserver | undefined,
 ): HttpHandler {
   const guard = createGuard(config);
   const ops = createOpsHandler(member, {
@@ -27,7 +29,13 @@ export function clientPages(
   });
   const openAccess = openAccessHeaders(config);
   const v2 = config.enableV2
-    ? createV2Handler(member, systemClock, { counters: metrics.v2Keys, commonHeaders: openAccess ?? {} })
+    ? createV2Handler(member, systemClock, {
+        auth: member.auth,
+        clientCertAuth: config.clientTls.clientCertAuth,
+        requestObserver,
+        counters: metrics.v2Keys,
+        commonHeaders: openAccess ?? {},
+      })
     : undefined;
   const gateway = config.enableGrpcGateway ? createGateway(router, systemClock, answers, config) : undefined;
   return (request, response) => {

@@ -16,8 +16,8 @@ import { readyStore } from '../corruption/ready-store.ts';
 import type { RefillAttempts } from '../corruption/refill.ts';
 import { orderPath, writeOrder } from '../corruption/refill-order.ts';
 import { dataPaths, lockDataDir } from '../datadir/data-dir.ts';
-import { refuseV2AuthEnabled } from '../datadir/refuse-auth.ts';
 import { createDiscovery } from '../discovery/discover.ts';
+import type { RequestObserver } from '../dispatch/completion.ts';
 import type { Logger } from '../log/logger.ts';
 import { REQUEST_TIMEOUT_BASE_MS } from '../member/limits.ts';
 import type { Member } from '../member/member.ts';
@@ -36,6 +36,7 @@ import { createClientServer } from './client-server.ts';
 import { PEER_CONNECTIONS } from './connection-limits.ts';
 import { connectionErrorLog, listenAll } from './listeners.ts';
 import { memberOptions } from './member-options.ts';
+import { warnAboutOpenApi } from './open-api-warning.ts';
 import { PeerNetwork } from './peer-network.ts';
 import { startCompactor } from './start-compactor.ts';
 
@@ -47,6 +48,7 @@ export interface Shared {
   readonly logger: Logger;
   readonly tls: MemberTls;
   readonly metrics: Metrics;
+  readonly requestObserver: RequestObserver | undefined;
   readonly snapshots: SnapshotReceiveCounters;
   readonly refills: RefillAttempts;
   /** Resolves when the whole server is to stop: a start waits for no leader then. */
@@ -169,6 +171,7 @@ export async function startInstance(
     clock: systemClock,
     random: systemRandom,
     clientCertAuth: config.clientTls.clientCertAuth,
+    requestObserver: shared.requestObserver,
     maxTxnOps: config.maxTxnOps,
     maxRequestBytes: config.maxRequestBytes,
     watchProgressIntervalMs: config.watchProgressNotifyIntervalMs,
@@ -299,10 +302,9 @@ export async function startInstance(
     network.expectNoStore();
     if (member.failure !== undefined) throw member.failure;
     if (!isReady) return;
-    // Now that the log has been applied: v2 keeps its flag in the tree. From here on the member looks at it.
-    if (config.enableV2) refuseV2AuthEnabled(member.v2);
+    if (config.enableV2) warnAboutOpenApi(member, systemClock, logger.named('server/auth'));
     isServing = true;
-    const http = clientPages(config, member, metrics, router, v3.answers, logger);
+    const http = clientPages(config, member, metrics, router, v3.answers, logger, shared.requestObserver);
     const client = open(http, router);
     const listeners = await listenToClients(client);
     metrics.bindGrpc(router, config.metrics === 'extensive');

@@ -1,6 +1,5 @@
 // What a whole server serves, where, and from when on.
 import assert from 'node:assert/strict';
-import { EventEmitter, once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -8,13 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { API_LEVEL, hex64 } from '@quorate/base';
-import { RaftMessage, V2Request } from '@quorate/proto';
+import { RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import { V2Store } from '@quorate/v2store';
-import type { MemberApi } from '../contracts/member-api.ts';
 import { type LogFields, type Logger, silentLogger } from '../log/logger.ts';
 import type { Member } from '../member/member.ts';
-import { request } from '../member/testing/fixtures.ts';
 import { testKeyPair } from '../tls/testing/key-pair.ts';
 import { startServer } from './server.ts';
 import { testConfig } from './testing/fixtures.ts';
@@ -22,26 +19,6 @@ import { testConfig } from './testing/fixtures.ts';
 const onFatal = (error: Error): void => {
   throw error;
 };
-
-test('v2 keys are not served from the moment when another member puts them under authentication', async (t) => {
-  const { config } = await testConfig(t);
-  const refused = { name: 'FatalError', message: /v2 authentication/ };
-  const put = (member: MemberApi, value: string): Promise<unknown> => {
-    const change = V2Request.create({ method: 'PUT', path: '/2/enabled', val: value });
-    return request(member as Member, { kind: 'v2', request: change, raw: undefined, requester: undefined });
-  };
-  const ended = new EventEmitter();
-  const server = await startServer(config, silentLogger, (error) => ended.emit('error', error));
-  await put(server.member, 'false');
-  await assert.rejects(Promise.race([once(ended, 'ended'), put(server.member, 'true')]), refused);
-  await server.stop();
-
-  // Now only the log says so.
-  await assert.rejects(startServer(config, silentLogger, onFatal), refused);
-  const withoutV2 = await startServer({ ...config, enableV2: false }, silentLogger, onFatal);
-  await put(withoutV2.member, 'true');
-  await withoutV2.stop();
-});
 
 test('peers that are refused are found in the log', async (t) => {
   const { config, ports } = await testConfig(t, ({ peer }) => {

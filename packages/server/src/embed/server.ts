@@ -8,6 +8,7 @@ import { SnapshotReceiveCounters } from '../peer/snapshot-receive-counters.ts';
 import type { StagedIndex } from '../snapshot/index.ts';
 import { memberTls } from '../tls/tls.ts';
 import { type Instance, type Shared, startInstance } from './instance.ts';
+import { startRequestObservers } from './request-observers.ts';
 
 /**
  * How long open calls may take to end when the member begins anew with a snapshot: its own have been answered, and as long as
@@ -49,10 +50,13 @@ export async function startServer(
     tellStopping = resolve;
   });
   let isBetweenMembers = true;
+  const metrics = createMetrics(tls.expiries);
+  const observers = await startRequestObservers(config, metrics.audit, logger);
   const shared: Shared = {
     logger,
     tls,
-    metrics: createMetrics(tls.expiries),
+    metrics,
+    requestObserver: observers.observer,
     snapshots: new SnapshotReceiveCounters(),
     refills: { count: 0 },
     stopping,
@@ -65,11 +69,15 @@ export async function startServer(
     isStopping = true;
     tellStopping();
   };
+  if (signal?.aborted === true) giveUp();
   signal?.addEventListener('abort', giveUp);
   let settings = config;
   const start = async (stagedIndex?: StagedIndex): Promise<Instance> => {
     isBetweenMembers = true;
-    const started = await startInstance(settings, shared, stagedIndex);
+    const started = await startInstance(settings, shared, stagedIndex).catch(async (error: unknown) => {
+      await observers.close();
+      throw error;
+    });
     // It was for the members of before the start; those that are added from now on stay.
     settings = { ...config, forceNewCluster: false };
     return started;
@@ -83,7 +91,7 @@ export async function startServer(
   while (!current.isServing && !isStopping) await renew();
   signal?.removeEventListener('abort', giveUp);
   if (signal?.aborted === true) {
-    await current.stop();
+    await current.stop().finally(observers.close);
     throw signal.reason;
   }
   let renewal: Promise<void> = Promise.resolve();
@@ -106,7 +114,7 @@ export async function startServer(
       isStopping = true;
       tellStopping();
       await renewal;
-      await current.stop();
+      await current.stop().finally(observers.close);
     },
   };
 }

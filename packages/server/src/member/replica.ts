@@ -5,7 +5,6 @@ import { type EtcdError, errors, FatalError, hex64, type Timer } from '@quorate/
 import type { ConfState, Entry, SoftState } from '@quorate/raft';
 import type { Steps } from '../apply/large-deletes.ts';
 import type { PeerReceiver, PeerSoftware, PeerTransport } from '../contracts/transport.ts';
-import { refuseV2AuthEnabled } from '../datadir/refuse-auth.ts';
 import type { CheckpointRule } from '../lease/lessor.ts';
 import { LEASE_TICK_MS } from '../lease/limits.ts';
 import { ApplyLoop } from './apply-loop.ts';
@@ -317,8 +316,7 @@ export class Replica {
   }
 
   #createStateMachine(parts: MemberParts): StateMachine {
-    const { kv, backend, cluster, applier, v2, node, clock, settings } = parts;
-    const { lifecycle } = this;
+    const { kv, backend, cluster, applier, v2, node, clock } = parts;
     return new StateMachine({
       kv,
       backend,
@@ -333,10 +331,6 @@ export class Replica {
         termBegan: (term) => this.#termBegan(term),
         takeForwarded: (id) => this.#proposals.takeForwarded(id),
         nowWallMs: () => clock.wallMs(),
-        v2AuthWritten: () => {
-          // At a start the log may take it back; who serves v2 looks once that is applied.
-          if (lifecycle.isReady && settings.servesV2) refuseV2AuthEnabled(v2);
-        },
         quotaExceeded: (sink) => this.#quotaAlarm.raise(sink),
       },
     });

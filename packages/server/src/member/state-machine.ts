@@ -14,7 +14,6 @@ import { applyV2Request, type V2Membership } from '../apply/v2-apply.ts';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { ApplyResult, MembershipResult, RaftOp, ResultSink } from '../contracts/member-api.ts';
 import type { V2Applied } from '../contracts/v2-applied.ts';
-import { V2_AUTH_ENABLED_PATH } from '../datadir/refuse-auth.ts';
 import { type Cluster, memberOfAttributesPath } from '../membership/cluster.ts';
 import { parseMemberContext } from '../membership/cluster-member.ts';
 import type { Proposal } from './pending.ts';
@@ -32,8 +31,6 @@ export interface StateMachineHooks {
   takeForwarded(requestId: bigint): Proposal | undefined;
   /** For the `ttl` of v2 events. */
   nowWallMs(): number;
-  /** v2 authentication may have been enabled. @throws FatalError */
-  v2AuthWritten(): void;
   /** A write went over the quota: raise the alarm, then tell its owner. */
   quotaExceeded(sink: ResultSink | undefined): void;
 }
@@ -229,9 +226,7 @@ export class StateMachine {
     // A member that publishes itself with this flag has a v2 index that is not that of the others.
     if (request.refresh === true && memberOfAttributesPath(request.path) !== undefined)
       this.#cluster.renewV2Index(index);
-    const applied = applyV2Request(this.#v2, membership, request, this.#hooks.nowWallMs());
-    if (request.path === V2_AUTH_ENABLED_PATH) this.#hooks.v2AuthWritten();
-    return applied;
+    return applyV2Request(this.#v2, membership, request, this.#hooks.nowWallMs());
   }
 
   #answerV2(proposal: Proposal, applied: V2Applied): void {

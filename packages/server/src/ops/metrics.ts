@@ -4,6 +4,7 @@ import type { GrpcRouter } from '@quorate/wire';
 import { KeyCounters } from '../api/v2/key-counters.ts';
 import type { V3Observer } from '../api/v3/options.ts';
 import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
+import type { AuditCounters } from '../dispatch/audit-log.ts';
 import { CONTENT_TYPE, Exposition, type Sample } from './metrics/exposition.ts';
 import { addGrpcMetrics } from './metrics/grpc-metrics.ts';
 import { HealthCounters } from './metrics/health-counters.ts';
@@ -20,6 +21,7 @@ export interface Metrics {
   readonly revisionsRestored: number;
   readonly v3Observer: V3Observer;
   readonly health: HealthCounters;
+  readonly audit: AuditCounters;
   /** Of /v2/keys. */
   readonly v2Keys: KeyCounters;
   /** Shows what is read off a running member, until it stops: its store is closed then, while the next one starts. */
@@ -62,6 +64,13 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
   const watches: WatchNumbers = { watchers: 0, streams: 0, events: 0 };
   const health = new HealthCounters();
   health.addTo(page);
+  const audit: AuditCounters = { written: 0, dropped: 0 };
+  page.counter('quorate_audit_records_total', 'Audit records written.', () => audit.written);
+  page.counter(
+    'quorate_audit_records_dropped_total',
+    'Audit records that could not be written.',
+    () => audit.dropped,
+  );
   const v2Keys = new KeyCounters();
   addV2HttpMetrics(page, v2Keys);
 
@@ -111,6 +120,7 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
       },
     },
     health,
+    audit,
     v2Keys,
     bindMember: (member, features) => {
       addMemberMetrics(memberPart, member, memberTimes, features);

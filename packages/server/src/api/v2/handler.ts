@@ -1,19 +1,23 @@
-// The v2 API's paths, as Go's mux routes them.
-import type { HttpRequest, HttpResponse } from '@quorate/wire';
+// The v2 front end: finds a request's route, decodes it, and passes it through the route's policy to its service.
+import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
+import { V2AuthState } from '../../auth/v2/state.ts';
+import { V2Call } from '../../dispatch/v2-call.ts';
+import { V2Policy } from '../../dispatch/v2-policy.ts';
+import { findV2Route } from '../../dispatch/v2-routes.ts';
+import { AuthApi } from './auth.ts';
 import { canonicalPath, escapePath, parseTarget } from './go-url.ts';
+import type { KeyRequest } from './key-request.ts';
 import { KeysApi } from './keys.ts';
+import { maxJsonBytes } from './limits.ts';
 import { MembersApi } from './members.ts';
 import type { V2Needs } from './needs.ts';
-import { sendMessage, sendNotFound, sendTextError, setHeaders } from './respond.ts';
+import { sendNotFound, sendRefusal, sendTextError, setHeaders } from './respond.ts';
 import { serveMachines, serveStats } from './stats.ts';
 
 /** Serves a request; false when its path is not below /v2, and nothing was sent. */
 export type V2Handler = (request: HttpRequest, response: HttpResponse) => boolean;
 
-const keysPath = '/v2/keys';
-const membersPath = '/v2/members';
-const statsPath = '/v2/stats/';
-const authPath = '/v2/auth/';
+const noBody = Buffer.alloc(0);
 
 const htmlEscapes: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -25,27 +29,49 @@ const htmlEscapes: Readonly<Record<string, string>> = {
 
 /** Makes the handler of everything below /v2. */
 export function createHandler(needs: V2Needs): V2Handler {
-  const keys = new KeysApi(needs);
+  const authState = new V2AuthState(needs.store);
+  const policy = new V2Policy(authState, needs);
+  const keys = new KeysApi(needs, policy);
   const members = new MembersApi(needs);
+  const auth = new AuthApi(needs, authState);
+
+  const serveKeys = (call: V2Call, parsed: KeyRequest): void => {
+    call.keyRequest = parsed.request;
+    policy.authorize(call, (refusal) => {
+      if (refusal === undefined) keys.serve(call, parsed);
+      else keys.sendFailure(call.response, refusal);
+    });
+  };
+
+  const serveJson = (call: V2Call, body: Buffer | undefined): void => {
+    const { service } = call.route;
+    policy.authorize(call, (refusal) => {
+      if (refusal !== undefined) sendRefusal(call.response, refusal);
+      else if (service === 'members') members.serve(call, body);
+      else if (service === 'stats') serveStats(needs, call);
+      else if (service === 'machines') serveMachines(needs, call.response);
+      else void auth.serve(call, body);
+    });
+  };
 
   const route = (request: HttpRequest, response: HttpResponse, path: string, query: string): void => {
-    if (path.startsWith(keysPath) && (path.length === 8 || path.charCodeAt(8) === 0x2f)) {
-      keys.serve(request, response, path.slice(keysPath.length), query);
+    const row = findV2Route(path);
+    const rest = path.slice(row?.path.length);
+    const allowed = (rest.length > 1 ? row?.childMethods : row?.methods) ?? [];
+    if (row === undefined || !allowed.includes(request.method ?? '')) {
+      setHeaders(response, needs.commonHeaders);
+      if (row === undefined) sendNotFound(response);
+      else sendTextError(response, 405, 'Method Not Allowed', { Allow: allowed.join(',') });
+      return;
+    }
+    const call = new V2Call(row, rest, request, response, needs.requestObserver);
+    if (row.service === 'keys') {
+      keys.decode(call, query, serveKeys);
       return;
     }
     setHeaders(response, needs.commonHeaders);
-    if (path === membersPath || path.startsWith(`${membersPath}/`)) {
-      members.serve(request, response, path.slice(membersPath.length + 1));
-    } else if (path.startsWith(statsPath)) {
-      serveStats(needs, request, response, path.slice(statsPath.length));
-    } else if (path === '/v2/machines') {
-      serveMachines(needs, request, response);
-    } else if (path.startsWith(authPath)) {
-      if (needs.auth === undefined) sendMessage(response, 501, 'v2 auth is not available in this version');
-      else needs.auth.handler(request, response);
-    } else {
-      sendNotFound(response);
-    }
+    if (call.access === 'read') serveJson(call, noBody);
+    else readBody(request, maxJsonBytes, (body) => serveJson(call, body));
   };
 
   return (request, response) => {

@@ -7,9 +7,9 @@ import type { V2Options } from './needs.ts';
 
 export { createHandler, type V2Handler } from './handler.ts';
 export { KeyCounters } from './key-counters.ts';
-export type { V2Auth, V2MemberChange, V2Needs, V2Options } from './needs.ts';
+export type { V2MemberChange, V2Needs, V2Options } from './needs.ts';
 
 /** Serves everything below /v2 for a member; the handler answers false to other paths. */
-export function createV2Handler(member: MemberApi, clock: Clock, options: V2Options = {}): V2Handler {
+export function createV2Handler(member: MemberApi, clock: Clock, options: V2Options): V2Handler {
   return createHandler(needsOfMember(member, clock, options));
 }

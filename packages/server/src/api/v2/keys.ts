@@ -8,18 +8,20 @@ import {
   type V2Event,
   V2Watcher,
 } from '@quorate/v2store';
-import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
+import { readBody } from '@quorate/wire';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
+import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
+import type { V2Policy } from '../../dispatch/v2-policy.ts';
 import { parseMediaType } from './go-url.ts';
 import { KeyCounters, type MethodCounters } from './key-counters.ts';
 import { type KeyRequest, keysNamespace, parseKeyRequest } from './key-request.ts';
 import { maxFormBytes } from './limits.ts';
 import { serveListing } from './listing.ts';
 import type { V2Needs } from './needs.ts';
-import { keyErrorJson, refuseMethod, sendTextError, setHeaders } from './respond.ts';
+import { keyErrorJson, keyErrorOf, sendTextError } from './respond.ts';
 import { serveWatch } from './watch.ts';
 
-const methods = ['HEAD', 'GET', 'PUT', 'POST', 'DELETE'];
+type Decoded = (call: V2Call, parsed: KeyRequest) => void;
 
 /** Bodies of these actions are cut down by `noValueOnSuccess`. */
 const cutActions: ReadonlySet<string> = new Set(['set', 'compareAndSwap', 'create', 'update']);
@@ -27,6 +29,7 @@ const cutActions: ReadonlySet<string> = new Set(['set', 'compareAndSwap', 'creat
 /** Serves /v2/keys. */
 export class KeysApi {
   readonly #needs: V2Needs;
+  readonly #policy: Pick<V2Policy, 'check'>;
   readonly #counters: KeyCounters;
   readonly #clusterId: string;
   // One object each, filled anew for every answer: writeHead has read it when it returns, and both node:http and the
@@ -35,7 +38,8 @@ export class KeysApi {
   readonly #errorHeaders: Record<string, string | number>;
   readonly #now = (): bigint => this.#unixNano();
 
-  constructor(needs: V2Needs) {
+  constructor(needs: V2Needs, policy: Pick<V2Policy, 'check'>) {
+    this.#policy = policy;
     this.#needs = needs;
     this.#counters = needs.counters ?? new KeyCounters();
     this.#clusterId = hex64(needs.clusterId);
@@ -49,29 +53,13 @@ export class KeysApi {
     this.#errorHeaders = { ...fixed, 'Content-Length': 0 };
   }
 
-  /** `keyPath`: the URL's path after `/v2/keys`, decoded. */
-  serve(request: HttpRequest, response: HttpResponse, keyPath: string, query: string): void {
-    const method = request.method as string;
-    if (method === 'GET' || method === 'HEAD') {
-      this.#accept(request, response, method, keyPath, query, '', undefined);
+  /** Reads and validates the parameters. Calls `next` unless it has responded with an error. */
+  decode(call: V2Call, query: string, next: Decoded): void {
+    const { request } = call;
+    if (request.method !== 'PUT' && request.method !== 'POST') {
+      this.#parse(call, query, '', undefined, next);
       return;
     }
-    if (!methods.includes(method)) setHeaders(response, this.#needs.commonHeaders);
-    if (refuseMethod(request, response, methods)) return;
-    if (method === 'DELETE') {
-      this.#accept(request, response, method, keyPath, query, '', undefined);
-      return;
-    }
-    this.#readForm(request, response, method, keyPath, query);
-  }
-
-  #readForm(
-    request: HttpRequest,
-    response: HttpResponse,
-    method: string,
-    keyPath: string,
-    query: string,
-  ): void {
     const header = request.headers['content-type'];
     let error: string | undefined;
     let isForm = header === 'application/x-www-form-urlencoded';
@@ -82,56 +70,31 @@ export class KeysApi {
     }
     if (!isForm) {
       request.resume();
-      this.#accept(request, response, method, keyPath, query, '', error);
+      this.#parse(call, query, '', error, next);
       return;
     }
     readBody(request, maxFormBytes, (body) => {
       const problem = error ?? (body === undefined ? 'http: POST too large' : undefined);
-      this.#accept(request, response, method, keyPath, query, body?.toString('latin1') ?? '', problem);
+      this.#parse(call, query, body?.toString('latin1') ?? '', problem, next);
     });
   }
 
-  #accept(
-    request: HttpRequest,
-    response: HttpResponse,
-    method: string,
-    keyPath: string,
-    query: string,
-    body: string,
-    bodyError: string | undefined,
-  ): void {
-    const parsed = parseKeyRequest(method, keyPath, query, body, bodyError, this.#now);
-    if (parsed instanceof V2Error) {
-      this.#sendError(response, parsed);
-      return;
-    }
-    const auth = this.#needs.auth;
-    if (auth === undefined) {
-      this.#perform(response, parsed);
-      return;
-    }
-    const authorization = request.headers['authorization'];
-    const write = method !== 'GET' && method !== 'HEAD';
-    auth
-      .mayAccessKey(
-        typeof authorization === 'string' ? authorization : undefined,
-        keyPath,
-        write,
-        parsed.request.recursive,
-      )
-      .then(
-        (allowed) => {
-          if (allowed) this.#perform(response, parsed);
-          else
-            this.#sendError(response, new V2Error(V2ErrorCode.unauthorized, 'Insufficient credentials', 0));
-        },
-        (error: unknown) => {
-          this.#sendError(response, new V2Error(V2ErrorCode.raftInternal, String(error), 0));
-        },
-      );
+  #parse(call: V2Call, query: string, body: string, bodyError: string | undefined, next: Decoded): void {
+    const parsed = parseKeyRequest(
+      call.request.method as string,
+      call.rest,
+      query,
+      body,
+      bodyError,
+      this.#now,
+    );
+    if (parsed instanceof V2Error) this.#sendError(call.response, parsed);
+    else next(call, parsed);
   }
 
-  #perform(response: HttpResponse, parsed: KeyRequest): void {
+  /** Performs an authorized request. */
+  serve(call: V2Call, parsed: KeyRequest): void {
+    const { response } = call;
     const { request } = parsed;
     const counters = this.#counters.method(request.method);
     if (!request.wait) counters.received++;
@@ -148,8 +111,9 @@ export class KeysApi {
       }
     } else if (request.method === 'GET') {
       const watcher = this.#needs.store.watch(request.path, request.recursive, request.stream, request.since);
-      if (watcher instanceof V2Watcher) serveWatch(this.#needs, this.#clusterId, response, watcher);
-      else this.#sendError(response, watcher);
+      if (watcher instanceof V2Watcher) {
+        serveWatch(this.#needs, this.#clusterId, response, watcher, () => this.#policy.check(call));
+      } else this.#sendError(response, watcher);
     } else {
       this.#needs.propose(request, new KeySink(this, response, parsed, counters, startedMs));
     }
@@ -160,7 +124,7 @@ export class KeysApi {
   }
 
   /** The answer to everything but a watch. */
-  sendEvent(response: HttpResponse, event: V2Event, parsed: KeyRequest): void {
+  sendEvent(response: V2Response, event: V2Event, parsed: KeyRequest): void {
     if (event.partial) {
       this.#sendListing(response, parsed);
       return;
@@ -179,7 +143,7 @@ export class KeysApi {
   }
 
   /** A listing too large for one turn, of the tree as it is now. */
-  #sendListing(response: HttpResponse, { request }: KeyRequest): void {
+  #sendListing(response: V2Response, { request }: KeyRequest): void {
     // While the log was asked its client has left: nothing would end the listing.
     if (response.destroyed) return;
     const { path, recursive } = request;
@@ -205,7 +169,7 @@ export class KeysApi {
   }
 
   /** An error of the store, as the log gave it back. */
-  sendStoreError(response: HttpResponse, error: V2Error, parsed: KeyRequest): void {
+  sendStoreError(response: V2Response, error: V2Error, parsed: KeyRequest): void {
     if (parsed.hugePrevIndex !== undefined && error.errorCode === V2ErrorCode.testFailed) {
       const cause = error.cause.replace(`[${Number.MAX_SAFE_INTEGER} != `, `[${parsed.hugePrevIndex} != `);
       this.#sendError(response, new V2Error(error.errorCode, cause, error.index));
@@ -214,12 +178,12 @@ export class KeysApi {
     }
   }
 
-  /** A failure of the log: etcd's 300 with the text of the failure. */
-  sendFailure(response: HttpResponse, error: EtcdError): void {
-    this.#sendError(response, new V2Error(V2ErrorCode.raftInternal, error.message, 0));
+  /** A denial, or a failure of the log. */
+  sendFailure(response: V2Response, error: EtcdError): void {
+    this.#sendError(response, keyErrorOf(error));
   }
 
-  #sendError(response: HttpResponse, error: V2Error): void {
+  #sendError(response: V2Response, error: V2Error): void {
     const body = `${keyErrorJson(error, keysNamespace)}\n`;
     const headers = this.#errorHeaders;
     headers['X-Etcd-Index'] = error.index;
@@ -239,14 +203,14 @@ export class KeysApi {
 class KeySink implements ResultSink {
   cancelled = false;
   readonly #api: KeysApi;
-  readonly #response: HttpResponse;
+  readonly #response: V2Response;
   readonly #parsed: KeyRequest;
   readonly #counters: MethodCounters;
   readonly #startedMs: number;
 
   constructor(
     api: KeysApi,
-    response: HttpResponse,
+    response: V2Response,
     parsed: KeyRequest,
     counters: MethodCounters,
     startedMs: number,

@@ -1,10 +1,10 @@
 // Sends a large listing, a slice a turn of the loop, at the client's pace.
 import { inlineListingNodes, type ListingJob } from '@quorate/v2store';
-import type { HttpResponse } from '@quorate/wire';
+import type { V2Response } from '../../dispatch/v2-call.ts';
 import type { V2Needs } from './needs.ts';
 
 /** Sends the body of a listing whose headers were written. */
-export function serveListing(needs: V2Needs, response: HttpResponse, job: ListingJob): void {
+export function serveListing(needs: V2Needs, response: V2Response, job: ListingJob): void {
   let closed = false;
   const next = (): void => {
     if (closed) return;

@@ -19,7 +19,11 @@ export function needsOfMember(member: MemberApi, clock: Clock, options: V2Option
   return {
     clusterId: member.clusterId,
     store: member.v2,
-    auth: options.auth,
+    v3Auth: options.auth,
+    passwords: options.auth.passwords,
+    clientCertAuth: options.clientCertAuth,
+    requestObserver: options.requestObserver,
+    readBarrier: (sink) => member.readBarrier(sink),
     commonHeaders: options.commonHeaders ?? {},
     counters: options.counters,
     committedIndex: () => member.committedIndex(),

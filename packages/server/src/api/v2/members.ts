@@ -1,15 +1,12 @@
 // /v2/members: the list, the leader, and changes of the membership.
 import { type EtcdError, errors, FatalError, hex64 } from '@quorate/base';
 import { jsonString } from '@quorate/v2store';
-import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
+import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
 import { parseMemberUrls } from '../../membership/urls.ts';
-import { maxJsonBytes } from './limits.ts';
 import type { V2MemberChange, V2Needs } from './needs.ts';
-import { refuseMethod, sendJson, sendMessage, sendNoContent, sendTextError } from './respond.ts';
-
-const methods = ['GET', 'POST', 'DELETE', 'PUT'];
+import { sendJson, sendMessage, sendNoContent, sendTextError } from './respond.ts';
 
 function memberJson(member: ClusterMember): string {
   const { id, name, peerURLs, clientURLs } = member;
@@ -29,35 +26,16 @@ export class MembersApi {
     this.#clusterId = hex64(needs.clusterId);
   }
 
-  /** `rest`: the path after `/v2/members`, without its first slash. */
-  serve(request: HttpRequest, response: HttpResponse, rest: string): void {
-    if (refuseMethod(request, response, methods)) return;
-    const auth = this.#needs.auth;
-    if (auth === undefined) {
-      this.#perform(request, response, rest);
-      return;
-    }
-    if (request.method === 'GET') {
-      this.#perform(request, response, rest);
-      return;
-    }
-    const authorization = request.headers['authorization'];
-    auth.mayChangeCluster(typeof authorization === 'string' ? authorization : undefined).then(
-      (allowed) => {
-        if (allowed) this.#perform(request, response, rest);
-        else sendMessage(response, 401, 'Insufficient credentials');
-      },
-      () => this.#send(response, 500, 'Internal Server Error'),
-    );
-  }
-
-  #perform(request: HttpRequest, response: HttpResponse, rest: string): void {
+  /** `body` is undefined if it was too large. */
+  serve(call: V2Call, body: Buffer | undefined): void {
+    const { request, response } = call;
+    const rest = call.rest.slice(1);
     switch (request.method) {
       case 'GET':
         this.#read(response, rest);
         break;
       case 'POST':
-        this.#withPeerUrls(request, response, (peerURLs) => {
+        this.#withPeerUrls(call, body, (peerURLs) => {
           const change: V2MemberChange = { kind: 'memberAdd', change: { peerURLs, isLearner: false } };
           this.#propose(response, change, '');
         });
@@ -75,14 +53,14 @@ export class MembersApi {
       default: {
         const id = this.#memberId(response, rest);
         if (id === undefined) return;
-        this.#withPeerUrls(request, response, (peerURLs) => {
+        this.#withPeerUrls(call, body, (peerURLs) => {
           this.#propose(response, { kind: 'memberUpdate', change: { id, peerURLs } }, hex64(id));
         });
       }
     }
   }
 
-  #read(response: HttpResponse, rest: string): void {
+  #read(response: V2Response, rest: string): void {
     if (rest === '') {
       const list = this.#needs.members().map(memberJson).join(',');
       sendJson(response, 200, `{"members":[${list}]}\n`, this.#clusterId);
@@ -95,7 +73,7 @@ export class MembersApi {
     }
   }
 
-  #memberId(response: HttpResponse, rest: string): bigint | undefined {
+  #memberId(response: V2Response, rest: string): bigint | undefined {
     if (rest === '') {
       sendTextError(response, 405, 'Method Not Allowed', { 'X-Etcd-Cluster-Id': this.#clusterId });
       return undefined;
@@ -108,30 +86,28 @@ export class MembersApi {
     return id;
   }
 
-  #withPeerUrls(request: HttpRequest, response: HttpResponse, next: (urls: readonly string[]) => void): void {
-    const header = request.headers['content-type'];
-    const given = typeof header === 'string' ? header : '';
+  #withPeerUrls(call: V2Call, body: Buffer | undefined, next: (urls: readonly string[]) => void): void {
+    const { response } = call;
+    const given = call.header('content-type') ?? '';
     const semicolon = given.indexOf(';');
     const type = semicolon === -1 ? given : given.slice(0, semicolon).toLowerCase().trim();
     if (type !== 'application/json') {
-      request.resume();
       this.#send(response, 415, `Bad Content-Type ${type}, accept application/json`);
       return;
     }
-    readBody(request, maxJsonBytes, (body) => {
-      let urls: readonly string[];
-      try {
-        if (body === undefined) throw new FatalError('http: request body too large');
-        urls = parseMemberUrls(readPeerUrls(body));
-      } catch (error) {
-        this.#send(response, 400, error instanceof Error ? error.message : String(error));
-        return;
-      }
-      next(urls);
-    });
+    let urls: readonly string[];
+    try {
+      if (body === undefined) throw new FatalError('http: request body too large');
+      urls = parseMemberUrls(readPeerUrls(body));
+    } catch (error) {
+      this.#send(response, 400, error instanceof Error ? error.message : String(error));
+      return;
+    }
+    call.target = { peer_urls: urls.join() };
+    next(urls);
   }
 
-  #propose(response: HttpResponse, change: V2MemberChange, id: string): void {
+  #propose(response: V2Response, change: V2MemberChange, id: string): void {
     const sink: ResultSink = {
       cancelled: false,
       done: (result) => this.#answer(response, result),
@@ -140,7 +116,7 @@ export class MembersApi {
     this.#needs.proposeMembership(change, sink);
   }
 
-  #answer(response: HttpResponse, result: ApplyResult): void {
+  #answer(response: V2Response, result: ApplyResult): void {
     if (result.kind === 'memberAdd' && result.member !== undefined) {
       sendJson(response, 201, `${memberJson(result.member)}\n`, this.#clusterId);
     } else {
@@ -148,14 +124,14 @@ export class MembersApi {
     }
   }
 
-  #fail(response: HttpResponse, error: EtcdError, id: string): void {
+  #fail(response: V2Response, error: EtcdError, id: string): void {
     if (error === errors.memberExists) this.#send(response, 409, 'membership: ID exists');
     else if (error === errors.peerUrlExists) this.#send(response, 409, 'membership: peerURL exists');
     else if (error === errors.memberNotFound) this.#send(response, 404, `No such member: ${id}`);
     else this.#send(response, 500, 'Internal Server Error');
   }
 
-  #send(response: HttpResponse, status: number, message: string): void {
+  #send(response: V2Response, status: number, message: string): void {
     sendMessage(response, status, message, this.#clusterId);
   }
 }

@@ -2,7 +2,7 @@
 // that applies at once to a store.
 import type { V2Request } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
-import type { HttpHandler } from '@quorate/wire';
+import type { AccessControl } from '../../auth/access-control.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type {
   FollowerStats,
@@ -12,6 +12,8 @@ import type {
   ResultSink,
   SelfStats,
 } from '../../contracts/member-api.ts';
+import type { RequestObserver } from '../../dispatch/completion.ts';
+import type { V2PolicyNeeds } from '../../dispatch/v2-policy.ts';
 import type { KeyCounters } from './key-counters.ts';
 
 /** A change of membership as the seam takes it. */
@@ -21,7 +23,7 @@ export type V2MemberChange =
   | { readonly kind: 'memberUpdate'; readonly change: MemberUpdateChange };
 
 /** All methods are called on the member's thread and do not throw. */
-export interface V2Needs {
+export interface V2Needs extends V2PolicyNeeds {
   readonly clusterId: bigint;
   /** Highest committed index: `X-Raft-Index`. */
   committedIndex(): number;
@@ -59,30 +61,15 @@ export interface V2Needs {
   readonly commonHeaders: Readonly<Record<string, string>>;
   /** For metrics. */
   readonly counters?: KeyCounters | undefined;
-
-  /** Serves /v2/auth/*, and guards keys and members; undefined while this build has no v2 auth. */
-  readonly auth: V2Auth | undefined;
+  readonly requestObserver?: RequestObserver | undefined;
 }
 
 /** What a server adds to its member. */
 export interface V2Options {
-  readonly auth?: V2Auth;
+  readonly auth: AccessControl;
+  readonly clientCertAuth: boolean;
+  readonly requestObserver?: RequestObserver | undefined;
   /** See V2Needs. */
   readonly commonHeaders?: Readonly<Record<string, string>>;
   readonly counters?: KeyCounters;
-}
-
-/** Seam for v2 auth (a later part of the product). */
-export interface V2Auth {
-  /** Serves every path under /v2/auth. */
-  readonly handler: HttpHandler;
-  /** Whether the sender may read (or write) the key; `recursive`: and all below it. */
-  mayAccessKey(
-    authorization: string | undefined,
-    path: string,
-    write: boolean,
-    recursive: boolean,
-  ): Promise<boolean>;
-  /** Whether the sender may change the cluster. */
-  mayChangeCluster(authorization: string | undefined): Promise<boolean>;
 }

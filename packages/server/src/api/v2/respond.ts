@@ -1,13 +1,16 @@
 // Whole answers: headers and bodies as Go etcd's v2 API sends them.
-import { jsonString, type V2Error } from '@quorate/v2store';
-import type { HttpRequest, HttpResponse } from '@quorate/wire';
+
+import { type EtcdError, GrpcCode } from '@quorate/base';
+import { jsonString, V2Error, V2ErrorCode } from '@quorate/v2store';
+import type { HttpResponse } from '@quorate/wire';
+import type { V2Response } from '../../dispatch/v2-call.ts';
 
 const jsonType = 'application/json';
 const textType = 'text/plain; charset=utf-8';
 
 type Headers = Record<string, string | number>;
 
-function send(response: HttpResponse, status: number, headers: Headers, body: string): void {
+function send(response: V2Response, status: number, headers: Headers, body: string): void {
   headers['Content-Length'] = Buffer.byteLength(body);
   response.writeHead(status, headers);
   response.end(body);
@@ -19,47 +22,43 @@ export function setHeaders(response: HttpResponse, headers: Readonly<Record<stri
 }
 
 /** A JSON document. */
-export function sendJson(response: HttpResponse, status: number, body: string, clusterId?: string): void {
+export function sendJson(response: V2Response, status: number, body: string, clusterId?: string): void {
   const headers: Headers = { 'Content-Type': jsonType };
   if (clusterId !== undefined) headers['X-Etcd-Cluster-Id'] = clusterId;
   send(response, status, headers, body);
 }
 
 /** `{"message":…}`: errors of everything but keys. */
-export function sendMessage(
-  response: HttpResponse,
-  status: number,
-  message: string,
-  clusterId?: string,
-): void {
+export function sendMessage(response: V2Response, status: number, message: string, clusterId?: string): void {
   sendJson(response, status, `{"message":${jsonString(message)}}`, clusterId);
 }
 
 /** Go's http.Error. */
-export function sendTextError(
-  response: HttpResponse,
-  status: number,
-  text: string,
-  extra: Headers = {},
-): void {
+export function sendTextError(response: V2Response, status: number, text: string, extra: Headers = {}): void {
   const headers: Headers = { ...extra, 'Content-Type': textType, 'X-Content-Type-Options': 'nosniff' };
   send(response, status, headers, `${text}\n`);
 }
 
 /** 404 for a path that nothing serves. */
-export function sendNotFound(response: HttpResponse): void {
+export function sendNotFound(response: V2Response): void {
   sendTextError(response, 404, '404 page not found');
 }
 
-/** 405 unless the method is one of those allowed. @returns whether it was refused */
-export function refuseMethod(
-  request: HttpRequest,
-  response: HttpResponse,
-  allowed: readonly string[],
-): boolean {
-  if (allowed.includes(request.method ?? '')) return false;
-  sendTextError(response, 405, 'Method Not Allowed', { Allow: allowed.join(',') });
-  return true;
+const refusalStatuses: ReadonlyMap<number, number> = new Map([
+  [GrpcCode.InvalidArgument, 400],
+  [GrpcCode.Unauthenticated, 401],
+  [GrpcCode.ResourceExhausted, 503],
+]);
+
+/** A denial, or a failure of the log or of bcrypt, on any route but /v2/keys. */
+export function sendRefusal(response: V2Response, error: EtcdError): void {
+  sendMessage(response, refusalStatuses.get(error.code) ?? 500, error.message);
+}
+
+/** The same on /v2/keys. */
+export function keyErrorOf(error: EtcdError): V2Error {
+  const code = error.code === GrpcCode.Unauthenticated ? V2ErrorCode.unauthorized : V2ErrorCode.raftInternal;
+  return new V2Error(code, error.message, 0);
 }
 
 /** JSON of a v2 error, without newline. `trim`: left out where the cause begins with it. */
@@ -70,7 +69,7 @@ export function keyErrorJson(error: V2Error, trim: string): string {
 }
 
 /** 204. */
-export function sendNoContent(response: HttpResponse, clusterId: string): void {
+export function sendNoContent(response: V2Response, clusterId: string): void {
   response.writeHead(204, { 'X-Etcd-Cluster-Id': clusterId });
   response.end();
 }

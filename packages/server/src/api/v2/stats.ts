@@ -1,17 +1,12 @@
 // /v2/stats/{store,self,leader} and /v2/machines.
 import { expireTimeFromMs, formatExpireTime, jsonString } from '@quorate/v2store';
-import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { FollowerStats, SelfStats } from '../../contracts/member-api.ts';
+import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
 import type { V2Needs } from './needs.ts';
-import { refuseMethod, sendJson, sendMessage, sendNotFound } from './respond.ts';
+import { sendJson, sendMessage } from './respond.ts';
 
-/** `name`: the path after `/v2/stats/`. */
-export function serveStats(needs: V2Needs, request: HttpRequest, response: HttpResponse, name: string): void {
-  if (name !== 'store' && name !== 'self' && name !== 'leader') {
-    sendNotFound(response);
-    return;
-  }
-  if (refuseMethod(request, response, ['GET'])) return;
+export function serveStats(needs: V2Needs, { route, response }: V2Call): void {
+  const name = route.path.slice('/v2/stats/'.length);
   if (name === 'store') {
     sendJson(response, 200, needs.store.statsJson());
   } else if (name === 'self') {
@@ -24,8 +19,7 @@ export function serveStats(needs: V2Needs, request: HttpRequest, response: HttpR
 }
 
 /** Client URLs of all members. */
-export function serveMachines(needs: V2Needs, request: HttpRequest, response: HttpResponse): void {
-  if (refuseMethod(request, response, ['GET', 'HEAD'])) return;
+export function serveMachines(needs: V2Needs, response: V2Response): void {
   const body = needs.clientURLs().join(', ');
   response.writeHead(200, {
     'Content-Type': 'text/plain; charset=utf-8',

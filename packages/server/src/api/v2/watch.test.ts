@@ -274,8 +274,3 @@ test('every kind of answer carries the common headers', async () => {
     server.closeAllConnections();
   }
 });
-
-test('v2 auth is said to be absent, not faked', () =>
-  withMember(async (_member, port) => {
-    assert.equal((await exchange(port, { method: 'GET', target: '/v2/auth/enable' })).status, 501);
-  }));

@@ -1,9 +1,11 @@
 // A watch over HTTP: headers at once, then one JSON line per event, as the client takes them.
-import { eventJson, type V2Event, type V2Watcher } from '@quorate/v2store';
-import type { HttpResponse } from '@quorate/wire';
+
+import type { EtcdError } from '@quorate/base';
+import { eventJson, type V2Error, type V2Event, type V2Watcher } from '@quorate/v2store';
+import type { V2Response } from '../../dispatch/v2-call.ts';
 import { keysNamespace } from './key-request.ts';
 import type { V2Needs } from './needs.ts';
-import { keyErrorJson } from './respond.ts';
+import { keyErrorJson, keyErrorOf } from './respond.ts';
 
 // Many watchers are told of the same event one after the other; its text is made once.
 let lastEvent: V2Event | undefined;
@@ -17,12 +19,16 @@ function eventLine(event: V2Event): string {
   return lastText;
 }
 
+/** Why the client may no longer read the watched key, if so. */
+type Recheck = () => EtcdError | undefined;
+
 /** Sends what the watcher gets until it ends or the client goes. */
 export function serveWatch(
   needs: V2Needs,
   clusterId: string,
-  response: HttpResponse,
+  response: V2Response,
   watcher: V2Watcher,
+  recheck: Recheck,
 ): void {
   response.writeHead(200, {
     ...needs.commonHeaders,
@@ -33,22 +39,26 @@ export function serveWatch(
     'X-Raft-Term': needs.term(),
   });
   response.flushHeaders();
-  new WatchResponse(response, watcher).begin();
+  new WatchResponse(response, watcher, recheck).begin();
 }
 
 /** Moves events from a watcher to a client at the client's pace. */
 class WatchResponse {
-  readonly #response: HttpResponse;
+  readonly #response: V2Response;
   readonly #watcher: V2Watcher;
+  readonly #recheck: Recheck;
   #blocked = false;
   #finished = false;
 
-  constructor(response: HttpResponse, watcher: V2Watcher) {
+  constructor(response: V2Response, watcher: V2Watcher, recheck: Recheck) {
+    this.#recheck = recheck;
     this.#response = response;
     this.#watcher = watcher;
   }
 
   begin(): void {
+    // The client may have left while its password was verified.
+    if (this.#response.destroyed) this.#finish();
     this.#response.on('close', () => this.#finish());
     this.#response.on('drain', () => {
       this.#blocked = false;
@@ -62,10 +72,15 @@ class WatchResponse {
     while (!this.#blocked && !this.#finished) {
       const event = this.#watcher.take();
       if (event === undefined) break;
-      if (!this.#response.write(eventLine(event))) this.#blocked = true;
+      const denial = this.#recheck();
+      if (denial !== undefined) this.#end(keyErrorOf(denial));
+      else if (!this.#response.write(eventLine(event))) this.#blocked = true;
     }
     if (this.#finished || !this.#watcher.ended || this.#watcher.buffered > 0) return;
-    const { error } = this.#watcher;
+    this.#end(this.#watcher.error);
+  }
+
+  #end(error: V2Error | undefined): void {
     this.#finish();
     if (error === undefined) this.#response.end();
     else this.#response.end(`${keyErrorJson(error, keysNamespace)}\n`);

@@ -1,5 +1,5 @@
-// Flags for metrics and tracing.
-import { type FlagSpec, noop, planned, section } from '../flag-spec.ts';
+// Flags for metrics, tracing and the audit log.
+import { type FlagSpec, noop, section } from '../flag-spec.ts';
 
 const flag = section('Profiling and Monitoring');
 
@@ -13,23 +13,32 @@ export const monitoringFlags: readonly FlagSpec[] = [
   ),
   flag.urls('listen-metrics-urls', '', 'Additional URLs that serve /metrics and the health endpoints.'),
   flag.bool('enable-distributed-tracing', false, 'Export OpenTelemetry traces.', {
-    ...planned,
     aliases: ['experimental-enable-distributed-tracing'],
   }),
-  flag.text('distributed-tracing-address', 'localhost:4317', 'Address of the trace collector.', {
-    ...noop,
+  flag.text('distributed-tracing-address', 'localhost:4317', 'host:port of the OTLP/gRPC collector.', {
     aliases: ['experimental-distributed-tracing-address'],
   }),
   flag.text('distributed-tracing-service-name', 'etcd', 'Service name in traces.', {
-    ...noop,
     aliases: ['experimental-distributed-tracing-service-name'],
   }),
   flag.text('distributed-tracing-instance-id', '', 'Service instance ID in traces.', {
-    ...noop,
     aliases: ['experimental-distributed-tracing-instance-id'],
   }),
   flag.int('distributed-tracing-sampling-rate', 0, 'Number of requests traced per million.', {
-    ...noop,
+    min: 0,
+    max: 1_000_000,
     aliases: ['experimental-distributed-tracing-sampling-rate'],
   }),
+  flag.text('audit-log', '', 'File that records client requests as JSON lines.'),
+  flag.choice(
+    'audit-log-level',
+    ['admin', 'writes', 'all'],
+    'writes',
+    "Requests to record: 'admin', 'writes' (includes admin) or 'all'.",
+  ),
+  flag.text(
+    'audit-log-rotation-config-json',
+    '{"maxsize": 100, "maxbackups": 10}',
+    'Audit log rotation, in the format of --log-rotation-config-json.',
+  ),
 ];

@@ -4,8 +4,9 @@ import { errors, hex64 } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { momentFromUnixNano, permanent, V2Store } from '@quorate/v2store';
 import { applyV2Request } from '../../../apply/v2-apply.ts';
+import { Passwords } from '../../../auth/passwords.ts';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
-import type { ResultSink } from '../../../contracts/member-api.ts';
+import type { ReadSink, ResultSink } from '../../../contracts/member-api.ts';
 import { attributesPath } from '../../../membership/cluster.ts';
 import {
   computeClusterId,
@@ -22,7 +23,9 @@ const clientURL = 'http://localhost:2379';
 /** A lone member whose log is the order of the calls. */
 export class DirectMember implements V2Needs {
   readonly store = new V2Store();
-  readonly auth = undefined;
+  readonly v3Auth = undefined;
+  readonly clientCertAuth = false;
+  readonly passwords = new Passwords(4);
   readonly commonHeaders: Readonly<Record<string, string>>;
   readonly clusterId: bigint;
   readonly #members = new Map<bigint, ClusterMember>();
@@ -72,6 +75,10 @@ export class DirectMember implements V2Needs {
   }
   defer(fn: () => void): void {
     setImmediate(fn);
+  }
+
+  readBarrier(sink: ReadSink): void {
+    setImmediate(() => sink.ready());
   }
 
   propose(request: V2Request, sink: ResultSink): void {

@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Passwords } from '../../auth/passwords.ts';
+import { basic, startHttpMember } from '../../embed/testing/http-member.ts';
+
+const root = basic('root:v2-secret');
+const rootUser = { user: 'root', password: 'v2-secret' };
+const app = basic('app:pw');
+const both = (...patterns: string[]) => ({ kv: { read: patterns, write: patterns } });
+
+async function waitForWarning(warnings: readonly string[], text: string): Promise<void> {
+  const deadline = performance.now() + 30_000;
+  while (!warnings.some((warning) => warning.includes(text))) {
+    assert.ok(performance.now() < deadline, `no warning with: ${text}`);
+    await sleep(20);
+  }
+}
+
+test('v2 auth', async (t) => {
+  const { send, expect, warnings } = await startHttpMember(t);
+  const role = (status: number, name: string, fields: object) =>
+    expect(status, `PUT /v2/auth/roles/${name}`, { role: name, ...fields }, root);
+  await expect(201, 'PUT /v2/auth/users/root', rootUser);
+  await expect(200, 'PUT /v2/auth/users/app', { user: 'app', password: 'pw', roles: ['app'] });
+  await role(201, 'app', { permissions: both('/app/*') });
+  await role(201, 'guest', { permissions: both('/public') });
+  const earlyWatch = await send('GET /v2/keys/app/k?wait=true');
+  await expect(200, 'PUT /v2/auth/enable');
+
+  await t.test('patterns limit users and guests', async () => {
+    await expect(201, 'PUT /v2/keys/app/k?value=hidden', undefined, app);
+    await expect(401, 'PUT /v2/keys/other', undefined, app);
+    await expect(401, 'GET /v2/keys/app/..%2Fother', undefined, app);
+    await expect(401, 'GET /v2/keys/app/k');
+    await expect(201, 'PUT /v2/keys/public?dir=true');
+    await expect(401, 'DELETE /v2/keys/public?recursive=true');
+    await expect(401, 'DELETE /v2/members/1', undefined, app);
+  });
+
+  await t.test('bad credentials do not fall back to the guest role', async () => {
+    for (const header of [
+      basic('app:no'),
+      basic('nobody:pw'),
+      basic(':'),
+      basic('..:'),
+      'Basic !',
+      'Bearer x',
+    ]) {
+      await expect(401, 'GET /v2/keys/public', undefined, header);
+    }
+  });
+
+  await t.test('a user name cannot refer to an ordinary key', async () => {
+    const value = JSON.stringify({ user: 'root', password: await new Passwords(4).hash('pw') });
+    await expect(201, `PUT /v2/keys/app/user?value=${encodeURIComponent(value)}`, undefined, app);
+    await expect(401, 'GET /v2/auth/users', undefined, basic('../../1/app/user:pw'));
+  });
+
+  await t.test('a watch that lost its permission gets an error instead of the event', async () => {
+    const watch = await send('GET /v2/keys/app/k?wait=true&stream=true', undefined, app);
+    assert.equal(watch.status, 200);
+    await role(200, 'app', { revoke: both('/app/*') });
+    await expect(200, 'PUT /v2/keys/app/k?value=hidden', undefined, root);
+    for (const response of [watch, earlyWatch])
+      assert.equal(JSON.parse(await response.text()).errorCode, 110);
+  });
+
+  await t.test('concurrent grants are all kept', async () => {
+    const patterns = [...'abcdefgh'].map((name) => `/${name}`);
+    await Promise.all(patterns.map((pattern) => role(200, 'app', { grant: both(pattern) })));
+    assert.deepEqual(
+      JSON.parse(await expect(200, 'GET /v2/auth/roles/app', undefined, root)).permissions,
+      both(...patterns),
+    );
+  });
+
+  await t.test('a name with a leading underscore is listed', async () => {
+    await role(201, '_quiet', {});
+    assert.match(await expect(200, 'GET /v2/auth/roles', undefined, root), /_quiet/);
+  });
+
+  await t.test('invalid documents are refused', async () => {
+    await role(400, 'app', { grant: both('') });
+    await role(400, 'app', { grant: { kv: { read: [1] } } });
+    await role(400, 'app', { grant: both('x'.repeat(600_000)) });
+    await expect(400, 'PUT /v2/auth/users/app', { user: 'app', password: 'x'.repeat(73) }, root);
+  });
+
+  await t.test('the member warns that v3 is open', () => waitForWarning(warnings, 'can use the v3 API'));
+});
+
+test('with only v3 auth enabled, v2 administration needs the v3 root role', async (t) => {
+  const { expect, enableV3Auth, warnings } = await startHttpMember(t);
+  await expect(200, 'POST /v3/auth/user/add', { name: 'app', password: 'pw' });
+  await expect(201, 'PUT /v2/auth/users/root', rootUser);
+  const token = await enableV3Auth();
+  const v3Root = basic('root:v3-secret');
+  const guarded = [
+    'POST /v2/members',
+    'PUT /v2/members/1',
+    'DELETE /v2/members/1',
+    'PUT /v2/auth/enable',
+    'GET /v2/auth/users',
+    'PUT /v2/auth/users/root',
+    'PUT /v2/auth/roles/guest',
+  ];
+  for (const line of guarded) {
+    for (const header of [undefined, app, root])
+      assert.match(await expect(401, line, undefined, header), /v3 auth is enabled/);
+  }
+  await expect(200, 'GET /v2/members');
+  await expect(201, 'PUT /v2/keys/open');
+  await waitForWarning(warnings, 'read and write v2 keys');
+  await expect(200, 'GET /v2/auth/users', undefined, token);
+  await expect(200, 'PUT /v2/auth/enable', undefined, v3Root);
+  await expect(401, 'DELETE /v2/auth/enable', undefined, v3Root);
+  await expect(200, 'DELETE /v2/auth/enable', undefined, root);
+});

@@ -1,0 +1,166 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { silentLogger } from '../contracts/logger.ts';
+import { basic, startHttpMember } from '../embed/testing/http-member.ts';
+import { AuditLog, type AuditLogOptions, openAuditFile } from './audit-log.ts';
+import { auditLine, MAX_AUDIT_FIELD_BYTES } from './audit-record.ts';
+import { anonymousCaller } from './caller.ts';
+import type { Category, ObservedRequest } from './completion.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'quorate-audit-'));
+after(() => rmSync(directory, { recursive: true, force: true }));
+
+const parseLines = (text: string): Record<string, unknown>[] =>
+  text
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+
+function requestFor(key: string | Uint8Array, category: Category = 'write'): ObservedRequest {
+  const caller = anonymousCaller({
+    remoteAddress: '::1',
+    remotePort: 7,
+    encrypted: false,
+    tlsCommonName: undefined,
+  });
+  return { api: 'v3', method: 'm', category, caller, header: () => undefined, subject: () => ({ key }) };
+}
+
+function auditLog(options: Partial<AuditLogOptions>): AuditLog {
+  return new AuditLog({
+    file: { write() {}, close() {} },
+    level: 'all',
+    counters: { written: 0, dropped: 0 },
+    clock: { wallMs: () => 0 },
+    logger: silentLogger,
+    ...options,
+  });
+}
+
+test('a member records who did what in both APIs, without values or credentials', async (t) => {
+  const path = join(directory, 'member.log');
+  const { send, expect, enableV3Auth } = await startHttpMember(t, [
+    '--audit-log',
+    path,
+    '--audit-log-level=all',
+  ]);
+  const token = await enableV3Auth();
+  const key = btoa('k');
+  const put = { key, value: btoa('secret') };
+  await expect(200, 'POST /v3/kv/put', put, token);
+  await expect(400, 'POST /v3/kv/put', put);
+  await expect(
+    200,
+    'POST /v3/kv/txn',
+    { success: [{ request_txn: { failure: [{ request_put: put }] } }] },
+    token,
+  );
+  await (
+    await send('POST /v3/watch', { create_request: { key, range_end: btoa('l') } }, token)
+  ).body?.cancel();
+  const index = JSON.parse(await expect(201, 'PUT /v2/keys/k?value=secret')).node.modifiedIndex;
+  await expect(412, 'PUT /v2/keys/k?prevValue=other');
+  await expect(
+    200,
+    'PUT /v2/auth/users/u',
+    { user: 'u', password: 'secret', roles: ['r'] },
+    basic('root:v3-secret'),
+  );
+
+  const text = readFileSync(path, 'utf8');
+  for (const hidden of ['secret', put.value, token, '$2']) assert.ok(!text.includes(hidden), hidden);
+  assert.equal(statSync(path).mode & 0o777, 0o600);
+  const records = parseLines(text).map(({ time, address, ...rest }) => {
+    assert.match(`${time} ${address}`, /^\d{4}-.*Z 127\.0\.0\.1:\d+$/);
+    return rest;
+  });
+  const byRoot = { user: 'root', result: 'OK' };
+  assert.deepEqual(records.slice(4), [
+    { ...byRoot, method: 'etcdserverpb.KV/Put', key: 'k', revision: 2 },
+    {
+      user: '',
+      method: 'etcdserverpb.KV/Put',
+      key: 'k',
+      result: 'InvalidArgument',
+      error: 'etcdserver: user name is empty',
+    },
+    {
+      ...byRoot,
+      method: 'etcdserverpb.KV/Txn',
+      operations: [{ op: 'put', branch: 'success.failure', key: 'k' }],
+      revision: 2,
+      succeeded: true,
+    },
+    { ...byRoot, method: 'etcdserverpb.Watch/Watch', key: 'k', range_end: 'l' },
+    { user: '', method: 'PUT /v2/keys', key: '/k', revision: index, result: 'OK' },
+    {
+      user: '',
+      method: 'PUT /v2/keys',
+      key: '/k',
+      revision: index,
+      result: 'HTTP 412',
+      error: 'Precondition Failed',
+    },
+    { ...byRoot, method: 'PUT /v2/auth/users', target: { name: 'u', grant: 'r', sets_password: true } },
+  ]);
+});
+
+test('each level includes the one before it', () => {
+  const categories = ['admin', 'write', 'read'] as const;
+  const recorded = (['admin', 'writes', 'all'] as const).map((level) =>
+    categories.filter((category) => auditLog({ level }).begin(requestFor('k', category))),
+  );
+  assert.deepEqual(recorded, [['admin'], ['admin', 'write'], categories]);
+});
+
+test('any key stays one bounded field of one line', () => {
+  const line = (key: string | Uint8Array): string => auditLine('', requestFor(key), { code: 0 });
+  const awkward = '"}\n{"user":"root\r\u001b\u0085\u2028\\';
+  assert.match(line(awkward), /^[ -~]+\n$/);
+  assert.equal(JSON.parse(line(awkward)).key, awkward);
+  assert.equal(JSON.parse(line(Uint8Array.of(0xff))).key_base64, '/w==');
+  const long = JSON.parse(line('x'.repeat(100_000)));
+  assert.deepEqual([long.key.length, long.key_truncated], [MAX_AUDIT_FIELD_BYTES, true]);
+});
+
+test('rotation keeps every record', async () => {
+  const folder = join(directory, 'rotated');
+  const rotation = { maxSizeMib: 1, maxAgeDays: 0, maxBackups: 0, localTime: false, compress: false };
+  const file = openAuditFile({ path: join(folder, 'audit.log'), level: 'all', rotation });
+  const log = auditLog({ file });
+  for (let count = 0; count < 1500; count++) log.begin(requestFor('x'.repeat(1000)))?.({ code: 0 });
+  await file.settled();
+  log.close();
+  const files = readdirSync(folder).map((name) => parseLines(readFileSync(join(folder, name), 'utf8')));
+  assert.deepEqual([files.length, files.flat().length], [2, 1500]);
+});
+
+test('after a failure the log states how many records are missing', () => {
+  let failures = 2;
+  let text = '';
+  const write = (line: Buffer): void => {
+    if (failures-- > 0) throw new Error('ENOSPC');
+    text += line;
+  };
+  const log = auditLog({ file: { write, close() {} } });
+  for (const key of 'abcd') log.begin(requestFor(key))?.({ code: 0 });
+  assert.deepEqual(
+    parseLines(text).map(({ key, dropped }) => key ?? dropped),
+    [2, 'c', 'd'],
+  );
+});
+
+test('a full disk fails no request and is counted', {
+  skip: !existsSync('/dev/full') && 'no /dev/full',
+}, async (t) => {
+  const { expect } = await startHttpMember(t, ['--audit-log=/dev/full']);
+  await expect(201, 'PUT /v2/keys/k');
+  assert.match(await expect(200, 'GET /metrics'), /^quorate_audit_records_dropped_total 1$/m);
+});
+
+test('a member does not start without its audit log', async (t) => {
+  await assert.rejects(startHttpMember(t, ['--audit-log', directory]), /cannot open --audit-log/);
+});

@@ -1,0 +1,106 @@
+// One v2 request with its row and its caller.
+import { STATUS_CODES } from 'node:http';
+import type { EtcdError } from '@quorate/base';
+import type { V2Request } from '@quorate/proto';
+import { type HttpRequest, type HttpResponse, type PeerInfo, peerCommonName } from '@quorate/wire';
+import type { Caller } from './caller.ts';
+import type { Complete, RequestObserver, Subject } from './completion.ts';
+import type { V2Permission, V2Route } from './v2-routes.ts';
+
+/** What v2 handlers use of a response. The status can be set only through `writeHead`, where observers see it. */
+export type V2Response = Pick<
+  HttpResponse,
+  'writeHead' | 'flushHeaders' | 'write' | 'end' | 'on' | 'destroyed'
+>;
+
+export class V2Call implements Caller {
+  readonly route: V2Route;
+  readonly request: HttpRequest;
+  readonly response: V2Response;
+  /** The path after the route's own, with its leading slash. */
+  readonly rest: string;
+  readonly access: 'read' | 'write';
+  identity: Caller['identity'];
+  authError: EtcdError | undefined;
+  /** The parsed request on /v2/keys. */
+  keyRequest: V2Request | undefined;
+  /** What a handler found in the body, for the audit log. */
+  target: Subject['target'];
+  #peer: PeerInfo | undefined;
+
+  constructor(
+    route: V2Route,
+    rest: string,
+    request: HttpRequest,
+    response: HttpResponse,
+    observer: RequestObserver | undefined,
+  ) {
+    this.route = route;
+    this.rest = rest;
+    this.request = request;
+    this.access = request.method === 'GET' || request.method === 'HEAD' ? 'read' : 'write';
+    const complete = observer && this.#observe(observer);
+    this.response = complete === undefined ? response : observed(response, complete);
+  }
+
+  get permission(): V2Permission {
+    return this.access === 'read' ? this.route.read : this.route.write;
+  }
+
+  get peer(): PeerInfo {
+    this.#peer ??= peerOf(this.request);
+    return this.#peer;
+  }
+
+  header(name: string): string | undefined {
+    const value = this.request.headers[name];
+    return typeof value === 'string' && value !== '' ? value : undefined;
+  }
+
+  #observe(observer: RequestObserver): Complete | undefined {
+    // A closed socket no longer knows its address.
+    this.#peer = peerOf(this.request);
+    return observer.begin({
+      api: 'v2',
+      method: `${this.request.method} ${this.route.path}`,
+      category: this.access === 'write' && this.permission !== 'key' ? 'admin' : this.access,
+      caller: this,
+      header: (name) => this.header(name),
+      subject: () => this.#subject(),
+    });
+  }
+
+  #subject(): Subject {
+    const { rest, keyRequest } = this;
+    if (this.permission !== 'key')
+      return { target: { ...(rest.length > 1 && { name: rest.slice(1) }), ...this.target } };
+    const target = {
+      ...(keyRequest?.recursive && { recursive: true }),
+      ...(keyRequest?.wait && { wait: true }),
+    };
+    return { key: rest || '/', target };
+  }
+}
+
+function peerOf(request: HttpRequest): PeerInfo {
+  const { remoteAddress = '', remotePort = 0, encrypted = false } = request.socket;
+  return { remoteAddress, remotePort, encrypted, tlsCommonName: peerCommonName(request) };
+}
+
+function observed(response: HttpResponse, complete: Complete): V2Response {
+  return {
+    writeHead: (code, headers) => {
+      // Not the body's message: that of a failed comparison quotes values.
+      const error = code >= 400 ? STATUS_CODES[code] : undefined;
+      complete({ code, error, revision: Number(headers?.['X-Etcd-Index']) || undefined });
+      response.writeHead(code, headers);
+    },
+    flushHeaders: () => response.flushHeaders(),
+    write: (chunk) => response.write(chunk),
+    end: (chunk) => response.end(chunk),
+    on: (event, listener) => response.on(event, listener),
+    get destroyed() {
+      return response.destroyed;
+    },
+  };
+}
