@@ -3,8 +3,10 @@
 // `errors` of @quorate/base carries etcd's code and text of every error, quirks included (`tooManyRequests` and
 // `memberNotEnoughStarted` reach etcd's clients as Unknown). What is not an EtcdError is no request's fault and is
 // not turned into an answer: assertions and fatal errors go on to end the process.
+
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
+import { StoreDamageError } from '@quorate/storage';
 
 /** The part of a call that can be ended with a failure; unary calls and streams differ in the method's name only. */
 export interface Failable {
@@ -25,6 +27,8 @@ export function failWithThrown(call: Failable, thrown: unknown): void {
 
 /** The EtcdError in what was thrown; undefined when it is something else. */
 export function requestFailure(thrown: unknown): EtcdError | undefined {
+  // The backend has reported the damage, and the member raises its alarm.
+  if (thrown instanceof StoreDamageError) return errors.corrupt;
   return thrown instanceof EtcdError ? thrown : undefined;
 }
 

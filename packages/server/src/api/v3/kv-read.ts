@@ -26,7 +26,13 @@ export function registerKvRange(
 
   const answer = (call: UnaryCall, request: RangeRequest): void => {
     if (isPlainGet(request)) {
-      const found = kv.get(request.key);
+      let found: Uint8Array | undefined;
+      try {
+        found = kv.get(request.key);
+      } catch (thrown) {
+        failWithThrown(call, thrown);
+        return;
+      }
       const header = headers.field(kv.revision);
       if (found === undefined) {
         call.reply(header);
