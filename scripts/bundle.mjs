@@ -2,9 +2,11 @@
 // worker threads. Libraries from the registry are not bundled; they are dependencies of the root package.
 //
 // All JavaScript lands in one folder, so `new URL('./name-worker.js', import.meta.url)` finds a worker from any chunk.
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { build } from 'esbuild';
+import { buildConsole } from './build-console.mjs';
 import { declarations } from './bundle/declarations.mjs';
 import { filesUnder, root } from './setup.mjs';
 
@@ -51,6 +53,7 @@ function write(path, text) {
   renameSync(`${path}.${process.pid}`, path);
 }
 
+await buildConsole();
 const groups = await Promise.all([
   bundle({ etcd: compiled('etcd', 'main.js') }, { splitting: true }),
   bundle(

@@ -5,6 +5,7 @@ import { root } from './setup.mjs';
 
 const projects = [
   ...readdirSync(join(root, 'packages')).map((name) => join('packages', name)),
+  join('packages', 'console', 'app'),
   'test',
   'bench',
   '.',

@@ -1,0 +1,98 @@
+// Calls to the v3 JSON gateway. It omits zero values, and sends bytes as base64 and 64-bit integers as strings.
+import { Shared } from '../state.ts';
+import { ApiError, isKind, type RequestOptions, readChunks, readJson, send } from './http.ts';
+
+export interface Header {
+  readonly cluster_id: string;
+  readonly member_id: string;
+  readonly revision?: string;
+  readonly raft_term?: string;
+}
+
+export interface KeyValue {
+  readonly key: string;
+  readonly value?: string;
+  readonly create_revision?: string;
+  readonly mod_revision: string;
+  readonly version?: string;
+  readonly lease?: string;
+}
+
+export interface RangeResponse {
+  readonly header: Header;
+  readonly kvs?: readonly KeyValue[];
+  readonly more?: boolean;
+  readonly count?: string;
+}
+
+/** The auth token's name in session storage, which lasts as long as the tab. */
+export const AUTH_TOKEN = 'auth-token';
+export const needsSignIn = new Shared(false);
+/** Obtains a new token without asking the user, where that is possible. */
+export const renewal = new Shared<{ readonly renew: () => Promise<void> } | undefined>(undefined);
+
+/** Classifies by text: status codes differ between etcd versions, and a cancelled watch has none. */
+export function gatewayError(message: string, status = 0): ApiError {
+  if (/user name is empty|invalid auth token|revision (of auth store|in header) is old/.test(message)) {
+    if (renewal.value === undefined) needsSignIn.set(true);
+    return new ApiError('unauthenticated', 'Sign in to continue.');
+  }
+  if (message.includes('permission denied')) return new ApiError('forbidden', message);
+  if (message.includes('has been compacted')) return new ApiError('compacted', message);
+  return new ApiError(status >= 502 ? 'unavailable' : 'other', message);
+}
+
+export async function post(method: string, body: string, options?: RequestOptions): Promise<Response> {
+  const attempt = async (): Promise<Response> => {
+    const token = method === 'auth/authenticate' ? null : sessionStorage.getItem(AUTH_TOKEN);
+    const response = await send(
+      `/v3/${method}`,
+      { method: 'POST', body, headers: token ? { authorization: token } : {} },
+      options,
+    );
+    if (response.ok) return response;
+    const { message = '' } = await readJson(response);
+    throw gatewayError(message, response.status);
+  };
+  try {
+    return await attempt();
+  } catch (error) {
+    if (!isKind(error, 'unauthenticated') || renewal.value === undefined || method === 'auth/authenticate')
+      throw error;
+    await renewal.value.renew();
+    return attempt();
+  }
+}
+
+export async function call<T>(method: string, request: object = {}, options?: RequestOptions): Promise<T> {
+  return (await readJson(await post(method, JSON.stringify(request), options))) as T;
+}
+
+export function openStream(
+  method: string,
+  requests: readonly object[],
+  signal: AbortSignal,
+): Promise<Response> {
+  return post(method, requests.map((request) => JSON.stringify(request)).join('\n'), {
+    signal,
+    timeoutMs: 0,
+  });
+}
+
+export async function* stream<T>(
+  method: string,
+  requests: readonly object[],
+  signal: AbortSignal,
+): AsyncGenerator<T> {
+  let pending = '';
+  for await (const chunk of readChunks(await openStream(method, requests, signal))) {
+    const lines = chunk.split('\n');
+    lines[0] = pending + lines[0];
+    pending = lines.pop() as string;
+    for (const line of lines) {
+      const { result, error } = JSON.parse(line) as { result: T; error?: { message: string } };
+      if (error !== undefined) throw gatewayError(error.message, 503);
+      yield result;
+    }
+  }
+}

@@ -1,0 +1,80 @@
+// Who is signed in. The member enforces every permission; the console reads them only to know which keys to list.
+import { fromText } from '../../src/model/bytes.ts';
+import type { ConsoleConfig } from '../../src/model/config.ts';
+import { ALL_KEYS, decodeRange, type KeyRange } from '../../src/model/key-range.ts';
+import { Shared } from '../state.ts';
+import { AUTH_TOKEN, call, needsSignIn, renewal } from './gateway.ts';
+import { ApiError, readJson, send } from './http.ts';
+
+export interface Session {
+  readonly relay: boolean;
+  readonly user?: string | undefined;
+  readonly readable: readonly KeyRange[];
+  /** v2 has its own users and sends the password with each request, so this is kept in memory only. */
+  readonly v2?: { readonly user: string; readonly authorization: string };
+}
+
+export interface V3Permission {
+  readonly permType?: 'READ' | 'WRITE' | 'READWRITE';
+  readonly key?: string;
+  readonly range_end?: string;
+}
+
+const AUTH_USER = 'auth-user';
+
+export const session = new Shared<Session>({ relay: false, readable: [ALL_KEYS] });
+
+export async function rolesOf(name: string): Promise<string[]> {
+  return (await call<{ roles?: string[] }>('auth/user/get', { name })).roles ?? [];
+}
+
+export async function permissionsOf(role: string): Promise<V3Permission[]> {
+  return (await call<{ perm?: V3Permission[] }>('auth/role/get', { role })).perm ?? [];
+}
+
+async function readableRanges(user: string): Promise<KeyRange[]> {
+  const roles = await rolesOf(user);
+  if (roles.includes('root')) return [ALL_KEYS];
+  const permissions = (await Promise.all(roles.map(permissionsOf))).flat();
+  return permissions.filter(({ permType }) => permType !== 'WRITE').map(decodeRange);
+}
+
+async function adoptUser(user: string): Promise<void> {
+  // If the roles cannot be read, views ask for every key and show the member's response.
+  const readable = await readableRanges(user).catch(() => [ALL_KEYS]);
+  session.set({ ...session.value, user, readable });
+}
+
+async function authenticate(credentials: object): Promise<void> {
+  sessionStorage.setItem(AUTH_TOKEN, (await call<{ token: string }>('auth/authenticate', credentials)).token);
+}
+
+/** @throws ApiError if `etcdctl ui` does not accept this browser's token */
+export async function startSession(): Promise<void> {
+  const response = await send('/ui/config.json', {});
+  const { relay = false, user: relayUser, message = '' } = await readJson<ConsoleConfig>(response);
+  if (!response.ok) throw new ApiError('other', message);
+  session.set({ ...session.value, relay });
+  if (relayUser !== undefined) renewal.set({ renew: () => authenticate({}) });
+  const user = relayUser ?? sessionStorage.getItem(AUTH_USER);
+  if (user !== null) await adoptUser(user);
+}
+
+export async function signIn(name: string, password: string): Promise<void> {
+  await authenticate({ name, password });
+  sessionStorage.setItem(AUTH_USER, name);
+  await adoptUser(name);
+  needsSignIn.set(false);
+}
+
+export function signInToV2(user: string, password: string): void {
+  session.set({
+    ...session.value,
+    v2: { user, authorization: `Basic ${btoa(fromText(`${user}:${password}`))}` },
+  });
+}
+
+export function signOut(): void {
+  sessionStorage.clear();
+  location.reload();
+}

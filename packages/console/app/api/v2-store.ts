@@ -1,0 +1,144 @@
+// v2 keys. A directory's path ends with a slash here, like a v3 prefix.
+import { type Bytes, fromText, toText } from '../../src/model/bytes.ts';
+import { ApiError, type RequestOptions, readJson, send } from './http.ts';
+import type { Entry, KeyStore } from './key-store.ts';
+import { session } from './session.ts';
+
+interface Node {
+  readonly key?: string;
+  readonly value?: string;
+  readonly dir?: boolean;
+  readonly nodes?: readonly Node[];
+  readonly ttl?: number;
+  readonly createdIndex: number;
+  readonly modifiedIndex: number;
+}
+
+/** Key not found, compare failed, key exists: outcomes that callers expect. */
+const UNMET_CONDITIONS = [100, 101, 105];
+
+/** Undefined if the key is absent or a condition is not met. */
+export async function sendV2(
+  path: string,
+  init: RequestInit = {},
+  options?: RequestOptions,
+): Promise<Response | undefined> {
+  const headers = {
+    ...init.headers,
+    ...(session.value.v2 && { authorization: session.value.v2.authorization }),
+  };
+  const response = await send(`/v2/${path}`, { ...init, headers }, options);
+  if (response.ok) return response;
+  const {
+    errorCode = 0,
+    message = '',
+    cause,
+  } = await readJson<{ errorCode: number; cause: string }>(response);
+  if (UNMET_CONDITIONS.includes(errorCode)) return undefined;
+  if (response.status === 401) throw new ApiError('v2-forbidden', message);
+  if (message === '404 page not found') throw new ApiError('other', 'This member does not serve the v2 API.');
+  throw new ApiError(
+    response.status >= 500 ? 'unavailable' : 'other',
+    cause ? `${message} (${cause})` : message,
+  );
+}
+
+/** Browsers resolve dot segments, which would address another resource. */
+export function pathSegment(name: string): string {
+  if (name === '.' || name === '..') throw new ApiError('other', 'A v2 name cannot be "." or "..".');
+  return encodeURIComponent(name);
+}
+
+function requireText(bytes: Bytes): string {
+  const text = toText(bytes);
+  if (text === undefined) throw new ApiError('other', 'v2 keys and values must be valid UTF-8.');
+  return text;
+}
+
+function keyPath(key: Bytes, query: string): string {
+  return `keys/${requireText(key).split('/').filter(Boolean).map(pathSegment).join('/')}?${query}`;
+}
+
+async function read(key: Bytes, query: string, signal?: AbortSignal): Promise<Node | undefined> {
+  const response = await sendV2(keyPath(key, query), {}, { signal });
+  return response && (await readJson<{ node: Node }>(response)).node;
+}
+
+function toEntry(node: Node): Entry {
+  return {
+    key: fromText(`${node.key ?? ''}${node.dir ? '/' : ''}`),
+    value: fromText(node.value ?? ''),
+    created: node.createdIndex,
+    modified: node.modifiedIndex,
+    ttlSeconds: node.ttl,
+  };
+}
+
+function leaves(node: Node | undefined): Node[] {
+  if (node === undefined) return [];
+  return node.dir ? (node.nodes ?? []).flatMap(leaves) : [node];
+}
+
+const directoryOf = (prefix: Bytes): Bytes => prefix.slice(0, prefix.lastIndexOf('/') + 1);
+
+async function openWatch(key: Bytes, waitIndex: number, signal: AbortSignal): Promise<Response> {
+  const path = keyPath(key, `wait=true&recursive=true&waitIndex=${waitIndex}`);
+  return (await sendV2(path, {}, { signal, timeoutMs: 0 })) as Response;
+}
+
+export const v2Store: KeyStore = {
+  api: 'v2',
+
+  async *list(prefix, signal) {
+    for (const node of (await read(directoryOf(prefix), 'sorted=true', signal))?.nodes ?? []) {
+      const path = toEntry(node).key;
+      if (path.startsWith(prefix) || path.startsWith(`/${prefix}`))
+        yield { path, isFolder: node.dir === true };
+    }
+  },
+
+  async get(key) {
+    const node = await read(key, 'quorum=true');
+    return node === undefined || node.dir ? null : toEntry(node);
+  },
+
+  async put(key, value, expected) {
+    const body = new URLSearchParams({ value: requireText(value) });
+    // A write without a TTL would make the key permanent.
+    const ttlSeconds = expected?.ttlSeconds === undefined ? undefined : (await v2Store.get(key))?.ttlSeconds;
+    if (ttlSeconds !== undefined) body.set('ttl', String(Math.max(1, ttlSeconds)));
+    const condition = expected === null ? 'prevExist=false' : `prevIndex=${expected.modified}`;
+    return (await sendV2(keyPath(key, condition), { method: 'PUT', body })) !== undefined;
+  },
+
+  remove: async ({ key, modified }) =>
+    (await sendV2(keyPath(key, `prevIndex=${modified}`), { method: 'DELETE' })) !== undefined,
+
+  count: async (prefix, signal) => leaves(await read(prefix, 'recursive=true&quorum=true', signal)).length,
+
+  async removePrefix(prefix) {
+    await sendV2(keyPath(prefix, 'recursive=true'), { method: 'DELETE' });
+  },
+
+  async *scan(prefix, signal) {
+    yield leaves(await read(prefix, 'recursive=true&sorted=true', signal)).map(toEntry);
+  },
+
+  async *watch(prefix, cursor, signal) {
+    for (;;) {
+      const response = await openWatch(prefix, cursor.position && cursor.position + 1, signal);
+      cursor.position ||= Number(response.headers.get('x-etcd-index'));
+      yield [];
+      const { action = '', node } = await readJson<{ action: string; node: Node }>(response);
+      if (node === undefined) return;
+      cursor.position = node.modifiedIndex;
+      yield [{ action, entry: toEntry(node) }];
+    }
+  },
+
+  async waitForChange(onOpen, signal) {
+    const response = await openWatch('', 0, signal);
+    onOpen();
+    await readJson(response);
+  },
+};

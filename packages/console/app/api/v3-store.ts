@@ -1,0 +1,158 @@
+// v3 keys, restricted to the ranges that the user may read.
+import type { Bytes } from '../../src/model/bytes.ts';
+import { encodeRange, intersect, type KeyRange, prefixRange } from '../../src/model/key-range.ts';
+import { listChildren } from '../../src/model/listing.ts';
+import { LIST_BATCH_KEYS, MAX_SCAN_BATCH_KEYS, SCAN_BATCH_BYTES } from '../limits.ts';
+import {
+  call,
+  gatewayError,
+  type Header,
+  type KeyValue,
+  openStream,
+  type RangeResponse,
+  stream,
+} from './gateway.ts';
+import { ApiError, isKind, readChunks } from './http.ts';
+import type { Entry, KeyStore } from './key-store.ts';
+import { session } from './session.ts';
+
+interface WatchResponse {
+  readonly header: Header;
+  readonly canceled?: boolean;
+  readonly cancel_reason?: string;
+  readonly events?: readonly { readonly type?: 'DELETE'; readonly kv: KeyValue }[];
+}
+
+export function toEntry(kv: KeyValue): Entry {
+  return {
+    key: atob(kv.key),
+    value: atob(kv.value ?? ''),
+    created: Number(kv.create_revision ?? 0),
+    modified: Number(kv.mod_revision),
+    version: Number(kv.version ?? 0),
+    lease: kv.lease,
+  };
+}
+
+export function readRange(range: KeyRange, options: object, signal?: AbortSignal): Promise<RangeResponse> {
+  return call('kv/range', { ...encodeRange(range), ...options }, { signal });
+}
+
+/** With no readable part, the whole prefix: the member then says why it is refused. */
+function readableParts(prefix: Bytes): KeyRange[] {
+  const parts = intersect(prefixRange(prefix), session.value.readable);
+  return parts.length > 0 ? parts : [prefixRange(prefix)];
+}
+
+async function get(key: Bytes, revision = 0): Promise<Entry | null> {
+  const { kvs = [] } = await call<RangeResponse>('kv/range', { key: btoa(key), revision });
+  return kvs.map(toEntry)[0] ?? null;
+}
+
+async function ifUnchanged(key: Bytes, expected: Entry | null, operation: object): Promise<boolean> {
+  const compare = [{ key: btoa(key), target: 'MOD', result: 'EQUAL', mod_revision: expected?.modified ?? 0 }];
+  return (
+    (await call<{ succeeded?: boolean }>('kv/txn', { compare, success: [operation] })).succeeded === true
+  );
+}
+
+export const v3Store: KeyStore = {
+  api: 'v3',
+  get,
+
+  list: (prefix, signal) =>
+    listChildren(prefix, readableParts(prefix), async (range) => {
+      const { kvs = [], more = false } = await readRange(
+        range,
+        { keys_only: true, limit: LIST_BATCH_KEYS },
+        signal,
+      );
+      return { keys: kvs.map(({ key }) => atob(key)), more };
+    }),
+
+  put: (key, value, expected) =>
+    ifUnchanged(key, expected, {
+      request_put: { key: btoa(key), value: btoa(value), ignore_lease: expected?.lease !== undefined },
+    }),
+
+  remove: (expected) =>
+    ifUnchanged(expected.key, expected, { request_delete_range: { key: btoa(expected.key) } }),
+
+  async count(prefix, signal) {
+    const parts = await Promise.all(
+      readableParts(prefix).map((part) => readRange(part, { count_only: true }, signal)),
+    );
+    return parts.reduce((total, { count }) => total + Number(count ?? 0), 0);
+  },
+
+  async removePrefix(prefix) {
+    // Only what `count` covers: a user may be able to delete keys that they cannot see.
+    await call('kv/txn', {
+      success: readableParts(prefix).map((part) => ({ request_delete_range: encodeRange(part) })),
+    });
+  },
+
+  async *scan(prefix, signal) {
+    for (let { start, end } of readableParts(prefix)) {
+      for (let limit = 1; ; ) {
+        const { kvs = [], more } = await readRange({ start, end }, { limit }, signal);
+        const entries = kvs.map(toEntry);
+        yield entries;
+        if (!more) break;
+        start = `${entries.at(-1)!.key}\0`;
+        const largest = Math.max(...entries.map(({ key, value }) => key.length + value.length));
+        limit = Math.min(4 * limit, MAX_SCAN_BATCH_KEYS, Math.ceil(SCAN_BATCH_BYTES / largest));
+      }
+    }
+  },
+
+  async *watch(prefix, cursor, signal) {
+    // One range, because separate watches are not ordered and could not resume from one revision.
+    const create = {
+      ...encodeRange(prefixRange(prefix)),
+      start_revision: cursor.position && cursor.position + 1,
+    };
+    for await (const response of stream<WatchResponse>('watch', [{ create_request: create }], signal)) {
+      const { header, canceled, cancel_reason: reason, events = [] } = response;
+      if (canceled) throw gatewayError(reason ?? 'Events were missed: their revision has been compacted.');
+      cursor.position = Number(events.at(-1)?.kv.mod_revision ?? (cursor.position || header.revision));
+      yield events.map(({ type, kv }) => ({
+        action: type === 'DELETE' ? 'delete' : 'put',
+        entry: toEntry(kv),
+      }));
+    }
+  },
+
+  async waitForChange(onOpen, signal) {
+    const requests = readableParts('').map((part) => ({ create_request: encodeRange(part) }));
+    let received = '';
+    for await (const chunk of readChunks(await openStream('watch', requests, signal))) {
+      received += chunk;
+      if (received.includes('"canceled"')) throw new ApiError('other', 'The member cancelled the watch.');
+      onOpen();
+      if (received.includes('"events"')) return;
+    }
+  },
+};
+
+export interface History {
+  /** Newest first. */
+  readonly versions: readonly Entry[];
+  /** What comes before the oldest of them. */
+  readonly end: 'created' | 'compacted' | 'more';
+}
+
+export async function readHistory(newest: Entry, limit: number, signal: AbortSignal): Promise<History> {
+  const versions: Entry[] = [];
+  try {
+    for (let entry: Entry | null = newest; entry !== null; entry = await get(entry.key, entry.modified - 1)) {
+      if (versions.length === limit || signal.aborted) return { versions, end: 'more' };
+      versions.push(entry);
+      if (entry.version === 1) break;
+    }
+    return { versions, end: 'created' };
+  } catch (error) {
+    if (!isKind(error, 'compacted')) throw error;
+    return { versions, end: 'compacted' };
+  }
+}

@@ -1,0 +1,90 @@
+// Loading data and running actions from components.
+import { useEffect, useState } from 'preact/hooks';
+import { isKind, sleep } from './api/http.ts';
+import { session } from './api/session.ts';
+import { MIN_REST_MS, POLL_INTERVAL_MS, REQUEST_TIMEOUT_MS, REST_FACTOR } from './limits.ts';
+import { isVisible, Shared, useShared } from './state.ts';
+
+export interface Loaded<T> {
+  readonly data?: T | undefined;
+  readonly error?: Error;
+}
+
+/** Fires when keys may have changed. */
+export const changes = new Shared(0);
+/** Fires after this user's own action, whose result is shown without delay. */
+const actions = new Shared(0);
+
+/**
+ * Loads data, and again when `inputs` change, after an action or a failure, and as `refresh` says. The previous data
+ * stays on screen meanwhile. `load` may show partial data while there is none yet.
+ */
+export function useLoad<T>(
+  load: (signal: AbortSignal, showPartial: (data: T) => void) => Promise<T>,
+  inputs: readonly unknown[],
+  refresh?: 'poll' | 'changes',
+): Loaded<T> {
+  const [state, setState] = useState<Loaded<T>>({});
+  const visible = useShared(isVisible);
+  useTask(
+    async (signal) => {
+      let isFirst = state.data === undefined;
+      while (visible && !signal.aborted) {
+        const [seen, startedMs] = [changes.value, performance.now()];
+        let isDue = refresh === 'poll';
+        try {
+          const data = await load(
+            signal,
+            (partial) => isFirst && !signal.aborted && setState({ data: partial }),
+          );
+          if (!signal.aborted) setState({ data });
+          isFirst = false;
+        } catch (error) {
+          if (!signal.aborted) setState(({ data }) => ({ data, error: error as Error }));
+          if (!isKind(error, 'unavailable')) return;
+          isDue = true;
+        }
+        if (!isDue && refresh === undefined) return;
+        const restMs = Math.min(REQUEST_TIMEOUT_MS, REST_FACTOR * (performance.now() - startedMs));
+        await sleep(Math.max(isDue ? POLL_INTERVAL_MS : MIN_REST_MS, restMs));
+        while (!isDue && changes.value === seen && !signal.aborted) await sleep(MIN_REST_MS / 5);
+      }
+    },
+    [...inputs, visible, useShared(actions), useShared(session)],
+  );
+  return state;
+}
+
+/** Runs a task, and aborts it when `inputs` change or the component is removed. */
+export function useTask(task: (signal: AbortSignal) => Promise<void>, inputs: readonly unknown[]): void {
+  useEffect(() => {
+    const controller = new AbortController();
+    task(controller.signal).catch(reportError);
+    return () => controller.abort();
+  }, inputs);
+}
+
+export interface Action {
+  readonly isBusy: boolean;
+  readonly error: Error | undefined;
+  run(work: () => Promise<unknown>): void;
+}
+
+export function useAction(): Action {
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<Error>();
+  const run = (work: () => Promise<unknown>): void => {
+    if (isBusy) return;
+    setBusy(true);
+    setError(undefined);
+    const finish = (failure?: Error): void => {
+      setError(failure);
+      setBusy(false);
+      actions.set(actions.value + 1);
+    };
+    Promise.resolve()
+      .then(work)
+      .then(() => finish(), finish);
+  };
+  return { isBusy, error, run };
+}

@@ -1,0 +1,29 @@
+// Limits and intervals of the console. docs/CONSOLE.md lists those that users notice.
+
+export const REQUEST_TIMEOUT_MS = 15_000;
+/** For requests that find out whether a member is reachable. */
+export const PROBE_TIMEOUT_MS = 3_000;
+export const POLL_INTERVAL_MS = 2_000;
+/** A live view rests at least this long after a reload, and `REST_FACTOR` times as long as the reload took. */
+export const MIN_REST_MS = 500;
+export const REST_FACTOR = 4;
+export const SEARCH_DELAY_MS = 200;
+export const TOAST_MS = 4_000;
+
+/** Rows added by "Show more". */
+export const PAGE_ROWS = 50;
+export const HISTORY_PAGE_VERSIONS = 20;
+/** Keys requested at a time while listing a folder. */
+export const LIST_BATCH_KEYS = 64;
+/** Measuring space reads batches of about this size. */
+export const SCAN_BATCH_BYTES = 2 * 1024 * 1024;
+export const MAX_SCAN_BATCH_KEYS = 1_000;
+/** Leases inspected to discover locks and elections. */
+export const MAX_LOCK_LEASES = 200;
+export const MAX_WATCH_EVENTS = 500;
+export const MAX_HIGHLIGHTED_TOKENS = 20_000;
+export const DIFF_TIMEOUT_MS = 500;
+export const CHART_POINTS = 150;
+
+export const QUOTA_WARNING_SHARE = 0.8;
+export const CERTIFICATE_WARNING_SECONDS = 30 * 86_400;

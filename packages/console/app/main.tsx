@@ -1,0 +1,18 @@
+// The console's entry point.
+import { render } from 'preact';
+import { pollCluster } from './api/cluster.ts';
+import { adoptRelayToken } from './api/http.ts';
+import { startSession } from './api/session.ts';
+import { Shell } from './shell.tsx';
+import { Failure } from './ui/load-state.tsx';
+
+const root = document.getElementById('app')!;
+document.documentElement.style.colorScheme = localStorage.getItem('theme') ?? '';
+adoptRelayToken();
+startSession().then(
+  () => {
+    render(<Shell />, root);
+    return pollCluster();
+  },
+  (error: Error) => render(<Failure error={error} />, root),
+);

@@ -1,0 +1,173 @@
+// Navigation, keyboard shortcuts, the connection state and signing in.
+import type { VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { cluster } from './api/cluster.ts';
+import { needsSignIn, renewal } from './api/gateway.ts';
+import { isKind } from './api/http.ts';
+import { session, signIn, signOut } from './api/session.ts';
+import { link, type Route, route, useShared } from './state.ts';
+import { Button } from './ui/controls.tsx';
+import { Credentials, Dialog, Overlays } from './ui/dialog.tsx';
+import { Icon, type IconName } from './ui/icon.tsx';
+import { Empty, Notice } from './ui/layout.tsx';
+import { askV2Credentials } from './ui/load-state.tsx';
+import { AccessView } from './views/access.tsx';
+import { ClusterView } from './views/cluster.tsx';
+import { KeysView } from './views/keys/keys.tsx';
+import { LeasesView } from './views/leases.tsx';
+import { LocksView } from './views/locks.tsx';
+import { MaintenanceView } from './views/maintenance.tsx';
+import { WatchView } from './views/watch.tsx';
+
+interface PageLink {
+  readonly name: string;
+  readonly title: string;
+  readonly icon: IconName;
+  readonly View: (props: { readonly route: Route }) => VNode;
+}
+
+const PAGES: readonly PageLink[] = [
+  { name: 'cluster', title: 'Cluster', icon: 'cluster', View: ClusterView },
+  { name: 'keys', title: 'Keys', icon: 'folder', View: KeysView },
+  { name: 'watch', title: 'Watch', icon: 'pulse', View: WatchView },
+  { name: 'leases', title: 'Leases', icon: 'clock', View: LeasesView },
+  { name: 'locks', title: 'Locks and elections', icon: 'lock', View: LocksView },
+  { name: 'access', title: 'Users and roles', icon: 'user', View: AccessView },
+  { name: 'maintenance', title: 'Maintenance', icon: 'sliders', View: MaintenanceView },
+];
+
+function handleShortcut(event: KeyboardEvent): void {
+  const isTyping =
+    (event.target as Element).matches('input, textarea, select') || document.querySelector('dialog[open]');
+  if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+  const page = PAGES[Number(event.key) - 1];
+  if (page !== undefined) location.assign(link(page.name));
+  if (event.key === '/') {
+    event.preventDefault();
+    document.querySelector<HTMLElement>('.search input')?.focus();
+  }
+}
+
+function toggleTheme(): void {
+  const { style } = document.documentElement;
+  const isDark = style.colorScheme
+    ? style.colorScheme === 'dark'
+    : matchMedia('(prefers-color-scheme: dark)').matches;
+  style.colorScheme = isDark ? 'light' : 'dark';
+  localStorage.setItem('theme', style.colorScheme);
+}
+
+function Connection(): VNode {
+  const { data, error } = useShared(cluster);
+  if (error !== undefined)
+    return (
+      <p class="connection">
+        <span class="dot bad" />
+        Not connected
+      </p>
+    );
+  if (data === undefined)
+    return (
+      <p class="connection">
+        <span class="dot" />
+        Connecting…
+      </p>
+    );
+  return (
+    <p class="connection">
+      <span class="dot good" />
+      Connected to {data.current?.name}
+    </p>
+  );
+}
+
+function Disconnected(): VNode | null {
+  if (!isKind(useShared(cluster).error, 'unavailable')) return null;
+  return (
+    <Notice tone="bad" title="Disconnected">
+      No member is responding. The console reconnects automatically.
+    </Notice>
+  );
+}
+
+function SignIn(): VNode | null {
+  if (!useShared(needsSignIn)) return null;
+  const { user } = session.value;
+  const hint = user
+    ? 'Your session has expired. Unsaved changes are kept.'
+    : 'This cluster requires authentication.';
+  const submit = (field: (name: string) => string): Promise<void> => signIn(field('user'), field('password'));
+  return (
+    <Dialog
+      form={{
+        title: 'Sign in to Quorate',
+        body: <Credentials hint={hint} user={user} />,
+        verb: 'Sign in',
+        submit,
+      }}
+    />
+  );
+}
+
+export function Shell(): VNode {
+  const current = useShared(route);
+  const { user, v2 } = useShared(session);
+  const page = PAGES.find(({ name }) => name === current.page);
+  useEffect(() => addEventListener('keydown', handleShortcut), []);
+  useEffect(() => {
+    document.title = `${page?.title ?? 'Not found'} · Quorate`;
+  }, [page]);
+  return (
+    <div class="shell">
+      <aside>
+        <a class="brand" href={link('cluster')}>
+          <img src="logo.svg" alt="" width="28" height="28" />
+          Quorate
+        </a>
+        <nav>
+          {PAGES.map(({ name, title, icon }, index) => (
+            <a key={name} href={link(name)} aria-label={title} aria-current={name === current.page && 'page'}>
+              <Icon name={icon} />
+              <span class="grow">{title}</span>
+              <kbd>{index + 1}</kbd>
+            </a>
+          ))}
+        </nav>
+        <footer>
+          <Connection />
+          <Button kind="quiet" icon="theme" onClick={toggleTheme}>
+            Switch theme
+          </Button>
+          {current.api === 'v2' && (
+            <Button kind="quiet" icon="user" onClick={askV2Credentials}>
+              v2 user: {v2?.user ?? 'default'}
+            </Button>
+          )}
+          {renewal.value && (
+            <p class="connection">
+              <Icon name="user" />
+              {user}
+            </p>
+          )}
+          {!renewal.value && (user ?? v2) && (
+            <Button kind="quiet" icon="exit" onClick={signOut}>
+              Sign out {user}
+            </Button>
+          )}
+        </footer>
+      </aside>
+      <main>
+        <Disconnected />
+        {page ? (
+          <page.View key={current.api} route={current} />
+        ) : (
+          <Empty icon="search" title="Page not found">
+            Choose a page from the menu.
+          </Empty>
+        )}
+      </main>
+      <Overlays />
+      <SignIn />
+    </div>
+  );
+}

@@ -1,0 +1,70 @@
+// State shared between components, and the location in the URL fragment.
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { type Bytes, escapeBytes } from '../src/model/bytes.ts';
+
+export class Shared<T> {
+  readonly #listeners = new Set<() => void>();
+  #value: T;
+
+  constructor(value: T) {
+    this.#value = value;
+  }
+
+  get value(): T {
+    return this.#value;
+  }
+
+  set(value: T): void {
+    this.#value = value;
+    for (const listener of this.#listeners) listener();
+  }
+
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+}
+
+export function useShared<T>(shared: Shared<T>): T {
+  const [, setSeen] = useState(shared.value);
+  useLayoutEffect(() => shared.subscribe(() => setSeen(shared.value)), [shared]);
+  return shared.value;
+}
+
+export type Api = 'v3' | 'v2';
+
+export interface Route {
+  readonly page: string;
+  readonly api: Api;
+  readonly params: URLSearchParams;
+}
+
+function readRoute(): Route {
+  const [, page, query] = /^#\/([^?]*)(.*)$/.exec(location.hash) ?? [];
+  const params = new URLSearchParams(query);
+  return { page: page || 'cluster', api: params.get('api') === 'v2' ? 'v2' : 'v3', params };
+}
+
+export const route = new Shared(readRoute());
+
+export function link(page: string, api: Api = 'v3', keys: Readonly<Record<string, Bytes>> = {}): string {
+  const params = new URLSearchParams(api === 'v2' ? { api } : {});
+  for (const [name, key] of Object.entries(keys)) params.set(name, escapeBytes(key));
+  const query = params.toString().replaceAll('%2F', '/');
+  return `#/${page}${query && `?${query}`}`;
+}
+
+/** True while an editor holds unsaved changes. Leaving then needs confirmation. */
+export const hasDraft = new Shared(false);
+
+addEventListener('hashchange', ({ oldURL }) => {
+  if (hasDraft.value && !confirm('Discard your unsaved changes?')) history.replaceState(null, '', oldURL);
+  else route.set(readRoute());
+});
+addEventListener('beforeunload', (event) => {
+  if (hasDraft.value) event.preventDefault();
+});
+
+/** Hidden tabs stop polling and watching: a browser opens only six HTTP/1.1 connections to a host. */
+export const isVisible = new Shared(!document.hidden);
+document.addEventListener('visibilitychange', () => isVisible.set(!document.hidden));

@@ -1,0 +1,133 @@
+// Buttons and inputs.
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { SEARCH_DELAY_MS } from '../limits.ts';
+import { link, type Route } from '../state.ts';
+import { Icon, type IconName } from './icon.tsx';
+import type { Parent } from './layout.tsx';
+
+interface ButtonProps extends Parent {
+  readonly kind?: 'primary' | 'danger' | 'quiet';
+  readonly icon?: IconName;
+  /** For a button without text. */
+  readonly label?: string;
+  readonly disabled?: boolean;
+  /** Without it the button submits its form. */
+  readonly onClick?: () => void;
+}
+
+export function Button({ kind, icon, label, disabled, onClick, children }: ButtonProps): VNode {
+  return (
+    <button
+      type={onClick ? 'button' : 'submit'}
+      class={`button ${kind ?? ''}`}
+      aria-label={label}
+      title={label}
+      disabled={disabled}
+      onClick={onClick}
+    >
+      {icon && <Icon name={icon} />}
+      {children}
+    </button>
+  );
+}
+
+interface ChoiceProps<T> {
+  readonly options: readonly T[];
+  readonly value: T;
+  readonly onChange: (value: T) => void;
+}
+
+export function Choice<T extends string>({ options, value, onChange }: ChoiceProps<T>): VNode {
+  return (
+    <div class="choice">
+      {options.map((option) => (
+        <button
+          key={option}
+          type="button"
+          aria-pressed={option === value}
+          onClick={() => option !== value && onChange(option)}
+        >
+          {option}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+export function ApiChoice({ route }: { readonly route: Route }): VNode {
+  return (
+    <Choice
+      options={['v3', 'v2']}
+      value={route.api}
+      onChange={(api) => location.assign(link(route.page, api))}
+    />
+  );
+}
+
+interface SearchProps {
+  readonly label: string;
+  readonly initial?: string;
+  readonly onSearch: (text: string) => void;
+}
+
+export function Search({ label, initial = '', onSearch }: SearchProps): VNode {
+  const [text, setText] = useState(initial);
+  useEffect(() => {
+    const timer = setTimeout(() => onSearch(text), SEARCH_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return (
+    <div class="search">
+      <Icon name="search" />
+      <input
+        type="search"
+        aria-label={label}
+        placeholder={label}
+        spellcheck={false}
+        value={text}
+        onInput={(event) => setText(event.currentTarget.value)}
+      />
+      {text === '' && <kbd>/</kbd>}
+    </div>
+  );
+}
+
+interface FieldProps {
+  readonly label: string;
+  readonly name: string;
+  readonly initial?: string;
+  readonly optional?: boolean;
+  readonly autocomplete?: 'off' | 'username' | 'current-password' | 'new-password';
+}
+
+export function Field({ label, name, initial = '', optional, autocomplete = 'off' }: FieldProps): VNode {
+  const shared = { name, autocomplete, defaultValue: initial, required: !optional, spellcheck: false };
+  return (
+    <label class="field">
+      {label}
+      <input {...shared} {...(autocomplete.endsWith('password') ? { type: 'password' } : { type: 'text' })} />
+    </label>
+  );
+}
+
+interface SelectProps {
+  readonly label: string;
+  readonly name: string;
+  readonly options: readonly (readonly [value: string, text: string])[];
+}
+
+export function Select({ label, name, options }: SelectProps): VNode {
+  return (
+    <label class="field">
+      {label}
+      <select name={name} required>
+        {options.map(([value, text]) => (
+          <option key={value} value={value}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}

@@ -1,0 +1,201 @@
+// The cluster's health, load and members.
+import type { VNode } from 'preact';
+import { formatCount, formatDuration, formatSize, hexId, plural } from '../../src/model/format.ts';
+import { assessQuorum } from '../../src/model/quorum.ts';
+import { type Cluster, cluster, type Member } from '../api/cluster.ts';
+import { CERTIFICATE_WARNING_SECONDS, QUOTA_WARNING_SHARE } from '../limits.ts';
+import { link, useShared } from '../state.ts';
+import { Chart } from '../ui/chart.tsx';
+import { Badge, Bar, Card, Fact, Notice, Page, Table } from '../ui/layout.tsx';
+import { Show } from '../ui/load-state.tsx';
+
+const ALARM_ADVICE: Readonly<Record<string, string>> = {
+  NOSPACE:
+    'A member has reached its storage quota, so writes are refused. Delete keys or compact the history.',
+  CORRUPT: "A member's data differs from the others'. The leader's log names the member.",
+};
+
+function storageOf({ metrics }: Member): { used: number; quota: number; share: number } {
+  // Go etcd holds its file size against the quota; Quorate counts the pages in use.
+  const isGo = metrics?.label('etcd_server_go_version', 'server_go_version')?.startsWith('go');
+  const used =
+    metrics?.sum(isGo ? 'etcd_mvcc_db_total_size_in_bytes' : 'etcd_mvcc_db_total_size_in_use_in_bytes') ?? 0;
+  const quota = metrics?.sum('etcd_server_quota_backend_bytes') ?? 0;
+  return { used, quota, share: quota > 0 ? used / quota : 0 };
+}
+
+function Storage({ member }: { readonly member: Member }): VNode {
+  const { used, quota, share } = storageOf(member);
+  return (
+    <>
+      {formatSize(used)} <span class="muted">{quota > 0 ? `of ${formatSize(quota)}` : '(no quota)'}</span>
+      <Bar share={share} tone={share >= QUOTA_WARNING_SHARE ? 'warn' : 'info'} />
+    </>
+  );
+}
+
+function Certificate({ member }: { readonly member: Member }): VNode {
+  const expiries = member.metrics?.samples('quorate_tls_certificate_expiry_timestamp_seconds') ?? [];
+  if (expiries.length === 0) {
+    return (
+      <span class="muted">
+        {member.clientURLs?.some((url) => url.startsWith('https:')) ? 'Not reported' : 'No TLS'}
+      </span>
+    );
+  }
+  const seconds = Math.min(...expiries.map(({ value }) => value)) - Date.now() / 1000;
+  if (seconds <= 0) return <Badge tone="bad">Expired</Badge>;
+  return (
+    <Badge tone={seconds < CERTIFICATE_WARNING_SECONDS ? 'warn' : undefined}>
+      Expires in {formatDuration(seconds)}
+    </Badge>
+  );
+}
+
+function Role({ member }: { readonly member: Member }): VNode {
+  if (member.clientURLs === undefined) return <Badge tone="warn">Not started</Badge>;
+  if (!member.isUp) return <Badge tone="bad">{member.metrics ? 'No leader' : 'Down'}</Badge>;
+  if (member.isLeader) return <Badge tone="info">Leader</Badge>;
+  return <Badge>{member.isLearner ? 'Learner' : 'Follower'}</Badge>;
+}
+
+function MemberRow({ member, committed }: { readonly member: Member; readonly committed: number }): VNode {
+  const { metrics } = member;
+  return (
+    <tr>
+      <td>
+        <div class="row nowrap">
+          <span class={`dot ${member.isUp ? 'good' : 'bad'}`} />
+          <div>
+            <b>{member.name}</b>
+            <div class="mono muted">{hexId(member.ID)}</div>
+          </div>
+        </div>
+      </td>
+      <td>
+        <Role member={member} />
+      </td>
+      <td class="mono nowrap">
+        {member.clientURLs?.map((url) => (
+          <div key={url}>{url}</div>
+        ))}
+      </td>
+      {metrics === undefined ? (
+        <td colSpan={4} class="muted">
+          {member.isUp ? 'Connected to its peers, but not reachable from this page' : 'Not responding'}
+        </td>
+      ) : (
+        <>
+          <td>{metrics.label('etcd_server_version', 'server_version')}</td>
+          <td>{formatCount(Math.max(0, committed - metrics.sum('etcd_server_proposals_applied_total')))}</td>
+          <td class="nowrap">
+            <Storage member={member} />
+          </td>
+          <td>
+            <Certificate member={member} />
+          </td>
+        </>
+      )}
+    </tr>
+  );
+}
+
+function Health({ data }: { readonly data: Cluster }): VNode {
+  const { tone, title, detail } = assessQuorum(data.members, data);
+  const full = data.members.find((member) => storageOf(member).share >= QUOTA_WARNING_SHARE);
+  const maintenance = (
+    <a class="button" href={link('maintenance')}>
+      Open maintenance
+    </a>
+  );
+  return (
+    <>
+      {data.alarms.map((alarm) => (
+        <Notice key={alarm} tone="bad" title={`${alarm} alarm`} actions={maintenance}>
+          {ALARM_ADVICE[alarm]}
+        </Notice>
+      ))}
+      <Notice
+        tone={tone}
+        title={title}
+        actions={data.alarms.length === 0 && <span class="muted nowrap">No alarms</span>}
+      >
+        {detail}
+      </Notice>
+      {full && (
+        <Notice
+          tone="warn"
+          title={`${full.name} has used ${Math.floor(100 * storageOf(full).share)}% of its quota`}
+          actions={maintenance}
+        >
+          Compact the history, or run Quorate with <code>--auto-compaction-mode=space</code>.
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Overview({ data }: { readonly data: Cluster }): VNode {
+  const { members, current, points } = data;
+  const gauges = (name: string): number[] => members.map(({ metrics }) => metrics?.sum(name) ?? 0);
+  const own = (name: string): string => (current?.metrics ? formatCount(current.metrics.sum(name)) : '–');
+  const committed =
+    members.find(({ isLeader }) => isLeader)?.metrics?.sum('etcd_server_proposals_committed_total') ??
+    Math.max(...gauges('etcd_server_proposals_committed_total'));
+  const requestLatency = points.some(({ requestMs }) => requestMs !== undefined)
+    ? [['requestMs', 'KV p99'] as const]
+    : [];
+  return (
+    <>
+      <dl class="tiles">
+        <Fact name="Leader">
+          {members.find(({ isLeader, isUp }) => isLeader && isUp)?.name ?? '–'}{' '}
+          <small>term {data.header.raft_term}</small>
+        </Fact>
+        <Fact name="v3 keys">{own('etcd_debugging_mvcc_keys_total')}</Fact>
+        <Fact name="Revision">{own('etcd_debugging_mvcc_current_revision')}</Fact>
+        <Fact name="Watchers">
+          {formatCount(gauges('etcd_debugging_mvcc_watcher_total').reduce((a, b) => a + b))}
+        </Fact>
+      </dl>
+      <div class="columns">
+        <Chart
+          title="Requests"
+          unit="/s"
+          points={points}
+          series={[
+            ['v3PerSecond', 'v3'],
+            ['v2PerSecond', 'v2'],
+          ]}
+        />
+        <Chart
+          title="Latency"
+          unit=" ms"
+          points={points}
+          series={[['readMs', 'Read from here'], ['fsyncMs', 'fsync p99'], ...requestLatency]}
+        />
+      </div>
+      <Card title="Members">
+        <Table columns={['Name', 'Role', 'Client URL', 'Version', 'Lag (entries)', 'Storage', 'Certificate']}>
+          {members.map((member) => (
+            <MemberRow key={member.ID} member={member} committed={committed} />
+          ))}
+        </Table>
+      </Card>
+    </>
+  );
+}
+
+export function ClusterView(): VNode {
+  const loaded = useShared(cluster);
+  const { data, error } = loaded;
+  return (
+    <Page
+      title="Cluster"
+      summary={data ? `${plural(data.members.length, 'member')} · ID ${hexId(data.header.cluster_id)}` : ''}
+    >
+      {data && !error && <Health data={data} />}
+      <Show of={loaded}>{(shown) => <Overview data={shown} />}</Show>
+    </Page>
+  );
+}

@@ -1,0 +1,23 @@
+// A key or prefix with a link to each folder above it.
+import type { VNode } from 'preact';
+import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
+import { parentOf } from '../../../src/model/listing.ts';
+import { type Api, link } from '../../state.ts';
+
+const MAX_LINKS = 16;
+
+export function Breadcrumbs({ api, path }: { readonly api: Api; readonly path: Bytes }): VNode {
+  const folders: Bytes[] = [];
+  for (let at = parentOf(path); at !== '' && folders.length < MAX_LINKS; at = parentOf(at))
+    folders.unshift(at);
+  return (
+    <span class="breadcrumbs">
+      {folders.map((prefix, index) => (
+        <a key={prefix} href={link('keys', api, { prefix })}>
+          {escapeBytes(prefix.slice(folders[index - 1]?.length))}
+        </a>
+      ))}
+      {escapeBytes(path.slice(folders.at(-1)?.length))}
+    </span>
+  );
+}

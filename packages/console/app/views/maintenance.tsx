@@ -1,0 +1,162 @@
+// Snapshot download, compaction and leader transfer.
+import type { VNode } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { toArray } from '../../src/model/bytes.ts';
+import { formatSize } from '../../src/model/format.ts';
+import { type Cluster, cluster } from '../api/cluster.ts';
+import { call, type Header, stream } from '../api/gateway.ts';
+import { useAction } from '../hooks.ts';
+import { REQUEST_TIMEOUT_MS } from '../limits.ts';
+import { useShared } from '../state.ts';
+import { Button, Field, Select } from '../ui/controls.tsx';
+import { ActionError, ask, toast } from '../ui/dialog.tsx';
+import { Bar, Card, Page } from '../ui/layout.tsx';
+import { Show } from '../ui/load-state.tsx';
+
+/** A complete snapshot consists of whole sectors followed by a SHA-256. */
+const SECTOR_BYTES = 512;
+const CHECKSUM_BYTES = 32;
+
+async function downloadSnapshot(onProgress: (share: number) => void, signal: AbortSignal): Promise<void> {
+  // Browsers can move blobs to disk, unlike arrays.
+  const parts: Blob[] = [];
+  let size = 0;
+  for await (const message of stream<{ blob?: string; remaining_bytes?: string }>(
+    'maintenance/snapshot',
+    [{}],
+    signal,
+  )) {
+    const bytes = toArray(atob(message.blob ?? ''));
+    parts.push(new Blob([bytes]));
+    size += bytes.length;
+    onProgress(size / (size + Number(message.remaining_bytes ?? 0)));
+  }
+  if (size % SECTOR_BYTES !== CHECKSUM_BYTES)
+    throw new Error('The snapshot ended before its checksum. Nothing was saved.');
+  const anchor = document.createElement('a');
+  anchor.href = URL.createObjectURL(new Blob(parts));
+  anchor.download = `snapshot-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.db`;
+  anchor.click();
+  setTimeout(() => URL.revokeObjectURL(anchor.href), REQUEST_TIMEOUT_MS);
+  toast.set(`Downloaded ${formatSize(size)}`);
+}
+
+function Snapshot(): VNode {
+  const action = useAction();
+  const [share, setShare] = useState(0);
+  const download = useRef(new AbortController());
+  const start = (): void => {
+    download.current = new AbortController();
+    setShare(0);
+    action.run(() => downloadSnapshot(setShare, download.current.signal));
+  };
+  const button = action.isBusy ? (
+    <Button onClick={() => download.current.abort()}>Cancel</Button>
+  ) : (
+    <Button kind="primary" onClick={start}>
+      Download snapshot
+    </Button>
+  );
+  return (
+    <Card title="Snapshot" actions={button}>
+      <div class="stack padded">
+        <p>
+          A consistent backup, taken while the cluster keeps serving. Check the file with{' '}
+          <code>etcdutl snapshot status</code> and restore it with <code>etcdutl snapshot restore</code>.
+        </p>
+        {action.isBusy && <Bar share={share} />}
+        {!download.current.signal.aborted && <ActionError error={action.error} />}
+      </div>
+    </Card>
+  );
+}
+
+async function askToCompact(): Promise<void> {
+  const { header } = await call<{ header: Header }>('maintenance/status');
+  ask({
+    title: 'Compact the history?',
+    body: (
+      <>
+        <p>Earlier revisions can no longer be read, watched or rolled back to. This cannot be undone.</p>
+        <Field label="Oldest revision to keep" name="revision" initial={header.revision ?? ''} />
+      </>
+    ),
+    verb: 'Compact',
+    isDestructive: true,
+    async submit(field) {
+      const revision = field('revision').trim();
+      if (!/^[1-9]\d*$/.test(revision)) throw new Error('The revision must be a positive whole number.');
+      await call('kv/compaction', { revision });
+      toast.set(`Compacted to revision ${revision}`);
+    },
+  });
+}
+
+function Compaction({ data }: { readonly data: Cluster }): VNode {
+  const action = useAction();
+  const metrics = data.current?.metrics;
+  return (
+    <Card
+      title="Compaction"
+      actions={<Button onClick={() => action.run(askToCompact)}>Compact history</Button>}
+    >
+      <p class="padded">
+        Frees the space of old versions and deleted keys. Current values stay.
+        {metrics &&
+          ` The history covers revisions ${Math.max(1, metrics.sum('etcd_debugging_mvcc_compact_revision'))} to ${metrics.sum('etcd_debugging_mvcc_current_revision')}.`}
+      </p>
+      <ActionError error={action.error} />
+    </Card>
+  );
+}
+
+function Leadership({ data: { members } }: { readonly data: Cluster }): VNode {
+  const leader = members.find(({ isLeader }) => isLeader);
+  const candidates = members.filter(({ isLeader, isLearner, isUp }) => isUp && !isLeader && !isLearner);
+  const transfer = (): void =>
+    ask({
+      title: 'Transfer leadership',
+      body: (
+        <Select label="New leader" name="target" options={candidates.map(({ ID, name }) => [ID, name])} />
+      ),
+      verb: 'Transfer',
+      async submit(field) {
+        await call('maintenance/transfer-leadership', { targetID: field('target') }, { base: leader?.base });
+        toast.set('Leadership transferred');
+      },
+    });
+  return (
+    <Card
+      title="Leadership"
+      actions={
+        <Button disabled={!leader?.base || candidates.length === 0} onClick={transfer}>
+          Transfer leadership
+        </Button>
+      }
+    >
+      <p class="padded">
+        {leader
+          ? `${leader.name} is the leader. Transfer leadership before you take its machine out of service.`
+          : 'No leader is known.'}
+        {candidates.length === 0 && ' No other voting member is up.'}
+        {leader && !leader.base && ' This page cannot reach the leader; open the console there.'}
+      </p>
+    </Card>
+  );
+}
+
+export function MaintenanceView(): VNode {
+  return (
+    <Page title="Maintenance" summary="With authentication on, these actions need the root role.">
+      <Snapshot />
+      <Show of={useShared(cluster)}>
+        {(data) => (
+          <>
+            <Compaction data={data} />
+            <Leadership data={data} />
+          </>
+        )}
+      </Show>
+    </Page>
+  );
+}

@@ -1,0 +1,94 @@
+// Keys and values are arbitrary bytes. These functions convert them to text and back without loss.
+
+/** One character (U+0000 to U+00FF) per byte, as `atob` returns. Compares and sorts as etcd's keys do. */
+export type Bytes = string;
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const UTF8_SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|\\/g;
+/** Control, formatting and spacing characters, which would make different keys look the same. */
+const INVISIBLE = /[\p{C}\p{Z}]/u;
+const HEX_ROW_BYTES = 16;
+
+export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
+  const array = new Uint8Array(bytes.length);
+  for (let at = 0; at < bytes.length; at++) array[at] = bytes.charCodeAt(at);
+  return array;
+}
+
+export function fromText(text: string): Bytes {
+  return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
+}
+
+/** Undefined if the bytes are not valid UTF-8. */
+export function toText(bytes: Bytes): string | undefined {
+  try {
+    return decoder.decode(toArray(bytes));
+  } catch {
+    return undefined;
+  }
+}
+
+/** The text, if a text area preserves it. Browsers rewrite carriage returns and hide other control characters. */
+export function toEditableText(bytes: Bytes): string | undefined {
+  const text = toText(bytes);
+  return text === undefined || /[^\P{Cc}\n\t]/u.test(text) ? undefined : text;
+}
+
+const hexPairs = (bytes: Bytes): string[] =>
+  Array.from(bytes, (byte) => byte.charCodeAt(0).toString(16).padStart(2, '0'));
+
+/** One line of text, with `\xNN` for invisible characters and invalid UTF-8, and `\\` for a backslash. */
+export function escapeBytes(bytes: Bytes): string {
+  return bytes.replace(UTF8_SEQUENCE, (sequence) => {
+    if (sequence === '\\') return '\\\\';
+    const text = toText(sequence);
+    return text === undefined || INVISIBLE.test(text) ? `\\x${hexPairs(sequence).join('\\x')}` : text;
+  });
+}
+
+/** The inverse of `escapeBytes`. A backslash that starts no escape stands for itself. */
+export function unescapeBytes(text: string): Bytes {
+  return fromText(text).replace(/\\(?:x([0-9a-fA-F]{2})|\\)/g, (_, hex: string | undefined) =>
+    hex === undefined ? '\\' : String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+}
+
+/** Any value as text, keeping its line breaks. */
+export function toDisplayText(bytes: Bytes): string {
+  return toEditableText(bytes) ?? bytes.split('\n').map(escapeBytes).join('\n');
+}
+
+const hexRows = (bytes: Bytes): Bytes[] => bytes.match(new RegExp(`.{1,${HEX_ROW_BYTES}}`, 'gs')) ?? [];
+
+export function toHex(bytes: Bytes): string {
+  return hexRows(bytes)
+    .map((row) => hexPairs(row).join(' '))
+    .join('\n');
+}
+
+/** @throws Error unless the text is pairs of hex digits and white space */
+export function fromHex(text: string): Bytes {
+  if (text.replace(/[0-9a-f]{2}|\s/gi, '') !== '') {
+    throw new Error('A hex value consists of pairs of the digits 0-9 and a-f, such as "00 ff".');
+  }
+  return text.replace(/\s/g, '').replace(/../g, (pair) => String.fromCharCode(Number.parseInt(pair, 16)));
+}
+
+/** Offset, hex and ASCII columns. */
+export function hexDump(bytes: Bytes): string {
+  const lines = hexRows(bytes).map((row, index) => {
+    const offset = (index * HEX_ROW_BYTES).toString(16).padStart(6, '0');
+    return `${offset}  ${toHex(row).padEnd(3 * HEX_ROW_BYTES)} ${row.replace(/[^ -~]/g, '.')}`;
+  });
+  return lines.join('\n');
+}
+
+const PREVIEW_BYTES = 160;
+
+/** The start of a value on one line. */
+export function preview(bytes: Bytes): string {
+  return (
+    escapeBytes(bytes.slice(0, PREVIEW_BYTES).replace(/\n */g, ' ')) +
+    (bytes.length > PREVIEW_BYTES ? '…' : '')
+  );
+}

@@ -1,0 +1,41 @@
+// How many failures a cluster can survive, in plain words.
+import { plural } from './format.ts';
+
+export interface Verdict {
+  readonly tone: 'good' | 'warn' | 'bad';
+  readonly title: string;
+  readonly detail: string;
+}
+
+export function assessQuorum(
+  members: readonly { readonly isLearner: boolean; readonly isUp: boolean }[],
+  { hasLeader }: { readonly hasLeader: boolean },
+): Verdict {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const up = voters.filter(({ isUp }) => isUp).length;
+  const quorum = Math.floor(voters.length / 2) + 1;
+  const detail = `${up} of ${plural(voters.length, 'voting member')} ${up === 1 ? 'is' : 'are'} up, and a quorum needs ${quorum}.`;
+  if (up < quorum) {
+    const advice = `Writes fail until you bring back ${plural(quorum - up, 'member')}.`;
+    return { tone: 'bad', title: 'The cluster has lost quorum', detail: `${detail} ${advice}` };
+  }
+  if (!hasLeader) {
+    return {
+      tone: 'bad',
+      title: 'The cluster has no leader',
+      detail: `${detail} Writes wait for an election.`,
+    };
+  }
+  const isComplete = up === voters.length;
+  if (up > quorum) {
+    const title = `The cluster can survive ${plural(up - quorum, 'member failure')}`;
+    return { tone: isComplete ? 'good' : 'warn', title, detail };
+  }
+  return isComplete
+    ? {
+        tone: 'warn',
+        title: 'The cluster cannot survive a member failure',
+        detail: `${detail} Run three members to survive one.`,
+      }
+    : { tone: 'warn', title: 'The cluster cannot survive another failure', detail };
+}
