@@ -1,10 +1,12 @@
 /** All v3 commands with their flags. Only this table is loaded at start; each command's code when it is run. */
+
 import type { Command, Run } from '../cli/command.ts';
 import type { FlagDefinition } from '../cli/flag-set.ts';
 import { restoreFlags } from '../etcdutl/restore-flags.ts';
 import { LOCK_TTL_SECONDS, MIRROR_TXN_OPS } from '../limits.ts';
 import { globalFlags } from './global-flags.ts';
 import { delFlags, getFlags, putFlags } from './key-flags.ts';
+import { toolCommands } from './tool-commands.ts';
 import { watchFlags } from './watch-flags.ts';
 
 const flag = (
@@ -486,6 +488,7 @@ export const etcdctl: Command = {
     checkCommand,
     ...concurrencyCommands,
     ...authCommands,
+    ...toolCommands,
     {
       name: 'completion',
       synopsis: '<shell>',
