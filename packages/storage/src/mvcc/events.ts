@@ -1,6 +1,7 @@
 // One change as watchers see it. Made once per change, shared by all watchers; encodings are made when first asked for.
 // mvccpb.Event{EventType type=1; KeyValue kv=2; KeyValue prev_kv=3}
-import { encodeKeyValue, varintSize, writeVarint } from './key-value.ts';
+import { varintSize, writeVarint } from '@quorate/proto';
+import { encodeKeyValue } from './key-value.ts';
 import { EventType, type WatchEvent } from './types.ts';
 
 const TAG_TYPE = 0x08;

@@ -1,18 +1,10 @@
 // The hand-written codec against the generated one.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Event, KeyValue } from '@quorate/proto';
+import { Event, KeyValue, varintSize } from '@quorate/proto';
 import fc from 'fast-check';
 import { StoredEvent } from './events.ts';
-import {
-  decodeKeyValue,
-  encodeKeyValue,
-  keyOf,
-  leaseOf,
-  modRevisionOf,
-  valueBytesOf,
-  varintSize,
-} from './key-value.ts';
+import { decodeKeyValue, encodeKeyValue, keyOf, leaseOf, modRevisionOf, valueBytesOf } from './key-value.ts';
 import { EventType } from './types.ts';
 
 const safe = fc.oneof(

@@ -2,6 +2,7 @@
 // Bytes are identical to Go's: fields in order, zero values left out (checked against the generated codec).
 // KeyValue{bytes key=1; int64 create_revision=2; int64 mod_revision=3; int64 version=4; bytes value=5; int64 lease=6}
 import { assert } from '@quorate/base';
+import { writeVarint } from '@quorate/proto';
 
 const TAG_KEY = 0x0a;
 const TAG_CREATE = 0x10;
@@ -12,29 +13,6 @@ const TAG_LEASE = 0x30;
 
 const TWO_32 = 2 ** 32;
 const MAX_VARINT_BYTES = 10;
-
-/** Bytes of a varint of a safe non-negative integer. */
-export function varintSize(value: number): number {
-  let size = 1;
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) size++;
-  return size;
-}
-
-/** Writes a varint of a safe non-negative integer. @returns the position after it */
-export function writeVarint(target: Uint8Array, at: number, value: number): number {
-  let rest = value;
-  let to = at;
-  while (rest > 0x7fffffff) {
-    target[to++] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
-  }
-  while (rest >= 0x80) {
-    target[to++] = (rest & 0x7f) | 0x80;
-    rest >>>= 7;
-  }
-  target[to++] = rest;
-  return to;
-}
 
 function writeInt64(target: Uint8Array, at: number, value: bigint): number {
   const bits = BigInt.asUintN(64, value);

@@ -1,8 +1,8 @@
 // The events of a revision that is too large for one turn of the event loop. They are matched against the watchers and
 // encoded portion by portion, then delivered together: a watcher never sees a part of a revision.
 import { latin1Key } from '@quorate/base';
+import { varintSize, writeVarint } from '@quorate/proto';
 import type { StoredEvent } from './events.ts';
-import { varintSize, writeVarint } from './key-value.ts';
 import { eventRunBytes, minEventRunLength } from './limits.ts';
 import type { WatchEvent } from './types.ts';
 import type { WatcherGroup, WatcherSet, Watching } from './watcher-set.ts';

@@ -5,7 +5,7 @@
 // all records since the start of the log, so every record vouches for those before it. Messages are written as
 // Go's proto2 code does: scalars always, zero or not; empty bytes fields not at all.
 import { assert, crc32c } from '@quorate/base';
-import { ConfState, Entry, type HardState } from '@quorate/proto';
+import { ConfState, Entry, type HardState, varintSize, writeVarint } from '@quorate/proto';
 import {
   FRAME_ALIGNMENT_BYTES,
   FRAME_HEADER_BYTES,
@@ -47,8 +47,8 @@ export class RecordWriter {
       return;
     }
     const dataLength = data.length;
-    let size = 2 + 1 + varintLength(term) + 1 + varintLength(index);
-    if (dataLength > 0) size += 1 + varintLength(dataLength) + dataLength;
+    let size = 2 + 1 + varintSize(term) + 1 + varintSize(index);
+    if (dataLength > 0) size += 1 + varintSize(dataLength) + dataLength;
     const start = this.#begin(size);
     const buffer = this.buffer;
     buffer[start] = 0x08;
@@ -70,6 +70,7 @@ export class RecordWriter {
   }
 
   hardState(state: HardState): void {
+    assert(isUnsigned(state.term) && isUnsigned(state.commit), 'term and commit are unsigned safe integers');
     const start = this.#begin(3 * (1 + MAX_VARINT_BYTES));
     const buffer = this.buffer;
     buffer[start] = 0x08;
@@ -86,6 +87,7 @@ export class RecordWriter {
   }
 
   snapshot(mark: WalSnapshotMark): void {
+    assert(isUnsigned(mark.index) && isUnsigned(mark.term), 'index and term are unsigned safe integers');
     const confState = mark.confState === undefined ? undefined : ConfState.encode(mark.confState);
     const start = this.#begin(2 * (1 + MAX_VARINT_BYTES) + 6 + (confState?.length ?? 0));
     const buffer = this.buffer;
@@ -116,7 +118,7 @@ export class RecordWriter {
   /** Makes room for a record with this much data; returns where its data begin if its CRC takes five bytes. */
   #begin(dataSize: number): number {
     assert(dataSize <= MAX_RECORD_BYTES, 'record exceeds MAX_RECORD_BYTES');
-    const prefix = FRAME_HEADER_BYTES + RECORD_PREFIX_BYTES + varintLength(dataSize);
+    const prefix = FRAME_HEADER_BYTES + RECORD_PREFIX_BYTES + varintSize(dataSize);
     const needed = this.length + prefix + dataSize + FRAME_ALIGNMENT_BYTES;
     if (needed > this.buffer.length) {
       const larger = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2));
@@ -129,7 +131,7 @@ export class RecordWriter {
   /** For data whose length was only bounded in `begin`: moves them to where their true length puts them. */
   #settle(start: number, end: number): number {
     const size = end - start;
-    const target = this.length + FRAME_HEADER_BYTES + RECORD_PREFIX_BYTES + varintLength(size);
+    const target = this.length + FRAME_HEADER_BYTES + RECORD_PREFIX_BYTES + varintSize(size);
     if (target !== start) this.buffer.copyWithin(target, start, end);
     return target;
   }
@@ -168,30 +170,8 @@ export class RecordWriter {
   }
 }
 
-function varintLength(value: number): number {
-  if (value < 0x80) return 1;
-  if (value < 0x4000) return 2;
-  if (value < 0x200000) return 3;
-  if (value < 0x10000000) return 4;
-  let length = 5;
-  for (let rest = Math.floor(value / 2 ** 35); rest > 0; rest = Math.floor(rest / 128)) length++;
-  return length;
-}
-
-function writeVarint(buffer: Buffer, at: number, value: number): number {
-  assert(value >= 0 && value <= Number.MAX_SAFE_INTEGER, 'a number in a record is an unsigned safe integer');
-  let rest = value;
-  let to = at;
-  while (rest >= 0x80000000) {
-    buffer[to++] = (rest % 128) | 0x80;
-    rest = Math.floor(rest / 128);
-  }
-  while (rest >= 0x80) {
-    buffer[to++] = (rest & 0x7f) | 0x80;
-    rest >>>= 7;
-  }
-  buffer[to++] = rest;
-  return to;
+function isUnsigned(value: number): boolean {
+  return value >= 0 && value <= Number.MAX_SAFE_INTEGER;
 }
 
 function writeVarintBig(buffer: Buffer, at: number, value: bigint): number {
