@@ -283,14 +283,15 @@ test('HTTP/1.1: a head that takes too long is cut off', async () => {
   assert.match(text, /^HTTP\/1\.1 408 |^$/);
 });
 
-test('HTTP/1.1: idle connections close with a graceful shutdown', async () => {
+test('HTTP/1.1: idle connections close with a graceful shutdown', { timeout: 20_000 }, async () => {
   const closing = createServer({ http: handler });
   const { port: closingPort } = await closing.listen({ host: '127.0.0.1', port: 0 });
   const socket = connect({ host: '127.0.0.1', port: closingPort });
   const closed = new Promise((resolve) => socket.on('close', resolve));
   socket.write('GET /1 HTTP/1.1\r\nHost: h\r\n\r\n');
   await new Promise((resolve) => socket.once('data', resolve));
-  await closing.closeGracefully(5_000);
+  // The grace period outlasts the test's time-out, so the forced close cannot make it pass.
+  await closing.closeGracefully(60_000);
   await closed;
 });
 

@@ -389,7 +389,8 @@ export class Writer {
       const member = live[at % Math.max(1, live.length)];
       at++;
       if (member === undefined) {
-        await sleep(10);
+        // Unreferenced, so that a writer that a failed test never stopped does not keep the process alive.
+        await new Promise((resolve) => setTimeout(resolve, 10).unref());
         continue;
       }
       try {
