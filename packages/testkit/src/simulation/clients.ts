@@ -33,6 +33,8 @@ const REFUSALS: ReadonlySet<string> = new Set([
   errors.requestTooLarge.message,
   errors.leaderChanged.message,
   errors.leaseNotFound.message,
+  errors.userEmpty.message,
+  errors.authOldRevision.message,
   errors.compacted.message,
   errors.futureRevision.message,
 ]);
@@ -305,7 +307,7 @@ export class Clients {
     this.#deliver(asked, draw, (member) => {
       const life = asked.node.clock.life;
       const { sink } = asked;
-      member.propose(request, {
+      member.propose({ ...request, requester: member.auth.asRoot() }, {
         get cancelled() {
           return sink.cancelled;
         },
@@ -609,13 +611,17 @@ export class Clients {
     if (member === undefined) return;
     const life = node.clock.life;
     this.#world.onNode(node, () => {
-      member.propose(op('put', put(`probe/${node.name}`, `probe${number}`)), {
-        cancelled: false,
-        done: () => {
-          if (node.clock.life === life && !node.disk.crashed) done();
+      const request = op('put', put(`probe/${node.name}`, `probe${number}`));
+      member.propose(
+        { ...request, requester: member.auth.asRoot() },
+        {
+          cancelled: false,
+          done: () => {
+            if (node.clock.life === life && !node.disk.crashed) done();
+          },
+          failed: () => {},
         },
-        failed: () => {},
-      });
+      );
     });
   }
 }

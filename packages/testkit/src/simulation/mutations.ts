@@ -27,6 +27,14 @@ const STORM: GivenSettings = {
   otherSettings: 0,
 };
 
+const AUTH_STORM: GivenSettings = {
+  ...STORM,
+  tenants: 3,
+  clients: 2,
+  networkMeanMs: 30,
+  faults: { kill: 1, partition: 2, pause: 1 },
+};
+
 const LEASE_STORM: GivenSettings = {
   ...STORM,
   clients: 8,
@@ -548,5 +556,29 @@ export const MUTATIONS: readonly Mutation[] = [
     replace: '',
     seeds: 40,
     settings: HASHES,
+  },
+  {
+    name: 'permissions-not-checked-at-apply',
+    file: 'server/dist/apply/auth-apply.js',
+    find: 'throw denial;',
+    replace: 'return;',
+    seeds: 10,
+    settings: AUTH_STORM,
+  },
+  {
+    name: 'revoked-permission-stays-cached',
+    file: 'server/dist/auth/auth-store.js',
+    find: 'this.#grants.clear();',
+    replace: '',
+    seeds: 10,
+    settings: AUTH_STORM,
+  },
+  {
+    name: 'old-auth-revision-accepted',
+    file: 'server/dist/auth/rules.js',
+    find: 'who.authRevision < this.#store.revision',
+    replace: 'false',
+    seeds: 80,
+    settings: AUTH_STORM,
   },
 ];

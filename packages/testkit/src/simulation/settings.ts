@@ -107,6 +107,8 @@ export interface SimSettings {
   readonly keys: number;
   readonly watchers: number;
   readonly v2Watchers: number;
+  /** Users at a time whose permissions are granted and revoked; 0 leaves auth disabled. */
+  readonly tenants: number;
   readonly faultMeanMs: number;
   /** Mean time for which a process that ended is down. */
   readonly restartMeanMs: number;
@@ -247,12 +249,17 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
     otherSettings: more.pick([0, 0, 0.3, 1]),
     faults: { ...thinned(draw, BASIC_FAULTS, faultKinds), ...thinned(more, MORE_FAULTS, faultKinds) },
     operations: { ...thinned(draw, BASIC_OPERATIONS, 0.7), ...thinned(more, MORE_OPERATIONS, 0.7) },
+    // A run with given faults or operations consists of those alone.
+    tenants:
+      (given.faults ?? given.operations) === undefined ? new Draw(seed, 'auth').pick([0, 0, 0, 1, 2]) : 0,
     skipFaults: [],
     skipOperations: [],
   };
   return {
     ...drawn,
     ...drawPhases(seed, drawn.durationMs),
+    // Compaction cannot reclaim the space of users and roles, so they would fill a tiny quota for good.
+    ...((given.quotaBytes ?? drawn.quotaBytes) > 0 ? { tenants: 0 } : {}),
     ...given,
     faults: given.faults === undefined ? drawn.faults : named(drawn.faults, given.faults),
     operations: given.operations === undefined ? drawn.operations : named(drawn.operations, given.operations),

@@ -32,6 +32,7 @@ import { type InquirerWorld, SimInquirer } from './sim-inquirer.ts';
 import { SimNetwork } from './sim-network.ts';
 import { type NodeWorld, SimNode } from './sim-node.ts';
 import { SimTransport, type TransportWorld } from './sim-transport.ts';
+import { Tenants } from './tenants.ts';
 import { V2Watchers } from './v2-watchers.ts';
 import type { Report, Violation } from './violation.ts';
 import { Watchers } from './watchers.ts';
@@ -81,6 +82,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   readonly #completeness: LeaderCompletenessChecker;
   readonly #states: StateChecker;
   readonly #clients: Clients;
+  readonly #tenants = new Tenants(this);
   readonly #faults: Faults;
   readonly operator: Operator;
   readonly #restarts: Draw;
@@ -172,6 +174,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   run(): SimResult {
     for (const node of this.nodes) this.scheduler.after(0, () => node.start());
     this.#clients.start();
+    this.#tenants.start();
     this.#faults.start();
     this.operator.watchSpace(new Draw(this.seed, 'space'));
     this.#watchers = new Watchers(this);
@@ -370,6 +373,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.#calm = true;
     this.trace('world', 'no more trouble');
     this.#clients.stop();
+    this.#tenants.stop();
     this.#faults.stop();
     this.operator.calm();
     for (const node of this.nodes) if (node.state === 'down') this.wentDown(node);

@@ -106,7 +106,7 @@ function markOf({ member, stored, tree }: Life, inDetail: boolean): string {
   const rest = inDetail
     ? detailsOf(member)
     : `leases ${member.lease.leases().length} members ${member.membership.members().length}`;
-  return `term ${member.term()} ${v3} v2 ${member.v2.index} tree ${tree.now()} ${rest}`;
+  return `term ${member.term()} ${v3} v2 ${member.v2.index} tree ${tree.now()} auth ${member.auth.enabled}/${member.auth.revision} ${rest}`;
 }
 
 /** Checksums of the leases with their keys, and of the members. */

@@ -1,0 +1,155 @@
+// Users who are created, log in, read and write on any member, and lose their access in one of several ways, while faults go on.
+// Every tenant has its own user, role and key, and no grant is retried, so nothing can restore a revoked permission.
+import { EtcdError, emptyBytes, errors } from '@quorate/base';
+import { AuthenticateResponse, PermissionType } from '@quorate/proto';
+import type { ApplyResult, Member, RaftOp } from '@quorate/server';
+import { RevocationChecker } from './checkers/revocation.ts';
+import { Draw } from './draw.ts';
+import { afterActivity } from './phases.ts';
+import { bytes, op, put, putAll } from './requests.ts';
+import type { World } from './world.ts';
+
+const PATIENCE_MS = 3000;
+const REQUESTS_PER_TENANT = 30;
+const REQUEST_MEAN_MS = 40;
+/** bcrypt needs real threads, so logins start at the log entry and no password is ever compared. */
+const PASSWORD = { password: '', hashedPassword: btoa('unused') };
+
+/** Undefined if the member was down or did not respond in time. */
+type Outcome = ApplyResult | EtcdError | 'read' | undefined;
+
+export class Tenants {
+  readonly #world: World;
+  #nextTenant = 0;
+  #stopped = false;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  start(): void {
+    const { seed, settings } = this.#world;
+    for (let lane = 0; lane < settings.tenants; lane++) void this.#run(new Draw(seed, 'tenants', lane));
+  }
+
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  async #run(draw: Draw): Promise<void> {
+    let isEnabled = false;
+    while (!this.#stopped) {
+      await this.#pause(draw.exponential(500));
+      if (isEnabled) await this.#serveTenant(`tenant${this.#nextTenant++}`, draw);
+      else {
+        await this.#administer(op('authUserAdd', { name: 'root', options: undefined, ...PASSWORD }), draw);
+        await this.#administer(op('authUserGrantRole', { user: 'root', role: 'root' }), draw);
+        isEnabled = (await this.#administer(op('authEnable', {}), draw)) !== undefined;
+      }
+    }
+  }
+
+  async #serveTenant(name: string, draw: Draw): Promise<void> {
+    const range = { key: bytes(name), rangeEnd: emptyBytes };
+    let last: ApplyResult | undefined;
+    for (const step of [
+      op('authUserAdd', { name, options: undefined, ...PASSWORD }),
+      op('authRoleAdd', { name }),
+      op('authRoleGrantPermission', { name, perm: { permType: PermissionType.READWRITE, ...range } }),
+      op('authUserGrantRole', { user: name, role: name }),
+      op('authenticate', { name, password: '', simpleToken: 'simulatedxtokens' }),
+    ]) {
+      last = await this.#administer(step, draw);
+      if (last === undefined) return;
+    }
+    if (last?.kind !== 'auth') return;
+    const { token } = AuthenticateResponse.decode(last.response);
+    const revocation = draw.pick([
+      op('authRoleRevokePermission', { role: name, ...range }),
+      op('authUserRevokeRole', { name, role: name }),
+      op('authRoleDelete', { role: name }),
+      op('authUserDelete', { name }),
+      op('authUserChangePassword', { name, ...PASSWORD }),
+    ]);
+    const checker = new RevocationChecker(`${name} (${revocation.kind})`, this.#world.report);
+    for (let number = 0; number < REQUESTS_PER_TENANT && !this.#stopped; number++) {
+      if (number === REQUESTS_PER_TENANT / 2) {
+        void this.#administer(revocation, draw).then((result) => {
+          if (result !== undefined) checker.revoked(result.revision);
+        });
+      }
+      void this.#request(name, `${name}.${number}`, token, checker, draw);
+      await this.#pause(draw.exponential(REQUEST_MEAN_MS));
+    }
+  }
+
+  async #request(
+    key: string,
+    value: string,
+    token: string,
+    checker: RevocationChecker,
+    draw: Draw,
+  ): Promise<void> {
+    const write = draw.pick([undefined, op('put', put(key, value)), op('txn', putAll([[key, value]]))]);
+    const sentAfterRevocation = checker.isRevoked;
+    const outcome = await this.#send(draw, async (member, respond) => {
+      const { auth } = member;
+      const who = await auth.identify(token, undefined);
+      const sink = { cancelled: false, failed: respond };
+      if (who instanceof EtcdError) respond(who);
+      // Writes skip the check before the proposal, so that the one at apply has to hold alone.
+      else if (write !== undefined)
+        member.propose({ ...write, requester: auth.current(who) }, { ...sink, done: respond });
+      else
+        member.readBarrier({
+          ...sink,
+          ready: () => respond(auth.checkRead(who, bytes(key), emptyBytes) ?? 'read'),
+        });
+    });
+    if (outcome === undefined) return;
+    if (outcome instanceof EtcdError) {
+      if (outcome === errors.permissionDenied) this.#world.count('tenant request denied');
+      return;
+    }
+    this.#world.count('tenant request permitted');
+    checker.succeeded({ sentAfterRevocation, writeRevision: outcome === 'read' ? 0 : outcome.revision });
+  }
+
+  /** Undefined unless the change was acknowledged. */
+  async #administer(change: RaftOp, draw: Draw): Promise<ApplyResult | undefined> {
+    const outcome = await this.#send(draw, (member, respond) =>
+      member.propose(
+        { ...change, requester: member.auth.asRoot() },
+        { cancelled: false, done: respond, failed: respond },
+      ),
+    );
+    const result = outcome instanceof EtcdError || outcome === 'read' ? undefined : outcome;
+    this.#world.trace('admin', `${change.kind}: ${result === undefined ? 'not acknowledged' : 'ok'}`);
+    return result;
+  }
+
+  #send(
+    draw: Draw,
+    arrive: (member: Member, respond: (outcome: Outcome) => void) => unknown,
+  ): Promise<Outcome> {
+    const node = draw.pick(this.#world.nodes);
+    if (this.#stopped || !node.isUp) return Promise.resolve(undefined);
+    return new Promise((resolve) => {
+      const { life } = node.clock;
+      this.#world.after(PATIENCE_MS, () => resolve(undefined));
+      this.#world.onNode(node, () => {
+        if (node.member === undefined) return;
+        arrive(node.member, (outcome) => {
+          if (node.clock.life === life && !node.disk.crashed) resolve(outcome);
+        });
+      });
+    });
+  }
+
+  #pause(busyMs: number): Promise<void> {
+    const { scheduler, settings } = this.#world;
+    return new Promise((resolve) =>
+      scheduler.at(afterActivity(settings, scheduler.nowMs, busyMs), undefined, resolve),
+    );
+  }
+}
