@@ -5,6 +5,7 @@ import { createV2Handler } from '../api/v2/index.ts';
 import type { AnswerMemory } from '../api/v3/answer-memory.ts';
 import type { ServerConfig } from '../config/index.ts';
 import type { RequestObserver } from '../dispatch/completion.ts';
+import { COMMON_NAME_IGNORED, reliesOnCommonName } from '../gateway/common-name.ts';
 import { createGateway } from '../gateway/gateway.ts';
 import type { Logger } from '../log/logger.ts';
 import type { Member } from '../member/member.ts';
@@ -45,6 +46,15 @@ export function clientPages(
     if (guard(request, response)) return;
     if (!unguarded && v2?.(request, response) === true) return;
     if (ops(request, response) || serveDebugVars(member, request, response)) return;
+    if (
+      config.clientTls.clientCertAuth &&
+      member.auth.enabled &&
+      gateway !== undefined &&
+      reliesOnCommonName(request)
+    ) {
+      respond(response, 400, 'text/plain; charset=utf-8', COMMON_NAME_IGNORED);
+      return;
+    }
     if (gateway?.(request, response) === true) return;
     response.setHeader('X-Content-Type-Options', 'nosniff');
     respond(response, 404, 'text/plain; charset=utf-8', '404 page not found\n');
