@@ -171,6 +171,7 @@ test('revoking a permission cancels the watches that needed it, and only those',
   assert.deepEqual([cancel.watchId, cancel.canceled, event.watchId, event.events.length], [1, true, 2, 1]);
   assert.match(cancel.cancelReason, DENIED);
   await assert.rejects(bob.has('bob/after'), INVALID_TOKEN);
+  await assert.rejects(anonymous.login('bob'), /invalid user ID or password/);
 });
 
 test('locks and elections need access to their prefix', async () => {

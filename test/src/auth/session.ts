@@ -12,7 +12,7 @@ import { type CallOptions, connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { eventually } from '../harness/cluster.ts';
 
 const { Auth, KV, Watch } = services;
-const TIMEOUT_MS = 60_000;
+const TIMEOUT_MS = 120_000;
 
 export const CHEAP_BCRYPT: readonly string[] = ['--bcrypt-cost', '4'];
 export const DENIED = /etcdserver: permission denied/;

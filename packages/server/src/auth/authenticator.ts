@@ -1,6 +1,7 @@
 // Turns passwords into tokens, and tokens or certificates into identities.
+import { createHash, randomUUID } from 'node:crypto';
 import { assert, EtcdError, errors, GrpcCode, type Random, utf8Text } from '@quorate/base';
-import { AuthenticateResponse, InternalAuthenticateRequest } from '@quorate/proto';
+import { AuthenticateResponse, InternalAuthenticateRequest, type User } from '@quorate/proto';
 import type { ApplyResult, MemberApi, Requester } from '../contracts/member-api.ts';
 import type { AuthStore } from './auth-store.ts';
 import { JwtTokens } from './jwt-tokens.ts';
@@ -49,6 +50,9 @@ const BEARER = 'Bearer ';
 export class Authenticator {
   readonly #options: AuthenticatorOptions;
   readonly #store: AuthStore;
+  /** A salted digest of each user's verified password, so that repeated logins skip bcrypt. A changed user is a new key. */
+  readonly #verified = new WeakMap<User, string>();
+  readonly #salt = randomUUID();
 
   constructor(options: AuthenticatorOptions) {
     this.#options = options;
@@ -94,8 +98,13 @@ export class Authenticator {
     const user = store.findUser(username);
     if (user?.options?.noPassword === true) throw noPasswordUser;
     const authRevision = store.revision;
-    const hash = user === undefined ? '' : utf8Text(user.password);
-    if (!(await this.#options.passwords.verify(password, hash, request))) throw errors.authFailed;
+    const digest = createHash('sha256').update(this.#salt).update(password).digest('base64');
+    if (user === undefined || this.#verified.get(user) !== digest) {
+      const hash = user === undefined ? '' : utf8Text(user.password);
+      const matches = await this.#options.passwords.verify(password, hash, request);
+      if (!matches || user === undefined) throw errors.authFailed;
+      this.#verified.set(user, digest);
+    }
     return { username, authRevision, proof: 'password' };
   }
 
