@@ -1,7 +1,7 @@
 // Closed-loop load: a fixed number of requests in flight on each of a few connections, for a fixed time.
 import { connect, type Socket } from 'node:net';
 import { systemClock } from '@quorate/base';
-import { connectGrpc, type GrpcChannel } from '@quorate/wire';
+import { type CallOptions, connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { percentile } from './statistics.ts';
 
 /** What a run saw. Latencies in ms. */
@@ -20,6 +20,8 @@ export interface LoadResult {
 export interface LoadShape {
   readonly connections: number;
   readonly inFlight: number;
+  /** For gRPC calls. */
+  readonly callOptions?: CallOptions;
   readonly seconds: number;
 }
 
@@ -98,10 +100,15 @@ export async function grpcLoad(
           new Promise<void>((resolve) => {
             const next = (): void => {
               const started = performance.now();
-              channel.call(path, request(), (error) => {
-                if (recorder.take(started, error?.message)) next();
-                else resolve();
-              });
+              channel.call(
+                path,
+                request(),
+                (error) => {
+                  if (recorder.take(started, error?.message)) next();
+                  else resolve();
+                },
+                shape.callOptions,
+              );
             };
             next();
           }),

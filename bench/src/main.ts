@@ -8,6 +8,7 @@ import { API_LEVEL } from '@quorate/base';
 import { type Contender, findGoEtcd, startCluster, startServer, versionOf } from './servers.ts';
 import { brief, median } from './statistics.ts';
 import type { ClusterWorkload, Figure, Workload } from './workload.ts';
+import { authV2, authV3 } from './workloads/auth.ts';
 import { catchUp } from './workloads/catch-up.ts';
 import { clusterGet, clusterIdle, clusterPut, clusterPutOneClient, failover } from './workloads/cluster.ts';
 import { get, put, putOneClient, range, txn } from './workloads/key-value.ts';
@@ -25,6 +26,8 @@ const workloads: readonly Workload[] = [
   txn,
   v2Get,
   v2Put,
+  authV3,
+  authV2,
   watch,
   restart,
   stalls,
