@@ -1,5 +1,5 @@
 // The `etcd` command: chooses between a member, the proxies and the discovery service.
-import { API_LEVEL, FatalError } from '@quorate/base';
+import { API_LEVEL, FatalError, QUORATE_VERSION } from '@quorate/base';
 import {
   commandSupport,
   createLogger,
@@ -19,6 +19,7 @@ function versionText(): string {
     'Git SHA: Not provided',
     `Go Version: none (Quorate, Node.js ${process.versions.node})`,
     `Go OS/Arch: ${process.platform}/${process.arch === 'x64' ? 'amd64' : process.arch}`,
+    `Quorate Version: ${QUORATE_VERSION}`,
     '',
   ].join('\n');
 }
