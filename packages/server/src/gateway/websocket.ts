@@ -1,8 +1,10 @@
 // Websockets on the JSON gateway, as etcd has them: the upgrade of a gateway path is a POST of it. Frames from the client are
 // its body, the lines of the answer are frames to the client.
+
+import { createRequire } from 'node:module';
 import { Readable, Writable } from 'node:stream';
 import type { HttpHandler, HttpRequest, HttpResponse, UpgradeHandler } from '@quorate/wire';
-import { type WebSocket, WebSocketServer } from 'ws';
+import type { WebSocket, WebSocketServer } from 'ws';
 import { JSON_BYTES_PER_MESSAGE_BYTE, WEBSOCKET_CLOSE_TIMEOUT_MS } from './limits.ts';
 import { isGatewayPath, methodAt } from './methods.ts';
 
@@ -18,10 +20,12 @@ export function createWebSockets(http: HttpHandler, maxRequestBytes: number): Up
     closeTimeout: WEBSOCKET_CLOSE_TIMEOUT_MS, // which its types do not know
     handleProtocols: (protocols: Set<string>) => protocols.has('Bearer') && 'Bearer',
   } as const;
-  const server = new WebSocketServer(options);
+  let server: WebSocketServer | undefined;
   return (request, socket, head) => {
     const path = (request.url ?? '').split('?', 1)[0] as string;
     if (request.headers.upgrade?.toLowerCase() !== 'websocket' || !isGatewayPath(path)) return false;
+    // Loaded on first use, since few members ever see a WebSocket.
+    server ??= new (createRequire(import.meta.url)('ws') as typeof import('ws')).WebSocketServer(options);
     server.handleUpgrade(request, socket, head, (client) => {
       const answer = new Answer(client);
       const body = bodyFrom(client, methodAt(path)?.clientStreaming === true);
