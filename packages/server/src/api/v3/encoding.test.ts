@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KeyValue, RangeResponse, ResponseHeader, WatchResponse } from '@quorate/proto';
+import {
+  KeyValue,
+  RangeResponse,
+  ResponseHeader,
+  varintSize,
+  WatchResponse,
+  writeVarint,
+} from '@quorate/proto';
 import { EventType, type WatchEvent } from '@quorate/storage';
 import fc from 'fast-check';
 import { EventsPartCache, layOutEvents } from './events-part.ts';
-import { varintSize, writeVarint } from './protobuf-bytes.ts';
 import { rangeResponse } from './range-response.ts';
 import { ResponseHeaders } from './response-header.ts';
 import { controlBody, noWatchId, watchIdField } from './watch-response.ts';

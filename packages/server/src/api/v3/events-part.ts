@@ -1,7 +1,8 @@
 // `repeated Event events = 11` of a WatchResponse, laid out once for all watchers that get the same events.
+import { varintSize, writeVarint } from '@quorate/proto';
 import type { WatchEvent } from '@quorate/storage';
 import { answerTooLarge } from '../../apply/range.ts';
-import { bytesTag, varintSize, writeVarint } from './protobuf-bytes.ts';
+import { bytesTag } from './protobuf-bytes.ts';
 
 const eventsTag = bytesTag(11);
 

@@ -2,6 +2,7 @@
 // bytes it came in; the answer is put together from parts.
 
 import type { TxnRequest } from '@quorate/proto';
+import { varintSize, writeVarint } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../apply/range.ts';
 import type {
@@ -17,7 +18,7 @@ import { isReadOnlyTxn, readsRevision } from '../../dispatch/validation/request-
 import { answersFull } from './answer-memory.ts';
 import { proposeWrite } from './authorized-write.ts';
 import type { V3Context } from './context.ts';
-import { bytesTag, fieldPrefix, varintSize, varintTag, writeVarint } from './protobuf-bytes.ts';
+import { bytesTag, fieldPrefix, varintTag } from './protobuf-bytes.ts';
 import { CallSink } from './result-sinks.ts';
 
 const prevKvField = bytesTag(2);

@@ -1,6 +1,7 @@
 // The `kvs` fields of a large RangeResponse, one after the other in chunks of pooled memory.
+import { varintSize, writeVarint } from '@quorate/proto';
 import type { ChunkPool } from './chunk-pool.ts';
-import { bytesTag, varintSize, writeVarint } from './protobuf-bytes.ts';
+import { bytesTag } from './protobuf-bytes.ts';
 
 const kvsTag = bytesTag(2);
 

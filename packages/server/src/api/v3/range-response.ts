@@ -1,6 +1,7 @@
 // RangeResponse put together from stored bytes: {header=1, kvs=2 …, more=3, count=4}.
+import { varintSize, writeVarint } from '@quorate/proto';
 import type { MessageBytes } from '@quorate/wire';
-import { bytesTag, varintSize, varintTag, writeVarint } from './protobuf-bytes.ts';
+import { bytesTag, varintTag } from './protobuf-bytes.ts';
 
 const kvsTag = bytesTag(2);
 const moreTag = varintTag(3);

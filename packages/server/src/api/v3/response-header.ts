@@ -1,6 +1,7 @@
 // The ResponseHeader in front of every answer: {cluster_id, member_id, revision, raft_term}. The ids never change
 // and are encoded once; revision and term are appended.
-import { bytesTag, varintSize, varintTag, writeVarint, writeVarint64 } from './protobuf-bytes.ts';
+import { varintSize, writeBigint, writeVarint } from '@quorate/proto';
+import { bytesTag, varintTag } from './protobuf-bytes.ts';
 
 /** What a header tells about the member. */
 export interface HeaderSource {
@@ -28,11 +29,11 @@ export class ResponseHeaders {
     let at = 0;
     if (source.clusterId !== 0n) {
       scratch[at++] = varintTag(1);
-      at = writeVarint64(scratch, at, source.clusterId);
+      at = writeBigint(scratch, at, source.clusterId);
     }
     if (source.memberId !== 0n) {
       scratch[at++] = varintTag(2);
-      at = writeVarint64(scratch, at, source.memberId);
+      at = writeBigint(scratch, at, source.memberId);
     }
     this.#ids = scratch.slice(0, at);
     this.#cached = this.#ids;
