@@ -16,7 +16,7 @@ const mayImport = {
   v2store: ['base'],
   server: [...below, 'console'],
   client: ['base', 'tls', 'proto', 'wire'],
-  ctl: ['client', 'console', 'tls', 'proto', 'storage', 'base', 'wire'],
+  ctl: ['v2store', 'client', 'console', 'tls', 'proto', 'storage', 'base', 'wire'],
   proxy: ['base', 'proto', 'tls', 'wire', 'client'],
   etcd: ['base', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
   console: [],

@@ -24,6 +24,8 @@ export interface CallSettings {
   readonly requireLeader?: boolean | undefined;
   /** The call changes nothing, so it may be sent again after UNAVAILABLE. */
   readonly repeatable?: boolean | undefined;
+  /** Additional gRPC metadata, with lower-case names. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Refusals that a stream would meet again, at every member. */
@@ -232,7 +234,7 @@ export class Caller {
           deadlineMs,
           settings.signal,
         );
-        const metadata: Record<string, string> = {};
+        const metadata: Record<string, string> = { ...settings.metadata };
         if (settings.requireLeader === true) metadata['hasleader'] = 'true';
         if (token !== undefined) metadata['token'] = token;
         return { channel, metadata };

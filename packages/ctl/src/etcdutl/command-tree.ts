@@ -20,7 +20,8 @@ const snapshotCommands: readonly Command[] = [
     name: 'status',
     synopsis: '<filename>',
     summary: 'Checks a snapshot file and sums it up',
-    description: 'Prints hash, revision, total keys, total size and storage version.',
+    description:
+      'Prints hash, revision, total keys, total size, storage version, and the numbers of v2 keys and users if there are any.',
     load: async () => (await import('./snapshot-status.ts')).snapshotStatus,
   },
   {
@@ -60,6 +61,20 @@ export const etcdutl: Command = {
       summary: 'Makes the store of a member that is not running as small as its contents',
       flags: dataDirFlags,
       load: async () => (await import('./defrag.ts')).defrag,
+    },
+    {
+      name: 'verify',
+      synopsis: '--data-dir <directory>',
+      summary: 'Verifies the store, WAL and snapshots of a stopped member',
+      flags: dataDirFlags,
+      load: async () => (await import('./verify.ts')).verify,
+    },
+    {
+      name: 'convert',
+      synopsis: '--data-dir <directory> [--store-format <number>]',
+      summary: 'Rewrites the store of a stopped member in another format',
+      flags: [...dataDirFlags, flag('store-format', 'int', '1 for Quorate 0.1; 2 has checksums', '2')],
+      load: async () => (await import('./convert.ts')).convert,
     },
     {
       name: 'export',

@@ -2,7 +2,15 @@
 import { renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { nodeDisk } from '@quorate/base';
-import { confStateKey, type ExtraMeta, planStoreFile, StoreView, WalError } from '@quorate/storage';
+import {
+  checkStoreFile,
+  confStateKey,
+  type ExtraMeta,
+  planStoreFile,
+  StoreView,
+  storeFilePath,
+  WalError,
+} from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
@@ -16,6 +24,7 @@ export async function exportStore(invocation: Invocation): Promise<void> {
   if (path === undefined || invocation.args.length > 1) throw badArgs('export requires exactly one argument');
   const { storeDirectory, walDirectory, release } = holdMember(invocation);
   try {
+    checkStoreFile(storeFilePath(storeDirectory));
     const view = new StoreView(storeDirectory);
     try {
       const { index } = view.pin();
@@ -27,6 +36,7 @@ export async function exportStore(invocation: Invocation): Promise<void> {
   } finally {
     release();
   }
+  logInfo('an export holds the v3 data only; "etcdctl snapshot save" also saves the v2 keys');
   stdout.write(`Snapshot saved at ${path}\n`);
 }
 

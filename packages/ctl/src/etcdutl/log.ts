@@ -4,6 +4,14 @@ import { stderr } from '../cli/output.ts';
 export type LogFields = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 export function logInfo(message: string, fields: LogFields = {}): void {
-  const line = { level: 'info', ts: new Date().toISOString(), caller: 'etcdutl', msg: message, ...fields };
+  log('info', message, fields);
+}
+
+export function logWarning(message: string, fields: LogFields = {}): void {
+  log('warn', message, fields);
+}
+
+function log(level: 'info' | 'warn', message: string, fields: LogFields): void {
+  const line = { level, ts: new Date().toISOString(), caller: 'etcdutl', msg: message, ...fields };
   stderr.write(`${JSON.stringify(line)}\n`);
 }

@@ -38,7 +38,7 @@ test('members are ordered by id, a member may have several URLs', () => {
   ]);
   assert.deepEqual(local.peerURLs, ['http://x:2', 'http://y:2']);
   assert.ok((members[0]?.id ?? 0n) < (members[1]?.id ?? 0n));
-  const tree = JSON.parse(encodeV2Store(members)) as {
+  const tree = JSON.parse(Buffer.from(encodeV2Store(members)).toString()) as {
     CurrentIndex: number;
     Root: { Children: Record<string, { Children: Record<string, { Children: Record<string, unknown> }> }> };
   };

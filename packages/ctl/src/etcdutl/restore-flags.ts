@@ -26,6 +26,11 @@ export const restoreFlags: readonly FlagDefinition[] = [
     'bool',
     'take a file whose hash is wrong or missing (one copied from a data directory)',
   ),
+  flag(
+    'skip-damaged-revisions',
+    'bool',
+    'leave out the revisions of a store file that fail their checksum; their keys revert or vanish',
+  ),
   flag('initial-memory-map-size', 'int', 'accepted for compatibility; memory is mapped as needed'),
   flag('bump-revision', 'int', 'raise the latest revision by so many after the restore'),
   flag('mark-compacted', 'bool', 'take the latest revision as compacted; goes together with --bump-revision'),

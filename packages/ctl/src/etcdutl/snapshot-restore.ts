@@ -1,14 +1,11 @@
 /** snapshot restore: the data directory of a member of a new cluster, which begins with what a snapshot holds. */
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { hex64, nodeDisk, systemClock } from '@quorate/base';
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { hex64, makeDirectoryDurable, nodeDisk, systemClock } from '@quorate/base';
 import { ConfChange, ConfChangeType, ConfState, type Entry, EntryType, WalMetadata } from '@quorate/proto';
 import {
-  BboltError,
-  type EtcdSnapshot,
   encodeRevisionKey,
   type LoadedFile,
-  readEtcdSnapshot,
   Snapshotter,
   type StoreBuilder,
   scheduledCompactKey,
@@ -17,14 +14,13 @@ import {
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
-import { loadStore } from './load.ts';
-import { logInfo } from './log.ts';
+import { logInfo, logWarning } from './log.ts';
 import { encodeMember, type FoundingCluster, foundCluster, memberKey } from './members.ts';
+import { openRestoreSource, type RestoreSource } from './restore-source.ts';
 import { encodeV2Store } from './v2-tree.ts';
 
 /** Term of the entries that found the cluster. */
 const FIRST_TERM = 1;
-const DIRECTORY_MODE = 0o700;
 /** What belongs to the members of the old cluster. Nobody would lower their alarms. */
 const foreignBuckets = ['members', 'members_removed', 'alarm'] as const;
 
@@ -40,31 +36,55 @@ export async function snapshotRestore({ args, flags }: Invocation): Promise<void
     flags.string('initial-advertise-peer-urls').split(','),
   );
   const dataDir = flags.string('data-dir') || `${name}.etcd`;
-  if (existsSync(dataDir) && readdirSync(dataDir).length > 0) {
+  const givenWalDir = flags.string('wal-dir');
+  if (contentsOf(dataDir).some((entry) => givenWalDir === '' || entry !== resolve(givenWalDir))) {
     throw new ExitError(ExitCode.Error, `data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
   }
-  const givenWalDir = flags.string('wal-dir');
-  if (givenWalDir !== '' && existsSync(givenWalDir)) {
-    throw new ExitError(ExitCode.Error, `wal-dir ${JSON.stringify(givenWalDir)} exists`);
+  if (givenWalDir !== '' && contentsOf(givenWalDir).length > 0) {
+    throw new ExitError(ExitCode.Error, `wal-dir ${JSON.stringify(givenWalDir)} exists and is not empty`);
   }
   const walDir = givenWalDir || join(dataDir, 'member', 'wal');
   const snapDir = join(dataDir, 'member', 'snap');
   const fields = { path, 'wal-dir': walDir, 'data-dir': dataDir, 'snap-dir': snapDir };
   logInfo('restoring snapshot', fields);
-  const snapshot = openSnapshot(path, flags.bool('skip-hash-check'));
+  const source = openRestoreSource(path, flags);
   try {
-    mkdirSync(snapDir, { recursive: true, mode: DIRECTORY_MODE });
-    await makeStore(snapshot, join(snapDir, 'db.lmdb'), cluster, bump);
-    makeLog(walDir, snapDir, cluster);
-  } catch (error) {
-    // Half a data directory would be taken for a whole one.
-    rmSync(join(dataDir, 'member'), { recursive: true, force: true });
-    if (givenWalDir !== '') rmSync(givenWalDir, { recursive: true, force: true });
-    throw error;
+    const v2 = encodeV2Store(cluster.members, source.v2());
+    await fillDirectories(dataDir, walDir, async () => {
+      await makeStore(source, join(snapDir, 'db.lmdb'), cluster, bump);
+      makeLog(walDir, snapDir, cluster, v2);
+    });
   } finally {
-    snapshot.close();
+    source.close();
+  }
+  if (bump === 0) {
+    logWarning(
+      'revisions go back to that of the snapshot, so watchers that are still running will miss events without an error; restart them, or restore with --bump-revision and --mark-compacted',
+    );
   }
   logInfo('restored snapshot', fields);
+}
+
+/** The paths in a directory. A freshly formatted disk counts as empty. */
+function contentsOf(directory: string): string[] {
+  const names = existsSync(directory) ? readdirSync(directory) : [];
+  return names.filter((name) => name !== 'lost+found').map((name) => resolve(directory, name));
+}
+
+/** Runs `fill` under the data directory's lock. A failure removes what it made: half a member would pass for a whole one. */
+async function fillDirectories(dataDir: string, walDir: string, fill: () => Promise<void>): Promise<void> {
+  const snapDir = join(dataDir, 'member', 'snap');
+  makeDirectoryDurable(nodeDisk, snapDir);
+  const lock = nodeDisk.lockDirectory(snapDir);
+  try {
+    await fill();
+  } catch (error) {
+    rmSync(join(dataDir, 'member'), { recursive: true, force: true });
+    for (const file of contentsOf(walDir)) if (/\.(wal|tmp)$/.test(file)) rmSync(file);
+    throw error;
+  } finally {
+    lock.release();
+  }
 }
 
 function bumpOf(flags: Flags): number {
@@ -77,41 +97,21 @@ function bumpOf(flags: Flags): number {
   return bump;
 }
 
-function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
-  try {
-    return readEtcdSnapshot(nodeDisk, path, skipHash ? { skipHash } : { requireHash: true });
-  } catch (error) {
-    if (!(error instanceof BboltError) || error.code !== 'HASH_MISMATCH') throw error;
-    const hasHash = (nodeDisk.stat(path)?.size ?? 0) % 512 !== 0;
-    throw new ExitError(
-      ExitCode.Error,
-      hasHash
-        ? `expected sha256 of the contents at the end of the file: ${error.message}`
-        : 'snapshot missing hash but --skip-hash-check=false',
-    );
-  }
-}
-
 /** The store, under its name only when it is complete. */
 async function makeStore(
-  snapshot: EtcdSnapshot,
+  source: RestoreSource,
   directory: string,
   cluster: FoundingCluster,
   bump: number,
 ): Promise<void> {
   const building = `${directory}.building`;
   const position = { index: cluster.members.length, term: FIRST_TERM };
-  const loaded = await loadStore(
-    snapshot,
-    building,
-    { restart: { position, without: foreignBuckets } },
-    (builder, found) => {
-      for (const member of cluster.members) {
-        builder.put('members', memberKey(member), Buffer.from(encodeMember(member)));
-      }
-      if (bump > 0) bumpRevision(builder, found, bump);
-    },
-  );
+  const loaded = await source.load(building, { position, without: foreignBuckets }, (builder, found) => {
+    for (const member of cluster.members) {
+      builder.put('members', memberKey(member), Buffer.from(encodeMember(member)));
+    }
+    if (bump > 0) bumpRevision(builder, found, bump);
+  });
   renameSync(building, directory);
   nodeDisk.syncDirectory(dirname(directory));
   logInfo('restored the key-value store', { records: loaded.records, revision: loaded.revision + bump });
@@ -136,7 +136,7 @@ function bumpRevision(builder: StoreBuilder, loaded: LoadedFile, bump: number): 
 }
 
 /** The log: one addition per member, all committed, and the snapshot that stands for them. */
-function makeLog(walDir: string, snapDir: string, cluster: FoundingCluster): void {
+function makeLog(walDir: string, snapDir: string, cluster: FoundingCluster, v2: Uint8Array): void {
   const { members, local } = cluster;
   const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: local.id, clusterID: cluster.id }));
   const entries = members.map((member, at): Entry => {
@@ -161,7 +161,7 @@ function makeLog(walDir: string, snapDir: string, cluster: FoundingCluster): voi
     term: FIRST_TERM,
     confState: ConfState.create({ voters: members.map(({ id }) => id) }),
   };
-  new Snapshotter(nodeDisk, snapDir).save({ data: Buffer.from(encodeV2Store(members)), metadata: mark });
+  new Snapshotter(nodeDisk, snapDir).save({ data: v2, metadata: mark });
   const wal = Wal.create(nodeDisk, walDir, metadata, { clock: systemClock });
   try {
     wal.save({ term: FIRST_TERM, vote: members[0]?.id ?? 0n, commit: members.length }, entries);

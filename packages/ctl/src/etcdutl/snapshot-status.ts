@@ -1,13 +1,19 @@
 /** snapshot status: checks a snapshot file and sums it up. */
+
 import { existsSync } from 'node:fs';
 import { nodeDisk } from '@quorate/base';
-import { type EtcdSnapshotStatus, etcdSnapshotStatus, readEtcdSnapshot } from '@quorate/storage';
+import {
+  type EtcdSnapshotStatus,
+  etcdSnapshotStatus,
+  isStoreFile,
+  readEtcdSnapshot,
+  storageVersionKey,
+} from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import { humanBytes } from '../go/bytes-size.ts';
 import { type Column, checkFormat, printRecord } from './print.ts';
-
-const storageVersionKey = Buffer.from('storageVersion');
+import { reportV2 } from './v2-contents.ts';
 
 export function snapshotStatus({ args, flags }: Invocation): void {
   const [path] = args;
@@ -17,6 +23,7 @@ export function snapshotStatus({ args, flags }: Invocation): void {
   printRecord(flags, [
     ...statusColumns(status),
     { title: 'storage version', field: 'Version', jsonName: 'version', value: version },
+    ...reportV2(path, flags),
   ]);
 }
 
@@ -24,6 +31,11 @@ export function snapshotStatus({ args, flags }: Invocation): void {
 export function readSnapshotStatus(path: string): { status: EtcdSnapshotStatus; version: string } {
   // In etcdctl's words, which scripts may look for.
   if (!existsSync(path)) throw new Error(`stat ${path}: no such file or directory`);
+  if (isStoreFile(path)) {
+    throw new Error(
+      `${path} is a store file, not a snapshot; "etcdutl snapshot restore --skip-hash-check" verifies and restores it`,
+    );
+  }
   const snapshot = readEtcdSnapshot(nodeDisk, path);
   try {
     const steps = etcdSnapshotStatus(snapshot);

@@ -17,6 +17,7 @@ import {
   WalMetadata,
 } from '@quorate/proto';
 import {
+  checkStoreFile,
   consistentIndexKey,
   encodePositionNumber,
   readEtcdSnapshot,
@@ -24,6 +25,7 @@ import {
   StoreBuilder,
   type StorePosition,
   StoreView,
+  storeFilePath,
   termKey,
   Wal,
 } from '@quorate/storage';
@@ -175,6 +177,7 @@ async function copyStore(
       file.close();
     }
   }
+  checkStoreFile(storeFilePath(own));
   const view = new StoreView(own);
   const builder = new StoreBuilder(directory);
   try {

@@ -1,10 +1,13 @@
 // The metrics page: etcd's metric names over live numbers, read when somebody asks. See metrics.test-data for which
 // metrics there are, and DESIGN.md for those that have no meaning here.
+
 import type { GrpcRouter } from '@quorate/wire';
 import { KeyCounters } from '../api/v2/key-counters.ts';
 import type { V3Observer } from '../api/v3/options.ts';
+import type { BackupCounters } from '../backup/scheduler.ts';
 import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
 import type { AuditCounters } from '../dispatch/audit-log.ts';
+import { addBackupMetrics } from './metrics/backup-metrics.ts';
 import { CONTENT_TYPE, Exposition, type Sample } from './metrics/exposition.ts';
 import { addGrpcMetrics } from './metrics/grpc-metrics.ts';
 import { HealthCounters } from './metrics/health-counters.ts';
@@ -26,6 +29,8 @@ export interface Metrics {
   readonly v2Keys: KeyCounters;
   /** Shows what is read off a running member, until it stops: its store is closed then, while the next one starts. */
   bindMember(member: MemberApi, features: readonly Feature[]): void;
+  /** Shows the counters of scheduled backups, and returns them. */
+  bindBackups(): BackupCounters;
   bindNetwork(network: NetworkView): void;
   /** Shows the calls of all methods registered by now. `extensive`: with their durations. */
   bindGrpc(router: GrpcRouter, extensive: boolean): void;
@@ -88,6 +93,7 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
   page.counters('etcd_server_learner_promote_failures', 'Learners not promoted, by reason.', () =>
     promotionFailures.samples(),
   );
+  let backups: BackupCounters | undefined;
   let promotions = 0;
   page.counter(
     'etcd_server_learner_promote_successes',
@@ -126,6 +132,10 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
       addMemberMetrics(memberPart, member, memberTimes, features);
       addStoreMetrics(memberPart, member, storeTimes, watches);
       member.onStopping(() => memberPart.clear());
+    },
+    bindBackups: () => {
+      backups ??= addBackupMetrics(page);
+      return backups;
     },
     bindNetwork: (network) => addNetworkMetrics(page, network),
     bindGrpc: (router, extensive) => addGrpcMetrics(page, router, extensive),

@@ -1,7 +1,10 @@
 // What Maintenance.Snapshot streams.
+
 import { API_LEVEL, EtcdError, GrpcCode } from '@quorate/base';
+import type { ExtraBucket } from '@quorate/storage';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { confStateMeta } from './conf-state.ts';
+import { pinWithV2, type V2Capture } from './pin-with-v2.ts';
 import { type StoreFile, storeSource } from './store-source.ts';
 
 /** The store as a bbolt file, and the version of its schema (`3.7.0`) for the response. */
@@ -13,14 +16,19 @@ export interface MaintenanceSnapshot extends StoreFile {
 export type SnapshotMember = Pick<MemberApi, 'backend' | 'membership' | 'status'>;
 
 /** Opens a snapshot of everything applied so far. @throws EtcdError (rejects) */
-export async function openMaintenanceSnapshot(member: SnapshotMember): Promise<MaintenanceSnapshot> {
+export async function openMaintenanceSnapshot(
+  member: SnapshotMember,
+  v2?: V2Capture,
+): Promise<MaintenanceSnapshot> {
   const source = storeSource(member.backend);
   try {
-    await source.pin();
+    let v2Bucket: ExtraBucket | undefined;
+    if (v2 === undefined) await source.pin();
+    else v2Bucket = await pinWithV2(source, v2);
     const members = member.membership.members();
     const ids = (isLearner: boolean): bigint[] =>
       members.filter((one) => one.isLearner === isLearner).map(({ id }) => id);
-    const file = await source.plan(confStateMeta({ voters: ids(false), learners: ids(true) }));
+    const file = await source.plan(confStateMeta({ voters: ids(false), learners: ids(true) }), v2Bucket);
     const version = member.status().storageVersion || API_LEVEL;
     return {
       sizeBytes: file.sizeBytes,

@@ -63,7 +63,7 @@ export class SnapshotProvider {
           job.cancel();
           continue;
         }
-        const data = await this.#encode(job);
+        const data = await encodeV2(job, this.#options.clock);
         const { index, term, confState } = state;
         const snapshot = { data, metadata: { confState, index, term } };
         if ((await takesPages) && source.planPages !== undefined) {
@@ -77,10 +77,10 @@ export class SnapshotProvider {
       throw error;
     }
   }
+}
 
-  async #encode(job: SaveJob): Promise<Uint8Array> {
-    const { clock } = this.#options;
-    while (!job.step(V2_NODES_PER_SLICE)) await new Promise<void>((resolve) => clock.defer(resolve));
-    return Buffer.concat(job.chunks);
-  }
+/** Finishes a save of the v2 store, in slices. */
+export async function encodeV2(job: SaveJob, clock: Clock): Promise<Uint8Array> {
+  while (!job.step(V2_NODES_PER_SLICE)) await new Promise<void>((resolve) => clock.defer(resolve));
+  return Buffer.concat(job.chunks);
 }

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-/** Beside this module in a plain build; beside the commands, one level up, when bundled into chunks. */
-export function workerUrl(name: string): URL {
-  const beside = new URL(`./${name}.js`, import.meta.url);
-  return existsSync(fileURLToPath(beside)) ? beside : new URL(`../${name}.js`, import.meta.url);
+/** Beside the module `base` in a plain build; beside the commands, one level up, when bundled into chunks. */
+export function workerUrl(name: string, base = import.meta.url): URL {
+  const beside = new URL(`./${name}.js`, base);
+  return existsSync(fileURLToPath(beside)) ? beside : new URL(`../${name}.js`, base);
 }

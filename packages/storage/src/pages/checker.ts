@@ -82,7 +82,7 @@ const noKey: Buffer = Buffer.alloc(0);
 export interface CheckerOptions {
   /** What messages call the file. */
   readonly name?: string;
-  /** If given, a record with a wrong checksum is reported here and skipped, and is no error. */
+  /** If given, a revision with a wrong checksum is reported here and skipped, and is no error. */
   readonly onMismatch?: ((text: string) => void) | undefined;
 }
 
@@ -245,7 +245,7 @@ export class PageChecker {
         return;
       }
       const text = mismatchText(bucket, page.subarray(keyStart, keyEnd));
-      if (onMismatch === undefined) throw new PageError(text);
+      if (onMismatch === undefined || bucket !== 'key') throw new PageError(text);
       onMismatch(text);
     };
   }

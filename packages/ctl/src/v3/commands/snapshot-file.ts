@@ -1,9 +1,11 @@
 /** snapshot status and restore: work on files, as etcdutl does; etcdctl had them first. */
+
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { printRecord } from '../../etcdutl/print.ts';
 import { snapshotRestore as restore } from '../../etcdutl/snapshot-restore.ts';
 import { readSnapshotStatus, statusColumns } from '../../etcdutl/snapshot-status.ts';
+import { reportV2 } from '../../etcdutl/v2-contents.ts';
 import { applyEnvironment, globalFlags } from '../global-flags.ts';
 
 export function snapshotStatus(invocation: Invocation): void {
@@ -16,7 +18,7 @@ export function snapshotStatus(invocation: Invocation): void {
     throw new ExitError(ExitCode.BadFeature, 'protobuf not supported as output format');
   }
   const { status } = fileWork(() => readSnapshotStatus(path));
-  printRecord(flags, statusColumns(status));
+  printRecord(flags, [...statusColumns(status), ...fileWork(() => reportV2(path, flags))]);
 }
 
 export async function snapshotRestore(invocation: Invocation): Promise<void> {

@@ -1,17 +1,19 @@
 // Maintenance.Snapshot: the store as a bbolt file in chunks, closed by the SHA-256 of all of it.
+
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { SnapshotResponse } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
 import type { LeaderBound } from '../../dispatch/admission.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
+import { v2SnapshotAccess } from '../../dispatch/v2-snapshot-access.ts';
 import { type MaintenanceSnapshot, openMaintenanceSnapshot } from '../../snapshot/maintenance.ts';
 import type { V3Context } from './context.ts';
 import { maxSnapshots, snapshotChunkBytes, snapshotStallMs } from './limits.ts';
 import { failureOf } from './mvcc-errors.ts';
 import { bytesTag, fieldPrefix } from './protobuf-bytes.ts';
 
-type SnapshotContext = V3Context<'backend' | 'membership' | 'status'>;
+type SnapshotContext = V3Context<'backend' | 'membership' | 'status' | 'v2' | 'appliedIndex'>;
 
 const blobTag = bytesTag(3);
 
@@ -82,7 +84,13 @@ class SnapshotStream implements LeaderBound {
   }
 
   async #run(): Promise<void> {
-    const snapshot = await openMaintenanceSnapshot(this.#context.member);
+    const { member, auth, options } = this.#context;
+    const isAllowed = await v2SnapshotAccess(
+      member.v2,
+      auth.passwords,
+      this.#stream.header('v2-authorization'),
+    );
+    const snapshot = await openMaintenanceSnapshot(member, { member, clock: options.clock, isAllowed });
     try {
       await this.#copy(snapshot);
     } finally {

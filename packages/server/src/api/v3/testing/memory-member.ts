@@ -3,6 +3,7 @@
 import { EtcdError, errors, hex64, seededRandom, systemClock } from '@quorate/base';
 import type { AlarmMember } from '@quorate/proto';
 import { MemoryBackend, openMvccStore } from '@quorate/storage';
+import { V2Store } from '@quorate/v2store';
 import { runRange, toEtcdError } from '../../../apply/range.ts';
 import { checkWriteTxn, putInto, runReadTxn, runWriteTxn } from '../../../apply/txn.ts';
 import { createAuth } from '../../../bootstrap/create-auth.ts';
@@ -209,9 +210,7 @@ export async function createMemoryMember(): Promise<MemoryMember> {
     checkTxn: (request) => checkWriteTxn(kv, leaseLookup, request),
     kv,
     backend,
-    get v2(): never {
-      throw new Error('the test member has no v2 store');
-    },
+    v2: new V2Store(),
     lease: {
       keepAlive(id: bigint, sink: KeepAliveSink) {
         setImmediate(() => sink.renewed(leases.get(id)?.ttl ?? 0));

@@ -1,0 +1,98 @@
+/** What `snapshot restore` reads: a snapshot file, or a store file copied from a member's data directory. */
+import { nodeDisk } from '@quorate/base';
+import {
+  BboltError,
+  consistentIndexKey,
+  copyStoreFile,
+  type EtcdSnapshot,
+  encodePositionNumber,
+  isStoreFile,
+  type LoadedFile,
+  type LoadOptions,
+  readEtcdSnapshot,
+  readV2Backup,
+  StoreBuilder,
+  storeFilePath,
+  termKey,
+} from '@quorate/storage';
+import { ExitCode, ExitError } from '../cli/exit.ts';
+import type { Flags } from '../cli/flag-set.ts';
+import { loadStore } from './load.ts';
+import { logWarning } from './log.ts';
+import { missingV2Text } from './v2-contents.ts';
+
+const MISSING_HASH = 'snapshot missing hash but --skip-hash-check=false';
+
+export interface RestoreSource {
+  /** The saved v2 store, if there is one. */
+  v2(): Uint8Array | undefined;
+  /** Builds the v3 store in `directory`; `adjust` may change it before it is finished. */
+  load(
+    directory: string,
+    restart: NonNullable<LoadOptions['restart']>,
+    adjust: (builder: StoreBuilder, loaded: LoadedFile) => void,
+  ): Promise<LoadedFile>;
+  close(): void;
+}
+
+/** @throws ExitError, BboltError */
+export function openRestoreSource(given: string, flags: Flags): RestoreSource {
+  const path = nodeDisk.stat(given)?.isDirectory === true ? storeFilePath(given) : given;
+  if (isStoreFile(path)) return storeFileSource(path, flags);
+  const snapshot = openSnapshot(path, flags.bool('skip-hash-check'));
+  return {
+    v2() {
+      const saved = readV2Backup(snapshot);
+      if (typeof saved !== 'string') return saved;
+      logWarning(missingV2Text[saved]);
+      return undefined;
+    },
+    load: (directory, restart, adjust) => loadStore(snapshot, directory, { restart }, adjust),
+    close: () => snapshot.close(),
+  };
+}
+
+function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
+  try {
+    return readEtcdSnapshot(nodeDisk, path, skipHash ? { skipHash } : { requireHash: true });
+  } catch (error) {
+    if (!(error instanceof BboltError) || error.code !== 'HASH_MISMATCH') throw error;
+    const hasHash = (nodeDisk.stat(path)?.size ?? 0) % 512 !== 0;
+    throw new ExitError(
+      ExitCode.Error,
+      hasHash ? `expected sha256 of the contents at the end of the file: ${error.message}` : MISSING_HASH,
+    );
+  }
+}
+
+function storeFileSource(path: string, flags: Flags): RestoreSource {
+  if (!flags.bool('skip-hash-check')) throw new ExitError(ExitCode.Error, MISSING_HASH);
+  logWarning(
+    'a store file lacks the v2 keys and the last writes before a crash; if the whole data directory is intact, "etcd --force-new-cluster" keeps both',
+  );
+  const onMismatch = flags.bool('skip-damaged-revisions')
+    ? (damage: string) => logWarning('skipped a damaged revision', { damage })
+    : undefined;
+  return {
+    v2: () => undefined,
+    async load(directory, { position, without }, adjust) {
+      const builder = new StoreBuilder(directory);
+      try {
+        const loaded = {
+          ...(await copyStoreFile(path, builder, { without, onMismatch })),
+          position,
+          foreignBuckets: [],
+        };
+        builder.put('meta', consistentIndexKey, encodePositionNumber(position.index));
+        builder.put('meta', termKey, encodePositionNumber(position.term));
+        adjust(builder, loaded);
+        await builder.finish();
+        return loaded;
+      } catch (error) {
+        await builder.abandon();
+        throw error;
+      }
+    },
+    close: () => {},
+  };
+}

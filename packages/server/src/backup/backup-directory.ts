@@ -1,0 +1,118 @@
+// One member's backups in a directory that others may share. All I/O is asynchronous, so a slow backup disk does not
+// stall the member, and a file gets its final name only after it has been verified.
+import { once } from 'node:events';
+import { mkdir, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { nodeDisk } from '@quorate/base';
+import type { StoreFile } from '../snapshot/store-source.ts';
+import { workerUrl } from '../snapshot/worker-url.ts';
+import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
+
+const PARTIAL = '.part';
+const STAMP = /^(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)\.db$/;
+
+export interface Backup {
+  readonly path: string;
+  readonly wallMs: number;
+}
+
+export class BackupDirectory {
+  readonly #path: string;
+  readonly #prefix: string;
+  readonly #dataDirectories: readonly string[];
+
+  /** @param dataDirectories those whose disk a backup must not fill */
+  constructor(path: string, prefix: string, dataDirectories: readonly string[]) {
+    this.#path = path;
+    this.#prefix = prefix;
+    this.#dataDirectories = dataDirectories;
+  }
+
+  /** Creates the directory, and removes what an interrupted backup left. @returns the backups, oldest first */
+  async prepare(): Promise<Backup[]> {
+    await mkdir(this.#path, { recursive: true, mode: 0o700 });
+    const backups: Backup[] = [];
+    for (const name of (await readdir(this.#path)).sort()) {
+      const isPartial = name.endsWith(PARTIAL);
+      const stamp = STAMP.exec(name.slice(this.#prefix.length, isPartial ? -PARTIAL.length : undefined));
+      if (!name.startsWith(this.#prefix) || stamp === null) continue;
+      const path = join(this.#path, name);
+      if (isPartial) await rm(path, { force: true });
+      else backups.push({ path, wallMs: Date.parse(stamp.slice(1).join(':')) });
+    }
+    return backups;
+  }
+
+  /** Writes and closes the snapshot. @returns the path of the durable file @throws Error (rejects), leaving no partial file */
+  async add(snapshot: StoreFile, wallMs: number, signal: AbortSignal): Promise<string> {
+    const path = join(this.#path, `${this.#prefix}${new Date(wallMs).toISOString().replaceAll(':', '')}.db`);
+    const partial = path + PARTIAL;
+    const close = (): void => snapshot.close();
+    signal.addEventListener('abort', close);
+    try {
+      signal.throwIfAborted();
+      await this.#checkRoom(snapshot.sizeBytes);
+      await writeSnapshot(snapshot, partial);
+      close();
+      await verify(partial, signal);
+      await rename(partial, path);
+      await new Promise<void>((resolve, reject) =>
+        nodeDisk.syncDirectoryAsync(this.#path, (error) => (error === undefined ? resolve() : reject(error))),
+      );
+      return path;
+    } finally {
+      signal.removeEventListener('abort', close);
+      close();
+      await rm(partial, { force: true });
+    }
+  }
+
+  async #checkRoom(sizeBytes: number): Promise<void> {
+    const [own, ...others] = await Promise.all(
+      [this.#path, ...this.#dataDirectories].map(async (path) => (await stat(path)).dev),
+    );
+    const neededBytes = sizeBytes + (others.some((device) => device === own) ? SHARED_DISK_SPARE_BYTES : 0);
+    const { bavail, bsize } = await statfs(this.#path);
+    if (bavail * bsize >= neededBytes) return;
+    throw new Error(
+      `not enough room in ${this.#path}: ${neededBytes} bytes are needed, ${bavail * bsize} are free`,
+    );
+  }
+}
+
+async function writeSnapshot(snapshot: StoreFile, path: string): Promise<void> {
+  const file = await open(path, 'wx', 0o600);
+  try {
+    let unsyncedBytes = 0;
+    for (
+      let piece = await snapshot.read(WRITE_BYTES);
+      piece.length > 0;
+      piece = await snapshot.read(WRITE_BYTES)
+    ) {
+      await file.writeFile(piece);
+      unsyncedBytes += piece.length;
+      if (unsyncedBytes < SYNC_BYTES) continue;
+      await file.datasync();
+      unsyncedBytes = 0;
+    }
+    await file.writeFile(await snapshot.digest());
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+async function verify(path: string, signal: AbortSignal): Promise<void> {
+  const worker = new Worker(workerUrl('backup-verify-worker', import.meta.url), {
+    workerData: path,
+    name: 'backup',
+    execArgv: [],
+  });
+  worker.on('error', () => {}); // after an abort, nobody else listens
+  try {
+    await once(worker, 'exit', { signal });
+  } finally {
+    await worker.terminate();
+  }
+}

@@ -1,0 +1,29 @@
+// Whether a caller of Maintenance.Snapshot gets the v2 store. Only v2 credentials count: while v3 auth is off, anybody
+// can make themselves its root.
+import { EtcdError, GrpcCode } from '@quorate/base';
+import type { V2Store } from '@quorate/v2store';
+import type { Passwords } from '../auth/passwords.ts';
+import { BasicAuth } from '../auth/v2/basic-auth.ts';
+import { V2AuthState } from '../auth/v2/state.ts';
+
+const notV2Root = new EtcdError(
+  GrpcCode.PermissionDenied,
+  'etcdserver: the v2 credentials are wrong, or the user lacks the v2 root role',
+);
+
+/**
+ * @param authorization HTTP Basic credentials, from the `v2-authorization` metadata
+ * @returns a check against the v2 auth state at the time it is called
+ * @throws EtcdError (rejects) for credentials that do not suffice
+ */
+export async function v2SnapshotAccess(
+  v2: V2Store,
+  passwords: Passwords,
+  authorization: string | undefined,
+): Promise<() => boolean> {
+  const state = new V2AuthState(v2);
+  if (!state.enabled || authorization === undefined) return () => !state.enabled;
+  const name = await new BasicAuth(state, passwords).identify(authorization);
+  if (!state.isRoot(name)) throw notV2Root;
+  return () => !state.enabled || state.isRoot(name);
+}
