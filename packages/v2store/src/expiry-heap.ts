@@ -26,14 +26,22 @@ export class ExpiryHeap {
     return this.#nodes[0];
   }
 
-  /** A time before which at most `count` nodes expire; undefined if there are no more than that. */
-  boundOf(count: number): ExpireTime | undefined {
-    // Every later node descends from one of these.
-    let soonest: TreeNode | undefined;
-    for (const node of this.#nodes.slice(count, 2 * count + 1)) {
-      if (soonest === undefined || expiresBefore(node, soonest)) soonest = node;
+  /** The nodes in order of expiry. The heap must not change meanwhile. */
+  *ascending(): Generator<TreeNode> {
+    // Children of the nodes given out so far, latest first.
+    const frontier = this.#nodes.slice(0, 1);
+    for (let node = frontier.pop(); node !== undefined; node = frontier.pop()) {
+      yield node;
+      for (const child of this.#nodes.slice(2 * node.heapIndex + 1, 2 * node.heapIndex + 3)) {
+        let low = 0;
+        for (let high = frontier.length; low < high; ) {
+          const middle = (low + high) >> 1;
+          if (expiresBefore(child, frontier[middle] as TreeNode)) low = middle + 1;
+          else high = middle;
+        }
+        frontier.splice(low, 0, child);
+      }
     }
-    return soonest?.expiration;
   }
 
   push(node: TreeNode): void {

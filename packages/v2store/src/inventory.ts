@@ -8,6 +8,7 @@ import type { TreeNode } from './node.ts';
 export class Inventory {
   /** Includes deleted nodes that are not released yet. */
   sizeBytes = 0;
+  releasedBytes = 0;
   readonly #expiry = new ExpiryHeap();
   readonly #unreleased: Iterator<TreeNode>[] = [];
 
@@ -28,6 +29,7 @@ export class Inventory {
   /** Releases a node; those below it are left to `sweep`. */
   remove(node: TreeNode): void {
     this.sizeBytes -= node.sizeBytes;
+    this.releasedBytes += node.sizeBytes;
     this.#expiry.remove(node);
     if (node.children !== undefined) this.#unreleased.push(node.children.values());
   }
@@ -61,10 +63,12 @@ export class Inventory {
 
   /** See V2Store.expiryCutoff. */
   expiryCutoff(now: ExpireTime): ExpireTime | undefined {
-    const first = this.#expiry.peek()?.expiration;
-    if (first === undefined || compareExpireTimes(first, now) > 0) return undefined;
-    const bound = this.#expiry.boundOf(expiryBatchNodes);
-    return bound !== undefined && compareExpireTimes(bound, now) < 0 ? bound : now;
+    let due = 0;
+    for (const { expiration } of this.#expiry.ascending()) {
+      if (compareExpireTimes(expiration as ExpireTime, now) > 0) break;
+      if (++due === expiryBatchNodes) return expiration;
+    }
+    return due > 0 ? now : undefined;
   }
 }
 

@@ -42,5 +42,5 @@ export const shortKeyChars = 256;
 /** Nodes of deleted directories that are released in one step. */
 export const sweepStepNodes = 2000;
 
-/** About so many nodes expire with one SYNC entry at most. */
-export const expiryBatchNodes = 4096;
+/** Nodes that expire with one SYNC entry, apart from ties. */
+export const expiryBatchNodes = 2000;

@@ -70,7 +70,7 @@ test('a backlog of expirations is split into bounded batches', () => {
   ) {
     const before = store.index;
     store.deleteExpired(cutoff, 0);
-    assert.ok(store.index > before && store.index - before <= expiryBatchNodes + 1);
+    assert.equal(store.index - before, expiryBatchNodes);
   }
   assert.ok(store.isEmpty('/1'));
 });

@@ -100,6 +100,11 @@ export class V2Store {
     return this.#inventory.sizeBytes;
   }
 
+  /** The total size of the nodes that were replaced or deleted so far. */
+  get releasedBytes(): number {
+    return this.#inventory.releasedBytes;
+  }
+
   /** By how much writing a value would change `sizeBytes`, missing directories included. */
   growthOf(path: string, value: string): number {
     const names = cleanPath(path).split('/');

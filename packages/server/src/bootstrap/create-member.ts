@@ -1,5 +1,6 @@
 // Makes a member from its options: founds it, or restores it from snapshot, log and backend, and starts its loop.
-import { FatalError, hex64, joinPath } from '@quorate/base';
+
+import { emptyBytes, FatalError, hex64, joinPath } from '@quorate/base';
 import {
   committedByChanges,
   decodeConfChangeEntry,
@@ -34,12 +35,15 @@ import {
   DEFAULT_SLOW_APPLY_MS,
   DEFAULT_SNAPSHOT_CATCH_UP_ENTRIES,
   DEFAULT_SNAPSHOT_COUNT,
+  DEFAULT_V2_QUOTA_BYTES,
   RAFT_LIMITS,
   REQUEST_TIMEOUT_BASE_MS,
+  V2_HISTORY_BYTES,
 } from '../member/limits.ts';
 import { Member } from '../member/member.ts';
 import type { MemberSettings } from '../member/member-parts.ts';
 import type { MemberOptions } from '../member/options.ts';
+import { V2Memory } from '../member/v2-memory.ts';
 import { Cluster, storedMembers } from '../membership/cluster.ts';
 import { BackendUsage } from './backend-usage.ts';
 import { createAuth } from './create-auth.ts';
@@ -86,7 +90,9 @@ async function assemble(
     onSynced: (durationMs) => options.observer?.snapshotSynced(durationMs),
   });
   const log = await openLog(options, paths, snapshotter);
-  cleanups.push(() => log.wal.close());
+  // No closure may capture `log`: its snapshot and entries would stay in memory for as long as the member runs.
+  const { wal, memberId, clusterId, remotes } = log;
+  cleanups.push(() => wal.close());
 
   // Failures found before the member exists end the start.
   let report: (error: unknown) => void = (error) => {
@@ -95,7 +101,8 @@ async function assemble(
   const backend = await openBackend(options, paths, (error) => report(error));
   cleanups.push(() => backend.close());
 
-  const v2 = new V2Store();
+  const v2 = new V2Store(undefined, { historyBytes: V2_HISTORY_BYTES });
+  const v2QuotaBytes = options.quotaV2Bytes || DEFAULT_V2_QUOTA_BYTES;
   if (log.snapshot !== undefined) v2.recover(log.snapshot.data);
 
   let member: Member | undefined;
@@ -236,7 +243,8 @@ async function assemble(
     observer: options.observer,
     node,
     storage,
-    wal: log.wal,
+    wal,
+    v2Memory: new V2Memory(v2, clock, v2QuotaBytes < 0 ? Number.POSITIVE_INFINITY : v2QuotaBytes),
     snapshotter,
     backend,
     kv,
@@ -252,7 +260,7 @@ async function assemble(
       createTransport === undefined
         ? undefined
         : (receiver) => {
-            transport = createTransport(receiver, log);
+            transport = createTransport(receiver, { memberId, clusterId, remotes });
             cleanups.push(() => transport?.stop());
             return transport;
           },
@@ -411,7 +419,7 @@ function startRaft(
 ): { node: RawNode; storage: MemoryStorage } {
   const storage = new MemoryStorage();
   const { contents, snapshot } = log;
-  if (snapshot !== undefined) storage.applySnapshot(snapshot);
+  if (snapshot !== undefined) storage.applySnapshot({ ...snapshot, data: emptyBytes });
   storage.append(contents.entries);
   if (log.founding === undefined) {
     const commit = Math.max(contents.hardState.commit, committed);

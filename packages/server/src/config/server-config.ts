@@ -100,6 +100,7 @@ export interface ServerConfig {
   readonly maxWals: number;
   /** 0 means the default of 2 GiB, below 0 no quota. */
   readonly quotaBackendBytes: number;
+  readonly quotaV2Bytes?: number;
   readonly backendBatchIntervalMs: number;
   readonly backendBatchLimit: number;
   readonly maxTxnOps: number;
@@ -325,6 +326,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     maxLearners: settings.int('max-learners'),
     maxSnapshots: settings.int('max-snapshots'),
     maxWals: settings.int('max-wals'),
+    quotaV2Bytes: settings.int('quota-v2-bytes'),
     quotaBackendBytes: settings.int('quota-backend-bytes'),
     backendBatchIntervalMs: settings.durationMs('backend-batch-interval') || 100,
     backendBatchLimit: settings.int('backend-batch-limit') || 10_000,

@@ -10,7 +10,7 @@ import type { V2Permission, V2Route } from './v2-routes.ts';
 /** What v2 handlers use of a response. The status can be set only through `writeHead`, where observers see it. */
 export type V2Response = Pick<
   HttpResponse,
-  'writeHead' | 'flushHeaders' | 'write' | 'end' | 'on' | 'destroyed'
+  'writeHead' | 'flushHeaders' | 'write' | 'end' | 'on' | 'destroyed' | 'destroy'
 >;
 
 export class V2Call implements Caller {
@@ -99,6 +99,7 @@ function observed(response: HttpResponse, complete: Complete): V2Response {
     write: (chunk) => response.write(chunk),
     end: (chunk) => response.end(chunk),
     on: (event, listener) => response.on(event, listener),
+    destroy: () => response.destroy?.(),
     get destroyed() {
       return response.destroyed;
     },

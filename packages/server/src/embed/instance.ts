@@ -107,6 +107,7 @@ export async function startInstance(
     onFailed = resolve;
   });
   let isServing = false;
+  let isListening = false;
   const damage = new DamageResponse({
     clock: systemClock,
     logger: logger.named('server/corruption'),
@@ -157,6 +158,7 @@ export async function startInstance(
       logger: logger.named('etcdhttp/metrics'),
       metrics: metrics.render,
       counters: metrics.health,
+      servesClients: () => isListening,
     }),
   );
   metrics.bindNetwork({
@@ -307,6 +309,7 @@ export async function startInstance(
     const http = clientPages(config, member, metrics, router, v3.answers, logger, shared.requestObserver);
     const client = open(http, router);
     const listeners = await listenToClients(client);
+    isListening = true;
     metrics.bindGrpc(router, config.metrics === 'extensive');
     logger.named('api/capability').info('enabled capabilities for version', {
       'cluster-version': member.membership.clusterVersion()?.split('.').slice(0, 2).join('.'),

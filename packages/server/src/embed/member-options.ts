@@ -20,6 +20,7 @@ export function memberOptions(
     preVote: config.preVote,
     hastensFirstElection: config.initialElectionTickAdvance,
     maxRequestBytes: config.maxRequestBytes,
+    quotaV2Bytes: config.quotaV2Bytes ?? 0,
     quotaBackendBytes: config.quotaBackendBytes,
     snapshotCount: config.snapshotCount,
     snapshotCatchUpEntries: config.snapshotCatchupEntries,

@@ -10,7 +10,7 @@ import {
   LeaseRevokeRequest,
   V2Request,
 } from '@quorate/proto';
-import type { V2Store } from '@quorate/v2store';
+import { expireTimeFromMs, unixNanoOf, type V2Store } from '@quorate/v2store';
 import type { Requester } from '../contracts/member-api.ts';
 import type { LeaseCheckpointRecord, Lessor } from '../lease/lessor.ts';
 import { attributesPath } from '../membership/cluster.ts';
@@ -184,16 +184,20 @@ export class Housekeeping {
 
   /** v2 keys expire by the time in a SYNC entry, on all members alike; one is written only when a key is due. */
   #expireV2Keys(): void {
-    const { v2, clock, submit } = this.#options;
-    const next = v2.nextExpiration;
-    const nowMs = clock.wallMs();
-    if (this.#syncInFlight || next === undefined || next.seconds * 1000 > nowMs) return;
+    const { v2, clock, submit, leadership } = this.#options;
+    const now = expireTimeFromMs(Math.floor(clock.wallMs()));
+    const cutoff = this.#syncInFlight ? undefined : v2.expiryCutoff(now);
+    if (cutoff === undefined) return;
     this.#syncInFlight = true;
-    const settled = (): void => {
+    const failed = (): void => {
       this.#syncInFlight = false;
     };
-    const time = BigInt(Math.floor(nowMs)) * 1_000_000n;
-    const request = V2Request.create({ method: 'SYNC', time });
-    submit({ kind: 'v2', request, raw: undefined, requester: undefined }, settled, settled);
+    const done = (): void => {
+      this.#syncInFlight = false;
+      // A backlog takes several entries.
+      if (cutoff !== now && leadership.isLocal) this.#expireV2Keys();
+    };
+    const request = V2Request.create({ method: 'SYNC', time: unixNanoOf(cutoff) });
+    submit({ kind: 'v2', request, raw: undefined, requester: undefined }, done, failed);
   }
 }

@@ -1,5 +1,7 @@
 // Bounds of the member loop. Times in milliseconds unless named otherwise.
+
 import { assert } from '@quorate/base';
+import { memoryShare } from '../contracts/memory.ts';
 
 /** Requests that may wait to be proposed. */
 export const MAX_QUEUED_PROPOSALS = 20_000;
@@ -45,14 +47,14 @@ export const SLOW_HAND_OVER_INTERVAL_MS = 30_000;
 /** Entries are applied for so long before the loop turns. */
 export const APPLY_SLICE_MS = 8;
 /** Nothing is applied while the store holds so much that its disk has not taken; it is looked at again this often. */
-export const MAX_UNCOMMITTED_BYTES = 256 * 1024 * 1024;
+export const MAX_UNCOMMITTED_BYTES = memoryShare(1 / 8, 256 * 1024 * 1024);
 export const STORE_POLL_MS = 10;
 /** Requests of followers that cannot go into the log yet are tried again this often. Beyond so much they are taken for lost. */
 export const FOLLOWERS_RETRY_MS = 10;
 export const MAX_WAITING_REQUESTS = 1000;
 export const MAX_WAITING_REQUEST_BYTES = 64 * 1024 * 1024;
 /** Nothing is proposed, and no entries of peers are taken, while those that wait to be applied take so much memory. */
-export const MAX_UNAPPLIED_BYTES = 1024 * 1024 * 1024;
+export const MAX_UNAPPLIED_BYTES = memoryShare(1 / 8, 1024 * 1024 * 1024);
 /** Applying entries for longer is reported. */
 export const DEFAULT_SLOW_APPLY_MS = 100;
 
@@ -66,7 +68,7 @@ export const RAFT_LIMITS = {
   /** Committed entries handed out in one portion. */
   maxCommittedSizePerReady: 64 * 1024 * 1024,
   /** Payload of entries proposed and not yet committed. */
-  maxUncommittedSize: 1024 * 1024 * 1024,
+  maxUncommittedSize: memoryShare(1 / 8, 1024 * 1024 * 1024),
 } as const;
 
 /** Defaults of `--snapshot-count` and `--snapshot-catchup-entries`, and of `--max-snapshots` and `--max-wals`. */
@@ -78,22 +80,33 @@ export const DEFAULT_MAX_WAL_FILES = 5;
 export const SNAPSHOT_LOG_BYTES = 64 * 1024 * 1024;
 /** … and so many times what the last snapshot held, so that a large v2 tree is not written over and over. */
 export const SNAPSHOT_LOG_FACTOR = 4;
+/** … but no later than at this size: the entries stay in memory until then. */
+export const MAX_SNAPSHOT_LOG_BYTES = memoryShare(1 / 16);
 /** Snapshots that are due by count are at least so far apart. */
 export const SNAPSHOT_MIN_INTERVAL_MS = 1000;
 /** Catch-up entries are kept in memory up to this many bytes. */
-export const CATCH_UP_BYTES = 64 * 1024 * 1024;
+export const CATCH_UP_BYTES = memoryShare(1 / 32, 64 * 1024 * 1024);
 /** A follower that was sent the whole state has so long to begin with it before entries that it needs next are dropped, as in etcd. */
 export const LOG_HOLD_MS = 30_000;
 /**
  * … unless those held back take more memory than this: a transfer may go on for as long as it makes some progress, and one that
  * fails is tried again at once.
  */
-export const LOG_HOLD_BYTES = 1024 * 1024 * 1024;
+export const LOG_HOLD_BYTES = memoryShare(1 / 4, 1024 * 1024 * 1024);
 /** What an entry takes in memory beside its payload, about. */
 export const ENTRY_OVERHEAD_BYTES = 256;
 /** Nodes of the v2 tree serialized in one slice of a snapshot. */
 export const SNAPSHOT_NODES_PER_SLICE = 2000;
 
+/**
+ * Default of `--quota-v2-bytes`. The rest of the memory is for garbage, the log, and the copies that saving or loading a
+ * snapshot makes. A snapshot must also fit into one buffer.
+ */
+export const DEFAULT_V2_QUOTA_BYTES = memoryShare(1 / 8, 1536 * 1024 * 1024);
+/** Size of the events kept for v2 watches. */
+export const V2_HISTORY_BYTES = memoryShare(1 / 32, 256 * 1024 * 1024);
+/** Size of one v2 value as JSON: its event and its response hold it twice each. */
+export const MAX_V2_VALUE_BYTES = memoryShare(1 / 48);
 /** v2 keys with a TTL are expired at this pace (etcd's SYNC). */
 export const V2_SYNC_MS = 500;
 /** The leader looks at the members' versions at this pace. */

@@ -1,4 +1,5 @@
 // A member's parts as bootstrap has made and restored them.
+
 import type { Clock, FatalError, Random } from '@quorate/base';
 import type { MemoryStorage, RawNode } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal } from '@quorate/storage';
@@ -13,6 +14,7 @@ import type { MemberObserver } from '../contracts/member-api.ts';
 import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
+import type { V2Memory } from './v2-memory.ts';
 
 /** Limits and paces with every default filled in. */
 export interface MemberSettings {
@@ -48,6 +50,7 @@ export interface MemberParts {
   readonly backend: Backend;
   readonly kv: MvccStore;
   readonly v2: V2Store;
+  readonly v2Memory: V2Memory;
   readonly cluster: Cluster;
   readonly lessor: Lessor;
   readonly alarms: Alarms;

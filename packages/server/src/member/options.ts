@@ -36,6 +36,8 @@ export interface MemberOptions {
   readonly maxRequestBytes?: number;
   /** `--quota-backend-bytes`: 0 the default, negative none. */
   readonly quotaBackendBytes?: number;
+  /** `--quota-v2-bytes`: 0 for an eighth of the memory, negative for none. */
+  readonly quotaV2Bytes?: number;
   readonly snapshotCount?: number;
   readonly snapshotCatchUpEntries?: number;
   /** `--max-snapshots` and `--max-wals`; 0 keeps all. */

@@ -163,7 +163,7 @@ export class Replica {
         failed: (error) => this.#applyFailed(error),
         prepare: ({ data, index }) =>
           index <= this.#parts.kv.consistentIndex || this.#parts.entryPasswords.prepare(data, index),
-        isStoreBehind: () => backend.pendingBytes > MAX_UNCOMMITTED_BYTES,
+        isStoreBehind: () => backend.pendingBytes > MAX_UNCOMMITTED_BYTES || this.snapshots.isBehind,
         progressed: (entries, durationMs) => this.#progressed(entries, durationMs),
       },
       snapshotIndex,
@@ -209,9 +209,10 @@ export class Replica {
     });
   }
 
-  #createRequests({ clock, cluster, kv }: MemberParts): Requests {
+  #createRequests({ clock, cluster, kv, v2Memory }: MemberParts): Requests {
     const { lifecycle, leadership, driver } = this;
     return new Requests({
+      v2Memory,
       clock,
       cluster,
       kv,
@@ -451,6 +452,7 @@ export class Replica {
     }
     this.#reads.applied();
     this.housekeeping.applied();
+    this.#parts.v2Memory.sweep();
     this.lease.retry();
     this.snapshots.maybeTake(loop.appliedIndex, loop.appliedTerm);
     if (this.#proposals.queued > 0) this.requests.scheduleFlush();

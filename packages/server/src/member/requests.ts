@@ -1,4 +1,5 @@
 // Requests on their way in. Those of one turn of the event loop are dealt with together, in one flush at its end.
+
 import { type Clock, EtcdError, errors } from '@quorate/base';
 import type { MvccStore } from '@quorate/storage';
 import type { InternalOp } from '../apply/internal-op.ts';
@@ -16,6 +17,7 @@ import type { Lifecycle } from './lifecycle.ts';
 import type { LogDriver } from './log-driver.ts';
 import type { Proposals } from './proposals.ts';
 import type { ReadBarriers } from './read-barriers.ts';
+import type { V2Memory } from './v2-memory.ts';
 
 export interface RequestsOptions {
   readonly clock: Clock;
@@ -27,6 +29,7 @@ export interface RequestsOptions {
   readonly transport: PeerTransport | undefined;
   readonly cluster: Cluster;
   readonly kv: MvccStore;
+  readonly v2Memory: V2Memory;
 }
 
 export class Requests {
@@ -56,6 +59,7 @@ export class Requests {
   propose(op: RaftOp, sink: ResultSink): void {
     if (op.kind === 'memberPromote' && this.#forwardPromotion(op.request, sink)) return;
     if (op.kind === 'memberUpdate') this.#proposeUpToDate(op, sink);
+    else if (op.kind === 'v2') this.#proposeV2(op, sink);
     else this.#propose(op, sink);
   }
 
@@ -113,6 +117,13 @@ export class Requests {
     else if (!this.#proposals.add(op, sink, this.#turnMs)) {
       this.#refused.push({ sink, error: errors.tooManyRequests });
     }
+  }
+
+  #proposeV2(op: Extract<RaftOp, { kind: 'v2' }>, sink: ResultSink): void {
+    const admitted = this.#options.v2Memory.admit(op.request, sink);
+    if (admitted instanceof EtcdError) this.#refused.push({ sink, error: admitted });
+    else this.#propose(op, admitted);
+    this.scheduleFlush();
   }
 
   /** The entry says more of the member than the request does: first everything decided before has to be known here. */

@@ -1,6 +1,6 @@
 // Snapshots: the v2 store and the membership as of an index, written beside the log so that the log can be cut. The
 // key-value store is not in it: the backend has it on disk, at that index or later, before the snapshot is recorded.
-import { assert, type Clock } from '@quorate/base';
+import { assert, type Clock, emptyBytes } from '@quorate/base';
 import { type ConfState, type MemoryStorage, ProgressState, type Snapshot } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
@@ -10,6 +10,7 @@ import {
   ENTRY_OVERHEAD_BYTES,
   LOG_HOLD_BYTES,
   LOG_HOLD_MS,
+  MAX_SNAPSHOT_LOG_BYTES,
   SNAPSHOT_LOG_BYTES,
   SNAPSHOT_LOG_FACTOR,
   SNAPSHOT_MIN_INTERVAL_MS,
@@ -70,6 +71,11 @@ export class SnapshotKeeper {
     return this.#confState;
   }
 
+  /** Whether the log grows faster than snapshots let it be cut: apply then waits for the one under way. */
+  get isBehind(): boolean {
+    return this.#running !== undefined && this.#bytesSince > MAX_SNAPSHOT_LOG_BYTES;
+  }
+
   noteConfState(state: ConfState): void {
     this.#confState = state;
   }
@@ -101,7 +107,8 @@ export class SnapshotKeeper {
   maybeTake(index: number, term: number): void {
     if (this.#running !== undefined || this.#stopped) return;
     const entries = index - this.#snapshotIndex;
-    const isLarge = this.#bytesSince >= Math.max(SNAPSHOT_LOG_BYTES, this.#lastBytes * SNAPSHOT_LOG_FACTOR);
+    const dueBytes = Math.max(SNAPSHOT_LOG_BYTES, this.#lastBytes * SNAPSHOT_LOG_FACTOR);
+    const isLarge = this.#bytesSince >= Math.min(dueBytes, MAX_SNAPSHOT_LOG_BYTES);
     if (entries <= this.#options.snapshotCount && !isLarge) return;
     // Under a heavy load the count alone would ask for many in a second.
     if (!isLarge && this.#options.clock.nowMs() - this.#lastBegunMs < SNAPSHOT_MIN_INTERVAL_MS) return;
@@ -150,16 +157,16 @@ export class SnapshotKeeper {
     assert(kv.consistentIndex >= index, 'the store has applied what the snapshot covers');
     await backend.forceCommit();
     if (this.#stopped) return;
-    const data = Buffer.concat(job.chunks);
-    const snapshot: Snapshot = { data, metadata: { confState, index, term } };
     await new Promise<void>((resolve, reject) => {
-      snapshotter.saveAsync(snapshot, (error) => (error === undefined ? resolve() : reject(error)));
+      snapshotter.savePartsAsync(job.chunks, { confState, index, term }, (error) =>
+        error === undefined ? resolve() : reject(error),
+      );
     });
     if (this.#stopped) return;
     await new Promise<void>((resolve, reject) => {
       this.#options.whenIdle(() => {
         try {
-          this.#record(index, term, confState, data);
+          this.#record(index, term, confState, job.sizeBytes);
           resolve();
         } catch (error) {
           reject(error as Error);
@@ -172,13 +179,14 @@ export class SnapshotKeeper {
   }
 
   /** The file is durable: from now on a restart begins with it. */
-  #record(index: number, term: number, confState: ConfState, data: Uint8Array): void {
+  #record(index: number, term: number, confState: ConfState, sizeBytes: number): void {
     if (this.#stopped) return;
     const { wal, storage, snapshotter } = this.#options;
     wal.saveSnapshot({ index, term, confState });
-    storage.createSnapshot(index, confState, data);
+    // Raft needs only the position: a follower is sent the state of that moment, not this one.
+    storage.createSnapshot(index, confState, emptyBytes);
     this.#snapshotIndex = index;
-    this.#lastBytes = data.length;
+    this.#lastBytes = sizeBytes;
     wal.releaseTo(index);
     if (!this.#isLogHeld()) this.#compactLog(index);
     wal.purge(this.#options.maxWalFiles);

@@ -1,6 +1,15 @@
 // The contents of a `.snap` file: snappb.snapshot{crc, data}, where data is a raftpb.Snapshot and crc its CRC-32C.
+
 import { crc32c } from '@quorate/base';
-import { DecodeError, RaftSnapshot, SnapFile } from '@quorate/proto';
+import {
+  DecodeError,
+  RaftSnapshot,
+  SnapFile,
+  SnapshotMetadata,
+  varintSize,
+  writeVarint,
+} from '@quorate/proto';
+import { SNAP_CHUNK_BYTES } from './limits.ts';
 
 /** Why a snapshot file cannot be used. */
 export class SnapFileError extends Error {
@@ -38,4 +47,43 @@ export function snapFileHead(crc: number, payloadLength: number): Uint8Array {
   head.push(0x12);
   varint(payloadLength);
   return Uint8Array.from(head);
+}
+
+/** A raftpb.Snapshot{data = 1, metadata = 2} around data that is given in parts, without copying them. */
+export function snapshotParts(data: readonly Uint8Array[], metadata: SnapshotMetadata): Uint8Array[] {
+  const encoded = SnapshotMetadata.encode(metadata);
+  return [
+    fieldHead(
+      0x0a,
+      data.reduce((sum, { length }) => sum + length, 0),
+    ),
+    ...data,
+    fieldHead(0x12, encoded.length),
+    encoded,
+  ];
+}
+
+function fieldHead(tag: number, length: number): Uint8Array {
+  const head = Buffer.alloc(1 + varintSize(length), tag);
+  writeVarint(head, 1, length);
+  return head;
+}
+
+/** Regroups parts into chunks of SNAP_CHUNK_BYTES. Each chunk is valid until the next is asked for. */
+export function* chunksOf(
+  parts: readonly Uint8Array[],
+  totalBytes: number,
+): Generator<Uint8Array, undefined> {
+  const chunk = Buffer.allocUnsafe(Math.min(totalBytes, SNAP_CHUNK_BYTES));
+  let length = 0;
+  for (const part of parts) {
+    for (let from = 0; from < part.length; ) {
+      const piece = part.subarray(from, from + chunk.length - length);
+      chunk.set(piece, length);
+      from += piece.length;
+      length = (length + piece.length) % chunk.length;
+      if (length === 0) yield chunk;
+    }
+  }
+  if (length > 0) yield chunk.subarray(0, length);
 }

@@ -12,10 +12,10 @@ import {
   makeDirectoryDurable,
   systemClock,
 } from '@quorate/base';
-import { RaftSnapshot } from '@quorate/proto';
+import { RaftSnapshot, type SnapshotMetadata } from '@quorate/proto';
 import { findNewestSnapshot, SNAP_SUFFIX, type SnapPosition } from './find-snapshot.ts';
-import { MIN_SNAPSHOTS_KEPT, SNAP_CHUNK_BYTES } from './limits.ts';
-import { snapFileHead } from './snap-file.ts';
+import { MIN_SNAPSHOTS_KEPT } from './limits.ts';
+import { chunksOf, snapFileHead, snapshotParts } from './snap-file.ts';
 
 const DATABASE_SUFFIX = '.snap.db';
 const BROKEN_SUFFIX = '.broken';
@@ -73,7 +73,8 @@ export class Snapshotter {
 
   /** Makes a snapshot durable before it returns. @throws FatalError */
   save(snapshot: RaftSnapshot): void {
-    const { path, temporary, payload } = this.#prepare(snapshot);
+    const { path, temporary } = this.#pathsOf(snapshot.metadata);
+    const payload = this.#marshal(() => RaftSnapshot.encode(snapshot));
     guard('cannot save a snapshot', () => {
       const file = this.#disk.open(temporary, 'replace');
       try {
@@ -91,7 +92,30 @@ export class Snapshotter {
 
   /** `save` in small steps off the event loop; `done` runs once, in a later turn. */
   saveAsync(snapshot: RaftSnapshot, done: (error: FatalError | undefined) => void): void {
-    const { path, temporary, payload } = this.#prepare(snapshot);
+    this.#writeAsync(snapshot.metadata, [this.#marshal(() => RaftSnapshot.encode(snapshot))], done);
+  }
+
+  /** Like `saveAsync`, for data in parts. It makes no copy of the whole. */
+  savePartsAsync(
+    data: readonly Uint8Array[],
+    metadata: SnapshotMetadata,
+    done: (error: FatalError | undefined) => void,
+  ): void {
+    this.#writeAsync(
+      metadata,
+      this.#marshal(() => snapshotParts(data, metadata)),
+      done,
+    );
+  }
+
+  #writeAsync(
+    place: SnapPosition | undefined,
+    payload: readonly Uint8Array[],
+    done: (error: FatalError | undefined) => void,
+  ): void {
+    const { path, temporary } = this.#pathsOf(place);
+    const totalBytes = payload.reduce((sum, { length }) => sum + length, 0);
+    const [toCheck, toWrite] = [chunksOf(payload, totalBytes), chunksOf(payload, totalBytes)];
     let file: DiskFile | undefined;
     const finish: DiskCallback = (error) => {
       const failure =
@@ -113,17 +137,19 @@ export class Snapshotter {
         }
       };
     const checksum = (from: number, crc: number): void => {
-      const to = Math.min(from + SNAP_CHUNK_BYTES, payload.length);
-      const sum = crc32c(payload, crc, from, to);
-      if (to < payload.length) this.#clock.defer(() => checksum(to, sum));
-      else write(snapFileHead(sum, payload.length));
+      const chunk = toCheck.next().value as Uint8Array;
+      const to = from + chunk.length;
+      const sum = crc32c(chunk, crc);
+      if (to < totalBytes) this.#clock.defer(() => checksum(to, sum));
+      else write(snapFileHead(sum, totalBytes));
     };
     const write = (head: Uint8Array): void =>
       step(() => {
         const target = this.#disk.open(temporary, 'replace');
         file = target;
         const body = (from: number): void => {
-          if (from === payload.length) {
+          const chunk = toWrite.next().value;
+          if (chunk === undefined) {
             const began = this.#clock.nowMs();
             const synced = (): void => {
               this.#options.onSynced?.(this.#clock.nowMs() - began);
@@ -132,9 +158,9 @@ export class Snapshotter {
             target.dataSyncAsync(step(synced));
             return;
           }
-          const length = Math.min(SNAP_CHUNK_BYTES, payload.length - from);
+          const { length } = chunk;
           const next = step(() => body(from + length));
-          target.writeAsync(payload, from, length, head.length + from, next);
+          target.writeAsync(chunk, 0, length, head.length + from, next);
         };
         target.writeAsync(
           head,
@@ -217,19 +243,18 @@ export class Snapshotter {
     return orphans;
   }
 
-  #prepare(snapshot: RaftSnapshot): { path: string; temporary: string; payload: Uint8Array } {
-    const place = snapshot.metadata;
+  #pathsOf(place: SnapPosition | undefined): { path: string; temporary: string } {
     assert(place !== undefined && place.index > 0, 'an empty snapshot is not saved');
     const name = snapFileName(place);
     const temporary = `${name.slice(0, -SNAP_SUFFIX.length)}${TEMPORARY_SUFFIX}`;
+    return { path: joinPath(this.directory, name), temporary: joinPath(this.directory, temporary) };
+  }
+
+  #marshal<T>(encode: () => T): T {
     const began = this.#clock.nowMs();
-    const payload = RaftSnapshot.encode(snapshot);
+    const payload = encode();
     this.#options.onMarshalled?.(this.#clock.nowMs() - began);
-    return {
-      path: joinPath(this.directory, name),
-      temporary: joinPath(this.directory, temporary),
-      payload,
-    };
+    return payload;
   }
 
   #setAside(path: string): void {

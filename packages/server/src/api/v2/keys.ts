@@ -1,4 +1,5 @@
 // /v2/keys: reads from the local store, writes and quorum reads through the log, watches as long polls and streams.
+
 import { type EtcdError, hex64 } from '@quorate/base';
 import {
   eventJson,
@@ -10,15 +11,17 @@ import {
 } from '@quorate/v2store';
 import { readBody } from '@quorate/wire';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
+import { V2SpaceError } from '../../contracts/memory.ts';
 import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
 import type { V2Policy } from '../../dispatch/v2-policy.ts';
 import { parseMediaType } from './go-url.ts';
 import { KeyCounters, type MethodCounters } from './key-counters.ts';
 import { type KeyRequest, keysNamespace, parseKeyRequest } from './key-request.ts';
-import { maxFormBytes } from './limits.ts';
-import { serveListing } from './listing.ts';
+import { listingStepBytes, maxFormBytes } from './limits.ts';
+import { Listings } from './listing.ts';
 import type { V2Needs } from './needs.ts';
 import { keyErrorJson, keyErrorOf, sendTextError } from './respond.ts';
+import { Transfers, transfersFull } from './transfers.ts';
 import { serveWatch } from './watch.ts';
 
 type Decoded = (call: V2Call, parsed: KeyRequest) => void;
@@ -32,6 +35,8 @@ export class KeysApi {
   readonly #policy: Pick<V2Policy, 'check'>;
   readonly #counters: KeyCounters;
   readonly #clusterId: string;
+  readonly #transfers: Transfers;
+  readonly #listings: Listings;
   // One object each, filled anew for every answer: writeHead has read it when it returns, and both node:http and the
   // garbage collector are much slower with a new object per answer.
   readonly #eventHeaders: Record<string, string | number>;
@@ -41,6 +46,8 @@ export class KeysApi {
   constructor(needs: V2Needs, policy: Pick<V2Policy, 'check'>) {
     this.#policy = policy;
     this.#needs = needs;
+    this.#transfers = new Transfers(() => needs.nowMs());
+    this.#listings = new Listings(needs, this.#transfers);
     this.#counters = needs.counters ?? new KeyCounters();
     this.#clusterId = hex64(needs.clusterId);
     const fixed = {
@@ -73,10 +80,17 @@ export class KeysApi {
       this.#parse(call, query, '', error, next);
       return;
     }
-    readBody(request, maxFormBytes, (body) => {
+    let fits = true;
+    const admits = (bytes: number): boolean => {
+      fits = this.#transfers.admitBody(call.response, bytes);
+      return fits;
+    };
+    const parse = (body: Buffer | undefined): void => {
       const problem = error ?? (body === undefined ? 'http: POST too large' : undefined);
-      this.#parse(call, query, body?.toString('latin1') ?? '', problem, next);
-    });
+      if (fits) this.#parse(call, query, body?.toString('latin1') ?? '', problem, next);
+      else this.sendFailure(call.response, transfersFull);
+    };
+    readBody(request, maxFormBytes, parse, admits);
   }
 
   #parse(call: V2Call, query: string, body: string, bodyError: string | undefined, next: Decoded): void {
@@ -112,7 +126,9 @@ export class KeysApi {
     } else if (request.method === 'GET') {
       const watcher = this.#needs.store.watch(request.path, request.recursive, request.stream, request.since);
       if (watcher instanceof V2Watcher) {
-        serveWatch(this.#needs, this.#clusterId, response, watcher, () => this.#policy.check(call));
+        serveWatch(this.#needs, this.#transfers, this.#clusterId, response, watcher, () =>
+          this.#policy.check(call),
+        );
       } else this.#sendError(response, watcher);
     } else {
       this.#needs.propose(request, new KeySink(this, response, parsed, counters, startedMs));
@@ -133,19 +149,20 @@ export class KeysApi {
       parsed.noValueOnSuccess && cutActions.has(event.action)
         ? `{"action":"${event.action}"}\n`
         : `${eventJson(event, keysNamespace.length)}\n`;
+    if (event.action === 'get' && !this.#hasRoom(response, body.length)) return;
     const headers = this.#eventHeaders;
     headers['X-Etcd-Index'] = event.etcdIndex;
     headers['X-Raft-Index'] = this.#needs.committedIndex();
     headers['X-Raft-Term'] = this.#needs.term();
     headers['Content-Length'] = Buffer.byteLength(body);
     response.writeHead(event.isCreated ? 201 : 200, headers);
-    response.end(body);
+    this.#transfers.end(response, body);
   }
 
   /** A listing too large for one turn, of the tree as it is now. */
   #sendListing(response: V2Response, { request }: KeyRequest): void {
     // While the log was asked its client has left: nothing would end the listing.
-    if (response.destroyed) return;
+    if (response.destroyed || !this.#hasRoom(response, listingStepBytes)) return;
     const { path, recursive } = request;
     const job = this.#needs.store.beginListing(path, recursive, keysNamespace.length, this.#needs.wallMs());
     if (job instanceof V2Error) {
@@ -164,7 +181,7 @@ export class KeysApi {
       job.cancel();
       response.end();
     } else {
-      serveListing(this.#needs, response, job);
+      this.#listings.serve(response, job);
     }
   }
 
@@ -180,16 +197,23 @@ export class KeysApi {
 
   /** A denial, or a failure of the log. */
   sendFailure(response: V2Response, error: EtcdError): void {
-    this.#sendError(response, keyErrorOf(error));
+    this.#sendError(response, keyErrorOf(error), statusOf(error));
   }
 
-  #sendError(response: V2Response, error: V2Error): void {
+  /** Refuses a read whose response does not fit. */
+  #hasRoom(response: V2Response, bytes: number): boolean {
+    const fits = this.#transfers.makeRoom(bytes);
+    if (!fits) this.sendFailure(response, transfersFull);
+    return fits;
+  }
+
+  #sendError(response: V2Response, error: V2Error, status = error.status): void {
     const body = `${keyErrorJson(error, keysNamespace)}\n`;
     const headers = this.#errorHeaders;
     headers['X-Etcd-Index'] = error.index;
     headers['Content-Length'] = Buffer.byteLength(body);
-    response.writeHead(error.status, headers);
-    response.end(body);
+    response.writeHead(status, headers);
+    this.#transfers.end(response, body);
   }
 
   /** Wall-clock nanoseconds: whole milliseconds of the wall clock, and a fraction to tell requests apart. */
@@ -197,6 +221,12 @@ export class KeysApi {
     const fraction = this.#needs.nowMs() % 1;
     return BigInt(Math.floor(this.#needs.wallMs())) * 1_000_000n + BigInt(Math.floor(fraction * 1e6));
   }
+}
+
+/** v2 clients report status 500 as "no leader", which would hide these two reasons. */
+function statusOf(error: EtcdError): number {
+  if (error instanceof V2SpaceError) return 507;
+  return error === transfersFull ? 429 : keyErrorOf(error).status;
 }
 
 /** Waits for a write or a quorum read to be applied. */
@@ -237,7 +267,7 @@ class KeySink implements ResultSink {
   }
 
   failed(error: EtcdError): void {
-    this.#counters.fail(500);
+    this.#counters.fail(statusOf(error));
     this.#api.sendFailure(this.#response, error);
   }
 }

@@ -1,24 +1,51 @@
 // Sends a large listing, a slice a turn of the loop, at the client's pace.
+
 import { inlineListingNodes, type ListingJob } from '@quorate/v2store';
 import type { V2Response } from '../../dispatch/v2-call.ts';
+import { maxTransferBytes } from './limits.ts';
 import type { V2Needs } from './needs.ts';
+import { PacedWriter, type Transfers } from './transfers.ts';
 
-/** Sends the body of a listing whose headers were written. */
-export function serveListing(needs: V2Needs, response: V2Response, job: ListingJob): void {
-  let closed = false;
-  const next = (): void => {
-    if (closed) return;
-    if (job.step(inlineListingNodes)) {
-      closed = true;
-      response.end(`${job.take()}\n`);
-    } else if (response.write(job.take())) {
-      needs.defer(next);
+export class Listings {
+  readonly #needs: V2Needs;
+  readonly #transfers: Transfers;
+  /** Listings under way, each with the store's `releasedBytes` at its start. */
+  readonly #open = new Map<V2Response, number>();
+
+  constructor(needs: V2Needs, transfers: Transfers) {
+    this.#needs = needs;
+    this.#transfers = transfers;
+  }
+
+  /** Sends the body of a listing whose headers were written. */
+  serve(response: V2Response, job: ListingJob): void {
+    this.#disconnectOutdated();
+    this.#open.set(response, this.#needs.store.releasedBytes);
+    let isComplete = false;
+    const next = (): void => {
+      if (!this.#open.has(response)) return;
+      if (isComplete) {
+        this.#open.delete(response);
+        response.end('\n');
+        return;
+      }
+      isComplete = job.step(inlineListingNodes);
+      if (writer.write(job.take())) later();
+    };
+    const later = (): void => this.#needs.defer(next);
+    const writer = new PacedWriter(this.#transfers, response, later);
+    response.on('close', () => {
+      this.#open.delete(response);
+      job.cancel();
+    });
+    next();
+  }
+
+  /** A listing keeps the tree of its moment in memory. Slow ones must not keep many generations of it. */
+  #disconnectOutdated(): void {
+    for (const [response, releasedBytes] of this.#open) {
+      if (this.#needs.store.releasedBytes - releasedBytes <= maxTransferBytes) return;
+      response.destroy?.();
     }
-  };
-  response.on('drain', next);
-  response.on('close', () => {
-    closed = true;
-    job.cancel();
-  });
-  next();
+  }
 }

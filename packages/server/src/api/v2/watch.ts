@@ -4,16 +4,19 @@ import type { EtcdError } from '@quorate/base';
 import { eventJson, type V2Error, type V2Event, type V2Watcher } from '@quorate/v2store';
 import type { V2Response } from '../../dispatch/v2-call.ts';
 import { keysNamespace } from './key-request.ts';
+import { transferPieceBytes } from './limits.ts';
 import type { V2Needs } from './needs.ts';
 import { keyErrorJson, keyErrorOf } from './respond.ts';
+import { PacedWriter, type Transfers } from './transfers.ts';
 
 // Many watchers are told of the same event one after the other; its text is made once.
 let lastEvent: V2Event | undefined;
-let lastText = '';
+let lastText: string | Uint8Array = '';
 
-function eventLine(event: V2Event): string {
+function eventLine(event: V2Event): string | Uint8Array {
   if (event !== lastEvent) {
     lastText = `${eventJson(event, keysNamespace.length)}\n`;
+    if (lastText.length > transferPieceBytes) lastText = Buffer.from(lastText);
     lastEvent = event;
   }
   return lastText;
@@ -25,6 +28,7 @@ type Recheck = () => EtcdError | undefined;
 /** Sends what the watcher gets until it ends or the client goes. */
 export function serveWatch(
   needs: V2Needs,
+  transfers: Transfers,
   clusterId: string,
   response: V2Response,
   watcher: V2Watcher,
@@ -39,7 +43,7 @@ export function serveWatch(
     'X-Raft-Term': needs.term(),
   });
   response.flushHeaders();
-  new WatchResponse(response, watcher, recheck).begin();
+  new WatchResponse(transfers, response, watcher, recheck).begin();
 }
 
 /** Moves events from a watcher to a client at the client's pace. */
@@ -47,23 +51,24 @@ class WatchResponse {
   readonly #response: V2Response;
   readonly #watcher: V2Watcher;
   readonly #recheck: Recheck;
+  readonly #writer: PacedWriter;
   #blocked = false;
   #finished = false;
 
-  constructor(response: V2Response, watcher: V2Watcher, recheck: Recheck) {
+  constructor(transfers: Transfers, response: V2Response, watcher: V2Watcher, recheck: Recheck) {
     this.#recheck = recheck;
     this.#response = response;
     this.#watcher = watcher;
+    this.#writer = new PacedWriter(transfers, response, () => {
+      this.#blocked = false;
+      this.#pump();
+    });
   }
 
   begin(): void {
     // The client may have left while its password was verified.
     if (this.#response.destroyed) this.#finish();
     this.#response.on('close', () => this.#finish());
-    this.#response.on('drain', () => {
-      this.#blocked = false;
-      this.#pump();
-    });
     this.#watcher.onReady = () => this.#pump();
     this.#pump();
   }
@@ -74,9 +79,9 @@ class WatchResponse {
       if (event === undefined) break;
       const denial = this.#recheck();
       if (denial !== undefined) this.#end(keyErrorOf(denial));
-      else if (!this.#response.write(eventLine(event))) this.#blocked = true;
+      else if (!this.#writer.write(eventLine(event))) this.#blocked = true;
     }
-    if (this.#finished || !this.#watcher.ended || this.#watcher.buffered > 0) return;
+    if (this.#finished || this.#blocked || !this.#watcher.ended || this.#watcher.buffered > 0) return;
     this.#end(this.#watcher.error);
   }
 

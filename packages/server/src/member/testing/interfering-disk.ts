@@ -36,7 +36,8 @@ export function interferingDisk(interference: Interference): Disk {
       if (name === 'open') {
         return (path: string, mode: DiskOpenMode) => {
           const file = target.open(path, mode);
-          return path.endsWith('.wal') ? wrap(file) : file;
+          // The first segment is opened under a temporary name.
+          return path.endsWith('.wal') || path.endsWith('/0.tmp') ? wrap(file) : file;
         };
       }
       const value: unknown = Reflect.get(target, name);

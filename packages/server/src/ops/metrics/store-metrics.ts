@@ -229,6 +229,11 @@ function addV2Metrics(page: Exposition, member: MemberApi): void {
     'Watches of the v2 store begun.',
     () => v2.stats.process.watchRequests,
   );
+  page.gauge(
+    'quorate_v2_store_size_bytes',
+    'Size of the v2 tree, as --quota-v2-bytes counts it.',
+    () => v2.sizeBytes,
+  );
   page.gauge('etcd_debugging_store_watchers', 'Watchers of the v2 store.', () => v2.watcherCount);
 }
 

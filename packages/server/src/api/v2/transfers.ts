@@ -1,0 +1,122 @@
+// Bounds the memory of large v2 request bodies and responses. When it runs short, stalled clients are disconnected; if
+// that is not enough, large requests are refused. Small requests, deletes and responses to applied writes always pass.
+import { EtcdError, GrpcCode } from '@quorate/base';
+import type { V2Response } from '../../dispatch/v2-call.ts';
+import { maxTransferBytes, stalledTransferMs, transferPieceBytes } from './limits.ts';
+
+export const transfersFull = new EtcdError(
+  GrpcCode.ResourceExhausted,
+  'etcdserver: too many large v2 requests in progress for the memory of this member; retry later',
+);
+
+/** Something in memory. Watchers share the text of an event, which then counts once. */
+interface Held {
+  readonly length: number;
+}
+
+export class Transfers {
+  readonly #nowMs: () => number;
+  readonly #maxBytes: number;
+  /** In the order of their last progress. */
+  readonly #holders = new Map<V2Response, { readonly held: Held; readonly sinceMs: number }>();
+  readonly #references = new Map<Held, number>();
+  #heldBytes = 0;
+
+  constructor(nowMs: () => number, maxBytes = maxTransferBytes) {
+    this.#nowMs = nowMs;
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Disconnects stalled clients as far as `bytes` need it. @returns whether they fit */
+  makeRoom(bytes: number): boolean {
+    if (bytes <= transferPieceBytes) return true;
+    for (const [response, { sinceMs }] of this.#holders) {
+      if (this.#heldBytes + bytes <= this.#maxBytes) break;
+      if (this.#nowMs() - sinceMs < stalledTransferMs) return false;
+      this.release(response);
+      response.destroy?.();
+    }
+    return true;
+  }
+
+  /** Counts a request body that has grown to `bytes`, until its response is over. @returns whether it fits */
+  admitBody(response: V2Response, bytes: number): boolean {
+    if (bytes <= transferPieceBytes) return true;
+    if (!this.release(response)) response.on('close', () => this.release(response));
+    // It is held twice, as text and as a log entry.
+    const held = { length: 2 * bytes };
+    if (!this.makeRoom(held.length)) return false;
+    this.hold(response, held);
+    return true;
+  }
+
+  /** Notes that an exchange has made progress, and what it holds now. */
+  hold(response: V2Response, held: Held): void {
+    this.release(response);
+    this.#holders.set(response, { held, sinceMs: this.#nowMs() });
+    const references = this.#references.get(held) ?? 0;
+    this.#references.set(held, references + 1);
+    if (references === 0) this.#heldBytes += held.length;
+  }
+
+  /** @returns whether the exchange held anything */
+  release(response: V2Response): boolean {
+    const held = this.#holders.get(response)?.held;
+    if (held === undefined) return false;
+    this.#holders.delete(response);
+    const references = (this.#references.get(held) as number) - 1;
+    if (references > 0) this.#references.set(held, references);
+    else {
+      this.#references.delete(held);
+      this.#heldBytes -= held.length;
+    }
+    return true;
+  }
+
+  /** Sends a whole body. */
+  end(response: V2Response, body: string): void {
+    if (body.length <= transferPieceBytes) response.end(body);
+    else if (new PacedWriter(this, response, () => response.end()).write(body)) response.end();
+  }
+}
+
+/** Writes at the client's pace, so that the connection never holds its own copy of a large body. */
+export class PacedWriter {
+  readonly #transfers: Transfers;
+  readonly #response: V2Response;
+  #body: Uint8Array | undefined;
+  #sent = 0;
+
+  /** `onDrain` is called when the client has taken everything after a `write` that returned false. */
+  constructor(transfers: Transfers, response: V2Response, onDrain: () => void) {
+    this.#transfers = transfers;
+    this.#response = response;
+    response.on('close', () => transfers.release(response));
+    response.on('drain', () => {
+      if (this.#pump()) onDrain();
+    });
+  }
+
+  /** @returns whether more may be written now */
+  write(body: string | Uint8Array): boolean {
+    if (body.length <= transferPieceBytes) return this.#response.write(body);
+    this.#body = typeof body === 'string' ? Buffer.from(body) : body;
+    this.#sent = 0;
+    return this.#pump();
+  }
+
+  #pump(): boolean {
+    const body = this.#body;
+    if (body === undefined) return true;
+    while (this.#sent < body.length && !this.#response.destroyed) {
+      const piece = body.subarray(this.#sent, this.#sent + transferPieceBytes);
+      this.#sent += piece.length;
+      if (this.#response.write(piece)) continue;
+      this.#transfers.hold(this.#response, body);
+      return false;
+    }
+    this.#body = undefined;
+    this.#transfers.release(this.#response);
+    return true;
+  }
+}

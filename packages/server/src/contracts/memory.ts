@@ -1,0 +1,31 @@
+// The memory that a member plans with. Budgets are shares of it, so that they follow the container.
+
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import { EtcdError, GrpcCode } from '@quorate/base';
+
+/** V8's heap limit includes the young generation, where nothing can stay; the flag, if given, is more exact. */
+function heapBytes(): number {
+  const flags = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
+  const mebibytes = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
+  return Math.min(getHeapStatistics().heap_size_limit, mebibytes * 2 ** 20 || Number.POSITIVE_INFINITY);
+}
+
+/** The machine's memory, the container's limit or twice the heap limit, whichever is least. */
+const MEMORY_BYTES = Math.min(
+  totalmem(),
+  process.constrainedMemory() || Number.POSITIVE_INFINITY,
+  2 * heapBytes(),
+);
+
+/** A share of the memory in bytes, up to `maxBytes`. */
+export function memoryShare(share: number, maxBytes = Number.POSITIVE_INFINITY): number {
+  return Math.min(Math.floor(MEMORY_BYTES * share), maxBytes);
+}
+
+/** A v2 write was refused because the member has no memory for it. */
+export class V2SpaceError extends EtcdError {
+  constructor(reason: string) {
+    super(GrpcCode.ResourceExhausted, `etcdserver: ${reason}`);
+  }
+}
