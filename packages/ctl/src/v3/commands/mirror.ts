@@ -1,6 +1,6 @@
 /** make-mirror: copies keys to another cluster, then follows their changes. */
 import { GrpcCode } from '@quorate/base';
-import { describeError, type EtcdClient, hasCode, prefixRange } from '@quorate/client';
+import { describeError, type EtcdClient, hasCode, prefixRange, WatchReader } from '@quorate/client';
 import {
   DeleteRangeRequest,
   type Event,
@@ -20,7 +20,6 @@ import { MIRROR_BATCH, MIRROR_REPORT_MS, MIRROR_RETRY_MS, MIRROR_WAITING_BYTES }
 import { loadTls, openClient, splitCredentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
 import { mirrorBatches } from '../mirror-batches.ts';
-import { patientWatch } from '../patient-watch.ts';
 
 export async function makeMirror(invocation: Invocation): Promise<void> {
   const { args, flags } = invocation;
@@ -86,7 +85,9 @@ class Mirror {
   async run(): Promise<void> {
     const revision = this.#startRevision > 0 ? this.#startRevision - 1 : await this.#copyAll();
     const request = { ...prefixRange(this.#prefix), startRevision: revision + 1 };
-    for await (const response of patientWatch(this.#source, request, MIRROR_WAITING_BYTES)) {
+    for await (const response of new WatchReader(this.#source, request, {
+      maxBufferBytes: MIRROR_WAITING_BYTES,
+    })) {
       await this.#replay(response);
     }
   }

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EtcdClient, Watch } from '@quorate/client';
 import { Event, KeyValue, WatchResponse } from '@quorate/proto';
-import { patientWatch } from './patient-watch.ts';
+import type { EtcdClient, Watch } from './index.ts';
+import { WatchReader } from './watch-reader.ts';
 
 const change = (modRevision: number): WatchResponse => {
   const kv = KeyValue.create({ key: Buffer.from('k'), value: Buffer.alloc(1000), modRevision });
   return WatchResponse.create({ events: [Event.create({ kv })] });
 };
 
-test('what waits for a slow receiver is bounded, and nothing is missed or seen twice', async () => {
+test('the buffer of a slow consumer is bounded, and nothing is missed or seen twice', async () => {
   const last = 100;
   const starts: number[] = [];
   let waiting = 0;
@@ -33,9 +33,10 @@ test('what waits for a slow receiver is bounded, and nothing is missed or seen t
     });
     return Object.assign(handle, { cancel }) as unknown as Watch;
   };
+  const client = { watch, closeSignal: new AbortController().signal };
   const seen: (number | undefined)[] = [];
   await assert.rejects(async () => {
-    for await (const response of patientWatch({ watch }, { startRevision: 3 }, 20_000)) {
+    for await (const response of new WatchReader(client, { startRevision: 3 }, { maxBufferBytes: 20_000 })) {
       await new Promise((resolve) => setImmediate(resolve));
       waiting--;
       seen.push(response.events[0]?.kv?.modRevision);
