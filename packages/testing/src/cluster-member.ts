@@ -1,5 +1,6 @@
 /** One member of a test cluster. Clients and each of its peers reach it through links of their own. */
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '@quorate/client';
 import { type RunningMember, type ServerConfig, startMember } from '@quorate/server';
 import { Link } from './link.ts';
@@ -7,6 +8,8 @@ import { startOptions, type TestOptions } from './test-member.ts';
 
 /** How long a start, or the wait for a leader, may take. */
 export const QUORUM_TIMEOUT_MS = 30_000;
+/** Time for a leader to notice closed peer connections. Otherwise it spends seconds on a futile leadership transfer. */
+const DISCONNECT_NOTICE_MS = 50;
 
 export interface TestClusterMember {
   readonly name: string;
@@ -94,6 +97,7 @@ export class ClusterMember implements TestClusterMember {
   }
 
   async #stop(): Promise<void> {
+    if (this.isLeader) await delay(DISCONNECT_NOTICE_MS);
     await this.#running?.stop();
     this.#running = undefined;
     for (const link of this.#links) link.targetPort = undefined;

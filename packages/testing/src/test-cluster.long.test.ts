@@ -20,7 +20,7 @@ async function create(client: EtcdClient, key: string): Promise<void> {
 }
 
 test('a partitioned leader is replaced, loses its locks, and catches up after healing', async () => {
-  await using cluster = await startTestCluster();
+  await using cluster = await startTestCluster({ electionTimeoutMs: 1500 });
   const old = await cluster.leader();
   const lock = await old.client.lock('job', { ttlSeconds: 3 });
   await using map = await old.client.liveMap('k/');

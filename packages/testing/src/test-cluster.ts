@@ -97,6 +97,8 @@ class LocalCluster implements TestCluster {
   }
 
   async restart(): Promise<void> {
+    // The leader stops last, so that it does not transfer leadership to a member that is stopping.
+    await Promise.all(this.members.filter((member) => !member.isLeader).map((member) => member.stop()));
     await Promise.all(this.members.map((member) => member.stop()));
     await Promise.all(this.members.map((member) => member.restart()));
   }
