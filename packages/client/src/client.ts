@@ -134,10 +134,10 @@ export class EtcdClient extends Keyspace<string, Bytes> {
 
   /** Ends everything at once. */
   close(): void {
+    this.#end.abort();
     this.#watches.close();
     this.#leaderWatches.close();
     this.#connection.close();
-    this.#end.abort();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

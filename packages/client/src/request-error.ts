@@ -15,13 +15,14 @@ const REASON_BY_CODE: Readonly<Record<number, ErrorReason>> = {
   [GrpcCode.DeadlineExceeded]: 'deadlineExceeded',
 };
 
-/** Canceled watches carry their error as text, in the format of grpc-go. */
 export function errorReason({ code, message }: Pick<GrpcError, 'code' | 'message'>): ErrorReason {
-  return (
-    REASON_BY_MESSAGE.get(message.replace(/^rpc error: code = \w+ desc = /, '')) ??
-    REASON_BY_CODE[code] ??
-    'other'
-  );
+  const text = message
+    // A canceled watch carries its error as text, in the format of grpc-go.
+    .replace(/^rpc error: code = \w+ desc = /, '')
+    // The maintenance service of etcd 3.4 returns the auth store's internal errors.
+    .replace(/^auth: revision in header is old$/, errors.authOldRevision.message)
+    .replace(/^auth: /, 'etcdserver: ');
+  return REASON_BY_MESSAGE.get(text) ?? REASON_BY_CODE[code] ?? 'other';
 }
 
 /** A failed request. `name` is `GrpcError`, and `code` and `message` are the gRPC status. */
