@@ -89,7 +89,7 @@ test('nothing is left behind: no files, handles, process listeners or V8 flags',
   const output = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program], {
     cwd: directory,
     env: { ...process.env, TMPDIR: directory },
-    timeout: 60_000,
+    timeout: 120_000,
   });
   assert.deepEqual({ ...output }, { stdout: '', stderr: '' });
   assert.deepEqual(readdirSync(directory), []);

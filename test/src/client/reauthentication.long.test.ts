@@ -46,7 +46,9 @@ onEveryServer({ size: 3, args: ['--bcrypt-cost=4', '--election-timeout=2000'] },
   });
 
   it('reports a wrong password or a revoked permission', async (t) => {
-    const { auth } = server.connect(t, root);
+    // One member for both clients: another might not have applied the revocation yet.
+    const endpoints = server.cluster.members.slice(0, 1).map(({ clientURL }) => clientURL);
+    const { auth } = server.connect(t, { ...root, endpoints });
     await assert.rejects(server.connect(t, { ...root, password: 'wrong' }).watchKey('a').ready, {
       reason: 'authFailed',
     });
@@ -56,7 +58,7 @@ onEveryServer({ size: 3, args: ['--bcrypt-cost=4', '--election-timeout=2000'] },
     await auth.userGrantRole('app', 'app');
     const network = new Network();
     const map = await server
-      .connect(t, { username: 'app', password: 'app', dial: network.dial })
+      .connect(t, { username: 'app', password: 'app', endpoints, dial: network.dial })
       .liveMap('a');
     await network.outage(() => auth.userRevokeRole('app', 'app'));
     await assert.rejects(
