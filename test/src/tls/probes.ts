@@ -35,24 +35,27 @@ export interface ServerProbe {
   readonly wasTrusted: Promise<boolean>;
 }
 
+/** With `allowsRetries`, clients that disconnect without sending anything are not counted. */
 export async function serverProbe(
   t: TestContext,
   { cert, key }: Identity,
-  host = '127.0.0.1',
+  { host = '127.0.0.1', allowsRetries = false } = {},
 ): Promise<ServerProbe> {
   const server = createServer({ cert, key, ciphers, ALPNProtocols: ['http/1.1', 'h2'] });
   const wasTrusted = new Promise<boolean>((resolve) => {
-    server.on('tlsClientError', () => resolve(false));
+    const onDistrust = (): void => {
+ if (!allowsRetries) resolve(false);
+};
+    server.on('tlsClientError', onDistrust);
     server.on('secureConnection', (socket) => {
       socket.on('data', () => {
         resolve(true);
         socket.destroy();
       });
-      socket.on('error', () => resolve(false)).on('close', () => resolve(false));
+      socket.on('error', onDistrust).on('close', onDistrust);
     });
   });
-  // One connection is enough; retries would only cost handshakes.
-  server.once('connection', () => server.close());
+  void wasTrusted.then(() => server.close());
   t.after(() => server.close());
   await once(server.listen(0, host), 'listening');
   return { port: (server.address() as AddressInfo).port, wasTrusted };

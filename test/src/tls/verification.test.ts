@@ -66,7 +66,7 @@ async function trusts(
   identity: Identity,
   host = '127.0.0.1',
 ): Promise<boolean> {
-  const { port, wasTrusted } = await serverProbe(t, identity, host);
+  const { port, wasTrusted } = await serverProbe(t, identity, { host });
   const socket = connectTls({ host, port, ...tls });
   socket.on('error', () => {}).write('secret');
   const isSecure = await once(socket, 'secureConnect').then(
