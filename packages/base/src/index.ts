@@ -8,4 +8,5 @@ export * from './disk-node.ts';
 export * from './errors.ts';
 export * from './queue.ts';
 export * from './random.ts';
+export * from './unix-url.ts';
 export * from './version.ts';

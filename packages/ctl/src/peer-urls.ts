@@ -1,8 +1,10 @@
 /** Peer URLs as the user typed them. */
+import { isUnixUrl } from '@quorate/base';
 
 /** What is wrong with the URLs, in the words of etcdctl; undefined if nothing is. The server would only say that. */
 export function mistakeInUrls(urls: readonly string[]): string | undefined {
   for (const url of urls) {
+    if (isUnixUrl(url.trim())) continue;
     const match = /^(\w[\w+.-]*):\/\/([^/?#]*)(.*)$/.exec(url.trim());
     const scheme = match?.[1]?.toLowerCase() ?? '';
     if (!['http', 'https', 'unix', 'unixs'].includes(scheme)) {

@@ -1,6 +1,7 @@
 /** Members of a cluster that is being founded, with the ids and the JSON that every member works out in the same way. */
+
 import { createHash } from 'node:crypto';
-import { hex64 } from '@quorate/base';
+import { hex64, isUnixUrl } from '@quorate/base';
 import { jsonString } from '@quorate/proto';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 
@@ -22,11 +23,12 @@ function fail(message: string): never {
   throw new ExitError(ExitCode.Error, message);
 }
 
-/** Sorted; http, https, unix or unixs with `host:port` and nothing behind. */
+/** Sorted; http or https with `host:port` and no path, or a Unix socket. */
 export function parsePeerUrls(given: readonly string[]): string[] {
   const urls = given.map((text) => text.trim());
   if (urls.length === 0 || urls.every((url) => url === '')) fail('no valid URLs given');
   for (const url of urls) {
+    if (isUnixUrl(url)) continue;
     const match = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/.exec(url);
     if (match === null || !['http', 'https', 'unix', 'unixs'].includes(match[1] as string)) {
       fail(`URL scheme must be http, https, unix, or unixs: ${url}`);

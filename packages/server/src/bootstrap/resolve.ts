@@ -1,26 +1,25 @@
-// Whether two lists of member URLs mean the same addresses, host names resolved.
-import { lookup } from 'node:dns/promises';
+// Compares lists of member URLs by the addresses that they stand for.
 import { isIP } from 'node:net';
+import { addressesOf } from '../peer/host-lookup.ts';
 
-/** A URL with its host as an address; as it is when the name cannot be resolved. */
-async function resolved(url: string): Promise<string> {
-  const match = /^(https?:\/\/)(\[[^\]]*\]|[^:]*)(:.*)$/.exec(url);
-  if (match === null) return url;
-  const [, scheme, host, rest] = match as unknown as [string, string, string, string];
-  const name = host.replace(/^\[|\]$/g, '');
-  if (isIP(name) !== 0) return url;
-  try {
-    const { address, family } = await lookup(name);
-    return `${scheme}${family === 6 ? `[${address}]` : address}${rest}`;
-  } catch {
-    return url;
-  }
+/** The canonical spelling of a URL, and the same with each address of its host. */
+async function meanings(text: string): Promise<string[]> {
+  if (text.startsWith('unix') || !URL.canParse(text)) return [text.replace('://', ':')];
+  const { protocol, hostname, port } = new URL(text);
+  const host = hostname.replace(/^\[|\]$/g, '');
+  const addresses = isIP(host) === 0 ? await addressesOf(host) : [];
+  return [host.replace(/\.$/, ''), ...addresses].map((address) => `${protocol} ${address} ${port}`);
+}
+
+function covers(these: readonly string[][], those: readonly string[][]): boolean {
+  const known = new Set(these.flat());
+  return those.every((url) => url.some((meaning) => known.has(meaning)));
 }
 
 /** Compares as etcd does: literally, then by resolved addresses, in any order. */
 export async function sameAddresses(a: readonly string[], b: readonly string[]): Promise<boolean> {
   if (a.length !== b.length) return false;
   if ([...a].sort().join() === [...b].sort().join()) return true;
-  const [left, right] = await Promise.all([Promise.all(a.map(resolved)), Promise.all(b.map(resolved))]);
-  return left.sort().join() === right.sort().join();
+  const [left, right] = await Promise.all([Promise.all(a.map(meanings)), Promise.all(b.map(meanings))]);
+  return covers(left, right) && covers(right, left);
 }

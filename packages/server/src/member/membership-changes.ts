@@ -7,6 +7,7 @@ import type { PeerTransport } from '../contracts/transport.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import { encodeMember, encodePromotion, newMember } from '../membership/cluster-member.ts';
 import { parseMemberUrls } from '../membership/urls.ts';
+import { parseVersion } from '../membership/version.ts';
 import { HEALTHY_SINCE_MS, LEARNER_READY_SHARE } from './limits.ts';
 import { NO_CONTEXT } from './state-machine.ts';
 
@@ -48,7 +49,7 @@ export class MembershipChanges {
     switch (op.kind) {
       case 'memberAdd': {
         const { isLearner } = op.request;
-        const peerURLs = checkedUrls(op.request.peerURLs);
+        const peerURLs = checkedUrls(op.request.peerURLs, this.#cluster.clusterVersion());
         const addedAtSeconds = this.#clock.wallMs() / 1000;
         const member = newMember('', peerURLs, '', { addedAtSeconds, isLearner });
         if (this.#strict) this.#mayAdd(isLearner);
@@ -68,7 +69,7 @@ export class MembershipChanges {
           context: NO_CONTEXT,
         });
       case 'memberUpdate': {
-        const peerURLs = checkedUrls(op.request.peerURLs);
+        const peerURLs = checkedUrls(op.request.peerURLs, this.#cluster.clusterVersion());
         const { id } = op.request;
         const member = this.#cluster.member(id);
         // Up to 3.4 members take the flag from the entry, so that it must be known; else the log knows best who is there.
@@ -132,9 +133,11 @@ export class MembershipChanges {
   }
 }
 
-function checkedUrls(urls: readonly string[]): string[] {
+function checkedUrls(urls: readonly string[], clusterVersion: string | undefined): string[] {
+  // Older Go members crash when they apply a peer URL that is not host:port.
+  const allowSocketPaths = (parseVersion(clusterVersion ?? '')?.minor ?? 0) >= 6;
   try {
-    return parseMemberUrls(urls);
+    return parseMemberUrls(urls, { allowSocketPaths });
   } catch (error) {
     if (error instanceof FatalError) throw badUrls;
     throw error;

@@ -87,6 +87,8 @@ test('all founders compute the same cluster from the same list', () => {
 });
 
 test('URLs are the same when their hosts resolve to the same addresses', async () => {
+  assert.equal(await sameAddresses(['http://[0:0::A]:01', 'unix:/s'], ['unix:///s', 'http://[::a]:1']), true);
+  assert.equal(await sameAddresses(['http://[::1]:1'], ['https://[::1]:1']), false);
   assert.equal(await sameAddresses(['http://127.0.0.1:1'], ['http://127.0.0.1:1']), true);
   assert.equal(await sameAddresses(['http://localhost:1'], [await localhostAs(1)]), true);
   assert.equal(await sameAddresses(['http://localhost:1'], [await localhostAs(2)]), false);

@@ -1,5 +1,5 @@
 // Member URLs and `--initial-cluster` lists, with etcd's rules and texts.
-import { FatalError } from '@quorate/base';
+import { FatalError, isUnixUrl } from '@quorate/base';
 
 /** Peer URLs by member name, as `--initial-cluster` gives them; URLs sorted. */
 export type InitialCluster = ReadonlyMap<string, readonly string[]>;
@@ -21,13 +21,14 @@ export function unsendableCharacter(url: string): string | undefined {
 }
 
 /**
- * Checks URLs of a member: scheme http, https, unix or unixs, `host:port`, no path.
+ * Checks URLs of a member: http or https with `host:port` and no path, or a Unix socket.
  * Returns them trimmed and sorted. @throws FatalError
  */
-export function parseMemberUrls(urls: readonly string[]): string[] {
+export function parseMemberUrls(urls: readonly string[], { allowSocketPaths = true } = {}): string[] {
   if (urls.length === 0) throw new FatalError('no valid URLs given');
   const parsed = urls.map((given) => {
     const url = given.trim();
+    if (allowSocketPaths && isUnixUrl(url) && unsendableCharacter(url) === undefined) return url;
     const match = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)([^?#]*)/.exec(url);
     const scheme = match?.[1]?.toLowerCase() ?? '';
     if (match === null || !SCHEMES.has(scheme)) {

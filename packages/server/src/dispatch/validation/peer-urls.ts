@@ -1,7 +1,8 @@
 // The URLs a member may be given: scheme, host and port, nothing else (etcd's pkg/types URLs).
+import { isUnixUrl } from '@quorate/base';
 import { unsendableCharacter } from '../../membership/urls.ts';
 
-const schemes: ReadonlySet<string> = new Set(['http:', 'https:', 'unix:', 'unixs:']);
+const schemes: ReadonlySet<string> = new Set(['http:', 'https:']);
 
 /** The URLs in sorted order, or undefined when the list is empty or one of them is no address of a peer. */
 export function parsePeerUrls(texts: readonly string[]): readonly string[] | undefined {
@@ -16,11 +17,11 @@ export function parsePeerUrls(texts: readonly string[]): readonly string[] | und
 }
 
 function isPeerUrl(text: string): boolean {
+  if (isUnixUrl(text)) return unsendableCharacter(text) === undefined;
   const match = /^([a-z]+:)\/\/([^/?#]*)(.*)$/.exec(text);
   if (match === null || unsendableCharacter(text) !== undefined) return false;
   const [, scheme, host, rest] = match as unknown as [string, string, string, string];
   if (!schemes.has(scheme)) return false;
-  if (scheme.startsWith('unix')) return host.length + rest.length > 0;
   // Host and port must both be there; a path, even a lone slash, must not.
   return rest === '' && /^(\[[0-9a-fA-F:.%]+\]|[^:[\]\s@]*):\d{1,5}$/.test(host) && portOf(host) <= 65_535;
 }
