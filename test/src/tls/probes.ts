@@ -44,8 +44,8 @@ export async function serverProbe(
   const server = createServer({ cert, key, ciphers, ALPNProtocols: ['http/1.1', 'h2'] });
   const wasTrusted = new Promise<boolean>((resolve) => {
     const onDistrust = (): void => {
- if (!allowsRetries) resolve(false);
-};
+      if (!allowsRetries) resolve(false);
+    };
     server.on('tlsClientError', onDistrust);
     server.on('secureConnection', (socket) => {
       socket.on('data', () => {

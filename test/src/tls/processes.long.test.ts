@@ -62,10 +62,10 @@ for (const { name, etcd, etcdctl } of implementations) {
     test(`${name}, ${group.name}: outgoing peer connections`, { skip, timeout: 120_000 }, async (t) => {
       const probes = new Map<Setup, ServerProbe>();
       for (const setup of group.setups) {
-// On a busy machine a member may time out before it has verified anything.
-const allowsRetries = ['server', 'both'].includes(setup.accepted);
-probes.set(setup, await serverProbe(t, setup, { allowsRetries }));
-}
+        // On a busy machine a member may time out before it has verified anything.
+        const allowsRetries = ['server', 'both'].includes(setup.accepted);
+        probes.set(setup, await serverProbe(t, setup, { allowsRetries }));
+      }
       const member = launch(t, etcd, (await plan(group, [...probes.values()])).flags);
       const verdicts = disagreements(
         group.setups,

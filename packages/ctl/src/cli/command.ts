@@ -1,4 +1,5 @@
 /** Trees of commands: finding the one that was typed, and giving help. */
+import { editDistance } from '@quorate/base';
 import { SUGGESTION_DISTANCE } from '../limits.ts';
 import type { FlagDefinition, Flags } from './flag-set.ts';
 
@@ -108,18 +109,4 @@ function unknownText(root: Command, word: string): string {
   return near.length === 0
     ? text
     : `${text}\n\nDid you mean this?\n${near.map((name) => `\t${name}\n`).join('')}`;
-}
-
-/** Levenshtein distance. */
-function editDistance(a: string, b: string): number {
-  let previous = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i++) {
-    const row = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const substitution = (previous[j - 1] as number) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      row.push(Math.min(substitution, (previous[j] as number) + 1, (row[j - 1] as number) + 1));
-    }
-    previous = row;
-  }
-  return previous[b.length] as number;
 }
