@@ -1,4 +1,5 @@
 // What HTTP clients find on the client port: the v2 API, health and metrics, the gateway.
+
 import { systemClock } from '@quorate/base';
 import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { createV2Handler } from '../api/v2/index.ts';
@@ -12,6 +13,7 @@ import type { Member } from '../member/member.ts';
 import { createGuard, openAccessHeaders } from '../ops/http-guard.ts';
 import type { Metrics } from '../ops/metrics.ts';
 import { createOpsHandler, respond, serveDebugVars } from '../ops/ops-http.ts';
+import { consolePages } from './console-pages.ts';
 
 export function clientPages(
   config: ServerConfig,
@@ -39,6 +41,7 @@ export function clientPages(
       })
     : undefined;
   const gateway = config.enableGrpcGateway ? createGateway(router, systemClock, answers, config) : undefined;
+  const ui = consolePages(config, member);
   return (request, response) => {
     // v2 is the hot path of plain HTTP: where nobody is kept out it writes the guard's headers with its own.
     const unguarded = openAccess !== undefined && request.method !== 'OPTIONS';
@@ -56,6 +59,7 @@ export function clientPages(
       return;
     }
     if (gateway?.(request, response) === true) return;
+    if (ui(request, response)) return;
     response.setHeader('X-Content-Type-Options', 'nosniff');
     respond(response, 404, 'text/plain; charset=utf-8', '404 page not found\n');
   };
