@@ -5,6 +5,7 @@ export * from './clock.ts';
 export * from './crc32c.ts';
 export * from './disk.ts';
 export * from './disk-node.ts';
+export * from './duration.ts';
 export * from './edit-distance.ts';
 export * from './errors.ts';
 export * from './queue.ts';

@@ -46,18 +46,4 @@ export function parseGoDuration(text: string): number | undefined {
   return match[1] === '-' ? -total : total;
 }
 
-/** Go's Duration.String(), from milliseconds. */
-export function formatGoDuration(ms: number): string {
-  if (ms === 0) return '0s';
-  const sign = ms < 0 ? '-' : '';
-  const size = Math.abs(ms);
-  const trim = (value: number): string => value.toFixed(9).replace(/\.?0+$/, '');
-  if (size < 1e-3) return `${sign}${trim(size * 1e6)}ns`;
-  if (size < 1) return `${sign}${trim(size * 1e3)}µs`;
-  if (size < 1000) return `${sign}${trim(size)}ms`;
-  const hours = Math.floor(size / 3_600_000);
-  const minutes = Math.floor((size % 3_600_000) / 60_000);
-  const seconds = trim((size % 60_000) / 1000);
-  if (hours > 0) return `${sign}${hours}h${minutes}m${seconds}s`;
-  return minutes > 0 ? `${sign}${minutes}m${seconds}s` : `${sign}${seconds}s`;
-}
+export { formatGoDuration } from '@quorate/base';

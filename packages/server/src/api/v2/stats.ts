@@ -1,4 +1,5 @@
 // /v2/stats/{store,self,leader} and /v2/machines.
+import { formatGoDuration } from '@quorate/base';
 import { expireTimeFromMs, formatExpireTime, jsonString } from '@quorate/v2store';
 import type { FollowerStats, SelfStats } from '../../contracts/member-api.ts';
 import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
@@ -33,7 +34,7 @@ function timeJson(unixMs: number): string {
 }
 
 function selfStatsJson(stats: SelfStats, nowMs: number): string {
-  const uptime = goDuration(Math.max(0, nowMs - stats.leaderSinceMs));
+  const uptime = formatGoDuration(Math.max(0, nowMs - stats.leaderSinceMs));
   return (
     `{"name":${jsonString(stats.name)},"id":${jsonString(stats.id)},"state":"${stats.state}"` +
     `,"startTime":${timeJson(stats.startTimeMs)},"leaderInfo":{"leader":${jsonString(stats.leaderId)}` +
@@ -54,18 +55,4 @@ function leaderStatsJson(leader: string, followers: readonly FollowerStats[]): s
       );
     });
   return `{"leader":${jsonString(leader)},"followers":{${entries.join(',')}}}`;
-}
-
-/** A duration as Go prints it (`1h2m3.5s`, `250ms`). */
-export function goDuration(milliseconds: number): string {
-  const nanos = Math.round(milliseconds * 1e6);
-  if (nanos === 0) return '0s';
-  if (nanos < 1e3) return `${nanos}ns`;
-  if (nanos < 1e6) return `${nanos / 1e3}µs`;
-  if (nanos < 1e9) return `${nanos / 1e6}ms`;
-  const minutes = Math.floor(nanos / 60e9);
-  const seconds = `${(nanos - minutes * 60e9) / 1e9}s`;
-  if (minutes === 0) return seconds;
-  if (minutes < 60) return `${minutes}m${seconds}`;
-  return `${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`;
 }
