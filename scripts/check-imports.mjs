@@ -25,8 +25,8 @@ const mayImport = {
 };
 /** Packages from the registry that the product may use, and where. */
 const libraries = {
-  '@peculiar/x509': ['tls'],
-  'reflect-metadata': ['tls'],
+  '@peculiar/x509': ['tls', 'client'],
+  'reflect-metadata': ['tls', 'client'],
   '@node-rs/bcrypt': ['server'],
   '@opentelemetry/api': ['server'],
   '@opentelemetry/core': ['server'],

@@ -1,7 +1,10 @@
 // The bundle in dist/, which the package ships and bin/ runs.
 import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { freePort, isHealthy, startMember, temporaryDirectory } from '../harness/process.ts';
+import { QUORATE_VERSION } from '@quorate/base';
+import { freePort, isHealthy, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
 
 test('the bundle reads non-ASCII flag values', async (t) => {
   const directory = temporaryDirectory();
@@ -13,4 +16,14 @@ test('the bundle reads non-ASCII flag values', async (t) => {
   });
   t.after(() => member.end('SIGKILL').then(directory.dispose));
   assert.ok(await isHealthy(member.clientPort));
+});
+
+test("the package declares its version and exactly the workspaces' libraries", () => {
+  const manifest = (...path: string[]) =>
+    JSON.parse(readFileSync(join(projectRoot, ...path, 'package.json'), 'utf8'));
+  const libraries = readdirSync(join(projectRoot, 'packages'))
+    .flatMap((name) => Object.entries(manifest('packages', name).dependencies ?? {}))
+    .filter(([name]) => !name.startsWith('@quorate/'));
+  assert.deepEqual(manifest().dependencies, Object.fromEntries(libraries));
+  assert.equal(manifest().version, QUORATE_VERSION);
 });

@@ -1,0 +1,152 @@
+// `npm run test:package`: packs the committed tree and installs it outside the checkout in every documented way, then
+// runs the commands, the examples and the docs' programs on this Node.js and the newest LTS. Needs the npm registry.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, delimiter, dirname, join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { filesUnder, root, setUp } from '../../scripts/setup.mjs';
+
+setUp();
+const { isolated, noIsolation: skip } = await import('../dist/harness/isolation.js');
+
+const LTS_PACKAGE = `node-${process.platform}-${process.arch}`;
+const TOOLS = ['publint@0.3.25', '@arethetypeswrong/cli@0.18.5', `${LTS_PACKAGE}@26.10.0`];
+const PAGES = ['README.md', 'docs/CLIENT.md', 'docs/EMBEDDING.md'];
+
+const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const scratch = mkdtempSync(join(tmpdir(), 'quorate-package-'));
+const [clone, app, tools] = ['clone', 'app', 'tools'].map((name) => join(scratch, name));
+const tarball = join(clone, `quorate-${version}.tgz`);
+const gitUrl = `git+${pathToFileURL(clone)}`;
+const nodes = {
+  'this Node.js': dirname(process.execPath),
+  'the newest LTS': join(tools, 'node_modules', LTS_PACKAGE, 'bin'),
+};
+
+/** Runs a command that must succeed, with `path` in front of PATH. @returns its standard output */
+function run(cwd, file, args, path = []) {
+  const PATH = [...path, process.env.PATH].join(delimiter);
+  const env = { ...process.env, PATH, NODE_TEST_CONTEXT: undefined, npm_config_prefer_offline: 'true' };
+  const { status, stdout, stderr } = spawnSync(file, args, {
+    cwd,
+    env,
+    encoding: 'utf8',
+    timeout: 400_000,
+    killSignal: 'SIGKILL',
+  });
+  assert.equal(status, 0, `${file} ${args.join(' ')}\n${stdout}${stderr}`);
+  return stdout;
+}
+
+function install(directory, ...args) {
+  mkdirSync(directory);
+  writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
+  run(directory, 'npm', ['install', ...args]);
+  return directory;
+}
+
+const binOf = (project) => join(project, 'node_modules', '.bin');
+
+/** Runs a shell script beside a new member on the default ports. */
+function withMember(cwd, path, script, start = 'quorate') {
+  const whole = `set -e
+    ${start} --data-dir "$(mktemp -d data-XXXXXX)" --log-level warn &
+    curl -sf -o /dev/null --retry 30 --retry-delay 1 --retry-all-errors http://127.0.0.1:2379/health
+    ${script}`;
+  return run(cwd, ...isolated('sh', ['-c', whole]), path);
+}
+
+function assertCommandsWork(cwd, path, start) {
+  const script = `etcd --version; etcdctl put greeting hello; etcdctl get greeting
+    etcdctl user add alice:secret; etcdctl snapshot save backup.db; etcdutl snapshot status backup.db
+    curl -sf http://127.0.0.1:2379/ui/ http://127.0.0.1:2379/metrics`;
+  const printed = withMember(cwd, path, script, start);
+  for (const text of [`Quorate Version: ${version}\n`, 'OK\ngreeting\nhello\n', '<title>', 'process_cpu']) {
+    assert.ok(printed.includes(text), text);
+  }
+}
+
+function compile(project, files) {
+  const flags = '--strict --module nodenext --target es2022 --types node --outDir out'.split(' ');
+  run(project, join(binOf(root), 'tsc'), [...flags, ...files]);
+}
+
+before(() => {
+  run(scratch, 'git', ['clone', '--quiet', root, clone]);
+  run(clone, 'npm', ['pack']);
+  install(tools, ...TOOLS);
+  install(app, tarball, '@types/node@20', 'zod@4');
+});
+after(() => rmSync(scratch, { recursive: true, force: true }));
+
+test('the tarball holds no tests, and passes publint and arethetypeswrong', () => {
+  assert.doesNotMatch(
+    run(scratch, 'tar', ['-tf', tarball]),
+    /\.test\.|corpus|testdata|^package\/(test|packages)\//m,
+  );
+  run(tools, join(binOf(tools), 'publint'), ['run', '--strict', tarball]);
+  run(tools, join(binOf(tools), 'attw'), ['--profile', 'esm-only', tarball]);
+});
+
+test("the examples and the docs' programs compile under --strict and run", { skip }, async (t) => {
+  const source = join(app, 'src');
+  cpSync(join(clone, 'examples'), source, { recursive: true });
+  for (const page of PAGES) {
+    const blocks = [...readFileSync(join(clone, page), 'utf8').matchAll(/^```ts\n(.*?)^```/gms)];
+    assert.notEqual(blocks.length, 0, page);
+    for (const [at, [, code]] of blocks.entries())
+      writeFileSync(join(source, `${basename(page, '.md')}-${at}.ts`), code);
+  }
+  compile(
+    app,
+    filesUnder(source).filter((file) => file.endsWith('.ts')),
+  );
+  const script = readdirSync(join(app, 'out'))
+    .map((file) => `echo ${file}; timeout 60 node out/${file}`)
+    .join('\n');
+  for (const [name, node] of Object.entries(nodes)) {
+    await t.test(`on ${name}`, () => withMember(app, [node, binOf(app)], script));
+  }
+});
+
+test('a local installation runs, through npx too', { skip }, () => {
+  for (const node of Object.values(nodes))
+    assertCommandsWork(app, [node, binOf(app)], 'npx --offline quorate');
+});
+
+test('a global installation runs', { skip }, () => {
+  const prefix = join(scratch, 'global');
+  install(prefix, '--global', '--prefix', prefix, tarball);
+  assertCommandsWork(prefix, [join(prefix, 'bin')]);
+});
+
+test('an installation from a git URL runs', { skip }, () => {
+  const project = install(join(scratch, 'from-git'), gitUrl);
+  for (const node of Object.values(nodes)) assertCommandsWork(project, [node, binOf(project)]);
+});
+
+test('the client packs alone, with its types and no native addon', { skip }, () => {
+  run(clone, 'npm', ['pack', '-w', '@quorate/client']);
+  const project = install(
+    join(scratch, 'client'),
+    join(clone, `quorate-client-${version}.tgz`),
+    '@types/node@20',
+  );
+  assert.deepEqual(
+    filesUnder(project).filter((file) => /\.node$|@quorate.*\.test\./.test(file)),
+    [],
+  );
+  writeFileSync(
+    join(project, 'main.ts'),
+    `import { EtcdClient } from '@quorate/client';
+    const client = new EtcdClient();
+    await client.kv.put('a', 'b');
+    console.log((await client.kv.range({ key: 'a' })).count);
+    await client.close();`,
+  );
+  compile(project, ['main.ts']);
+  assert.equal(withMember(project, [binOf(app)], 'node out/main.js'), '1\n');
+});
