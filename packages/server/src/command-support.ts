@@ -1,6 +1,6 @@
 // The parts of the server that the `etcd` command also uses for its proxies. Not meant for embedders.
 export { helpText, usage } from './config/help.ts';
-export { parseListenUrl } from './config/server-config.ts';
+export { parseListenUrl } from './config/url-settings.ts';
 export { findPeerUrls, isClusterFull } from './discovery/find-peers.ts';
 export { listenAll } from './embed/listeners.ts';
 export { createGuard } from './ops/http-guard.ts';

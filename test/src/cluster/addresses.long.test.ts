@@ -17,7 +17,7 @@ function flagsOf(name: string, client: string, peer: string): string[] {
 }
 
 test('a member joins and replicates over Unix sockets', async (t) => {
-  const peers = { a: `unix://${path}/a.peer`, b: `unixs://${path}/b.peer` };
+  const peers = { a: `unix://${path}/a.peer`, b: `unixs:${path}/b.peer` };
   const start = (name: 'a' | 'b', ...flags: string[]): Promise<void> =>
     launch(t, command('etcd'), [
       ...flagsOf(name, `unix://${path}/${name}.client`, peers[name]),

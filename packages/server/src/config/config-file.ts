@@ -1,122 +1,145 @@
-// The config file (YAML or JSON): its keys are the flags' names but for a few nested groups. What Go etcd starts with is
-// accepted: it reads YAML 1.1, takes keys in any case, and passes over those it does not know.
-import { parse } from 'yaml';
+// Reads settings from the config file. As in Go etcd, keys match in any case and unknown keys are skipped.
+import { existsSync } from 'node:fs';
+import { FILE_KEYS, type KeyGroup } from './file-keys.ts';
+import type { FlagSpec } from './flag-spec.ts';
 import { flagByName } from './flag-table.ts';
+import { shownName, shownValue } from './flag-values.ts';
+import { parseGoInt } from './go-values.ts';
+import { nearestName, suggestion } from './nearest-name.ts';
 import { Settings, SettingsError } from './settings.ts';
+import { parseYaml, Unquoted } from './yaml-file.ts';
 
-/** Nested groups of the file, and the flags that their keys stand for. */
-const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'client-transport-security': {
-    'cert-file': 'cert-file',
-    'key-file': 'key-file',
-    'client-cert-file': 'client-cert-file',
-    'client-key-file': 'client-key-file',
-    'client-cert-auth': 'client-cert-auth',
-    'trusted-ca-file': 'trusted-ca-file',
-    'ca-file': 'trusted-ca-file',
-    'auto-tls': 'auto-tls',
-    'client-crl-file': 'client-crl-file',
-    'allowed-cn': 'client-cert-allowed-cn',
-    'allowed-hostname': 'client-cert-allowed-hostname',
-    'skip-client-san-verification': '', // has no effect on clients, as in etcd
-  },
-  'peer-transport-security': {
-    'cert-file': 'peer-cert-file',
-    'key-file': 'peer-key-file',
-    'client-cert-file': 'peer-client-cert-file',
-    'client-key-file': 'peer-client-key-file',
-    'client-cert-auth': 'peer-client-cert-auth',
-    'trusted-ca-file': 'peer-trusted-ca-file',
-    'ca-file': 'peer-trusted-ca-file',
-    'auto-tls': 'peer-auto-tls',
-    'allowed-cn': 'peer-cert-allowed-cn',
-    'allowed-hostname': 'peer-cert-allowed-hostname',
-    'skip-client-san-verification': 'peer-skip-client-san-verification',
-  },
-  'discovery-config': {
-    token: 'discovery-token',
-    endpoints: 'discovery-endpoints',
-    'dial-timeout': 'discovery-dial-timeout',
-    'request-timeout': 'discovery-request-timeout',
-    'keepalive-time': 'discovery-keepalive-time',
-    'keepalive-timeout': 'discovery-keepalive-timeout',
-    'insecure-transport': 'discovery-insecure-transport',
-    'insecure-skip-tls-verify': 'discovery-insecure-skip-tls-verify',
-    cert: 'discovery-cert',
-    key: 'discovery-key',
-    cacert: 'discovery-cacert',
-    user: 'discovery-user',
-    password: 'discovery-password',
-  },
-  'socket-options': { 'reuse-port': 'socket-reuse-port', 'reuse-address': 'socket-reuse-address' },
-};
+type Mapping = Readonly<Record<string, unknown>>;
 
-/** What YAML 1.1 takes for booleans besides `true` and `false`. */
-const BOOLEAN_WORDS: ReadonlyMap<string, string> = new Map([
-  ...['y', 'yes', 'on'].map((word) => [word, 'true'] as const),
-  ...['n', 'no', 'off'].map((word) => [word, 'false'] as const),
+const YAML_TRUE = /^(y|yes|on|true)$/i;
+const YAML_FALSE = /^(n|no|off|false)$/i;
+
+/** The settings that decide where data is stored, with what is appended to make the directory's name. */
+const DIRECTORY_SUFFIXES: ReadonlyMap<string, string> = new Map([
+  ['name', '.etcd'],
+  ['data-dir', ''],
+  ['wal-dir', ''],
 ]);
 
-/** Reads the settings of a config file. @throws SettingsError naming the key */
+/** @throws SettingsError naming the line or the key */
 export function readConfigFile(path: string, text: string): Settings {
-  let document: unknown;
+  let document: ReturnType<typeof parseYaml>;
   try {
-    // What a warning would be about is refused below, or is text.
-    document = parse(text, { logLevel: 'error', uniqueKeys: false, merge: true });
+    document = parseYaml(text);
   } catch (error) {
     throw new SettingsError(`error parsing config file ${path}: ${(error as Error).message}`);
   }
-  const settings = new Settings();
-  if (document === null || document === undefined) return settings;
-  if (typeof document !== 'object' || Array.isArray(document)) {
-    throw new SettingsError(`error parsing config file ${path}: expected a mapping of settings`);
-  }
-  for (const [key, value] of Object.entries(document)) {
-    const group = GROUPS[key.toLowerCase()];
-    if (group === undefined) {
-      take(settings, path, key, key.toLowerCase(), value);
-      continue;
-    }
-    if (value === null) continue;
-    if (typeof value !== 'object' || Array.isArray(value)) {
-      throw new SettingsError(`error parsing config file ${path}: "${key}" must be a mapping`);
-    }
-    for (const [inner, innerValue] of Object.entries(value as object)) {
-      const name = group[inner.toLowerCase()];
-      // Passed over, a setting that was to keep somebody out would let everybody in.
-      if (name === undefined && key.toLowerCase().endsWith('-transport-security'))
-        throw new SettingsError(`unknown setting "${key}.${inner}" in config file ${path}`);
-      take(settings, path, `${key}.${inner}`, name, innerValue);
-    }
-  }
-  return settings;
+  const reader = new FileReader(path);
+  const { warnings } = reader.settings;
+  reader.readGroup(document.value, FILE_KEYS, []);
+  if (document.hasMoreDocuments) warnings.push(`ignored the settings after "---" in config file ${path}`);
+  if (reader.settings.names().length === 0)
+    warnings.push(`config file ${path} contains no settings; using the defaults`);
+  return reader.settings;
 }
 
-function take(settings: Settings, path: string, key: string, name: string | undefined, value: unknown): void {
-  const spec = flagByName.get(name ?? '');
-  if (spec === undefined) {
-    settings.warnings.push(`ignored unknown setting "${key}" in config file ${path}`);
-    return;
+function isMapping(value: unknown): value is Mapping {
+  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+}
+
+/** A scalar as it was written; undefined for a collection. */
+function sourceOf(value: unknown): string | undefined {
+  if (value instanceof Unquoted) return value.source;
+  if (value === null) return '';
+  return typeof value === 'string' ? value : undefined;
+}
+
+class FileReader {
+  readonly settings = new Settings();
+  readonly #path: string;
+
+  constructor(path: string) {
+    this.#path = path;
   }
-  // No value leaves the default; an empty text is one only where texts are free.
-  if (value === null || value === undefined || (value === '' && spec.kind.type !== 'string')) return;
-  let text: string;
-  if (Array.isArray(value)) {
-    if (value.some((item) => typeof item === 'object' && item !== null))
-      throw new SettingsError(`invalid value for "${key}" in config file ${path}: expected plain values`);
-    text = value.join(',');
-  } else if (typeof value === 'object') {
-    throw new SettingsError(`invalid value for "${key}" in config file ${path}: expected a plain value`);
-  } else if (spec.kind.type === 'duration' && typeof value === 'number') {
-    text = `${value}ns`; // a bare number is nanoseconds, as Go decodes it
-  } else if (spec.kind.type === 'bool' && typeof value === 'string') {
-    text = BOOLEAN_WORDS.get(value.toLowerCase()) ?? value;
-  } else text = String(value);
-  try {
-    settings.set(spec, text);
-  } catch (error) {
-    throw new SettingsError(
-      `invalid value ${JSON.stringify(text)} for "${key}" in config file ${path}: ${(error as Error).message}`,
+
+  readGroup(mapping: unknown, group: KeyGroup, parents: readonly string[]): void {
+    if (mapping === null || mapping === undefined) return;
+    if (!isMapping(mapping)) {
+      const subject = parents.length === 0 ? 'the file' : `"${parents.join('.')}"`;
+      throw new SettingsError(
+        `error parsing config file ${this.#path}: ${subject} must be a mapping of "key: value" lines`,
+      );
+    }
+    for (const [key, value] of Object.entries(mapping)) {
+      const name = key.toLowerCase();
+      const target = Object.hasOwn(group, name) ? group[name] : undefined;
+      const where = `${JSON.stringify([...parents, shownName(key)].join('.'))} in config file ${this.#path}`;
+      if (target === undefined) {
+        const nearest = nearestName(name, Object.keys(group));
+        const message = `unknown setting ${where}${suggestion(nearest)}`;
+        if (parents[0]?.endsWith('-transport-security') && weakensTls(nearest, value, mapping))
+          throw new SettingsError(message);
+        this.settings.warnings.push(`ignored ${message}`);
+      } else if (typeof target === 'object') this.readGroup(value, target, [...parents, name]);
+      else if (target !== '') this.#readValue(flagByName.get(target) as FlagSpec, value, where);
+    }
+  }
+
+  #readValue(spec: FlagSpec, value: unknown, where: string): void {
+    if (value === null || (value === '' && spec.kind.type !== 'string')) return;
+    const items = (Array.isArray(value) ? value : [value]).map(sourceOf);
+    if (!items.every((item) => item !== undefined)) {
+      throw new SettingsError(
+        `invalid value for ${where}: expected plain values, not a nested mapping or list`,
+      );
+    }
+    const source = items.join(',');
+    if (source.includes('\ufffd'))
+      throw new SettingsError(`invalid characters in the value of ${where}: save the file as UTF-8`);
+    const text = this.#flagText(
+      spec,
+      source,
+      value instanceof Unquoted ? String(value.value) : source,
+      where,
     );
+    try {
+      // A common name may contain a comma.
+      this.settings.set(
+        spec,
+        text,
+        Array.isArray(value) && spec.name.endsWith('-allowed-cn') ? items : undefined,
+      );
+    } catch (error) {
+      throw new SettingsError(
+        `invalid value ${shownValue(spec, source)} for ${where}: ${(error as Error).message}`,
+      );
+    }
   }
+
+  /** The value in the command line's syntax. @param parsed how YAML 1.2 reads `source` */
+  #flagText({ name, kind }: FlagSpec, source: string, parsed: string, where: string): string {
+    const { warnings } = this.settings;
+    if (kind.type === 'bool') {
+      return YAML_TRUE.test(source) || YAML_FALSE.test(source) ? String(YAML_TRUE.test(source)) : source;
+    }
+    if (kind.type === 'int' || kind.type === 'duration') {
+      const number = parseGoInt(source) ?? parseGoInt(parsed);
+      if (number === undefined) return source;
+      if (/^0\d+$/.test(source) && number !== Number(source))
+        warnings.push(`${where} has a leading zero, so it is read as octal: ${number}`);
+      // Go decodes a duration without a unit as nanoseconds.
+      return kind.type === 'int' ? String(number) : `${number}ns`;
+    }
+    if (name === 'auto-compaction-retention') return parsed;
+    // Release 0.1.0 read `name: 01` as 1 and stored the data accordingly.
+    const suffix = DIRECTORY_SUFFIXES.get(name);
+    if (parsed === source || suffix === undefined || !existsSync(parsed + suffix)) return source;
+    warnings.push(
+      `${where} is read as "${parsed}" because ${parsed}${suffix} exists; quote the value that you mean`,
+    );
+    return parsed;
+  }
+}
+
+/** Whether skipping a misspelt key of a TLS group could admit someone whom it was meant to keep out. */
+function weakensTls(nearest: string | undefined, value: unknown, group: Mapping): boolean {
+  const source = sourceOf(value);
+  if (nearest === undefined || source === '' || YAML_FALSE.test(source ?? '')) return false;
+  // etcd 3.3's sample has `peer-client-cert-auth`, which a CA file implies anyway.
+  return !(nearest === 'client-cert-auth' && (group['trusted-ca-file'] || group['ca-file']));
 }

@@ -24,6 +24,7 @@ export interface V3DiscoverySettings {
   readonly certFile: string;
   readonly keyFile: string;
   readonly caFile: string;
+  readonly serverName?: string;
   readonly user: string;
   readonly password: string;
 }
@@ -103,6 +104,9 @@ function v3Settings(settings: Settings): V3DiscoverySettings {
     certFile,
     keyFile,
     caFile: settings.text('discovery-cacert'),
+    ...(settings.isChanged('discovery-server-name')
+      ? { serverName: settings.text('discovery-server-name') }
+      : {}),
     ...credentials(settings),
   };
 }

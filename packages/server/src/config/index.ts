@@ -4,5 +4,7 @@ export { flagTable } from './flag-table.ts';
 export { formatGoDuration, parseGoBool, parseGoDuration, parseGoInt } from './go-values.ts';
 export { flagsPage, helpText, usage } from './help.ts';
 export { type Command, loadCommand } from './load.ts';
-export type { AutoCompaction, ListenUrl, ServerConfig, TlsFiles } from './server-config.ts';
+export type { AutoCompaction, ServerConfig } from './server-config.ts';
 export { SettingsError } from './settings.ts';
+export type { TlsFiles } from './tls-settings.ts';
+export { isTlsUrl, type ListenUrl } from './url-settings.ts';

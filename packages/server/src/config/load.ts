@@ -1,8 +1,10 @@
 // From a command line to a configuration: which of the sources count, and in which order.
 import { readFileSync } from 'node:fs';
 import { readConfigFile } from './config-file.ts';
-import { configWarnings, makeServerConfig, type ServerConfig } from './server-config.ts';
-import { readArguments, readEnvironment, Settings, SettingsError } from './settings.ts';
+import { makeServerConfig, type ServerConfig } from './server-config.ts';
+import { readArguments, readEnvironment, Settings, SettingsError, settingVariables } from './settings.ts';
+import { configWarnings } from './warnings.ts';
+import { decodeText } from './yaml-file.ts';
 
 /** What the command line asks for. */
 export type Command =
@@ -49,11 +51,14 @@ export function loadCommand(
   if (path !== undefined && path !== '') {
     let text: string;
     try {
-      text = readFileSync(path, 'utf8');
+      text = decodeText(readFileSync(path));
     } catch (error) {
       throw new SettingsError(`error loading config file: ${(error as Error).message}`);
     }
+    const ignored = [...settings.names().map((name) => `--${name}`), ...settingVariables(env)];
     settings = readConfigFile(path, text);
+    if (ignored.length > 0)
+      settings.warnings.push(`ignored because a config file is given: ${ignored.join(', ')}`);
   } else {
     readEnvironment(settings, env);
     requireAdvertisedUrls(settings);

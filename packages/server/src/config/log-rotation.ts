@@ -12,7 +12,7 @@ function fields(text: string): ReadonlyMap<string, unknown> {
     throw new SettingsError(`improperly formatted log rotation config: ${(error as Error).message}`);
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new SettingsError('invalid log rotation config: it is no JSON object');
+    throw new SettingsError('invalid log rotation config: expected a JSON object');
   }
   // As Go reads JSON: names in any case, unknown ones left out.
   return new Map(Object.entries(value).map(([name, item]) => [name.toLowerCase(), item]));
@@ -36,14 +36,14 @@ export function parseRotation(json: string): RotationSettings {
   const count = (name: string): number => {
     const value = values.get(name) ?? 0;
     if (!Number.isSafeInteger(value) || (value as number) < 0) {
-      throw new SettingsError(`invalid log rotation config: ${name} is no number that makes sense`);
+      throw new SettingsError(`invalid log rotation config: ${name} must be a non-negative integer`);
     }
     return value as number;
   };
   const flag = (name: string): boolean => {
     const value = values.get(name) ?? false;
     if (typeof value !== 'boolean') {
-      throw new SettingsError(`invalid log rotation config: ${name} is neither true nor false`);
+      throw new SettingsError(`invalid log rotation config: ${name} must be true or false`);
     }
     return value;
   };

@@ -3,10 +3,9 @@
 import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { RotationSettings } from '../log/log-rotation.ts';
 import { authSettings } from './auth-settings.ts';
-import { defaultHost } from './default-host.ts';
 import { type DiscoverySettings, discoverySettings } from './discovery-settings.ts';
-import { FEATURE_GATES } from './feature-gates.ts';
-import { parseGoBool, parseGoDuration } from './go-values.ts';
+import { featureGate } from './feature-gates.ts';
+import { parseGoDuration } from './go-values.ts';
 import { logRotation } from './log-rotation.ts';
 import {
   type AuditSettings,
@@ -16,44 +15,23 @@ import {
 } from './observer-settings.ts';
 import { type ProxySettings, proxySettings } from './proxy-settings.ts';
 import { refusePlanned, type Settings, SettingsError } from './settings.ts';
-
-/** Where to listen: a TCP address, or a path of a unix socket. */
-export interface ListenUrl {
-  readonly url: string;
-  readonly scheme: 'http' | 'https' | 'unix' | 'unixs';
-  /** Host to bind; empty means all addresses. */
-  readonly host: string;
-  readonly port: number;
-  /** Path of the socket for unix schemes, else empty. */
-  readonly path: string;
-  readonly reusePort?: boolean;
-}
+import { requireCertificate, type TlsFiles, tlsFiles } from './tls-settings.ts';
+import {
+  advertisedUrls,
+  DEFAULT_CLIENT_URL,
+  DEFAULT_PEER_URL,
+  type ListenUrl,
+  listenUrls,
+  parseListenUrl,
+  routableAddress,
+  urlsOf,
+} from './url-settings.ts';
 
 /** How much history automatic compaction keeps. */
 export type AutoCompaction =
   | { readonly mode: 'off' }
   | { readonly mode: 'periodic'; readonly retentionMs: number }
   | { readonly mode: 'revision'; readonly retention: number };
-
-/** TLS of one group of listeners; empty paths where not set. */
-export interface TlsFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-  readonly trustedCaFile: string;
-  readonly clientCertAuth: boolean;
-  readonly crlFile: string;
-  /** Common names one of which certificates of others must carry; none: any. */
-  readonly allowedCns: readonly string[];
-  /** Host names one of which certificates of others must carry; none: any. */
-  readonly allowedHostnames: readonly string[];
-  /** Certificate and key for our own connections; empty: the listeners'. */
-  readonly clientCertFile: string;
-  readonly clientKeyFile: string;
-  /** Do not compare the address of a connection with its certificate. */
-  readonly skipSanVerification: boolean;
-  /** Use a certificate made by the member itself. */
-  readonly auto: boolean;
-}
 
 /** Everything that a member needs to know. Durations in ms, sizes in bytes. */
 export interface ServerConfig {
@@ -147,112 +125,26 @@ export interface ServerConfig {
   readonly bootstrapDefragThresholdBytes?: number;
 }
 
-const DEFAULT_CLIENT_URL = 'http://localhost:2379';
-const DEFAULT_PEER_URL = 'http://localhost:2380';
-const LAST_PORT = 65_535;
+const MIN_PROGRESS_INTERVAL_MS = 100;
 const MOST_STREAMS = 2 ** 32 - 1;
-
-/** Takes a URL of the settings apart; its form has been checked already. */
-export function parseListenUrl(text: string): ListenUrl {
-  const [, scheme, rest] = /^([a-z]+):\/\/(.*)$/.exec(text) as unknown as [
-    string,
-    ListenUrl['scheme'],
-    string,
-  ];
-  if (scheme.startsWith('unix')) return { url: text, scheme, host: '', port: 0, path: rest };
-  const authority = rest.replace(/\/$/, '');
-  const colon = authority.lastIndexOf(':');
-  const host = authority.slice(0, colon).replace(/^\[|\]$/g, '');
-  return {
-    url: `${scheme}://${authority}`,
-    scheme,
-    host,
-    port: Number(authority.slice(colon + 1)),
-    path: '',
-  };
-}
-
-/** URLs that are given twice count once: templates write them so for an address that is also the loopback one. */
-function urlsOf(settings: Settings, name: string): string[] {
-  return [...new Set(settings.list(name))];
-}
-
-function listenUrls(settings: Settings, name: string): ListenUrl[] {
-  const urls = urlsOf(settings, name).map(parseListenUrl);
-  for (const { scheme, host, port, url } of urls) {
-    if (port > LAST_PORT)
-      throw new SettingsError(`listen tcp: address ${url.slice(url.lastIndexOf(':') + 1)}: invalid port`);
-    if (scheme.startsWith('unix') || host === 'localhost' || host === '') continue;
-    if (!/^[\d.]+$/.test(host) && !host.includes(':')) {
-      throw new SettingsError(`expected IP in URL for binding (${url})`);
-    }
-  }
-  return urls;
-}
 
 function autoCompaction(settings: Settings): AutoCompaction {
   const text = settings.text('auto-compaction-retention') || '0';
   const isNumber = /^\d+$/.test(text);
   if (settings.text('auto-compaction-mode') === 'revision') {
     if (!isNumber)
-      throw new SettingsError(`error parsing --auto-compaction-retention: invalid number "${text}"`);
+      throw new SettingsError(
+        `error parsing --auto-compaction-retention: invalid number "${text}"; expected a number of revisions`,
+      );
     return Number(text) === 0 ? { mode: 'off' } : { mode: 'revision', retention: Number(text) };
   }
   const retentionMs = isNumber ? Number(text) * 3_600_000 : parseGoDuration(text);
   if (retentionMs === undefined || retentionMs < 0) {
-    throw new SettingsError(`error parsing --auto-compaction-retention: invalid duration "${text}"`);
-  }
-  return retentionMs === 0 ? { mode: 'off' } : { mode: 'periodic', retentionMs };
-}
-
-function tlsFiles(settings: Settings, prefix: '' | 'peer-'): TlsFiles {
-  const files: TlsFiles = {
-    certFile: settings.text(`${prefix}cert-file`),
-    keyFile: settings.text(`${prefix}key-file`),
-    trustedCaFile: settings.text(`${prefix}trusted-ca-file`),
-    clientCertAuth: settings.bool(prefix === '' ? 'client-cert-auth' : 'peer-client-cert-auth'),
-    crlFile: settings.text(prefix === '' ? 'client-crl-file' : 'peer-crl-file'),
-    allowedCns: settings.list(prefix === '' ? 'client-cert-allowed-cn' : 'peer-cert-allowed-cn'),
-    allowedHostnames: settings.list(
-      prefix === '' ? 'client-cert-allowed-hostname' : 'peer-cert-allowed-hostname',
-    ),
-    clientCertFile: settings.text(`${prefix}client-cert-file`),
-    clientKeyFile: settings.text(`${prefix}client-key-file`),
-    skipSanVerification: prefix === '' || settings.bool('peer-skip-client-san-verification'),
-    auto: settings.bool(`${prefix}auto-tls`),
-  };
-  if ((files.certFile === '') !== (files.keyFile === '')) {
-    throw new SettingsError(`--${prefix}cert-file and --${prefix}key-file must be given together`);
-  }
-  if ((files.clientCertFile === '') !== (files.clientKeyFile === '')) {
     throw new SettingsError(
-      `--${prefix}client-cert-file and --${prefix}client-key-file must be given together`,
+      `error parsing --auto-compaction-retention: invalid duration "${text}"; expected whole hours or a duration such as 30m`,
     );
   }
-  if (files.allowedCns.length > 0 && files.allowedHostnames.length > 0) {
-    const option = prefix === '' ? '--client-cert-allowed' : '--peer-cert-allowed';
-    throw new SettingsError(`${option}-cn and ${option}-hostname are mutually exclusive`);
-  }
-  return files;
-}
-
-/** Whoever listens on all addresses and says no other URL is found at the one that others reach, not at their own `localhost`. */
-function advertisedUrls(
-  urls: readonly string[],
-  fallback: string,
-  [listening]: readonly ListenUrl[],
-): readonly string[] {
-  if (urls.length !== 1 || urls[0] !== fallback || listening?.host !== '0.0.0.0') return urls;
-  const host = defaultHost();
-  return host === '' ? urls : [`http://${host}:${listening.port}`];
-}
-
-function requireCertificate(urls: readonly ListenUrl[], files: TlsFiles): void {
-  for (const { scheme, url } of urls) {
-    if ((scheme === 'https' || scheme === 'unixs') && files.certFile === '' && !files.auto) {
-      throw new SettingsError(`cannot listen on TLS for ${url}: KeyFile and CertFile are not presented`);
-    }
-  }
+  return retentionMs === 0 ? { mode: 'off' } : { mode: 'periodic', retentionMs };
 }
 
 /** Makes and checks the configuration. @throws SettingsError with etcd's words where etcd has them */
@@ -286,14 +178,18 @@ export function makeServerConfig(settings: Settings): ServerConfig {
   for (const url of [...initialAdvertisePeerUrls, ...advertiseClientUrls]) {
     const { host, scheme } = parseListenUrl(url);
     if (host === '' && !scheme.startsWith('unix')) {
-      throw new SettingsError(`advertised URL ${url} names no host that others could reach`);
+      throw new SettingsError(
+        `advertised URL ${url} has no host; use an address that clients and peers can reach`,
+      );
     }
   }
   const discovery = discoverySettings(settings);
   const clientTls = tlsFiles(settings, '');
   const peerTls = tlsFiles(settings, 'peer-');
-  requireCertificate(listenClientUrls, clientTls);
-  requireCertificate(listenPeerUrls, peerTls);
+  requireCertificate(listenClientUrls, clientTls, 'client');
+  requireCertificate(listenPeerUrls, peerTls, 'peer');
+  const listenMetricsUrls = listenUrls(settings, 'listen-metrics-urls');
+  requireCertificate(listenMetricsUrls, clientTls, 'metrics');
   return {
     name,
     dataDir: settings.text('data-dir') || `${name}.etcd`,
@@ -305,15 +201,18 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     initialElectionTickAdvance: settings.bool('initial-election-tick-advance'),
     raftReadTimeoutMs: settings.durationMs('raft-read-timeout'),
     raftWriteTimeoutMs: settings.durationMs('raft-write-timeout'),
+    memberLocalAddress: featureGate(settings, 'SetMemberLocalAddr')
+      ? routableAddress(initialAdvertisePeerUrls)
+      : undefined,
     preVote: settings.bool('pre-vote'),
     listenPeerUrls,
     listenClientUrls,
     listenClientHttpUrls: listenUrls(settings, 'listen-client-http-urls'),
-    listenMetricsUrls: listenUrls(settings, 'listen-metrics-urls'),
+    listenMetricsUrls,
     initialAdvertisePeerUrls,
     advertiseClientUrls,
     initialCluster:
-      settings.text('initial-cluster') ||
+      settings.list('initial-cluster').join(',') ||
       (discovery.kind === 'none' ? initialAdvertisePeerUrls.map((url) => `${name}=${url}`).join(',') : ''),
     initialClusterState: settings.text('initial-cluster-state') as 'new' | 'existing',
     initialClusterToken: settings.text('initial-cluster-token'),
@@ -349,13 +248,14 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     tlsMinVersion: settings.text('tls-min-version'),
     tlsMaxVersion: settings.text('tls-max-version'),
     cipherSuites: settings.list('cipher-suites'),
-    selfSignedCertYears: settings.int('self-signed-cert-validity'),
+    selfSignedCertYears: settings.int('self-signed-cert-validity') || 1,
     cors: settings.list('cors'),
     hostWhitelist: settings.list('host-whitelist'),
     metrics: settings.text('metrics') as 'basic' | 'extensive',
     logLevel: settings.bool('debug') ? 'debug' : settings.text('log-level'),
     logOutputs: settings.list('log-outputs'),
-    logFormat: settings.isSet('log-format') ? (settings.text('log-format') as 'json' | 'console') : undefined,
+    // A terminal may be a container's, read by a log collector; only a bare `etcd` is taken to be run by hand.
+    logFormat: settings.names().length > 0 ? (settings.text('log-format') as 'json' | 'console') : undefined,
     auth: authSettings(settings),
     logRotation: logRotation(settings),
     audit: auditSettings(settings),
@@ -372,21 +272,6 @@ export function makeServerConfig(settings: Settings): ServerConfig {
   };
 }
 
-/** Whether `--feature-gates` (`Name=true,Other=false`) turns a feature on, by name or with all of its stage. */
-function featureGate(settings: Settings, name: string): boolean {
-  const gates = new Map(
-    settings.list('feature-gates').map((gate) => {
-      const [gateName = '', value = ''] = gate.split('=', 2).map((part) => part.trim());
-      const isOn = parseGoBool(value);
-      if (!Object.hasOwn(FEATURE_GATES, gateName))
-        throw new SettingsError(`unrecognized feature gate: ${gateName}`);
-      if (isOn === undefined) throw new SettingsError(`invalid value of ${gateName}=${value}`);
-      return [gateName, isOn] as const;
-    }),
-  );
-  return gates.get(name) ?? gates.get('AllAlpha') ?? false;
-}
-
 function clusterVersionLimit(settings: Settings): string {
   const text = settings.text('cluster-version-limit');
   if (text !== '' && !/^3\.\d{1,2}$/.test(text)) {
@@ -396,35 +281,12 @@ function clusterVersionLimit(settings: Settings): string {
 }
 
 function progressNotifyInterval(settings: Settings): number {
-  const intervalMs = settings.durationMs('watch-progress-notify-interval') || 600_000;
-  if (intervalMs < 100) throw new SettingsError('--watch-progress-notify-interval must be at least 100ms');
-  return intervalMs;
+  const intervalMs = settings.durationMs('watch-progress-notify-interval');
+  return intervalMs <= 0 ? 600_000 : Math.max(intervalMs, MIN_PROGRESS_INTERVAL_MS);
 }
 
 function compactHashCheckTime(settings: Settings): number {
   const intervalMs = settings.durationMs('compact-hash-check-time');
   if (intervalMs <= 0) throw new SettingsError('--compact-hash-check-time must be >0');
   return intervalMs;
-}
-
-/** Things that are legal but probably not meant, as etcd warns of them. */
-export function configWarnings(settings: Settings, config: ServerConfig): string[] {
-  const warnings = [...settings.warnings];
-  if (config.name === 'default' && !settings.isSet('data-dir')) {
-    warnings.push(`no data-dir provided, using default data-dir ./${config.dataDir}`);
-  }
-  if (config.maxRequestBytes > 10 * 1024 * 1024) {
-    warnings.push('maximum request size is over the recommended 10 MB');
-  }
-  if (config.quotaBackendBytes > 8 * 1024 ** 3) warnings.push('quota is over the recommended 8 GiB');
-  if (config.unsafeNoFsync)
-    warnings.push('--unsafe-no-fsync: a crash of the machine loses acknowledged writes');
-  if (settings.bool('enable-pprof')) {
-    warnings.push('--enable-pprof does nothing here: node --cpu-prof takes profiles');
-  }
-  const listensDefault = config.listenClientUrls.some(({ url }) => url === DEFAULT_CLIENT_URL);
-  if (!listensDefault && config.advertiseClientUrls.includes(DEFAULT_CLIENT_URL)) {
-    warnings.push('advertise-client-urls is the default although the listen URLs are not');
-  }
-  return warnings;
 }

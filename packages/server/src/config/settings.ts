@@ -2,7 +2,9 @@
 // each value checked against its row of the flag table.
 import type { FlagSpec } from './flag-spec.ts';
 import { flagByName, flagTable } from './flag-table.ts';
+import { checkedValue, shownName, shownValue, splitList } from './flag-values.ts';
 import { parseGoBool, parseGoDuration, parseGoInt } from './go-values.ts';
+import { nearestName, suggestion } from './nearest-name.ts';
 
 /** A mistake in the settings. `exitCode` is etcd's: 2 for a malformed command line, 1 for anything else. */
 export class SettingsError extends Error {
@@ -17,7 +19,13 @@ export class SettingsError extends Error {
 /** The text of each setting, by canonical flag name, and which of them somebody set. */
 export class Settings {
   readonly #values = new Map<string, string>();
+  readonly #lists = new Map<string, readonly string[] | undefined>();
   readonly warnings: string[] = [];
+
+  /** The settings that the user gave. */
+  names(): string[] {
+    return [...this.#values.keys()];
+  }
 
   /** Whether the setting was given by the user. */
   isSet(name: string): boolean {
@@ -48,19 +56,20 @@ export class Settings {
   }
 
   list(name: string): string[] {
-    const text = this.text(name);
-    return text === '' ? [] : text.split(',').map((item) => item.trim());
+    return this.#lists.get(name)?.slice() ?? splitList(this.text(name));
   }
 
-  /** Takes a value. @throws Error whose message is Go's reason, for the caller to put into its own words */
-  set(spec: FlagSpec, value: string): void {
+  /**
+   * @param items the value as a list, if splitting it at commas would be wrong
+   * @throws Error with the reason only; the caller adds where the value came from
+   */
+  set(spec: FlagSpec, value: string, items?: readonly string[]): void {
     if (spec.status === 'ignored') {
       this.warnings.push(`ignored flag "${spec.name}"`);
       return;
     }
-    const reason = problemWith(spec, value);
-    if (reason !== undefined) throw new Error(reason);
-    this.#values.set(spec.name, value);
+    this.#values.set(spec.name, checkedValue(spec, value));
+    this.#lists.set(spec.name, items);
   }
 
   #spec(name: string): FlagSpec {
@@ -70,47 +79,6 @@ export class Settings {
   }
 }
 
-/** Why a value does not fit its flag; undefined when it does. */
-function problemWith(spec: FlagSpec, value: string): string | undefined {
-  const { kind } = spec;
-  switch (kind.type) {
-    case 'bool':
-      return parseGoBool(value) === undefined ? 'parse error' : undefined;
-    case 'int': {
-      const number = parseGoInt(value);
-      if (number === undefined) return 'parse error';
-      if (number < (kind.min ?? -(2 ** 63)) || number > (kind.max ?? 2 ** 63)) return 'value out of range';
-      return undefined;
-    }
-    case 'duration':
-      return parseGoDuration(value) === undefined ? 'parse error' : undefined;
-    case 'choice':
-      return kind.choices.includes(value) ? undefined : 'invalid value';
-    case 'urls':
-      return value === '' ? undefined : problemWithUrls(value);
-    default:
-      return undefined;
-  }
-}
-
-function problemWithUrls(value: string): string | undefined {
-  for (const text of value.split(',').map((item) => item.trim())) {
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
-    if (/[\s\0-\x1f\x7f]/.test(text)) return `invalid character in URL: ${JSON.stringify(text)}`;
-    const match = /^([a-z]+):\/\/([^/?#]*)(.*)$/.exec(text);
-    if (match === null || !['http', 'https', 'unix', 'unixs'].includes(match[1] as string)) {
-      return `URL scheme must be http, https, unix, or unixs: ${text}`;
-    }
-    if ((match[1] as string).startsWith('http')) {
-      if (!/^(\[[0-9a-fA-F:.%]+\]|[^:[\]]*):\d+$/.test(match[2] as string)) {
-        return `URL address does not have the form "host:port": ${text}`;
-      }
-      if (match[3] !== '' && match[3] !== '/') return `URL must not contain a path: ${text}`;
-    }
-  }
-  return undefined;
-}
-
 /** Reads a command line in the manner of Go's flag package: `-x v`, `--x v`, `--x=v`, `--bool`, `--bool=false`. */
 export function readArguments(settings: Settings, args: readonly string[]): void {
   for (let at = 0; at < args.length; at++) {
@@ -118,14 +86,28 @@ export function readArguments(settings: Settings, args: readonly string[]): void
     if (word === '--' || !word.startsWith('-') || word === '-') {
       const rest = word === '--' ? args[at + 1] : word;
       if (rest === undefined) return;
-      throw new SettingsError(`'${rest}' is not a valid flag`);
+      // It may be the rest of an unquoted password.
+      const followsSecret = args
+        .slice(0, at)
+        .some((earlier) => flagByName.get(earlier.replace(/^--?|=.*/gs, ''))?.secret);
+      throw new SettingsError(
+        `${followsSecret ? `argument ${at + 1}` : `'${shownName(rest)}'`} is not a valid flag`,
+      );
     }
     const body = word.replace(/^--?/, '');
     const equals = body.indexOf('=');
     const name = equals < 0 ? body : body.slice(0, equals);
-    if (name === '' || name.startsWith('-')) throw new SettingsError(`bad flag syntax: ${word}`, 2);
+    if (name === '' || name.startsWith('-'))
+      throw new SettingsError(`bad flag syntax: ${shownName(word)}`, 2);
     const spec = flagByName.get(name);
-    if (spec === undefined) throw new SettingsError(`flag provided but not defined: -${name}`, 2);
+    if (spec === undefined) {
+      // A flag and its value in one argument, as in a container's argument list.
+      const shown = name.replace(/\s.*/s, ' ...');
+      throw new SettingsError(
+        `flag provided but not defined: -${shown}${suggestion(nearestName(shown, flagByName.keys()))}`,
+        2,
+      );
+    }
     const isBool = spec.kind.type === 'bool';
     let value = equals < 0 ? (isBool ? 'true' : args[++at]) : body.slice(equals + 1);
     if (value === undefined) throw new SettingsError(`flag needs an argument: -${name}`, 2);
@@ -134,8 +116,8 @@ export function readArguments(settings: Settings, args: readonly string[]): void
       settings.set(spec, value);
     } catch (error) {
       const what = isBool
-        ? `invalid boolean value ${JSON.stringify(value)} for`
-        : `invalid value ${JSON.stringify(value)} for flag`;
+        ? `invalid boolean value ${shownValue(spec, value)} for`
+        : `invalid value ${shownValue(spec, value)} for flag`;
       throw new SettingsError(`${what} -${name}: ${(error as Error).message}`, 2);
     }
   }
@@ -151,6 +133,11 @@ export function variableOf(flagName: string): string {
 
 const flagByVariable = new Map([...flagByName].map(([name, spec]) => [variableOf(name), spec] as const));
 
+/** The variables in `env` that stand for a flag. */
+export function settingVariables(env: Readonly<Record<string, string | undefined>>): string[] {
+  return Object.keys(env).filter((variable) => flagByVariable.has(variable) && env[variable]);
+}
+
 /** Adds the settings found in ETCD_* variables; a flag set both ways is a mistake, as in etcd. */
 export function readEnvironment(settings: Settings, env: Readonly<Record<string, string | undefined>>): void {
   for (const [variable, value] of Object.entries(env)) {
@@ -158,8 +145,16 @@ export function readEnvironment(settings: Settings, env: Readonly<Record<string,
     if (OTHER_VARIABLES.has(variable)) continue;
     const spec = flagByVariable.get(variable);
     if (spec === undefined) {
-      settings.warnings.push(`unrecognized environment variable ${variable}=${value}`);
+      // Never the value: container images keep passwords in variables such as ETCD_ROOT_PASSWORD.
+      settings.warnings.push(
+        `unrecognized environment variable ${variable}${suggestion(nearestName(variable, flagByVariable.keys()))}`,
+      );
       continue;
+    }
+    if (value.endsWith('\r')) {
+      settings.warnings.push(
+        `${variable} ends in a carriage return; save the environment file with Unix line ends`,
+      );
     }
     if (settings.isSet(spec.name)) {
       throw new SettingsError(
@@ -170,7 +165,7 @@ export function readEnvironment(settings: Settings, env: Readonly<Record<string,
       settings.set(spec, value);
     } catch (error) {
       throw new SettingsError(
-        `invalid value ${JSON.stringify(value)} for ${variable}: ${(error as Error).message}`,
+        `invalid value ${shownValue(spec, value)} for ${variable}: ${(error as Error).message}`,
       );
     }
   }

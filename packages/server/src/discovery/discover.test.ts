@@ -96,7 +96,7 @@ test('settings that cannot be used end the start', async () => {
   } as const;
   await assert.rejects(discover(memberWith(v3)), {
     name: 'FatalError',
-    message: /cannot read the CA bundle of v3 discovery: .*\/does\/not\/exist/,
+    message: /cannot read the CA file \/does\/not\/exist/,
   });
 });
 

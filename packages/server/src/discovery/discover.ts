@@ -1,7 +1,6 @@
 // Which way of discovery the settings ask for, and what it finds, for a member that has no log yet.
-import { readFileSync } from 'node:fs';
 import { type Clock, FatalError, hex64 } from '@quorate/base';
-import { type ClientTlsOptions, systemRoots } from '@quorate/wire';
+import { clientTls } from '@quorate/tls';
 import type { DiscoverySettings, V3DiscoverySettings } from '../config/discovery-settings.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { Discover, DiscoveredCluster } from '../contracts/startup.ts';
@@ -94,7 +93,7 @@ export function openRegistry(
 ): Registry {
   return discovery.kind === 'v2'
     ? new V2Registry({ ...discovery, clock })
-    : new V3Registry({ ...discovery, tls: v3Tls(discovery), secure: isSecure(discovery), clock });
+    : new V3Registry({ ...discovery, tls: clientTls(discovery), secure: isSecure(discovery), clock });
 }
 
 /** What an operator should look at, as etcd says it. */
@@ -117,19 +116,4 @@ function advise(error: DiscoveryFailure, member: DiscoveringMember, logger: Logg
 
 function isSecure({ certFile, keyFile, caFile, insecureTransport }: V3DiscoverySettings): boolean {
   return !insecureTransport || certFile !== '' || keyFile !== '' || caFile !== '';
-}
-
-function v3Tls({ certFile, keyFile, caFile, insecureSkipVerify }: V3DiscoverySettings): ClientTlsOptions {
-  const read = (what: string, path: string): Buffer => {
-    try {
-      return readFileSync(path);
-    } catch (cause) {
-      throw new FatalError(`cannot read the ${what} of v3 discovery: ${(cause as Error).message}`, { cause });
-    }
-  };
-  return {
-    ca: caFile === '' ? systemRoots() : read('CA bundle', caFile),
-    ...(certFile === '' ? {} : { cert: read('certificate', certFile), key: read('key', keyFile) }),
-    ...(insecureSkipVerify ? { rejectUnauthorized: false } : {}),
-  };
 }

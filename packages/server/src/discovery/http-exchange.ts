@@ -34,7 +34,7 @@ export function parseProxyUrl(text: string): URL | undefined {
   if (text === '') return undefined;
   const url = text.includes('://') ? text : `http://${text}`;
   if (/^https?:/.test(url) && URL.canParse(url)) return new URL(url);
-  throw new DiscoveryFailure(`invalid proxy address ${JSON.stringify(text)}`);
+  throw new DiscoveryFailure('invalid proxy address in --discovery-proxy: expected an HTTP URL');
 }
 
 /** Text of a URL's part; what is no escape stands for itself. */

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { FatalError } from '@quorate/base';
 import { RejectedHandshake, rejectionLog } from '@quorate/tls';
 import type { ListenAddress, Listener, ServerTlsOptions, WireServer } from '@quorate/wire';
-import type { ListenUrl } from '../config/index.ts';
+import { isTlsUrl, type ListenUrl } from '../config/index.ts';
 import type { Logger } from '../log/logger.ts';
 
 /** Logs rejected handshakes as warnings, and other connection errors too if they are on the peer port. */
@@ -19,10 +19,6 @@ export function connectionErrorLog(
     if (error instanceof RejectedHandshake) logHandshake(error, remoteAddress);
     else logger[endpoint === 'peer' ? 'warn' : 'debug'](message, { 'remote-addr': remoteAddress, error });
   };
-}
-
-function isTlsUrl(url: ListenUrl): boolean {
-  return url.scheme === 'https' || url.scheme === 'unixs';
 }
 
 /** The address to bind for a URL. `localhost` is 127.0.0.1, as Go chooses it. */

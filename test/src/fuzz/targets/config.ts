@@ -8,13 +8,14 @@ import {
   parseGoDuration,
   parseGoInt,
 } from '../../../../packages/server/dist/config/go-values.js';
-import { configWarnings, makeServerConfig } from '../../../../packages/server/dist/config/server-config.js';
+import { makeServerConfig } from '../../../../packages/server/dist/config/server-config.js';
 import {
   readArguments,
   readEnvironment,
   Settings,
   SettingsError,
 } from '../../../../packages/server/dist/config/settings.js';
+import { configWarnings } from '../../../../packages/server/dist/config/warnings.js';
 import {
   initialClusterText,
   parseInitialCluster,

@@ -29,6 +29,7 @@ export const discoveryFlags: readonly FlagSpec[] = [
   flag.text('discovery-cert', '', 'v3 discovery: client certificate file.'),
   flag.text('discovery-key', '', 'v3 discovery: client key file.'),
   flag.text('discovery-cacert', '', 'v3 discovery: CA file that verifies the service.'),
+  flag.text('discovery-server-name', '', "v3 discovery: name to verify in the service's certificate."),
   flag.text('discovery-user', '', 'v3 discovery: username[:password].', secret),
   flag.text('discovery-password', '', 'v3 discovery: password.', secret),
 ];

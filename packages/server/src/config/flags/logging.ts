@@ -14,7 +14,12 @@ export const loggingFlags: readonly FlagSpec[] = [
     'info',
     "Minimum log level: 'debug', 'info', 'warn', 'error', 'panic' or 'fatal'.",
   ),
-  flag.choice('log-format', ['json', 'console'], 'json', "Log format: 'json' or 'console'."),
+  flag.choice(
+    'log-format',
+    ['json', 'console'],
+    'json',
+    "Log format: 'json' or 'console'. A bare 'etcd' on a terminal uses 'console'.",
+  ),
   flag.bool('enable-log-rotation', false, 'Rotate the log file named by --log-outputs.'),
   flag.text(
     'log-rotation-config-json',

@@ -1,5 +1,5 @@
 // Flags for a single member: storage, timing, listeners and request limits.
-import { type FlagSpec, noop, planned, section } from '../flag-spec.ts';
+import { type FlagSpec, noop, section } from '../flag-spec.ts';
 
 const flag = section('Member');
 
@@ -55,7 +55,6 @@ export const memberFlags: readonly FlagSpec[] = [
     'socket-reuse-port',
     false,
     'Set SO_REUSEPORT on listeners. Needs Node.js 22.12 or later on Linux.',
-    planned,
   ),
   flag.bool('socket-reuse-address', false, 'Node.js always sets SO_REUSEADDR.', noop),
   flag.duration('raft-read-timeout', '5s', 'Read timeout for peer connections; at least 5s.'),

@@ -1,0 +1,88 @@
+// Checks a value against its flag's type, and decides how much of the user's text a message may repeat.
+import type { FlagSpec } from './flag-spec.ts';
+import { parseGoBool, parseGoDuration, parseGoInt } from './go-values.ts';
+
+/** Flags that Go declares as free text, where an empty value selects the default. */
+const MAY_BE_EMPTY: ReadonlySet<string> = new Set([
+  'auto-compaction-mode',
+  'backend-bbolt-freelist-type',
+  'experimental-enable-v2v3',
+  'log-format',
+  'log-level',
+  'logger',
+  'metrics',
+]);
+const LOG_LEVEL_ALIASES: ReadonlyMap<string, string> = new Map([
+  ['warning', 'warn'],
+  ['dpanic', 'panic'],
+]);
+
+/** The items of a comma-separated list. Trailing commas are dropped, but never so that an allow list becomes empty. */
+export function splitList(text: string): string[] {
+  const items = text === '' ? [] : text.split(',').map((item) => item.trim());
+  while (items.length > 1 && items.at(-1) === '') items.pop();
+  return items;
+}
+
+/** The value in its canonical spelling. @throws Error that says which form is expected */
+export function checkedValue({ name, kind, fallback }: FlagSpec, value: string): string {
+  if (value === '' && MAY_BE_EMPTY.has(name)) return fallback;
+  switch (kind.type) {
+    case 'bool':
+      return String(parseGoBool(value) ?? fail('parse error: expected true or false'));
+    case 'int': {
+      const number = parseGoInt(value) ?? fail('parse error: expected a whole number without a unit');
+      const { min = -(2 ** 63), max = 2 ** 63 } = kind;
+      if (number < min) fail(`value out of range: the minimum is ${min}`);
+      return number > max ? fail(`value out of range: the maximum is ${max}`) : value;
+    }
+    case 'duration':
+      if (parseGoDuration(value) === undefined)
+        fail('parse error: expected a duration such as 500ms, 5s or 1h30m');
+      return value;
+    case 'choice': {
+      const lower = value.toLowerCase();
+      const choice = name === 'log-level' ? (LOG_LEVEL_ALIASES.get(lower) ?? lower) : value;
+      return kind.choices.includes(choice)
+        ? choice
+        : fail(`expected one of ${kind.choices.filter(Boolean).join(', ')}`);
+    }
+    case 'urls':
+      return splitList(value).map(checkedUrl).join(',');
+    default:
+      return value;
+  }
+}
+
+function fail(reason: string): never {
+  throw new Error(reason);
+}
+
+function checkedUrl(text: string): string {
+  const shown = withoutPasswords(text);
+  if (/[\s\p{Cc}]/u.test(text))
+    fail(`invalid character in URL: ${JSON.stringify(shown)}; separate URLs with commas`);
+  const url = text.replace(/^[a-z]+:/i, (scheme) => scheme.toLowerCase());
+  if (/^unixs?:/.test(url))
+    return /^unixs?:\/*$/.test(url) ? fail(`URL must contain a socket path: ${shown}`) : url;
+  const [, authority = '', path] =
+    /^https?:\/\/([^/?#]*)(.*)$/.exec(url) ??
+    fail(`URL scheme must be http, https, unix, or unixs: ${shown}`);
+  if (!/^(\[[0-9a-fA-F:.]+(%[\w.-]+)?\]|[^:[\]]*):\d+$/.test(authority))
+    fail(`URL address does not have the form "host:port": ${shown}`);
+  return path === '' || path === '/' ? url : fail(`URL must not contain a path: ${shown}`);
+}
+
+function withoutPasswords(text: string): string {
+  return text.replace(/(\/\/[^/:@]*:)[^,]*@/g, '$1***@');
+}
+
+/** A value as a message may quote it. */
+export function shownValue(spec: FlagSpec, value: string): string {
+  return spec.secret ? '(hidden)' : JSON.stringify(withoutPasswords(value));
+}
+
+/** An unrecognized word as a message may quote it: without what may be the value of a secret setting. */
+export function shownName(word: string): string {
+  return withoutPasswords(word).replace(/^([^=:]*(?:=|:(?!\/\/))).+/s, '$1...');
+}

@@ -1,0 +1,214 @@
+// Settings as people write and save them.
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { FILE_KEYS, type KeyGroup } from './file-keys.ts';
+import { flagByName, flagTable } from './flag-table.ts';
+import { helpText } from './help.ts';
+import { loadCommand } from './load.ts';
+import type { ServerConfig } from './server-config.ts';
+import { CAN_REUSE_PORT } from './url-settings.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'quorate-config-'));
+process.chdir(directory);
+after(() => {
+  process.chdir(tmpdir());
+  rmSync(directory, { recursive: true });
+});
+
+type Loaded = ServerConfig & { readonly warnings: string };
+
+function load(args: readonly string[], env: Record<string, string> = {}): Loaded {
+  const command = loadCommand(args, env);
+  assert.ok(command.kind === 'serve');
+  return { ...command.config, warnings: command.warnings.join('\n') };
+}
+
+function read(
+  contents: string | Buffer,
+  args: readonly string[] = [],
+  env: Record<string, string> = {},
+): Loaded {
+  writeFileSync('etcd.yml', contents);
+  return load(['--config-file=etcd.yml', ...args], env);
+}
+
+test('encoding, line ends and document markers do not change the settings', () => {
+  const text = '# member\nname: né\ndata-dir: store\n';
+  const utf16 = (): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
+  for (const contents of [
+    ...['\r', '\r\n', '\u0085', '\u2028'].map((end) => text.replaceAll('\n', end)),
+    `\ufeff${text}`,
+    `---\n${text}---\n`,
+    utf16(),
+    utf16().swap16(),
+    Buffer.concat([Buffer.from('# café\n', 'latin1'), Buffer.from(text)]),
+    '{\n\t"name": "né",\n\t"data-dir": "store"\n}',
+  ]) {
+    const { name, dataDir, warnings } = read(contents);
+    assert.deepEqual([name, dataDir, warnings], ['né', 'store', '']);
+  }
+  for (const encoding of ['latin1', 'utf16le'] as const)
+    assert.throws(() => read(Buffer.from(text, encoding)), /as UTF-8/);
+  assert.match(read(`${text}---\nname: other\n`).warnings, /ignored the settings after "---"/);
+  assert.match(read('# nothing\n').warnings, /contains no settings/);
+});
+
+test('a quoted or bracketed value may continue on an unindented line', () => {
+  for (const value of [`'a,\nb'`, `"a,\nb"`, `[\n'a',\nb\n]`, '>\n  a,\n  b']) {
+    assert.deepEqual(read(`# don't\ncors: ${value}\nname: 'n'\n`).cors, ['a', 'b']);
+  }
+  assert.equal(
+    read(`initial-cluster: 'a=http://a:1,\nb=http://b:1,'`).initialCluster,
+    'a=http://a:1,b=http://b:1',
+  );
+  assert.throws(() => read(`# one\nname: 'a\ndata-dir: 'b'\n`), /line 2/);
+});
+
+test('text that looks like a number stays text, unless data was stored under the number', () => {
+  for (const name of ['01', '1e3', '1.10', '0x1f', 'True', '12345678901234567890'])
+    assert.equal(read(`name: ${name}`).name, name);
+  mkdirSync('1.etcd');
+  assert.equal(read('name: 01').dataDir, '1.etcd');
+  assert.match(read('name: 01').warnings, /1.etcd exists; quote/);
+  assert.equal(read('name: "01"').dataDir, '01.etcd');
+});
+
+test('numbers follow YAML 1.1', () => {
+  for (const number of ['1_000', '1e3', '1000.0', '0x3e8', '01750'])
+    assert.equal(read(`snapshot-count: ${number}`).snapshotCount, 1000);
+  assert.match(read('snapshot-count: 01750').warnings, /octal: 1000/);
+  assert.equal(read('corrupt-check-time: 5_000_000_000').corruptCheckTimeMs, 5000);
+  assert.throws(() => read('quota-backend-bytes: 8GB'), /"quota-backend-bytes".*whole number without a unit/);
+});
+
+test('an unknown key warns with the nearest name, and stops the start if skipping it would weaken TLS', () => {
+  const peer = (keys: string): Loaded => read(`peer-transport-security: {${keys}}`);
+  assert.match(read('data_dir: x\nconstructor: y').warnings, /did you mean "data-dir".*\n.*"constructor"/);
+  assert.match(peer('peer-client-cert-auth: false').warnings, /did you mean "client-cert-auth"/);
+  assert.match(peer('peer-client-cert-auth: true, trusted-ca-file: ca').warnings, /"client-cert-auth"/);
+  assert.match(peer('comment: x').warnings, /ignored unknown setting/);
+  for (const keys of [
+    'peer-client-cert-auth: true',
+    'allowed-cns: [a]',
+    'crl-file: x',
+    'trusted_ca_file: x',
+  ]) {
+    assert.throws(() => peer(keys), /unknown setting .*did you mean/);
+  }
+});
+
+test('every nested key stands for a flag, and discovery-config takes both shapes', () => {
+  const flagsOf = (group: KeyGroup): string[] =>
+    Object.values(group).flatMap((target) => (typeof target === 'string' ? [target] : flagsOf(target)));
+  assert.deepEqual(
+    flagsOf(FILE_KEYS).filter((name) => name !== '' && !flagByName.has(name)),
+    [],
+  );
+  const { discovery } = load(
+    ['token=t', 'endpoints=a:1', 'cacert=ca', 'user=u:007'].map((flag) => `--discovery-${flag}`),
+  );
+  for (const keys of [
+    'endpoints: ["a:1"], cacert: ca, user: u, password: 007',
+    'client: {endpoints: ["a:1"], secure: {cacert: ca}, auth: {username: u, password: 007}}',
+  ]) {
+    assert.deepEqual(read(`discovery-config: {token: t, ${keys}}`).discovery, discovery);
+  }
+});
+
+test('commas never widen an allow list', () => {
+  assert.deepEqual(load(['--peer-cert-allowed-cn=a,']).peerTls.allowedCns, ['a']);
+  assert.deepEqual(load(['--peer-cert-allowed-cn=,']).peerTls.allowedCns, ['']);
+  assert.deepEqual(read('peer-transport-security: {allowed-cn: ["Acme, Inc"]}').peerTls.allowedCns, [
+    'Acme, Inc',
+  ]);
+});
+
+test('the values that Go takes are accepted', () => {
+  for (const level of ['WARN', 'Warn', 'warning'])
+    assert.equal(load([`--log-level=${level}`]).logLevel, 'warn');
+  for (const flag of [
+    'log-level=',
+    'metrics=',
+    'auto-compaction-mode=',
+    'memory-mlock=False',
+    'experimental-enable-v2v3=False',
+    'feature-gates=AllAlpha=false,',
+  ]) {
+    assert.deepEqual(load(['--name=a', `--${flag}`]), load(['--name=a']));
+  }
+  assert.equal(load(['--watch-progress-notify-interval=1ms']).watchProgressNotifyIntervalMs, 100);
+  assert.throws(() => load(['--initial-cluster-state=']), /expected one of new, existing/);
+  assert.throws(() => load(['--corrupt-check-time=5']), /expected a duration such as/);
+});
+
+test('listen URLs are compared by meaning', () => {
+  const urls =
+    'HTTP://127.0.0.1:1,http://localhost:01/,http://[::1]:1,http://[0::1]:1,unix:/s,unix:///s,http://[fe80::1%25eth0]:1,';
+  assert.deepEqual(
+    load([`--listen-peer-urls=${urls}`]).listenPeerUrls.map(({ host, path }) => host + path),
+    ['127.0.0.1', '::1', '/s', 'fe80::1%eth0'],
+  );
+});
+
+test('SetMemberLocalAddr selects the first routable advertised address', () => {
+  const urls = '--initial-advertise-peer-urls=http://a:1,http://127.0.0.2:1,http://[::]:1,http://192.0.2.1:1';
+  assert.equal(load([urls]).memberLocalAddress, undefined);
+  assert.equal(load([urls, '--feature-gates=SetMemberLocalAddr=true']).memberLocalAddress, '192.0.2.1');
+});
+
+test('a setting without an effect says so', () => {
+  for (const { name, help } of flagTable.filter(({ status }) => status === 'noop'))
+    assert.ok(helpText().includes(`Has no effect. ${help}`), name);
+  for (const flag of [
+    'log-package-levels=a=DEBUG',
+    'memory-mlock',
+    'feature-gates=PriorityRequest=true',
+    'feature-gates=SetMemberLocalAddr=true',
+    'client-crl-file=x',
+  ]) {
+    assert.match(load([`--${flag}`]).warnings, /has no effect/);
+  }
+  assert.match(
+    load(['--cipher-suites=RC4,TLS_AES_128_GCM_SHA256']).warnings,
+    /unsupported cipher suite "RC4"/,
+  );
+  assert.match(load(['--trusted-ca-file=ca']).warnings, /2379 is served without TLS/);
+  assert.equal(
+    read('name: a', ['--data-dir=x'], { ETCD_NAME: 'b' }).warnings,
+    'ignored because a config file is given: --data-dir, ETCD_NAME',
+  );
+  const reusing = read('socket-options: {reuse-port: true}');
+  assert.equal(reusing.listenPeerUrls[0]?.reusePort === true, CAN_REUSE_PORT);
+  assert.equal(reusing.warnings.includes('--socket-reuse-port has no effect'), !CAN_REUSE_PORT);
+});
+
+test('no warning or error repeats a secret', () => {
+  const attempts = [
+    () => load(['--name=a'], { ETCD_ROOT_PASSWORD: 'hunter2' }),
+    () => read('name: a', ['--discovery-password=hunter2'], { ETCD_DISCOVERY_USER: 'u:hunter2' }),
+    ...[
+      ['--discovery-password', 'a', 'hunter2'],
+      ['--discovery-password hunter2'],
+      ['---discovery-password=hunter2'],
+      ['discovery-password=hunter2'],
+      ['--advertise-client-urls=http://u:hunter2@a:1'],
+    ].map((args) => () => load(args)),
+    ...['"hunter2', '*hunter2', '|hunter2', '@hunter2', 'hunter2\n\tname: a', '[a]]hunter2'].map(
+      (value) => () => read(`discovery-password: ${value}`),
+    ),
+    () => read('discovery-config: {password:hunter2}'),
+  ];
+  for (const attempt of attempts) {
+    let message: string;
+    try {
+      message = attempt().warnings;
+    } catch (error) {
+      message = String(error);
+    }
+    assert.notEqual(message, '');
+    assert.doesNotMatch(message, /hunter2/);
+  }
+});
