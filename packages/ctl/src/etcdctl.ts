@@ -1,15 +1,17 @@
 /** etcdctl: picks the API by ETCDCTL_API and runs the command. */
+
 import { type Command, findCommand, flagsOf, UnknownCommandError } from './cli/command.ts';
 import { ExitCode, ExitError } from './cli/exit.ts';
 import { FlagError, Flags, HelpRequested } from './cli/flag-set.ts';
 import { stderr } from './cli/output.ts';
+import { defaultApi } from './default-api.ts';
 
 /** Runs etcdctl with these arguments; resolves with the exit code. */
 export async function runEtcdctl(args: readonly string[]): Promise<number> {
-  const api = process.env['ETCDCTL_API'] ?? '';
+  const api = process.env['ETCDCTL_API'] || (await defaultApi(args));
   // Commands started by etcdctl decide for themselves.
   delete process.env['ETCDCTL_API'];
-  if (api === '' || api === '3') {
+  if (api === '3') {
     const { etcdctl } = await import('./v3/command-tree.ts');
     return runTree(etcdctl, args);
   }

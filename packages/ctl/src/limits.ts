@@ -31,3 +31,10 @@ export const MIRROR_TXN_OPS = 128;
 export const MIRROR_TXN_BYTES = 1024 * 1024;
 /** Changes that make-mirror keeps in memory while its destination is away; later ones are asked for again. */
 export const MIRROR_WAITING_BYTES = 64 * 1024 * 1024;
+
+/** import raises shorter and expired TTLs to this, as etcd 2 did, so that their owners have time to refresh them. */
+export const IMPORT_MIN_TTL_SECONDS = 300;
+/** Delay before a progress line appears, and between its updates. */
+export const PROGRESS_INTERVAL_MS = 200;
+/** Time to interrupt `del key range_end` on a terminal. */
+export const RANGE_DELETE_DELAY_MS = 2_000;

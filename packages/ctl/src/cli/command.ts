@@ -71,7 +71,7 @@ export function findCommand(root: Command, args: readonly string[]): Found {
 }
 
 /** Index of the first argument that is neither a flag nor a flag's value; -1 if there is none. */
-function firstWord(args: readonly string[], flags: readonly FlagDefinition[]): number {
+export function firstWord(args: readonly string[], flags: readonly FlagDefinition[]): number {
   const takesNoValue = (test: (flag: FlagDefinition) => boolean): boolean =>
     flags.some((flag) => flag.kind === 'bool' && test(flag));
   for (let i = 0; i < args.length; i++) {

@@ -2,7 +2,7 @@
 import type { Command } from './command.ts';
 import type { FlagDefinition } from './flag-set.ts';
 
-const HELP_FLAG: FlagDefinition = { name: 'help', short: 'h', kind: 'bool', usage: 'show this help' };
+const HELP_FLAG: FlagDefinition = { name: 'help', short: 'h', kind: 'bool', usage: 'Show this help.' };
 
 /** Help for the last command of the path. `versions` are shown for the root. */
 export function helpText(path: readonly Command[], versions: { tool: string; api: string }): string {
@@ -44,7 +44,8 @@ function listCommands(command: Command, prefix: readonly string[]): [string, str
     });
 }
 
-function flagLines(flags: readonly FlagDefinition[]): string {
+/** One line for each flag, in alphabetical order. */
+export function flagLines(flags: readonly FlagDefinition[]): string {
   const rows = [...flags]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((flag): [string, string] => {

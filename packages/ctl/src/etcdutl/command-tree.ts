@@ -1,25 +1,35 @@
 /** All commands of etcdutl with their flags. */
+
 import type { Command } from '../cli/command.ts';
-import type { FlagDefinition } from '../cli/flag-set.ts';
+import { completionCommand } from '../cli/completion-command.ts';
+import { type FlagDefinition, flag } from '../cli/flag-set.ts';
 import { restoreFlags } from './restore-flags.ts';
 
-const flag = (
-  name: string,
-  kind: FlagDefinition['kind'],
-  usage: string,
-  defaultText?: string,
-): FlagDefinition => (defaultText === undefined ? { name, kind, usage } : { name, kind, usage, defaultText });
-
 const dataDirFlags = [
-  flag('data-dir', 'string', 'data directory of a member that is not running'),
-  flag('wal-dir', 'string', "the member's log, where it is not in the data directory"),
+  flag('data-dir', 'string', 'Data directory of a stopped member.'),
+  flag('wal-dir', 'string', 'WAL directory, if it is outside the data directory.'),
+];
+
+export const dumpLogsFlags: readonly FlagDefinition[] = [
+  flag('data-dir', 'string', 'Data directory, in place of the argument.'),
+  flag('wal-dir', 'string', 'WAL directory, if it is outside the data directory.'),
+  flag('start-snap', 'string', 'Start after the snapshot with this file name.'),
+  flag('start-index', 'int', 'First index to print.'),
+  flag('end-index', 'int', 'Stop before this index; 0 prints to the end.'),
+  flag('entry-type', 'list', 'Comma-separated entry types to print.', 'Normal,ConfigChange'),
+  flag(
+    'stream-decoder',
+    'string',
+    'Program that reads each entry as a line of hex and prints a line "status|text".',
+  ),
+  flag('raw', 'bool', 'Print every WAL record, including overwritten entries. Credentials are not removed.'),
 ];
 
 const snapshotCommands: readonly Command[] = [
   {
     name: 'status',
     synopsis: '<filename>',
-    summary: 'Checks a snapshot file and sums it up',
+    summary: 'Verify a snapshot and print its hash, revision and size.',
     description:
       'Prints hash, revision, total keys, total size, storage version, and the numbers of v2 keys and users if there are any.',
     load: async () => (await import('./snapshot-status.ts')).snapshotStatus,
@@ -27,7 +37,7 @@ const snapshotCommands: readonly Command[] = [
   {
     name: 'restore',
     synopsis: '<filename> --data-dir <directory> [options]',
-    summary: 'Makes the data directory of a new member out of a snapshot file',
+    summary: 'Restore a snapshot into a new data directory.',
     flags: restoreFlags,
     load: async () => (await import('./snapshot-restore.ts')).snapshotRestore,
   },
@@ -35,69 +45,101 @@ const snapshotCommands: readonly Command[] = [
 
 export const etcdutl: Command = {
   name: 'etcdutl',
-  summary: 'Works on the files of etcd, without a server',
+  summary: 'Offline tool for snapshots and data directories.',
   sharedFlags: [
+    flag(
+      'timeout',
+      'duration',
+      'If given, wait this long for a locked data directory; 0 waits indefinitely.',
+    ),
     {
       name: 'write-out',
       short: 'w',
       kind: 'string',
       defaultText: 'simple',
-      usage: 'format of the output: fields, json, simple, table',
+      usage: 'Output format: fields, json, simple or table.',
     },
   ],
   commands: [
-    { name: 'snapshot', summary: 'Snapshot files', commands: snapshotCommands },
+    { name: 'snapshot', summary: 'Inspect and restore snapshots.', commands: snapshotCommands },
     {
       name: 'hashkv',
       synopsis: '<filename>',
-      summary:
-        'Computes the hash of the key-values of a snapshot file, as `etcdctl endpoint hashkv` does of a member',
-      flags: [flag('rev', 'int', 'up to this revision; 0: all')],
+      summary: 'Print the hash of the key history in a snapshot.',
+      flags: [flag('rev', 'int', 'Hash up to this revision; 0 means the latest.')],
       load: async () => (await import('./hashkv.ts')).hashKv,
     },
     {
       name: 'defrag',
       synopsis: '--data-dir <directory>',
-      summary: 'Makes the store of a member that is not running as small as its contents',
+      summary: 'Defragment the database of a stopped member.',
       flags: dataDirFlags,
       load: async () => (await import('./defrag.ts')).defrag,
     },
     {
       name: 'verify',
       synopsis: '--data-dir <directory>',
-      summary: 'Verifies the store, WAL and snapshots of a stopped member',
+      summary: 'Verify the store, WAL and snapshots of a stopped member.',
       flags: dataDirFlags,
       load: async () => (await import('./verify.ts')).verify,
     },
     {
       name: 'convert',
       synopsis: '--data-dir <directory> [--store-format <number>]',
-      summary: 'Rewrites the store of a stopped member in another format',
+      summary: 'Rewrite the store of a stopped member in another format.',
       flags: [...dataDirFlags, flag('store-format', 'int', '1 for Quorate 0.1; 2 has checksums', '2')],
       load: async () => (await import('./convert.ts')).convert,
     },
     {
       name: 'export',
       synopsis: '--data-dir <directory> <filename>',
-      summary: 'Writes the store of a member that is not running to a snapshot file',
+      summary: 'Export the database of a stopped member as a snapshot.',
       description: `
-The file is one that etcdctl and etcdutl of Go etcd restore. After a crash the latest writes are in the member's log alone:
-then nothing is exported before the member has been started once and stopped. Keys of API 2 are not in the file;
-\`ETCDCTL_API=2 etcdctl backup --with-v3\` keeps both.
+Go etcd's tools can restore the file. After a crash, the latest writes may exist only in the WAL; start and stop
+the member once before exporting. The snapshot contains v3 data only;
+\`ETCDCTL_API=2 etcdctl backup --with-v3\` also backs up v2 keys.
 `,
       flags: [
         ...dataDirFlags,
         flag(
           'skip-log-check',
           'bool',
-          'export the store as it is, also when it lacks writes or the log is damaged',
+          'Export even if the database lacks committed writes or the WAL is damaged.',
         ),
       ],
       load: async () => (await import('./export.ts')).exportStore,
     },
     {
+      name: 'dump-logs',
+      synopsis: '<data-dir>',
+      summary: "Print the term, index, type and request of each entry in a member's WAL.",
+      description: `
+Starts after the newest snapshot by default. The member may be running, and may be a Go etcd member.
+Entry types: ConfigChange, Normal, Request (v2), InternalRaftRequest (v3), IRRRange, IRRPut, IRRDeleteRange,
+IRRTxn, IRRCompaction, IRRLeaseGrant, IRRLeaseRevoke, IRRLeaseCheckpoint.
+`,
+      flags: dumpLogsFlags,
+      load: async () => (await import('./dump-logs.ts')).dumpLogs,
+    },
+    {
+      name: 'migrate',
+      synopsis: '--data-dir <directory> --target-version <X.Y>',
+      summary: 'Set the storage version of a stopped member.',
+      description: `
+Go etcd checks this version in the member's snapshots and exports. Keys and the WAL do not change.
+To lower the version of a running cluster, use 'etcdctl downgrade'.
+`,
+      flags: [
+        ...dataDirFlags,
+        flag('target-version', 'string', 'Storage version to set: 3.5 or later.'),
+        flag('force', 'bool', 'Accept a version that is newer than this release.'),
+      ],
+      load: async () => (await import('./migrate.ts')).migrate,
+    },
+    completionCommand('etcdutl', () => etcdutl),
+    {
       name: 'version',
-      summary: 'Prints the version',
+      summary: 'Print the version.',
       load: async () => (await import('./version.ts')).version,
     },
   ],

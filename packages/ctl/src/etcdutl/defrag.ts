@@ -18,7 +18,11 @@ export async function defrag(invocation: Invocation): Promise<void> {
     const before = backend.size().bytes;
     try {
       await backend.defragment();
-      logInfo('finished defragmenting', { path: storeDirectory, before, after: backend.size().bytes });
+      logInfo('finished defragmenting directory', {
+        path: storeDirectory,
+        before,
+        after: backend.size().bytes,
+      });
     } finally {
       await backend.close();
     }

@@ -1,10 +1,12 @@
 /** export: the store of a member that is not running as a snapshot file. */
+
 import { renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { nodeDisk } from '@quorate/base';
 import {
   checkStoreFile,
   confStateKey,
+  type EtcdSnapshotPlan,
   type ExtraMeta,
   planStoreFile,
   StoreView,
@@ -14,6 +16,8 @@ import {
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
+import { Progress } from '../cli/progress.ts';
+import { humanBytes } from '../go/bytes-size.ts';
 import { logInfo } from './log.ts';
 import { type MemberLog, readMemberLog } from './member-log.ts';
 import { encodeVoters } from './members.ts';
@@ -29,7 +33,7 @@ export async function exportStore(invocation: Invocation): Promise<void> {
     try {
       const { index } = view.pin();
       if (!invocation.flags.bool('skip-log-check')) expectWhole(index, walDirectory, dirname(storeDirectory));
-      writeFile(path, planStoreFile(view, confStateOf(view)).chunks());
+      writeFile(path, planStoreFile(view, confStateOf(view)));
     } finally {
       await view.close();
     }
@@ -79,14 +83,16 @@ function confStateOf(view: StoreView): ExtraMeta {
 }
 
 /** Writes beside the file and renames, so that the name never holds half a snapshot. */
-function writeFile(path: string, chunks: Iterable<Uint8Array>): void {
+function writeFile(path: string, plan: EtcdSnapshotPlan): void {
   const partial = `${path}.part`;
   const file = nodeDisk.open(partial, 'replace');
+  const progress = new Progress('Exporting', humanBytes);
   try {
     let at = 0;
-    for (const chunk of chunks) {
+    for (const chunk of plan.chunks()) {
       file.write(chunk, 0, chunk.length, at);
       at += chunk.length;
+      progress.update(at, plan.totalBytes);
     }
     file.dataSync();
     file.close();
@@ -95,5 +101,7 @@ function writeFile(path: string, chunks: Iterable<Uint8Array>): void {
   } catch (error) {
     rmSync(partial, { force: true });
     throw error;
+  } finally {
+    progress.clear();
   }
 }

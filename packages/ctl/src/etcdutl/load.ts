@@ -1,4 +1,5 @@
 /** A snapshot file as a store in a directory. */
+
 import {
   type EtcdSnapshot,
   type LoadedFile,
@@ -6,6 +7,7 @@ import {
   loadStoreFile,
   StoreBuilder,
 } from '@quorate/storage';
+import { Progress } from '../cli/progress.ts';
 import { logInfo } from './log.ts';
 
 /**
@@ -19,10 +21,12 @@ export async function loadStore(
   adjust: (builder: StoreBuilder, loaded: LoadedFile) => void = () => {},
 ): Promise<LoadedFile> {
   const builder = new StoreBuilder(directory);
+  const progress = new Progress('Loading snapshot', (records) => `${records} records`);
   try {
     const steps = loadStoreFile(snapshot, builder, options);
     let step = steps.next();
-    while (step.done !== true) step = steps.next();
+    for (; step.done !== true; step = steps.next()) progress.update(step.value);
+    progress.clear();
     const loaded = step.value;
     if (loaded.foreignBuckets.length > 0) {
       logInfo('left out buckets that etcd does not have', { buckets: loaded.foreignBuckets });
@@ -31,6 +35,7 @@ export async function loadStore(
     await builder.finish();
     return loaded;
   } catch (error) {
+    progress.clear();
     await builder.abandon();
     throw error;
   }

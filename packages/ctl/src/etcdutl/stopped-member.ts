@@ -1,9 +1,12 @@
 /** A member that is not running: its store, held so that nobody starts it meanwhile. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { nodeDisk } from '@quorate/base';
+import { DiskError, type DiskLock, nodeDisk } from '@quorate/base';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
+import type { Flags } from '../cli/flag-set.ts';
+import { LOCK_RETRY_MS } from './limits.ts';
 
 export interface StoppedMember {
   /** The directory of its store. */
@@ -31,7 +34,21 @@ export function holdMember({ flags }: Invocation): StoppedMember {
   if (!existsSync(walDir)) {
     throw new ExitError(ExitCode.Error, `the member's log is not in ${walDir}: give --wal-dir`);
   }
-  // Throws a DiskError that says who has it.
-  const held = nodeDisk.lockDirectory(walDir);
+  const held = lock(walDir, flags);
   return { storeDirectory, walDirectory: walDir, release: () => held.release() };
+}
+
+/** Waits for the lock only if --timeout is given. @throws DiskError that names the holder */
+function lock(walDir: string, flags: Flags): DiskLock {
+  const timeoutMs = flags.changed('timeout') ? flags.durationMs('timeout') || Number.POSITIVE_INFINITY : 0;
+  const deadlineMs = performance.now() + timeoutMs;
+  for (;;) {
+    try {
+      return nodeDisk.lockDirectory(walDir);
+    } catch (error) {
+      const isHeld = error instanceof DiskError && error.code === 'ELOCKED';
+      if (!isHeld || performance.now() >= deadlineMs) throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_RETRY_MS);
+    }
+  }
 }

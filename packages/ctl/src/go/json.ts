@@ -13,19 +13,27 @@ import {
 /** Takes text, piece by piece. */
 export type Write = (piece: string) => void;
 
+/** How the members of a oneof are named: `ResponsePut` or `response_put`. */
+export type OneofNames = 'go' | 'proto';
+
 /** The JSON of a message. */
 export function goJson<T>(type: MessageType<T>, message: T): string {
   return joined((write) => writeGoJson(type, message, write));
 }
 
 /** Writes the JSON of a message, which may be longer than a string can be. */
-export function writeGoJson<T>(type: MessageType<T>, message: T, write: Write): void {
-  writeObject(type, message as MessageValue, write);
+export function writeGoJson<T>(
+  type: MessageType<T>,
+  message: T,
+  write: Write,
+  names: OneofNames = 'go',
+): void {
+  writeObject(type, message as MessageValue, write, names);
 }
 
 /** The members of a message's JSON object, without braces; to be embedded in another object. */
 export function goJsonMembers<T>(type: MessageType<T>, message: T): string {
-  return joined((write) => writeMembers(type, message as MessageValue, write));
+  return joined((write) => writeMembers(type, message as MessageValue, write, 'go'));
 }
 
 function joined(produce: (write: Write) => void): string {
@@ -41,13 +49,13 @@ export function goJsonBytes(bytes: Uint8Array): string {
   return `"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}"`;
 }
 
-function writeObject(type: AnyMessageType, message: MessageValue, write: Write): void {
+function writeObject(type: AnyMessageType, message: MessageValue, write: Write, names: OneofNames): void {
   write('{');
-  writeMembers(type, message, write);
+  writeMembers(type, message, write, names);
   write('}');
 }
 
-function writeMembers(type: AnyMessageType, message: MessageValue, write: Write): void {
+function writeMembers(type: AnyMessageType, message: MessageValue, write: Write, names: OneofNames): void {
   let separator = '';
   for (const field of type.fields) {
     const value = message[field.property];
@@ -55,15 +63,15 @@ function writeMembers(type: AnyMessageType, message: MessageValue, write: Write)
     write(separator);
     separator = ',';
     if (field.oneof !== undefined) {
-      write(`"${goName(field.oneof)}":{"${goName(field.name)}":`);
-      writeValue(field, value, write);
+      write(`"${goName(field.oneof)}":{"${names === 'go' ? goName(field.name) : field.name}":`);
+      writeValue(field, value, write, names);
       write('}');
     } else if (field.repeated) {
       write(`"${field.name}":`);
-      writeList(value as unknown[], (item) => writeValue(field, item, write), write);
+      writeList(value as unknown[], (item) => writeValue(field, item, write, names), write);
     } else {
       write(`"${field.name}":`);
-      writeValue(field, value, write);
+      writeValue(field, value, write, names);
     }
   }
 }
@@ -78,7 +86,8 @@ export function writeList<T>(items: readonly T[], writeItem: (item: T) => void, 
   write(']');
 }
 
-function isOmitted(field: FieldInfo, value: unknown): boolean {
+/** Whether a field has its default value, which text formats leave out. */
+export function isOmitted(field: FieldInfo, value: unknown): boolean {
   if (value === undefined) return true;
   if (field.repeated) return (value as unknown[]).length === 0;
   if (field.presence || field.kind === 'message') return false;
@@ -86,10 +95,10 @@ function isOmitted(field: FieldInfo, value: unknown): boolean {
   return value === 0 || value === 0n || value === '' || value === false;
 }
 
-function writeValue(field: FieldInfo, value: unknown, write: Write): void {
+function writeValue(field: FieldInfo, value: unknown, write: Write, names: OneofNames): void {
   switch (field.kind) {
     case 'message':
-      writeObject((field.message as () => AnyMessageType)(), value as MessageValue, write);
+      writeObject((field.message as () => AnyMessageType)(), value as MessageValue, write, names);
       return;
     case 'bytes':
       write(goJsonBytes(value as Uint8Array));

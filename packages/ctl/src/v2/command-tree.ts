@@ -19,39 +19,36 @@ const int = (name: string, usage: string): GoFlag => ({ names: [name], kind: 'in
 
 /** Flags before the command. */
 export const globalFlags: readonly GoFlag[] = [
-  bool(['debug'], 'print each request as a cURL command'),
-  bool(['no-sync'], 'use the endpoints given instead of those the members publish'),
+  bool(['debug'], 'Print each request as a cURL command.'),
+  bool(['no-sync'], "Use the given endpoints instead of the members' advertised URLs."),
   {
     names: ['output', 'o'],
     kind: 'string',
     defaultText: 'simple',
-    usage: 'output format: simple, extended or json',
+    usage: 'Output format: simple, extended or json.',
   },
-  text(['discovery-srv', 'D'], 'domain whose SRV records list the endpoints'),
-  bool(['insecure-discovery'], 'accept SRV records of endpoints without TLS'),
-  text(['peers', 'C'], 'old name of --endpoints'),
-  text(['endpoint'], 'old name of --endpoints'),
-  text(
-    ['endpoints'],
-    'URLs of the members, separated by commas (default: http://127.0.0.1:2379,http://127.0.0.1:4001)',
-  ),
-  text(['cert-file'], 'client certificate file'),
-  text(['key-file'], 'key file of the client certificate'),
-  text(['ca-file'], 'file of certificate authorities that servers are verified with'),
-  text(['username', 'u'], 'name[:password] to authenticate with; asks for a missing password'),
+  text(['discovery-srv', 'D'], 'Domain whose SRV records list the endpoints.'),
+  bool(['insecure-discovery'], 'Accept SRV records of endpoints without TLS.'),
+  text(['peers', 'C'], 'Deprecated alias of --endpoints.'),
+  text(['endpoint'], 'Deprecated alias of --endpoints.'),
+  text(['endpoints'], 'Comma-separated client URLs (default: http://127.0.0.1:2379,http://127.0.0.1:4001).'),
+  text(['cert-file'], 'Client certificate file.'),
+  text(['key-file'], 'Private key file of the client certificate.'),
+  text(['ca-file'], 'CA bundle that verifies server certificates.'),
+  text(['username', 'u'], 'User, as name[:password]; prompts for a missing password.'),
   {
     names: ['timeout'],
     kind: 'duration',
     defaultText: '2s',
-    usage: 'time an endpoint has to begin its answer',
+    usage: 'Timeout for the response headers of each request.',
   },
   {
     names: ['total-timeout'],
     kind: 'duration',
     defaultText: '5s',
-    usage: 'time for the whole command, except watch',
+    usage: 'Timeout for the whole command, except watches.',
   },
-  bool(['version', 'v'], 'print the version'),
+  bool(['version', 'v'], 'Print the version.'),
 ];
 
 type Keys = typeof import('./keys-commands.ts');
@@ -66,111 +63,110 @@ const cluster = (pick: (code: Cluster) => Run) => async (): Promise<Run> =>
 const auth = (pick: (code: Auth) => Run) => async (): Promise<Run> =>
   pick(await import('./auth-commands.ts'));
 
-const ttlFlag = int('ttl', 'time-to-live in seconds');
-const sortFlag = bool(['sort'], 'sorted');
-const quorumFlag = bool(['quorum', 'q'], 'read through consensus');
-const recursiveFlag = bool(['recursive', 'r'], 'also everything below the key');
-const afterIndexFlag = int('after-index', 'only changes after this index');
-const rolesFlag: GoFlag = { names: ['roles'], kind: 'list', usage: 'roles, separated by commas' };
+const ttlFlag = int('ttl', 'TTL in seconds.');
+const sortFlag = bool(['sort'], 'Sort the results by key.');
+const quorumFlag = bool(['quorum', 'q'], 'Use a linearizable (quorum) read.');
+const recursiveFlag = bool(['recursive', 'r'], 'Include all keys in the directory and its subdirectories.');
+const afterIndexFlag = int('after-index', 'Watch for changes after this index.');
+const rolesFlag: GoFlag = { names: ['roles'], kind: 'list', usage: 'Comma-separated role names.' };
 const permissionFlags: readonly GoFlag[] = [
-  text(['path'], 'path, with * at its end for everything below'),
-  bool(['read'], 'reading'),
-  bool(['write'], 'writing'),
-  bool(['readwrite', 'rw'], 'reading and writing'),
+  text(['path'], 'Key path; a trailing * matches every key with that prefix.'),
+  bool(['read'], 'Read access.'),
+  bool(['write'], 'Write access.'),
+  bool(['readwrite', 'rw'], 'Read and write access.'),
 ];
 
 const keyCommands: readonly V2Command[] = [
   {
     name: 'mk',
     synopsis: '<key> <value>',
-    summary: 'make a key that must not exist yet',
-    flags: [bool(['in-order'], 'make a key below <key> whose name follows all earlier ones'), ttlFlag],
+    summary: 'Create a key; fail if it exists.',
+    flags: [bool(['in-order'], 'Create a sequentially numbered key in the directory <key>.'), ttlFlag],
     load: keys((code) => code.mk),
   },
   {
     name: 'mkdir',
     synopsis: '<key>',
-    summary: 'make a directory',
+    summary: 'Create a directory; fail if it exists.',
     flags: [ttlFlag],
     load: keys((code) => code.mkdir),
   },
   {
     name: 'rm',
     synopsis: '<key>',
-    summary: 'remove a key or a directory',
+    summary: 'Remove a key or a directory.',
     flags: [
-      bool(['dir'], 'remove a key or an empty directory'),
-      bool(['recursive', 'r'], 'remove the key and everything below it'),
-      text(['with-value'], 'only if the key has this value'),
-      int('with-index', 'only if the key was last changed at this index'),
+      bool(['dir'], 'Remove a key or an empty directory.'),
+      bool(['recursive', 'r'], 'Remove a directory and its contents.'),
+      text(['with-value'], 'Require this current value.'),
+      int('with-index', 'Require this modified index.'),
     ],
     load: keys((code) => code.rm),
   },
   {
     name: 'rmdir',
     synopsis: '<key>',
-    summary: 'remove a key or an empty directory',
+    summary: 'Remove a key or an empty directory.',
     load: keys((code) => code.rmdir),
   },
   {
     name: 'get',
     synopsis: '<key>',
-    summary: 'print the value of a key',
+    summary: 'Print the value of a key.',
     flags: [sortFlag, quorumFlag],
     load: keys((code) => code.get),
   },
   {
     name: 'ls',
     synopsis: '[key]',
-    summary: 'list a directory',
-    flags: [sortFlag, recursiveFlag, bool(['p'], 'print a slash after directories'), quorumFlag],
+    summary: 'List a directory.',
+    flags: [sortFlag, recursiveFlag, bool(['p'], 'Print a slash after directories.'), quorumFlag],
     load: keys((code) => code.ls),
   },
   {
     name: 'set',
     synopsis: '<key> <value>',
-    summary: 'set the value of a key',
-    description:
-      "A <value> that begins with '-' would be taken for a flag; put '--' before it: set -- <key> <value>",
+    summary: 'Set the value of a key.',
+    description: "If <value> starts with '-', put '--' before it: set -- <key> <value>",
     flags: [
       ttlFlag,
-      text(['swap-with-value'], 'only if the key has this value'),
-      int('swap-with-index', 'only if the key was last changed at this index'),
+      text(['swap-with-value'], 'Require this current value.'),
+      int('swap-with-index', 'Require this modified index.'),
     ],
     load: keys((code) => code.set),
   },
   {
     name: 'setdir',
     synopsis: '<key>',
-    summary: 'make a directory, or renew the time-to-live of one',
+    summary: 'Create a directory, replacing a key of that name.',
     flags: [ttlFlag],
     load: keys((code) => code.setdir),
   },
   {
     name: 'update',
     synopsis: '<key> <value>',
-    summary: 'change the value of a key that exists',
+    summary: 'Update the value of an existing key.',
     flags: [ttlFlag],
     load: keys((code) => code.update),
   },
   {
     name: 'updatedir',
     synopsis: '<key>',
-    summary: 'renew the time-to-live of a directory that exists',
+    summary: 'Update the TTL of an existing directory.',
     flags: [ttlFlag],
     load: keys((code) => code.updatedir),
   },
   {
     name: 'watch',
     synopsis: '<key>',
-    summary: 'wait for a change of a key',
-    flags: [bool(['forever', 'f'], 'go on until interrupted'), afterIndexFlag, recursiveFlag],
+    summary: 'Wait for a key to change.',
+    flags: [bool(['forever', 'f'], 'Keep watching until interrupted.'), afterIndexFlag, recursiveFlag],
     load: keys((code) => code.watch),
   },
   {
     name: 'exec-watch',
     synopsis: '<key> <command> [args...]',
-    summary: 'run a command for every change of a key',
+    summary: 'Run a command whenever a key changes.',
     flags: [afterIndexFlag, recursiveFlag],
     load: keys((code) => code.execWatch),
   },
@@ -178,25 +174,25 @@ const keyCommands: readonly V2Command[] = [
 
 const memberCommand: V2Command = {
   name: 'member',
-  summary: 'member add, remove, update and list',
+  summary: 'Manage cluster members.',
   commands: [
-    { name: 'list', summary: 'list the members', load: cluster((code) => code.memberList) },
+    { name: 'list', summary: 'List the members.', load: cluster((code) => code.memberList) },
     {
       name: 'add',
       synopsis: '<name> <peerURL>',
-      summary: 'add a member',
+      summary: 'Add a member.',
       load: cluster((code) => code.memberAdd),
     },
     {
       name: 'remove',
       synopsis: '<memberID>',
-      summary: 'remove a member',
+      summary: 'Remove a member.',
       load: cluster((code) => code.memberRemove),
     },
     {
       name: 'update',
       synopsis: '<memberID> <peerURLs>',
-      summary: 'change the peer URLs of a member',
+      summary: 'Change the peer URLs of a member.',
       load: cluster((code) => code.memberUpdate),
     },
   ],
@@ -204,35 +200,35 @@ const memberCommand: V2Command = {
 
 const userCommand: V2Command = {
   name: 'user',
-  summary: 'user add, get, list, remove, grant, revoke and passwd',
+  summary: 'Manage users.',
   commands: [
-    { name: 'add', synopsis: '<user>', summary: 'add a user', load: auth((code) => code.userAdd) },
+    { name: 'add', synopsis: '<user>', summary: 'Add a user.', load: auth((code) => code.userAdd) },
     {
       name: 'get',
       synopsis: '<user>',
-      summary: 'show the roles of a user',
+      summary: 'Show the roles of a user.',
       load: auth((code) => code.userGet),
     },
-    { name: 'list', summary: 'list all users', load: auth((code) => code.userList) },
-    { name: 'remove', synopsis: '<user>', summary: 'remove a user', load: auth((code) => code.userRemove) },
+    { name: 'list', summary: 'List all users.', load: auth((code) => code.userList) },
+    { name: 'remove', synopsis: '<user>', summary: 'Remove a user.', load: auth((code) => code.userRemove) },
     {
       name: 'grant',
       synopsis: '<user>',
-      summary: 'give a user roles',
+      summary: 'Grant roles to a user.',
       flags: [rolesFlag],
       load: auth((code) => code.userGrant),
     },
     {
       name: 'revoke',
       synopsis: '<user>',
-      summary: 'take roles from a user',
+      summary: 'Revoke roles from a user.',
       flags: [rolesFlag],
       load: auth((code) => code.userRevoke),
     },
     {
       name: 'passwd',
       synopsis: '<user>',
-      summary: 'change the password of a user',
+      summary: 'Change the password of a user.',
       load: auth((code) => code.userPasswd),
     },
   ],
@@ -240,28 +236,28 @@ const userCommand: V2Command = {
 
 const roleCommand: V2Command = {
   name: 'role',
-  summary: 'role add, get, list, remove, grant and revoke',
+  summary: 'Manage roles.',
   commands: [
-    { name: 'add', synopsis: '<role>', summary: 'add a role', load: auth((code) => code.roleAdd) },
+    { name: 'add', synopsis: '<role>', summary: 'Add a role.', load: auth((code) => code.roleAdd) },
     {
       name: 'get',
       synopsis: '<role>',
-      summary: 'show the paths of a role',
+      summary: 'Show the permissions of a role.',
       load: auth((code) => code.roleGet),
     },
-    { name: 'list', summary: 'list all roles', load: auth((code) => code.roleList) },
-    { name: 'remove', synopsis: '<role>', summary: 'remove a role', load: auth((code) => code.roleRemove) },
+    { name: 'list', summary: 'List all roles.', load: auth((code) => code.roleList) },
+    { name: 'remove', synopsis: '<role>', summary: 'Remove a role.', load: auth((code) => code.roleRemove) },
     {
       name: 'grant',
       synopsis: '<role>',
-      summary: 'permit a role a path',
+      summary: 'Grant a role access to a path.',
       flags: permissionFlags,
       load: auth((code) => code.roleGrant),
     },
     {
       name: 'revoke',
       synopsis: '<role>',
-      summary: 'take a path from a role',
+      summary: "Revoke a role's access to a path.",
       flags: permissionFlags,
       load: auth((code) => code.roleRevoke),
     },
@@ -270,37 +266,49 @@ const roleCommand: V2Command = {
 
 const authCommand: V2Command = {
   name: 'auth',
-  summary: 'turn authentication on and off',
+  summary: 'Manage authentication.',
   commands: [
-    { name: 'enable', summary: 'turn authentication on', load: auth((code) => code.authEnable) },
-    { name: 'disable', summary: 'turn authentication off', load: auth((code) => code.authDisable) },
+    { name: 'enable', summary: 'Enable authentication.', load: auth((code) => code.authEnable) },
+    { name: 'disable', summary: 'Disable authentication.', load: auth((code) => code.authDisable) },
   ],
 };
 
-/** etcdctl, API 2. */
+/** etcdctl for the v2 API. */
 export const etcdctlV2: V2Command = {
   name: 'etcdctl',
-  summary: 'A command line client for etcd and Quorate, API 2',
+  summary: 'Command-line client for the v2 API of Quorate and etcd.',
   flags: globalFlags,
   commands: [
     {
       name: 'backup',
-      summary: 'copy the data of a member, to begin a new cluster with',
-      description: 'Start the copy with --force-new-cluster.',
+      summary: "Back up a member's data directory.",
+      description: 'To restore, start a member on the backup with --force-new-cluster.',
       flags: [
-        text(['data-dir'], 'data directory of the member'),
-        text(['wal-dir'], "the member's log, where it is not in the data directory"),
-        text(['backup-dir'], 'data directory to make'),
-        text(['backup-wal-dir'], 'where to make the log, if not in that directory'),
-        bool(['with-v3'], 'also what API 3 stored; the member must be stopped'),
+        text(['data-dir'], 'Data directory of the member.'),
+        text(['wal-dir'], 'WAL directory, if it is outside the data directory.'),
+        text(['backup-dir'], 'Backup directory to create.'),
+        text(['backup-wal-dir'], 'WAL directory of the backup, if outside --backup-dir.'),
+        bool(['with-v3'], 'Include v3 data; the member must be stopped.'),
       ],
       load: async () => (await import('./backup.ts')).backup,
     },
     {
       name: 'cluster-health',
-      summary: 'tell whether the members work',
-      flags: [bool(['forever', 'f'], 'check every ten seconds until interrupted')],
+      summary: 'Check the health of every member.',
+      flags: [bool(['forever', 'f'], 'Check every ten seconds until interrupted.')],
       load: cluster((code) => code.clusterHealth),
+    },
+    {
+      name: 'import',
+      summary: 'Import the v2 keys of an old snapshot into a running cluster.',
+      description:
+        'Existing keys are overwritten. TTLs below 5 minutes, including expired ones, become 5 minutes.',
+      flags: [
+        text(['snap'], "An etcd 0.4 snapshot (.ss or JSON), or a .snap file from a member's data directory."),
+        { ...int('c', 'Number of concurrent requests.'), defaultText: '10' },
+        { names: ['hidden'], kind: 'list', usage: 'Has no effect: hidden keys are always imported.' },
+      ],
+      load: async () => (await import('./import.ts')).importSnapshot,
     },
     ...keyCommands,
     memberCommand,

@@ -23,6 +23,10 @@ export async function runEtcdctlV2(args: readonly string[]): Promise<number> {
       const command = path.at(-1) as V2Command;
       if (command.commands === undefined) break;
       const [word] = rest;
+      if (word === 'help' && rest.length > 1) {
+        rest = [...rest.slice(1), '--help'];
+        continue;
+      }
       if (word === undefined || word === 'help' || word === 'h' || /^--?(?:h|help)$/.test(word))
         return help(path);
       const next = command.commands.find((candidate) => candidate.name === word);

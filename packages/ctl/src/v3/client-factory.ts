@@ -1,10 +1,12 @@
 /** Clients as the global flags ask for: endpoints, TLS, credentials. */
+
 import { type ClientOptions, EndpointError, EtcdClient } from '@quorate/client';
 import type { ClientTlsOptions } from '@quorate/wire';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { askSecret } from '../cli/stdin.ts';
 import { commandTls } from '../cli/tls.ts';
+import { dialWithLimits } from './message-limits.ts';
 
 /** Where to find certificates; empty names: none. */
 export interface TlsFiles {
@@ -39,6 +41,7 @@ export function openClient(
     username: credentials?.username,
     password: credentials?.password,
     token: flags.string('auth-jwt-token') || undefined,
+    dial: dialWithLimits(flags),
   };
   try {
     return new EtcdClient(options);

@@ -1,7 +1,9 @@
 /** All v3 commands with their flags. Only this table is loaded at start; each command's code when it is run. */
 
 import type { Command, Run } from '../cli/command.ts';
-import type { FlagDefinition } from '../cli/flag-set.ts';
+import { completionCommand } from '../cli/completion-command.ts';
+import { type FlagDefinition, flag } from '../cli/flag-set.ts';
+import { V2_ONLY_COMMANDS } from '../default-api.ts';
 import { restoreFlags } from '../etcdutl/restore-flags.ts';
 import { LOCK_TTL_SECONDS, MIRROR_TXN_OPS } from '../limits.ts';
 import { globalFlags } from './global-flags.ts';
@@ -9,18 +11,11 @@ import { delFlags, getFlags, putFlags } from './key-flags.ts';
 import { toolCommands } from './tool-commands.ts';
 import { watchFlags } from './watch-flags.ts';
 
-const flag = (
-  name: string,
-  kind: FlagDefinition['kind'],
-  usage: string,
-  defaultText?: string,
-): FlagDefinition => (defaultText === undefined ? { name, kind, usage } : { name, kind, usage, defaultText });
-
-const clusterFlag = flag('cluster', 'bool', 'use the client URLs of all members instead of --endpoints');
-const peerUrlsFlag = flag('peer-urls', 'string', 'peer URLs of the member, separated by commas');
+const clusterFlag = flag('cluster', 'bool', 'Use the client URLs of all members instead of --endpoints.');
+const peerUrlsFlag = flag('peer-urls', 'string', 'Comma-separated peer URLs of the member.');
 const permissionFlags = [
-  flag('prefix', 'bool', 'all keys that begin with the key'),
-  flag('from-key', 'bool', 'all keys not below the key, compared as bytes'),
+  flag('prefix', 'bool', 'Select all keys with this prefix.'),
+  flag('from-key', 'bool', 'Select all keys from this one on, in byte order.'),
 ];
 
 const kv = (pick: (code: typeof import('./commands/kv.ts')) => Run) => async (): Promise<Run> =>
@@ -45,18 +40,19 @@ const keyCommands: readonly Command[] = [
   {
     name: 'get',
     synopsis: '[options] <key> [range_end]',
-    summary: 'Gets a key or a range of keys',
-    flags: getFlags,
+    summary: 'Get a key or a range of keys.',
+    flags: [
+      ...getFlags,
+      flag('stream', 'bool', 'Receive the result in chunks (RangeStream, etcd 3.7 and later).'),
+    ],
     load: kv((code) => code.get),
   },
   {
     name: 'put',
     synopsis: '[options] <key> <value> (<value> may also come from standard input)',
-    summary: 'Stores a value under a key',
+    summary: 'Set the value of a key.',
     description: `
-Stores a value under a key.
-
-A <value> that begins with '-' would be taken for a flag; put '--' before it:
+If <value> starts with '-', put '--' before it so that it is not parsed as a flag:
 
 $ put <key> -- <value>
 $ put -- <key> <value>
@@ -71,17 +67,17 @@ $ put <key> < file
   {
     name: 'del',
     synopsis: '[options] <key> [range_end]',
-    summary: 'Deletes a key or the keys in [key, range_end)',
+    summary: 'Delete a key or the keys in [key, range_end).',
     flags: delFlags,
     load: kv((code) => code.del),
   },
   {
     name: 'txn',
     synopsis: '[options]',
-    summary: 'Runs a transaction read from standard input',
+    summary: 'Run a transaction read from standard input.',
     description: `
-Reads compares, requests for the case that all hold, and requests for the other case, one a line; an empty line
-ends each part:
+The input has three sections: comparisons, requests to run if all comparisons succeed, and requests to run
+otherwise. Write one item per line, and end each section with an empty line:
 
 mod("key1") > "0"
 
@@ -90,22 +86,22 @@ put key1 "overwrote-key1"
 put key1 "created-key1"
 put key2 "some extra key"
 
-Compares: mod, create, version, value, lease (in hexadecimal) with =, !=, < or >. Requests: get, put, del.
+Comparisons: mod, create, version, value, lease (in hexadecimal) with =, !=, < or >. Requests: get, put, del.
 `,
-    flags: [{ name: 'interactive', short: 'i', kind: 'bool', usage: 'ask for each part' }],
+    flags: [{ name: 'interactive', short: 'i', kind: 'bool', usage: 'Prompt for each section.' }],
     load: async () => (await import('./commands/txn.ts')).txn,
   },
   {
     name: 'compaction',
     synopsis: '[options] <revision>',
-    summary: 'Discards the history before a revision',
-    flags: [flag('physical', 'bool', 'wait until the old revisions are removed from the database')],
+    summary: 'Discard the history before a revision.',
+    flags: [flag('physical', 'bool', 'Wait until the old revisions are removed from the database.')],
     load: kv((code) => code.compaction),
   },
   {
     name: 'watch',
     synopsis: '[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]',
-    summary: 'Follows the changes of keys',
+    summary: 'Watch a key or a range of keys for changes.',
     flags: watchFlags,
     load: async () => (await import('./commands/watch.ts')).watch,
   },
@@ -114,28 +110,33 @@ Compares: mod, create, version, value, lease (in hexadecimal) with =, !=, < or >
 const leaseCommand: Command = {
   name: 'lease',
   synopsis: '<subcommand>',
-  summary: 'Leases',
+  summary: 'Manage leases.',
   commands: [
-    { name: 'grant', synopsis: '<ttl>', summary: 'Grants a lease', load: lease((code) => code.leaseGrant) },
+    {
+      name: 'grant',
+      synopsis: '<ttl>',
+      summary: 'Create a lease with a TTL in seconds.',
+      load: lease((code) => code.leaseGrant),
+    },
     {
       name: 'revoke',
       synopsis: '<leaseID>',
-      summary: 'Ends a lease',
+      summary: 'Revoke a lease and delete its keys.',
       load: lease((code) => code.leaseRevoke),
     },
     {
       name: 'timetolive',
       synopsis: '<leaseID> [options]',
-      summary: 'Shows what is left of a lease',
-      flags: [flag('keys', 'bool', 'also list the keys attached to the lease')],
+      summary: 'Show the remaining TTL of a lease.',
+      flags: [flag('keys', 'bool', 'Also list the keys attached to the lease.')],
       load: lease((code) => code.leaseTimeToLive),
     },
-    { name: 'list', summary: 'Lists all leases', load: lease((code) => code.leaseList) },
+    { name: 'list', summary: 'List all leases.', load: lease((code) => code.leaseList) },
     {
       name: 'keep-alive',
       synopsis: '[options] <leaseID>',
-      summary: 'Renews a lease until interrupted',
-      flags: [flag('once', 'bool', 'renew once and end')],
+      summary: 'Renew a lease until interrupted.',
+      flags: [flag('once', 'bool', 'Renew once and exit.')],
       load: lease((code) => code.leaseKeepAlive),
     },
   ],
@@ -144,27 +145,27 @@ const leaseCommand: Command = {
 const endpointCommand: Command = {
   name: 'endpoint',
   synopsis: '<subcommand>',
-  summary: 'Endpoints',
+  summary: 'Inspect endpoints.',
   sharedFlags: [clusterFlag],
   commands: [
     {
       name: 'health',
-      summary: 'Tells whether the endpoints of --endpoints work',
+      summary: 'Check the health of each endpoint.',
       load: endpoint((code) => code.endpointHealth),
     },
     {
       name: 'status',
-      summary: 'Shows the state of the endpoints of --endpoints',
+      summary: 'Show the status of each endpoint.',
       description: `
-With --write-out=simple one line for each endpoint:
+The simple format prints one line per endpoint:
 endpoint, ID, version, db size, is leader, is learner, raft term, raft index, raft applied index, errors.
 `,
       load: endpoint((code) => code.endpointStatus),
     },
     {
       name: 'hashkv',
-      summary: 'Shows the hash of the key history of each endpoint',
-      flags: [flag('rev', 'int', 'last revision to hash; 0: all')],
+      summary: 'Show the hash of the key history of each endpoint.',
+      flags: [flag('rev', 'int', 'Hash up to this revision; 0 means the latest.')],
       load: endpoint((code) => code.endpointHashKv),
     },
   ],
@@ -173,41 +174,41 @@ endpoint, ID, version, db size, is leader, is learner, raft term, raft index, ra
 const memberCommand: Command = {
   name: 'member',
   synopsis: '<subcommand>',
-  summary: 'Members of the cluster',
+  summary: 'Manage cluster members.',
   commands: [
     {
       name: 'add',
       synopsis: '<memberName> [options]',
-      summary: 'Adds a member',
-      flags: [peerUrlsFlag, flag('learner', 'bool', 'add the member as a learner, without a vote')],
+      summary: 'Add a member.',
+      flags: [peerUrlsFlag, flag('learner', 'bool', 'Add the member as a non-voting learner.')],
       load: member((code) => code.memberAdd),
     },
     {
       name: 'remove',
       synopsis: '<memberID>',
-      summary: 'Removes a member',
+      summary: 'Remove a member.',
       load: member((code) => code.memberRemove),
     },
     {
       name: 'update',
       synopsis: '<memberID> [options]',
-      summary: 'Changes the peer URLs of a member',
+      summary: 'Change the peer URLs of a member.',
       flags: [peerUrlsFlag],
       load: member((code) => code.memberUpdate),
     },
     {
       name: 'list',
-      summary: 'Lists all members',
+      summary: 'List all members.',
       description: `
-With --write-out=simple one line for each member: ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.
+The simple format prints one line per member: ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.
 `,
-      flags: [flag('consistency', 'string', 'l: linearizable, s: serializable', 'l')],
+      flags: [flag('consistency', 'string', 'Read consistency: l (linearizable) or s (serializable).', 'l')],
       load: member((code) => code.memberList),
     },
     {
       name: 'promote',
       synopsis: '<memberID>',
-      summary: 'Gives a learner a vote',
+      summary: 'Promote a learner to a voting member.',
       load: member((code) => code.memberPromote),
     },
   ],
@@ -217,49 +218,49 @@ const maintenanceCommands: readonly Command[] = [
   {
     name: 'alarm',
     synopsis: '<subcommand>',
-    summary: 'Alarms',
+    summary: 'Manage alarms.',
     commands: [
-      { name: 'disarm', summary: 'Clears all alarms', load: maintenance((code) => code.alarmDisarm) },
-      { name: 'list', summary: 'Lists all alarms', load: maintenance((code) => code.alarmList) },
+      { name: 'disarm', summary: 'Clear all alarms.', load: maintenance((code) => code.alarmDisarm) },
+      { name: 'list', summary: 'List all alarms.', load: maintenance((code) => code.alarmList) },
     ],
   },
   {
     name: 'defrag',
-    summary: 'Defragments the databases of the endpoints of --endpoints',
+    summary: 'Defragment the database of each endpoint.',
     sharedFlags: [clusterFlag],
     load: endpoint((code) => code.defrag),
   },
   {
     name: 'move-leader',
     synopsis: '<transferee-member-id>',
-    summary: 'Hands leadership to another member',
+    summary: 'Transfer leadership to another member.',
     load: maintenance((code) => code.moveLeader),
   },
   {
     name: 'snapshot',
     synopsis: '<subcommand>',
-    summary: 'Snapshots of a member',
+    summary: 'Save, inspect and restore snapshots.',
     commands: [
       {
         name: 'save',
         synopsis: '<filename>',
-        summary: "Stores a member's database in a file",
+        summary: "Save a snapshot of a member's database to a file.",
         description: `
-The file holds what API 3 stores. Keys of API 2 are not in it; \`ETCDCTL_API=2 etcdctl backup --with-v3\` keeps both.
+The snapshot contains v3 data only; \`ETCDCTL_API=2 etcdctl backup --with-v3\` also backs up v2 keys.
 `,
         load: async () => (await import('./commands/snapshot.ts')).snapshotSave,
       },
       {
         name: 'status',
         synopsis: '<filename>',
-        summary: 'Checks a snapshot file and sums it up',
+        summary: 'Verify a snapshot and print its hash, revision and size.',
         description: 'With --write-out=simple: hash, revision, total keys, total size.',
         load: async () => (await import('./commands/snapshot-file.ts')).snapshotStatus,
       },
       {
         name: 'restore',
         synopsis: '<filename> [options]',
-        summary: 'Makes the data directory of a new member out of a snapshot file',
+        summary: 'Restore a snapshot into a new data directory.',
         flags: restoreFlags,
         load: async () => (await import('./commands/snapshot-file.ts')).snapshotRestore,
       },
@@ -268,23 +269,23 @@ The file holds what API 3 stores. Keys of API 2 are not in it; \`ETCDCTL_API=2 e
   {
     name: 'downgrade',
     synopsis: '<subcommand>',
-    summary: 'Downgrading the cluster by one minor version',
+    summary: 'Downgrade the cluster by one minor version.',
     commands: [
       {
         name: 'validate',
         synopsis: '<TARGET_VERSION>',
-        summary: 'Tells whether the cluster may be downgraded',
+        summary: 'Check whether the cluster can be downgraded.',
         load: maintenance((code) => code.downgradeValidate),
       },
       {
         name: 'enable',
         synopsis: '<TARGET_VERSION>',
-        summary: 'Begins a downgrade',
+        summary: 'Start a downgrade.',
         load: maintenance((code) => code.downgradeEnable),
       },
       {
         name: 'cancel',
-        summary: 'Ends a downgrade that is under way',
+        summary: 'Cancel a downgrade in progress.',
         load: maintenance((code) => code.downgradeCancel),
       },
     ],
@@ -292,52 +293,56 @@ The file holds what API 3 stores. Keys of API 2 are not in it; \`ETCDCTL_API=2 e
   {
     name: 'make-mirror',
     synopsis: '[options] <destination>',
-    summary: 'Copies keys to another cluster and follows their changes',
+    summary: 'Mirror keys to another cluster continuously.',
     flags: [
-      flag('prefix', 'string', 'only keys that begin with this'),
-      flag('rev', 'int', 'copy no present keys, follow changes from this revision on'),
-      flag('dest-prefix', 'string', 'what the prefix becomes in the destination'),
-      flag('no-dest-prefix', 'bool', 'drop the prefix in the destination'),
-      flag('max-txn-ops', 'int', 'most operations in one transaction', String(MIRROR_TXN_OPS)),
-      flag('dest-cert', 'string', 'client certificate file for the destination'),
-      flag('dest-key', 'string', 'key file of that certificate'),
-      flag('dest-cacert', 'string', 'file of certificate authorities that the destination is verified with'),
+      flag('prefix', 'string', 'Mirror only keys with this prefix.'),
+      flag('rev', 'int', 'Skip the initial copy and mirror changes from this revision.'),
+      flag('dest-prefix', 'string', 'Prefix that replaces --prefix in the destination.'),
+      flag('no-dest-prefix', 'bool', 'Remove --prefix from the keys in the destination.'),
+      flag('max-txn-ops', 'int', 'Maximum number of operations per transaction.', String(MIRROR_TXN_OPS)),
+      flag('dest-cert', 'string', 'Client certificate file for the destination.'),
+      flag('dest-key', 'string', 'Private key file for --dest-cert.'),
+      flag('dest-cacert', 'string', "CA bundle that verifies the destination's certificates."),
       flag(
         'dest-insecure-transport',
         'bool',
-        'connect to the destination without TLS unless certificates are given',
+        'Connect to the destination without TLS unless certificates are given.',
         'true',
       ),
-      flag('dest-user', 'string', 'name[:password] for the destination; asks for a missing password'),
-      flag('dest-password', 'string', 'password for the destination'),
+      flag(
+        'dest-user',
+        'string',
+        'User for the destination, as name[:password]; prompts for a missing password.',
+      ),
+      flag('dest-password', 'string', 'Password for the destination.'),
     ],
     load: async () => (await import('./commands/mirror.ts')).makeMirror,
   },
 ];
 
 const checkFlags = (name: string): readonly FlagDefinition[] => [
-  flag('load', 'string', 'size of the load: s(mall), m(edium), l(arge), xl(arge)', 's'),
+  flag('load', 'string', 'Workload size: s, m, l or xl.', 's'),
   flag('prefix', 'string', 'prefix of the keys that are written', `/etcdctl-check-${name}/`),
-  flag('auto-compact', 'bool', 'compact when done'),
-  flag('auto-defrag', 'bool', 'defragment when done'),
+  flag('auto-compact', 'bool', 'Compact after the check.'),
+  flag('auto-defrag', 'bool', 'Defragment after the check.'),
 ];
 
 const checkCommand: Command = {
   name: 'check',
   synopsis: '<subcommand>',
-  summary: 'Checks of what a cluster can bear',
+  summary: 'Check the performance and capacity of a cluster.',
   commands: [
     {
       name: 'perf',
       synopsis: '[options]',
-      summary: 'Writes for a minute at a given rate',
+      summary: 'Measure write throughput and latency for one minute.',
       flags: checkFlags('perf'),
       load: async () => (await import('./commands/check.ts')).checkPerf,
     },
     {
       name: 'datascale',
       synopsis: '[options]',
-      summary: 'Measures the memory a number of keys takes',
+      summary: "Measure a member's memory usage for a workload.",
       flags: checkFlags('datascale'),
       load: async () => (await import('./commands/check.ts')).checkDatascale,
     },
@@ -348,17 +353,15 @@ const concurrencyCommands: readonly Command[] = [
   {
     name: 'lock',
     synopsis: '<lockname> [exec-command arg1 arg2 ...]',
-    summary: 'Holds a lock until interrupted, or while a command runs',
-    flags: [
-      flag('ttl', 'int', 'seconds after which the lock of a vanished holder ends', String(LOCK_TTL_SECONDS)),
-    ],
+    summary: 'Hold a lock until interrupted, or while a command runs.',
+    flags: [flag('ttl', 'int', "TTL of the lock's lease, in seconds.", String(LOCK_TTL_SECONDS))],
     load: async () => (await import('./commands/lock.ts')).lock,
   },
   {
     name: 'elect',
     synopsis: '<election-name> [proposal]',
-    summary: 'Takes part in a leader election, or observes one',
-    flags: [{ name: 'listen', short: 'l', kind: 'bool', usage: 'observe' }],
+    summary: 'Campaign in a leader election, or observe one.',
+    flags: [{ name: 'listen', short: 'l', kind: 'bool', usage: 'Observe the election without campaigning.' }],
     load: async () => (await import('./commands/lock.ts')).elect,
   },
 ];
@@ -366,7 +369,7 @@ const concurrencyCommands: readonly Command[] = [
 const interactiveFlag = flag(
   'interactive',
   'bool',
-  'ask for the password; false: read it from standard input',
+  'Prompt for the password; if false, read it from standard input.',
   'true',
 );
 
@@ -374,13 +377,13 @@ const authCommands: readonly Command[] = [
   {
     name: 'auth',
     synopsis: '<enable or disable>',
-    summary: 'Authentication',
+    summary: 'Manage authentication.',
     commands: [
-      { name: 'enable', summary: 'Turns authentication on', load: auth((code) => code.authEnable) },
-      { name: 'disable', summary: 'Turns authentication off', load: auth((code) => code.authDisable) },
+      { name: 'enable', summary: 'Enable authentication.', load: auth((code) => code.authEnable) },
+      { name: 'disable', summary: 'Disable authentication.', load: auth((code) => code.authDisable) },
       {
         name: 'status',
-        summary: 'Tells whether authentication is on',
+        summary: 'Show whether authentication is enabled.',
         load: auth((code) => code.authStatus),
       },
     ],
@@ -388,50 +391,50 @@ const authCommands: readonly Command[] = [
   {
     name: 'user',
     synopsis: '<subcommand>',
-    summary: 'Users',
+    summary: 'Manage users.',
     commands: [
       {
         name: 'add',
         synopsis: '<user name or user:password> [options]',
-        summary: 'Adds a user',
+        summary: 'Add a user.',
         flags: [
           interactiveFlag,
-          flag('new-user-password', 'string', 'the password'),
-          flag('no-password', 'bool', 'a user without password, known by a certificate alone'),
+          flag('new-user-password', 'string', 'Password of the new user.'),
+          flag('no-password', 'bool', 'Create a user that authenticates only by client certificate.'),
         ],
         load: user((code) => code.userAdd),
       },
       {
         name: 'delete',
         synopsis: '<user name>',
-        summary: 'Deletes a user',
+        summary: 'Delete a user.',
         load: user((code) => code.userDelete),
       },
       {
         name: 'get',
         synopsis: '<user name> [options]',
-        summary: 'Shows the roles of a user',
-        flags: [flag('detail', 'bool', 'also show the permissions of each role')],
+        summary: 'Show the roles of a user.',
+        flags: [flag('detail', 'bool', 'Also show the permissions of each role.')],
         load: user((code) => code.userGet),
       },
-      { name: 'list', summary: 'Lists all users', load: user((code) => code.userList) },
+      { name: 'list', summary: 'List all users.', load: user((code) => code.userList) },
       {
         name: 'passwd',
         synopsis: '<user name> [options]',
-        summary: 'Changes the password of a user',
+        summary: 'Change the password of a user.',
         flags: [interactiveFlag],
         load: user((code) => code.userPasswd),
       },
       {
         name: 'grant-role',
         synopsis: '<user name> <role name>',
-        summary: 'Gives a user a role',
+        summary: 'Grant a role to a user.',
         load: user((code) => code.userGrantRole),
       },
       {
         name: 'revoke-role',
         synopsis: '<user name> <role name>',
-        summary: 'Takes a role from a user',
+        summary: 'Revoke a role from a user.',
         load: user((code) => code.userRevokeRole),
       },
     ],
@@ -439,33 +442,33 @@ const authCommands: readonly Command[] = [
   {
     name: 'role',
     synopsis: '<subcommand>',
-    summary: 'Roles',
+    summary: 'Manage roles.',
     commands: [
-      { name: 'add', synopsis: '<role name>', summary: 'Adds a role', load: role((code) => code.roleAdd) },
+      { name: 'add', synopsis: '<role name>', summary: 'Add a role.', load: role((code) => code.roleAdd) },
       {
         name: 'delete',
         synopsis: '<role name>',
-        summary: 'Deletes a role',
+        summary: 'Delete a role.',
         load: role((code) => code.roleDelete),
       },
       {
         name: 'get',
         synopsis: '<role name>',
-        summary: 'Shows the permissions of a role',
+        summary: 'Show the permissions of a role.',
         load: role((code) => code.roleGet),
       },
-      { name: 'list', summary: 'Lists all roles', load: role((code) => code.roleList) },
+      { name: 'list', summary: 'List all roles.', load: role((code) => code.roleList) },
       {
         name: 'grant-permission',
         synopsis: '[options] <role name> <permission type> <key> [endkey]',
-        summary: 'Permits a role to read, write or readwrite keys',
+        summary: 'Grant a role read, write or readwrite access to keys.',
         flags: permissionFlags,
         load: role((code) => code.roleGrantPermission),
       },
       {
         name: 'revoke-permission',
         synopsis: '<role name> <key> [endkey]',
-        summary: 'Takes a permission from a role',
+        summary: 'Revoke a permission from a role.',
         flags: permissionFlags,
         load: role((code) => code.roleRevokePermission),
       },
@@ -473,11 +476,18 @@ const authCommands: readonly Command[] = [
   },
 ];
 
-/** etcdctl, API 3. */
+/** etcdctl for the v3 API. */
 export const etcdctl: Command = {
   name: 'etcdctl',
   synopsis: '<command>',
-  summary: 'A command line client for etcd and Quorate, API 3',
+  summary: 'Command-line client for Quorate and etcd.',
+  description: `
+These commands of the v2 API also work, unless ETCDCTL_API=3 is set:
+${V2_ONLY_COMMANDS.join(', ')}.
+
+The v2 and v3 key spaces are separate: 'get' does not see a key that 'set' wrote.
+Set ETCDCTL_API=2 to run get, watch, member, user, role and auth as v2 commands too.
+`,
   sharedFlags: globalFlags,
   commands: [
     ...keyCommands,
@@ -489,32 +499,21 @@ export const etcdctl: Command = {
     ...concurrencyCommands,
     ...authCommands,
     ...toolCommands,
+    completionCommand('etcdctl', () => etcdctl),
     {
-      name: 'completion',
-      synopsis: '<shell>',
-      summary: 'Scripts that complete commands and flags',
-      commands: [
-        {
-          name: 'bash',
-          summary: 'Prints the script for bash: source <(etcdctl completion bash)',
-          load: async () => (await import('./commands/completion.ts')).bash,
-        },
-        {
-          name: 'zsh',
-          summary: 'Prints the script for zsh: source <(etcdctl completion zsh)',
-          load: async () => (await import('./commands/completion.ts')).zsh,
-        },
-      ],
+      name: 'options',
+      summary: 'List the global flags.',
+      load: async () => (await import('./commands/help.ts')).options,
     },
     {
       name: 'help',
       synopsis: '[command]',
-      summary: 'Tells what a command does and takes',
+      summary: 'Show help for a command.',
       load: async () => (await import('./commands/help.ts')).help,
     },
     {
       name: 'version',
-      summary: 'Prints the version',
+      summary: 'Print the version.',
       load: async () => (await import('./commands/version.ts')).version,
     },
   ],

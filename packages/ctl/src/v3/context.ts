@@ -21,7 +21,11 @@ export class CommandContext {
     this.flags = invocation.flags;
     this.args = invocation.args;
     applyEnvironment(this.flags, globalFlags, process.env);
-    this.printer = createPrinter(this.flags.string('write-out'), this.flags.bool('hex'));
+    this.printer = createPrinter(
+      this.flags.string('write-out'),
+      this.flags.bool('hex'),
+      this.flags.string('output-version'),
+    );
   }
 
   /** The client the flags describe; the same at every call. */

@@ -2,31 +2,50 @@
 import type { FlagDefinition } from '../cli/flag-set.ts';
 
 export const getFlags: readonly FlagDefinition[] = [
-  { name: 'consistency', kind: 'string', defaultText: 'l', usage: 'l: linearizable, s: serializable' },
-  { name: 'order', kind: 'string', usage: 'order of the results, ASCEND or DESCEND (default ASCEND)' },
-  { name: 'sort-by', kind: 'string', usage: 'sort by CREATE, KEY, MODIFY, VALUE or VERSION' },
-  { name: 'limit', kind: 'int', usage: 'most results to return; 0: all' },
-  { name: 'prefix', kind: 'bool', usage: 'all keys that begin with the key' },
-  { name: 'from-key', kind: 'bool', usage: 'all keys not below the key, compared as bytes' },
-  { name: 'rev', kind: 'int', usage: 'revision to read at; 0: the present one' },
-  { name: 'keys-only', kind: 'bool', usage: 'keys without values' },
-  { name: 'count-only', kind: 'bool', usage: 'only the number of keys (formats other than simple)' },
-  { name: 'print-value-only', kind: 'bool', usage: 'with the simple format: values without keys' },
-  { name: 'min-create-rev', kind: 'int', usage: 'only keys created at this revision or later' },
-  { name: 'max-create-rev', kind: 'int', usage: 'only keys created at this revision or earlier' },
-  { name: 'min-mod-rev', kind: 'int', usage: 'only keys last changed at this revision or later' },
-  { name: 'max-mod-rev', kind: 'int', usage: 'only keys last changed at this revision or earlier' },
+  {
+    name: 'consistency',
+    kind: 'string',
+    defaultText: 'l',
+    usage: 'Read consistency: l (linearizable) or s (serializable).',
+  },
+  { name: 'order', kind: 'string', usage: 'Sort order: ASCEND (default) or DESCEND.' },
+  { name: 'sort-by', kind: 'string', usage: 'Sort by CREATE, KEY, MODIFY, VALUE or VERSION.' },
+  { name: 'limit', kind: 'int', usage: 'Maximum number of results; 0 means no limit.' },
+  { name: 'prefix', kind: 'bool', usage: 'Select all keys with this prefix.' },
+  { name: 'from-key', kind: 'bool', usage: 'Select all keys from this one on, in byte order.' },
+  { name: 'rev', kind: 'int', usage: 'Read at this revision; 0 means the latest.' },
+  { name: 'keys-only', kind: 'bool', usage: 'Return keys without their values.' },
+  {
+    name: 'count-only',
+    kind: 'bool',
+    usage: 'Return only the number of keys; requires -w fields or -w json.',
+  },
+  { name: 'print-value-only', kind: 'bool', usage: 'Print values without their keys (simple format only).' },
+  { name: 'min-create-rev', kind: 'int', usage: 'Return only keys created at this revision or later.' },
+  { name: 'max-create-rev', kind: 'int', usage: 'Return only keys created at this revision or earlier.' },
+  { name: 'min-mod-rev', kind: 'int', usage: 'Return only keys last modified at this revision or later.' },
+  { name: 'max-mod-rev', kind: 'int', usage: 'Return only keys last modified at this revision or earlier.' },
 ];
 
 export const putFlags: readonly FlagDefinition[] = [
-  { name: 'lease', kind: 'string', defaultText: '0', usage: 'lease to attach to the key, in hexadecimal' },
-  { name: 'prev-kv', kind: 'bool', usage: 'return what the key held before' },
-  { name: 'ignore-value', kind: 'bool', usage: 'keep the present value' },
-  { name: 'ignore-lease', kind: 'bool', usage: 'keep the present lease' },
+  {
+    name: 'lease',
+    kind: 'string',
+    defaultText: '0',
+    usage: 'Hexadecimal ID of the lease to attach to the key.',
+  },
+  { name: 'prev-kv', kind: 'bool', usage: 'Return the previous key-value pair.' },
+  { name: 'ignore-value', kind: 'bool', usage: 'Keep the current value.' },
+  { name: 'ignore-lease', kind: 'bool', usage: 'Keep the current lease.' },
 ];
 
 export const delFlags: readonly FlagDefinition[] = [
-  { name: 'prefix', kind: 'bool', usage: 'all keys that begin with the key' },
-  { name: 'prev-kv', kind: 'bool', usage: 'return the deleted keys and values' },
-  { name: 'from-key', kind: 'bool', usage: 'all keys not below the key, compared as bytes' },
+  {
+    name: 'range',
+    kind: 'bool',
+    usage: 'Delete [key, range_end) without the 2-second warning on a terminal.',
+  },
+  { name: 'prefix', kind: 'bool', usage: 'Select all keys with this prefix.' },
+  { name: 'prev-kv', kind: 'bool', usage: 'Return the deleted keys and values.' },
+  { name: 'from-key', kind: 'bool', usage: 'Select all keys from this one on, in byte order.' },
 ];

@@ -2,9 +2,14 @@
 import type { FlagDefinition } from '../cli/flag-set.ts';
 
 export const watchFlags: readonly FlagDefinition[] = [
-  { name: 'interactive', short: 'i', kind: 'bool', usage: 'read watches from standard input, one a line' },
-  { name: 'prefix', kind: 'bool', usage: 'watch all keys that begin with the key' },
-  { name: 'rev', kind: 'int', usage: 'revision to start at; 0: now' },
-  { name: 'prev-kv', kind: 'bool', usage: 'also print what the key held before' },
-  { name: 'progress-notify', kind: 'bool', usage: 'have the server tell how far it is when nothing happens' },
+  {
+    name: 'interactive',
+    short: 'i',
+    kind: 'bool',
+    usage: 'Read watch commands from standard input, one per line.',
+  },
+  { name: 'prefix', kind: 'bool', usage: 'Watch all keys with this prefix.' },
+  { name: 'rev', kind: 'int', usage: 'Start at this revision; 0 watches only new changes.' },
+  { name: 'prev-kv', kind: 'bool', usage: 'Also print the previous key-value pair.' },
+  { name: 'progress-notify', kind: 'bool', usage: 'Request periodic progress notifications.' },
 ];

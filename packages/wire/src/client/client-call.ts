@@ -78,8 +78,16 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
 
   /** Sends a message, and with `last` the end of the stream with it. */
   sendLast(message: MessageBytes, last: boolean): void {
-    const { sender } = this.connection;
-    if (this.connection.gzip && messageLength(message) >= GZIP_MIN_BYTES) {
+    const { sender, limits } = this.connection;
+    const size = messageLength(message);
+    if (size > limits.maxSendMessageBytes) {
+      this.#halfClosed = true;
+      const text = `trying to send message larger than max (${size} vs. ${limits.maxSendMessageBytes})`;
+      // In a later turn, like every other end of a call.
+      process.nextTick(() => this.abort(GrpcCode.ResourceExhausted, text));
+      return;
+    }
+    if (this.connection.gzip && size >= GZIP_MIN_BYTES) {
       const whole = message instanceof Uint8Array ? message : concatBytes(message);
       sender.send(this, Prefix.compressed, gzipSync(whole), last);
     } else {

@@ -1,12 +1,16 @@
 /** help: what a command does and takes. */
 import { API_LEVEL, API_VERSION } from '@quorate/base';
 import { type Command, findCommand, type Invocation, UnknownCommandError } from '../../cli/command.ts';
-import { helpText } from '../../cli/help.ts';
+import { flagLines, helpText } from '../../cli/help.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { etcdctl } from '../command-tree.ts';
 
 export function help({ args }: Invocation): void {
   printHelp(topic(args));
+}
+
+export function options(): void {
+  stdout.write(`Global flags, accepted by every command:\n\n${flagLines(etcdctl.sharedFlags ?? [])}\n`);
 }
 
 /** Help for the last command of the path. */

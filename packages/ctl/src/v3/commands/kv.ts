@@ -1,11 +1,14 @@
 /** get, put, del, compaction. */
+import type { RangeResponse } from '@quorate/proto';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
-import { stdout } from '../../cli/output.ts';
+import { stderr, stdout } from '../../cli/output.ts';
 import { readAllStdin } from '../../cli/stdin.ts';
 import { NumberError, parseInt64 } from '../../go/numbers.ts';
+import { RANGE_DELETE_DELAY_MS } from '../../limits.ts';
 import { CommandContext } from '../context.ts';
 import { deleteRequestOf, putRequestOf, rangeRequestOf } from '../key-requests.ts';
+import type { Printer } from '../print/printer.ts';
 
 export async function get(invocation: Invocation): Promise<void> {
   const request = rangeRequestOf(invocation);
@@ -18,7 +21,22 @@ export async function get(invocation: Invocation): Promise<void> {
     throw badArgs('--count-only is only for `--write-out=fields` or `--write-out=json`');
   }
   const client = await context.client();
-  context.printer.get(await context.call(client.kv.range(request, context.limited)));
+  if (!invocation.flags.bool('stream')) {
+    context.printer.get(await context.call(client.kv.range(request, context.limited)));
+    return;
+  }
+  await context.call(printChunks(client.kv.rangeStream(request, context.limited), context.printer));
+}
+
+/** The simple format prints each chunk as it arrives. The others need the header, which comes last. */
+async function printChunks(chunks: AsyncIterable<RangeResponse>, printer: Printer): Promise<void> {
+  const kept: RangeResponse[] = [];
+  for await (const chunk of chunks) {
+    if (printer.simple) printer.get(chunk);
+    else kept.push(chunk);
+  }
+  const last = kept.at(-1);
+  if (last !== undefined) printer.get({ ...last, kvs: kept.flatMap(({ kvs }) => kvs) });
 }
 
 export async function put(invocation: Invocation): Promise<void> {
@@ -34,7 +52,18 @@ export async function del(invocation: Invocation): Promise<void> {
   const request = deleteRequestOf(invocation);
   const context = new CommandContext(invocation);
   const client = await context.client();
+  if (invocation.args.length === 2 && !invocation.flags.bool('range')) await warnOfRange(invocation.args);
   context.printer.del(await context.call(client.kv.deleteRange(request, context.limited)));
+}
+
+/** `del a b` looks like the deletion of two keys. Scripts are not delayed. */
+async function warnOfRange(bounds: readonly string[]): Promise<void> {
+  const { isatty } = await import('node:tty');
+  if (!isatty(0) || !isatty(2)) return;
+  stderr.write(
+    `Warning: deleting every key in [${bounds.map((key) => JSON.stringify(key)).join(', ')}) in ${RANGE_DELETE_DELAY_MS / 1000} seconds. Press Ctrl-C to cancel, or pass --range to skip this delay.\n`,
+  );
+  await new Promise((resolve) => setTimeout(resolve, RANGE_DELETE_DELAY_MS));
 }
 
 export async function compaction(invocation: Invocation): Promise<void> {

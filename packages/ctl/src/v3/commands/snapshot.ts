@@ -1,10 +1,13 @@
 /** snapshot save: a member's database in a file, checked against the hash the member sends along. */
+
 import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { describeError } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stdout } from '../../cli/output.ts';
+import { Progress } from '../../cli/progress.ts';
+import { humanBytes } from '../../go/bytes-size.ts';
 import { CommandContext } from '../context.ts';
 
 const HASH_BYTES = 32;
@@ -33,15 +36,17 @@ async function save(context: CommandContext, path: string): Promise<void> {
   const client = await context.client();
   const partial = `${path}.part`;
   const file = await open(partial, 'w', PRIVATE_FILE_MODE);
+  const progress = new Progress('Saving snapshot', humanBytes);
   try {
     // Without --command-timeout on the command line a snapshot may take as long as it takes.
     const settings = context.flags.changed('command-timeout') ? context.limited : { timeoutMs: 0 };
     const hash = createHash('sha256');
     let tail: Buffer = Buffer.alloc(0);
     let size = 0;
-    for await (const { blob } of client.maintenance.snapshot(settings)) {
+    for await (const { blob, remainingBytes } of client.maintenance.snapshot(settings)) {
       await file.writeFile(blob);
       size += blob.length;
+      progress.update(size, size + remainingBytes);
       // The last 32 bytes are the hash of all before them; a piece may end anywhere.
       const unread = Buffer.concat([tail, blob]);
       const known = Math.max(0, unread.length - HASH_BYTES);
@@ -57,5 +62,7 @@ async function save(context: CommandContext, path: string): Promise<void> {
     await file.close();
     await rm(partial, { force: true });
     throw error;
+  } finally {
+    progress.clear();
   }
 }

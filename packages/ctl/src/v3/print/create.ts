@@ -8,14 +8,20 @@ import { SimplePrinter } from './simple.ts';
 import { TablePrinter } from './table.ts';
 
 /** Throws ExitError for a format there is not. */
-export function createPrinter(format: string, hex: boolean): Printer {
+export function createPrinter(format: string, hex: boolean, version = '3.4'): Printer {
+  if (version !== '3.4' && version !== '3.7') {
+    throw new ExitError(
+      ExitCode.BadFeature,
+      `unsupported --output-version ${JSON.stringify(version)}; use 3.4 or 3.7`,
+    );
+  }
   switch (format) {
     case 'simple':
-      return new SimplePrinter(hex);
+      return new SimplePrinter(hex, version);
     case 'fields':
       return new FieldsPrinter();
     case 'json':
-      return new JsonPrinter();
+      return new JsonPrinter(version);
     case 'protobuf':
       return new ProtobufPrinter();
     case 'table':

@@ -1,4 +1,5 @@
 /** The JSON format: one object a line. Leases, watches and endpoint lists have shapes of their own. */
+
 import {
   Event,
   HashKVResponse,
@@ -14,7 +15,7 @@ import {
 import { stdout } from '../../cli/output.ts';
 import { goJson, goJsonBytes, goJsonMembers, type Write, writeGoJson, writeList } from '../../go/json.ts';
 import { GenericPrinter } from './generic.ts';
-import type { EndpointHash, EndpointHealth, EndpointStatus } from './printer.ts';
+import type { EndpointHash, EndpointHealth, EndpointStatus, OutputVersion } from './printer.ts';
 
 /** Text is written when there is so much of it: a string that holds a whole answer may be longer than strings can be. */
 const PIECE_LENGTH = 1 << 16;
@@ -42,8 +43,9 @@ function withHeader(header: ResponseHeader | undefined, members: readonly string
 }
 
 export class JsonPrinter extends GenericPrinter {
-  constructor() {
-    super('json', (type, message) => longLine((write) => writeGoJson(type, message, write)));
+  constructor(version: OutputVersion = '3.4') {
+    const names = version === '3.4' ? 'go' : 'proto';
+    super('json', (type, message) => longLine((write) => writeGoJson(type, message, write, names)));
   }
 
   override watch(response: WatchResponse): void {

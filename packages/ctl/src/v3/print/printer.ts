@@ -106,3 +106,6 @@ export interface Printer {
   userRevokeRole(user: string, role: string, response: AuthUserRevokeRoleResponse): void;
   userDelete(user: string, response: AuthUserDeleteResponse): void;
 }
+
+/** The etcdctl release to follow where the output of releases differs. */
+export type OutputVersion = '3.4' | '3.7';

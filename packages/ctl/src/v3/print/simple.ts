@@ -1,4 +1,5 @@
 /** The format for people: keys and values on lines of their own, short sentences. */
+
 import { prefixEnd } from '@quorate/client';
 import {
   type AlarmResponse,
@@ -33,7 +34,7 @@ import {
 import { stderr, stdout } from '../../cli/output.ts';
 import { hexId } from '../../go/numbers.ts';
 import { hexEscaped } from '../../go/quote.ts';
-import type { EndpointHash, EndpointHealth, EndpointStatus, Printer } from './printer.ts';
+import type { EndpointHash, EndpointHealth, EndpointStatus, OutputVersion, Printer } from './printer.ts';
 import { hashRows, memberRows, statusRows } from './rows.ts';
 
 const NEWLINE = Buffer.from('\n');
@@ -58,9 +59,11 @@ export class SimplePrinter implements Printer {
   readonly simple = true;
   valueOnly = false;
   readonly #hex: boolean;
+  readonly #version: OutputVersion;
 
-  constructor(hex: boolean) {
+  constructor(hex: boolean, version: OutputVersion = '3.4') {
     this.#hex = hex;
+    this.#version = version;
   }
 
   #keyValue(kv: KeyValue): void {
@@ -146,7 +149,12 @@ export class SimplePrinter implements Printer {
   }
 
   memberAdd(response: MemberAddResponse): void {
-    this.#membership(response.member?.ID ?? 0n, 'added to', response.header);
+    const asLearner = this.#version === '3.7' && response.member?.isLearner === true;
+    this.#membership(
+      response.member?.ID ?? 0n,
+      asLearner ? 'added as learner to' : 'added to',
+      response.header,
+    );
   }
 
   memberRemove(id: bigint, response: MemberRemoveResponse): void {
