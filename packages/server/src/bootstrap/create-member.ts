@@ -223,6 +223,7 @@ async function assemble(
     downgradeCheckMs: options.downgradeCheckMs ?? DEFAULT_DOWNGRADE_CHECK_MS,
     quarantineWhenCorrupt: options.quarantineWhenCorrupt ?? false,
     servesV2: options.servesV2 ?? false,
+    compactsForSpace: options.compactsForSpace === true,
     slowApplyMs: options.slowApplyMs ?? DEFAULT_SLOW_APPLY_MS,
     // Without pre-votes it would now and then depose a leader that has not been heard yet.
     hastensFirstElection: (options.hastensFirstElection ?? true) && (options.preVote ?? true),

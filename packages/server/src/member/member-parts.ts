@@ -34,6 +34,7 @@ export interface MemberSettings {
   readonly clusterVersionLimit: string | undefined;
   readonly downgradeCheckMs: number;
   readonly slowApplyMs: number;
+  readonly compactsForSpace?: boolean;
   readonly hastensFirstElection: boolean;
 }
 

@@ -66,6 +66,8 @@ export interface MemberOptions {
   readonly hashCompactions?: boolean;
   /** `--warning-apply-duration`: applying entries for longer is reported. */
   readonly slowApplyMs?: number;
+  /** `--auto-compaction-mode=space`. */
+  readonly compactsForSpace?: boolean;
   /** Keys that a large delete removes per step; tests make it small. */
   readonly deleteStepKeys?: number;
   /** Size of a log segment; tests make it small. */

@@ -48,6 +48,8 @@ export interface ProposalHooks {
   timeoutError(startedMs: number): EtcdError;
   /** Tells `sink` noSpace once every member knows of the alarm. */
   outOfSpace(sink: ResultSink | undefined): void;
+  /** True if compaction may still make room for a write, which then waits. */
+  requestSpace(costBytes: number): boolean;
   /** Why no request on keys of API 2 may go into the log now. */
   refusalOfV2(): EtcdError | undefined;
   /** A request was refused, failed or timed out. */
@@ -72,6 +74,8 @@ export class Proposals {
   readonly #ids: RequestIds;
   /** Not proposed yet, oldest first. */
   #queue: Proposal[] = [];
+  /** Writes that wait for a compaction. They return to the queue at each tick. */
+  readonly #waitingForSpace: Proposal[] = [];
   /** Proposed here as leader, by index; proposed through another leader, by request id. */
   readonly #pending = new PendingRing();
   readonly #forwarded = new Map<bigint, Proposal>();
@@ -97,7 +101,7 @@ export class Proposals {
 
   /** Queues a client's request; false when too many wait. */
   add(op: RaftOp, sink: ResultSink, nowMs: number): boolean {
-    if (this.#queue.length >= MAX_QUEUED_PROPOSALS) return false;
+    if (this.#queue.length + this.#waitingForSpace.length >= MAX_QUEUED_PROPOSALS) return false;
     this.#queue.push(new Proposal(op, sink, nowMs, nowMs + this.#options.timeoutMs));
     return true;
   }
@@ -186,6 +190,7 @@ export class Proposals {
 
   /** Gives up on what took too long. It may still be applied. */
   expire(nowMs: number): void {
+    if (this.#waitingForSpace.length > 0) this.#queue = this.#waitingForSpace.splice(0).concat(this.#queue);
     const queue = this.#queue;
     if (queue.length > 0 && (queue[0] as Proposal).deadlineMs <= nowMs) {
       this.#queue = queue.filter((proposal) => proposal.deadlineMs > nowMs);
@@ -205,7 +210,7 @@ export class Proposals {
 
   /** Fails everything that is on its way. */
   abandon(error: EtcdError): void {
-    const queue = this.#queue;
+    const queue = this.#waitingForSpace.splice(0).concat(this.#queue);
     this.#queue = [];
     for (const proposal of queue) this.#fail(proposal, error);
     this.#pending.takeAll((proposal) => this.#fail(proposal, error));
@@ -280,6 +285,10 @@ export class Proposals {
   ): Uint8Array | undefined {
     const logOp = this.#toLogOp(op);
     if (!proposal.isInternal && !this.#hasSpace(logOp)) {
+      if (this.#hooks.requestSpace(costOf(logOp))) {
+        this.#waitingForSpace.push(proposal);
+        return undefined;
+      }
       // Refused before it costs space in the log.
       this.#hooks.failed();
       this.#hooks.outOfSpace(proposal.sink);

@@ -28,6 +28,7 @@ import { ReadBarriers } from './read-barriers.ts';
 import { Requests } from './requests.ts';
 import { Shutdown } from './shutdown.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
+import { SpaceReclaimer } from './space-reclaimer.ts';
 import { StateMachine } from './state-machine.ts';
 import { Counters, Statistics } from './statistics.ts';
 import { refusalOfV2 } from './v2-keeping.ts';
@@ -54,6 +55,7 @@ export class Replica {
   readonly #diskWatch: DiskWatch;
   readonly #machine: StateMachine;
   readonly #quotaAlarm: QuotaAlarm;
+  readonly #space: SpaceReclaimer;
   readonly #roster: PeerRoster;
   readonly #lateHeartbeats: LateHeartbeats;
   readonly #submit: Submit = (op, done, failed) => this.requests.submit(op, done, failed);
@@ -70,6 +72,7 @@ export class Replica {
     // In dependency order. A component reaches one that is created later only through a hook.
     this.leadership = this.#createLeadership(parts);
     this.#quotaAlarm = this.#createQuotaAlarm(parts);
+    this.#space = new SpaceReclaimer(parts, this.#submit);
     this.#proposals = this.#createProposals(parts);
     this.#reads = this.#createReadBarriers(parts);
     this.loop = this.#createApplyLoop(parts);
@@ -136,6 +139,7 @@ export class Replica {
         isMidEntry: () => this.loop.isMidEntry,
         unappliedBytes: () => this.loop.waitingBytes,
         timeoutError: (startedMs) => leadership.timeoutError(startedMs),
+        requestSpace: (costBytes) => this.#space.requestSpace(costBytes),
         outOfSpace: (sink) => this.#quotaAlarm.raise(sink),
         refusalOfV2: () => this.refusalOfV2(),
         failed: () => {
@@ -332,6 +336,7 @@ export class Replica {
         termBegan: (term) => this.#termBegan(term),
         takeForwarded: (id) => this.#proposals.takeForwarded(id),
         nowWallMs: () => clock.wallMs(),
+        requestSpace: () => this.#space.requestSpace(0),
         quotaExceeded: (sink) => this.#quotaAlarm.raise(sink),
       },
     });
@@ -523,6 +528,7 @@ export class Replica {
       lessor.tick();
     }
     this.#quotaAlarm.tick(nowMs);
+    if (this.lifecycle.isReady) this.#space.tick(nowMs);
     this.housekeeping.tick(nowMs);
   }
 }

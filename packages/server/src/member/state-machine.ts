@@ -33,6 +33,8 @@ export interface StateMachineHooks {
   nowWallMs(): number;
   /** A write went over the quota: raise the alarm, then tell its owner. */
   quotaExceeded(sink: ResultSink | undefined): void;
+  /** True if compaction may still make room, so that such a write succeeds without an alarm. */
+  requestSpace(): boolean;
 }
 
 /** Told of members that come, change and go. */
@@ -195,7 +197,7 @@ export class StateMachine {
   }
 
   #respond(op: LogOp, sink: ResultSink | undefined, result: ApplyResult | undefined): void {
-    if (this.#applier.takeExceededQuota()) {
+    if (this.#applier.takeExceededQuota() && !this.#hooks.requestSpace()) {
       this.#hooks.quotaExceeded(sink);
       return;
     }
