@@ -13,10 +13,11 @@ const V3_IS_OPEN =
 
 /** Warns at start and whenever such a state begins, until the member stops. */
 export function warnAboutOpenApi(
-  member: Pick<Member, 'auth' | 'v2' | 'onStopping'>,
+  member: Pick<Member, 'auth' | 'v2' | 'isStopping' | 'onStopping'>,
   clock: Clock,
   logger: Logger,
 ): void {
+  if (member.isStopping()) return;
   const v2 = new V2AuthState(member.v2);
   let previous: string | undefined;
   let timer: Timer;

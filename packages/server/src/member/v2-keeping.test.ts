@@ -5,11 +5,13 @@ import { nodeDisk, systemClock } from '@quorate/base';
 import { V2Request } from '@quorate/proto';
 import { EntryType, MessageType, newEntry, newMessage } from '@quorate/raft';
 import { Wal } from '@quorate/storage';
+import { permanent, V2Store } from '@quorate/v2store';
 import { decodeEntry } from '../apply/entry-decode.ts';
 import type { MembershipResult, RaftOp } from '../contracts/member-api.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import type { Member } from './member.ts';
 import { noPeers, putOp, request, TestPlace, whenReady } from './testing/fixtures.ts';
+import { hasV2Data } from './v2-keeping.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));
@@ -59,6 +61,15 @@ test('no request on keys gets into a log that a Go etcd without API 2 reads', as
   assert.equal(member.v2.valueAt('/1/b'), 'x');
   await member.stop();
   place.remove();
+});
+
+test('v2 users and roles count as v2 data, but a disabled auth flag does not', () => {
+  const found = ['/2/users/root', '/2/roles/guest', '/2/enabled'].map((path) => {
+    const v2 = new V2Store();
+    v2.set(path, false, 'false', permanent, 0);
+    return hasV2Data(v2);
+  });
+  assert.deepEqual(found, [true, true, false]);
 });
 
 test('a member publishes itself, and the version, in the kind of entries that every member reads', async () => {

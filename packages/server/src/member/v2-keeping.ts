@@ -5,6 +5,7 @@ import type { V2Request } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import type { V2Store } from '@quorate/v2store';
 import { decodeEntry } from '../apply/entry-decode.ts';
+import { ROLES_PATH, USERS_PATH } from '../auth/v2/records.ts';
 import type { PeerSoftware, PeerTransport } from '../contracts/transport.ts';
 import { type Cluster, KEYS_PATH } from '../membership/cluster.ts';
 import { compareVersions, parseVersion, V2_IS_OURS_VERSION } from '../membership/version.ts';
@@ -22,6 +23,11 @@ export function hasNoV2({ version, isOurs }: PeerSoftware): boolean {
   return known !== undefined && compareVersions(known, V2_IS_OURS_VERSION) >= 0;
 }
 
+/** Whether there are v2 keys, users or roles, which such a member would lose. */
+export function hasV2Data(v2: V2Store): boolean {
+  return [KEYS_PATH, USERS_PATH, ROLES_PATH].some((path) => !v2.isEmpty(path));
+}
+
 /**
  * Why a request on keys must not go into the log, or undefined. Where there are keys already it may: the log and the snapshots
  * keep members out that have no API 2.
@@ -31,7 +37,7 @@ export function refusalOfV2({ cluster, transport, v2 }: V2KeepingOptions): EtcdE
   for (const { id } of cluster.members()) {
     const software = transport.softwareOf(id);
     if (software === undefined || !hasNoV2(software)) continue;
-    if (!v2.isEmpty(KEYS_PATH)) return undefined;
+    if (hasV2Data(v2)) return undefined;
     return new EtcdError(
       GrpcCode.FailedPrecondition,
       `etcdserver: API 2 is not available while member ${hex64(id)} runs Go etcd ${software.version}, which has none`,

@@ -5,8 +5,7 @@ import { type Clock, hex64 } from '@quorate/base';
 import type { Message, Snapshot } from '@quorate/raft';
 import type { Logger } from '../contracts/logger.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
-import { hasNoV2 } from '../member/v2-keeping.ts';
-import { KEYS_PATH } from '../membership/cluster.ts';
+import { hasNoV2, hasV2Data } from '../member/v2-keeping.ts';
 import { type Headers, headerText, type Identity, requestHeaders, SNAPSHOT_PATH } from './headers.ts';
 import type { PeerHttpClient } from './http-client.ts';
 import {
@@ -100,8 +99,8 @@ export class SnapshotSender {
   async #send(peer: Peer, message: Message): Promise<void> {
     const { logger, clock, openState, receiver } = this.#options;
     const { software } = peer.status;
-    if (software !== undefined && hasNoV2(software) && !receiver.appliedState().v2.isEmpty(KEYS_PATH)) {
-      throw new Error(`there are keys of API 2, which Go etcd ${software.version} cannot keep`);
+    if (software !== undefined && hasNoV2(software) && hasV2Data(receiver.appliedState().v2)) {
+      throw new Error(`there are v2 keys, users or roles, which Go etcd ${software.version} cannot keep`);
     }
     const startedMs = clock.nowMs();
     const { snapshot, store, isPages } = await openState(this.#takesPages(peer));
