@@ -4,10 +4,14 @@
 import type { Clock, EtcdError } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { textBytes, type V2Store } from '@quorate/v2store';
+import { ROLES_PATH, USERS_PATH } from '../auth/v2/records.ts';
 import type { ResultSink } from '../contracts/member-api.ts';
 import { V2SpaceError } from '../contracts/memory.ts';
 import { KEYS_PATH } from '../membership/cluster.ts';
 import { MAX_V2_VALUE_BYTES } from './limits.ts';
+
+/** The parts of the tree that clients can grow. */
+const CLIENT_PATHS = [KEYS_PATH, USERS_PATH, ROLES_PATH];
 
 /** As long as the name that a POST creates. */
 const IN_ORDER_NAME = '0'.repeat(20);
@@ -59,7 +63,7 @@ export class V2Memory {
   }
 
   #growthOf({ method, path, val, dir, refresh, prevExist }: V2Request): number {
-    if (!path.startsWith(KEYS_PATH)) return 0;
+    if (!CLIENT_PATHS.some((prefix) => path.startsWith(prefix))) return 0;
     if (method === 'POST') return this.#store.growthOf(`${path}/${IN_ORDER_NAME}`, dir ? '' : val);
     // A refresh keeps the value, but with prevExist=false it creates the key.
     if (method !== 'PUT' || (refresh === true && prevExist !== false)) return 0;

@@ -117,3 +117,9 @@ test('with only v3 auth enabled, v2 administration needs the v3 root role', asyn
   await expect(401, 'DELETE /v2/auth/enable', undefined, v3Root);
   await expect(200, 'DELETE /v2/auth/enable', undefined, root);
 });
+
+test('roles count towards the v2 quota', async (t) => {
+  const { expect } = await startHttpMember(t, ['--quota-v2-bytes=100000']);
+  const role = { role: 'large', permissions: both('x'.repeat(100_000)) };
+  assert.match(await expect(503, 'PUT /v2/auth/roles/large', role), /v2 store space exceeded/);
+});

@@ -58,8 +58,9 @@ export class V2AuthAdmin {
   async enable(): Promise<void> {
     if (this.#state.enabled) fail(409, 'already enabled');
     if (this.#state.user(ROOT) === undefined) fail(409, 'No root user available, please create one');
-    // An existing guest role is kept.
-    await this.#create(`${ROLES_PATH}/${GUEST}`, { role: GUEST, permissions: ALL_KEYS });
+    if (this.#state.role(GUEST) === undefined) {
+      await this.#create(`${ROLES_PATH}/${GUEST}`, { role: GUEST, permissions: ALL_KEYS });
+    }
     await this.#write({ method: 'PUT', path: ENABLED_PATH, val: 'true' });
   }
 
