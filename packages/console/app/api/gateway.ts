@@ -32,7 +32,8 @@ export const needsSignIn = new Shared(false);
 export const renewal = new Shared<{ readonly renew: () => Promise<void> } | undefined>(undefined);
 
 /** Classifies by text: status codes differ between etcd versions, and a cancelled watch has none. */
-export function gatewayError(message: string, status = 0): ApiError {
+export function gatewayError(text: string, status = 0): ApiError {
+  const message = text.replace(/^etcdserver: /, '');
   if (/user name is empty|invalid auth token|revision (of auth store|in header) is old/.test(message)) {
     if (renewal.value === undefined) needsSignIn.set(true);
     return new ApiError('unauthenticated', 'Sign in to continue.');

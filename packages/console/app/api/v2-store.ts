@@ -1,5 +1,7 @@
 // v2 keys. A directory's path ends with a slash here, like a v3 prefix.
+
 import { type Bytes, fromText, toText } from '../../src/model/bytes.ts';
+import { AUTH_TOKEN, renewal } from './gateway.ts';
 import { ApiError, type RequestOptions, readJson, send } from './http.ts';
 import type { Entry, KeyStore } from './key-store.ts';
 import { session } from './session.ts';
@@ -23,9 +25,12 @@ export async function sendV2(
   init: RequestInit = {},
   options?: RequestOptions,
 ): Promise<Response | undefined> {
+  // Until v2 authentication is enabled, the v3 root role manages its users. `etcdctl ui --user` adds its own password.
+  const v3Token = path.startsWith('auth/') && !renewal.value ? sessionStorage.getItem(AUTH_TOKEN) : null;
+  const authorization = session.value.v2?.authorization ?? v3Token;
   const headers = {
     ...init.headers,
-    ...(session.value.v2 && { authorization: session.value.v2.authorization }),
+    ...(authorization && { authorization }),
   };
   const response = await send(`/v2/${path}`, { ...init, headers }, options);
   if (response.ok) return response;

@@ -1,16 +1,18 @@
 // Snapshot download, compaction and leader transfer.
+
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { toArray } from '../../src/model/bytes.ts';
 import { formatSize } from '../../src/model/format.ts';
+import { v2Access } from '../api/access.ts';
 import { type Cluster, cluster } from '../api/cluster.ts';
 import { call, type Header, stream } from '../api/gateway.ts';
-import { useAction } from '../hooks.ts';
+import { useAction, useLoad } from '../hooks.ts';
 import { REQUEST_TIMEOUT_MS } from '../limits.ts';
 import { useShared } from '../state.ts';
 import { Button, Field, Select } from '../ui/controls.tsx';
 import { ActionError, ask, toast } from '../ui/dialog.tsx';
-import { Bar, Card, Page } from '../ui/layout.tsx';
+import { Bar, Card, Notice, Page } from '../ui/layout.tsx';
 import { Show } from '../ui/load-state.tsx';
 
 /** A complete snapshot consists of whole sectors followed by a SHA-256. */
@@ -43,6 +45,7 @@ async function downloadSnapshot(onProgress: (share: number) => void, signal: Abo
 
 function Snapshot(): VNode {
   const action = useAction();
+  const hasV2Auth = useLoad(v2Access.isEnabled, []).data;
   const [share, setShare] = useState(0);
   const download = useRef(new AbortController());
   const start = (): void => {
@@ -64,6 +67,12 @@ function Snapshot(): VNode {
           A consistent backup, taken while the cluster keeps serving. Check the file with{' '}
           <code>etcdutl snapshot status</code> and restore it with <code>etcdutl snapshot restore</code>.
         </p>
+        {hasV2Auth && (
+          <Notice tone="warn" title="This download omits the v2 keys">
+            They are protected by v2 authentication. Use <code>etcdctl snapshot save --v2-user root</code> for
+            a full backup.
+          </Notice>
+        )}
         {action.isBusy && <Bar share={share} />}
         {!download.current.signal.aborted && <ActionError error={action.error} />}
       </div>

@@ -9,7 +9,7 @@ import { hasDraft } from '../../state.ts';
 import { Button, Choice } from '../../ui/controls.tsx';
 import { ActionError, toast } from '../../ui/dialog.tsx';
 import { Badge, Notice } from '../../ui/layout.tsx';
-import { Diff, formatsOf } from './value.tsx';
+import { Diff, formatsOf, indented } from './value.tsx';
 
 interface EditorProps {
   readonly store: KeyStore;
@@ -87,9 +87,15 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
       <div class="row">
         <Choice options={['Text', 'Hex']} value={draft.format} onChange={convert} />
         <span class="grow">
-          {wasJson && draft.format === 'Text' && !isJson(draft.text) && (
-            <Badge tone="warn">Not valid JSON</Badge>
-          )}
+          {wasJson &&
+            draft.format === 'Text' &&
+            (isJson(draft.text) ? (
+              <Button kind="quiet" onClick={() => edit(indented(toValue(draft)))}>
+                Indent JSON
+              </Button>
+            ) : (
+              <Badge tone="warn">Not valid JSON</Badge>
+            ))}
         </span>
         <Button onClick={onClose}>Discard</Button>
         <Button

@@ -51,15 +51,21 @@ async function* measure({ store, prefix }: PrefixProps, signal: AbortSignal): As
   yield { ...total, largest, isComplete: true };
 }
 
-function SpaceUsed(props: PrefixProps): VNode {
+/** Measures again when `trigger` changes. */
+function SpaceUsed(props: PrefixProps & { readonly trigger: number | null }): VNode {
   const [loaded, setLoaded] = useState<Loaded<Usage>>({});
-  useTask(async (signal) => {
-    try {
-      for await (const data of measure(props, signal)) setLoaded({ data });
-    } catch (error) {
-      setLoaded({ error: error as Error });
-    }
-  }, []);
+  useTask(
+    async (signal) => {
+      try {
+        for await (const data of measure(props, signal)) {
+          if (data.isComplete || !loaded.data?.isComplete) setLoaded({ data });
+        }
+      } catch (error) {
+        if (!signal.aborted) setLoaded({ error: error as Error });
+      }
+    },
+    [props.trigger],
+  );
   return (
     <Show of={loaded}>
       {(usage) => (
@@ -135,7 +141,7 @@ export function PrefixPanel(props: PrefixProps): VNode {
       <Button onClick={() => setMeasurements(measurements + 1)}>Measure space</Button>
       {prefix !== '' && (
         <Button kind="danger" onClick={() => action.run(() => askToDelete(props))}>
-          Delete all
+          Delete prefix
         </Button>
       )}
     </>
@@ -155,7 +161,7 @@ export function PrefixPanel(props: PrefixProps): VNode {
               </Empty>
             );
           if (measurements > 0 || (count !== null && count <= MAX_SCAN_BATCH_KEYS))
-            return <SpaceUsed key={measurements} {...props} />;
+            return <SpaceUsed key={measurements} trigger={measurements > 0 ? null : count} {...props} />;
           return (
             <Empty icon="key" title="Select a key to see its value">
               Measure space reads every key under this prefix and shows what uses the most.

@@ -15,7 +15,7 @@ export function formatsOf(value: Bytes): Format[] {
   return /^\s*[{[]/.test(text) && isJson(text) ? ['JSON', 'Text', 'Hex'] : ['Text', 'Hex'];
 }
 
-function indented(value: Bytes): string {
+export function indented(value: Bytes): string {
   if (formatsOf(value)[0] !== 'JSON') return toDisplayText(value);
   return indentJson(toText(value)!)
     .map(({ text }) => text)
