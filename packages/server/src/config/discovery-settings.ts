@@ -107,18 +107,21 @@ function v3Settings(settings: Settings): V3DiscoverySettings {
     ...(settings.isChanged('discovery-server-name')
       ? { serverName: settings.text('discovery-server-name') }
       : {}),
-    ...credentials(settings),
+    ...credentials(settings, 'discovery'),
   };
 }
 
 /** `name:password` in one flag, or each in its own. */
-function credentials(settings: Settings): { readonly user: string; readonly password: string } {
-  const user = settings.text('discovery-user');
-  const password = settings.text('discovery-password');
+export function credentials(
+  settings: Settings,
+  prefix: 'discovery' | 'join',
+): { readonly user: string; readonly password: string } {
+  const user = settings.text(`${prefix}-user`);
+  const password = settings.text(`${prefix}-password`);
   const colon = user.indexOf(':');
   if (password === '' && colon >= 0) return { user: user.slice(0, colon), password: user.slice(colon + 1) };
   if (user === '' && password !== '') {
-    throw new SettingsError('--discovery-password needs --discovery-user');
+    throw new SettingsError(`--${prefix}-password needs --${prefix}-user`);
   }
   return { user, password };
 }

@@ -1,9 +1,11 @@
 // The server flags of etcd 2.3 to 3.7 and Quorate's own. The rows are in flags/, one file per topic.
+
 import type { FlagSpec } from './flag-spec.ts';
 import { authFlags } from './flags/auth.ts';
 import { clusteringFlags } from './flags/clustering.ts';
 import { discoveryFlags } from './flags/discovery.ts';
 import { ignoredFlags } from './flags/ignored.ts';
+import { joinFlags } from './flags/join.ts';
 import { loggingFlags } from './flags/logging.ts';
 import { memberFlags } from './flags/member.ts';
 import { monitoringFlags } from './flags/monitoring.ts';
@@ -16,6 +18,7 @@ import { unsafeFlags } from './flags/unsafe.ts';
 export const flagTable: readonly FlagSpec[] = [
   ...memberFlags,
   ...clusteringFlags,
+  ...joinFlags,
   ...discoveryFlags,
   ...proxyFlags,
   ...securityFlags,

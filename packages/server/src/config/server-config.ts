@@ -6,6 +6,7 @@ import { authSettings } from './auth-settings.ts';
 import { type DiscoverySettings, discoverySettings } from './discovery-settings.ts';
 import { featureGate } from './feature-gates.ts';
 import { parseGoDuration } from './go-values.ts';
+import { type JoinSettings, joinSettings } from './join-settings.ts';
 import { logRotation } from './log-rotation.ts';
 import {
   type AuditSettings,
@@ -65,6 +66,7 @@ export interface ServerConfig {
   readonly initialClusterState: 'new' | 'existing';
   readonly initialClusterToken: string;
   readonly discovery: DiscoverySettings;
+  readonly join?: JoinSettings | undefined;
   /** Used by the `etcd` command; `startServer` starts only members. */
   readonly proxy?: ProxySettings;
   readonly strictReconfigCheck: boolean;
@@ -88,8 +90,12 @@ export interface ServerConfig {
   readonly grpcKeepaliveIntervalMs: number;
   readonly grpcKeepaliveTimeoutMs: number;
   readonly enableGrpcGateway: boolean;
+  /** Default: true. */
+  readonly enableUi?: boolean;
   readonly enableV2: boolean;
   readonly autoCompaction: AutoCompaction;
+  /** `--auto-compaction-mode=space`. No timed compactor runs then, so `autoCompaction` is off. */
+  readonly compactsForSpace?: boolean;
   readonly compactionBatchLimit: number;
   readonly compactionSleepIntervalMs: number;
   readonly watchProgressNotifyIntervalMs: number;
@@ -131,6 +137,14 @@ const MOST_STREAMS = 2 ** 32 - 1;
 function autoCompaction(settings: Settings): AutoCompaction {
   const text = settings.text('auto-compaction-retention') || '0';
   const isNumber = /^\d+$/.test(text);
+  if (settings.text('auto-compaction-mode') === 'space') {
+    if (text !== '0')
+      throw new SettingsError('--auto-compaction-mode=space takes no --auto-compaction-retention');
+    if (settings.int('quota-backend-bytes') < 0)
+      throw new SettingsError(
+        '--auto-compaction-mode=space needs a quota, but --quota-backend-bytes is negative',
+      );
+  }
   if (settings.text('auto-compaction-mode') === 'revision') {
     if (!isNumber)
       throw new SettingsError(
@@ -217,6 +231,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     initialClusterState: settings.text('initial-cluster-state') as 'new' | 'existing',
     initialClusterToken: settings.text('initial-cluster-token'),
     discovery,
+    join: joinSettings(settings),
     proxy: proxySettings(settings),
     strictReconfigCheck: settings.bool('strict-reconfig-check'),
     clusterVersionLimit: clusterVersionLimit(settings),
@@ -235,9 +250,11 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     grpcKeepaliveMinTimeMs: settings.durationMs('grpc-keepalive-min-time'),
     grpcKeepaliveIntervalMs: settings.durationMs('grpc-keepalive-interval'),
     grpcKeepaliveTimeoutMs: settings.durationMs('grpc-keepalive-timeout'),
+    enableUi: settings.bool('enable-ui'),
     enableGrpcGateway: settings.bool('enable-grpc-gateway'),
     enableV2: settings.bool('enable-v2'),
     autoCompaction: autoCompaction(settings),
+    compactsForSpace: settings.text('auto-compaction-mode') === 'space',
     compactionBatchLimit: settings.int('compaction-batch-limit') || 1000,
     compactionSleepIntervalMs: settings.durationMs('compaction-sleep-interval'),
     watchProgressNotifyIntervalMs: progressNotifyInterval(settings),

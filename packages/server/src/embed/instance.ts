@@ -55,6 +55,7 @@ export interface Shared {
   readonly stopping: Promise<void>;
   /** Called when a member runs, though it may not be ready yet. */
   readonly memberIsThere: () => void;
+  readonly onPeerStream: ((from: string) => void) | undefined;
   readonly onFatal: (error: FatalError) => void;
 }
 
@@ -92,7 +93,11 @@ export async function startInstance(
   const startPages = new StartPages(metrics);
   // Before anything is written: a port that is taken must not leave a data directory behind.
   const peerServer = createServer({
-    http: network.handler,
+    http: (request, response) => {
+      if (request.url?.startsWith('/raft/stream/'))
+        shared.onPeerStream?.(String(request.headers['x-server-from']));
+      network.handler(request, response);
+    },
     clock: systemClock,
     limits: PEER_CONNECTIONS,
     onConnectionError: connectionErrorLog(logger, 'peer'),

@@ -33,6 +33,7 @@ export function memberOptions(
     backendCommitRecords: config.backendBatchLimit,
     compactionBatchLimit: config.compactionBatchLimit,
     compactionSleepIntervalMs: config.compactionSleepIntervalMs,
+    compactsForSpace: config.compactsForSpace === true,
     slowApplyMs: config.warningApplyDurationMs,
     // Always, as in Go etcd: HashKV at a compacted revision responds with this hash.
     hashCompactions: true,

@@ -1,4 +1,5 @@
 // A whole server in this process: one instance, and the next one when its member has to begin anew.
+
 import type { FatalError } from '@quorate/base';
 import { formatGoDuration, type ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
@@ -8,6 +9,7 @@ import { SnapshotReceiveCounters } from '../peer/snapshot-receive-counters.ts';
 import type { StagedIndex } from '../snapshot/index.ts';
 import { memberTls } from '../tls/tls.ts';
 import { type Instance, type Shared, startInstance } from './instance.ts';
+import { type StartOptions, startOrJoin } from './join.ts';
 import { startRequestObservers } from './request-observers.ts';
 
 /**
@@ -41,6 +43,11 @@ export async function startServer(
   signal?: AbortSignal,
 ): Promise<EmbeddedServer> {
   signal?.throwIfAborted();
+  return startOrJoin({ config, logger, onFatal, signal }, startInstances);
+}
+
+async function startInstances(options: StartOptions): Promise<EmbeddedServer> {
+  const { config, logger, onFatal, signal, onPeerStream } = options;
   logStart(config, logger);
   const tls = await memberTls(config, logger);
   signal?.throwIfAborted();
@@ -64,6 +71,7 @@ export async function startServer(
       isBetweenMembers = false;
     },
     onFatal,
+    onPeerStream,
   };
   const giveUp = (): void => {
     isStopping = true;

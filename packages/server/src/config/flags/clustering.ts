@@ -27,9 +27,9 @@ export const clusteringFlags: readonly FlagSpec[] = [
   flag.text('auto-compaction-retention', '0', 'History that automatic compaction keeps; 0 disables it.'),
   flag.choice(
     'auto-compaction-mode',
-    ['periodic', 'revision'],
+    ['periodic', 'revision', 'space'],
     'periodic',
-    "Unit of the retention: 'periodic' (a duration; a bare number means hours) or 'revision' (a count).",
+    "Unit of the retention: 'periodic' (a duration; a bare number means hours) or 'revision' (a count). 'space' takes no retention and compacts as the quota nears.",
   ),
   flag.bool('enable-v2', true, 'Serve the v2 API.'),
   flag.choice(

@@ -60,6 +60,7 @@ export const memberFlags: readonly FlagSpec[] = [
   flag.duration('raft-read-timeout', '5s', 'Read timeout for peer connections; at least 5s.'),
   flag.duration('raft-write-timeout', '5s', 'Write timeout for peer connections; at least 5s.'),
   flag.bool('enable-grpc-gateway', true, 'Serve the JSON gateway of the v3 API.'),
+  flag.bool('enable-ui', true, 'Serve the web console at /ui/. It needs the JSON gateway.'),
   flag.bool('memory-mlock', false, 'Node.js cannot lock memory; disable swap instead.', {
     ...noop,
     aliases: ['experimental-memory-mlock'],
