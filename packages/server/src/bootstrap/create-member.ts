@@ -222,7 +222,6 @@ async function assemble(
     clusterVersionLimit: options.clusterVersionLimit,
     downgradeCheckMs: options.downgradeCheckMs ?? DEFAULT_DOWNGRADE_CHECK_MS,
     quarantineWhenCorrupt: options.quarantineWhenCorrupt ?? false,
-    servesV2: options.servesV2 ?? false,
     compactsForSpace: options.compactsForSpace === true,
     slowApplyMs: options.slowApplyMs ?? DEFAULT_SLOW_APPLY_MS,
     // Without pre-votes it would now and then depose a leader that has not been heard yet.

@@ -38,7 +38,6 @@ export function memberOptions(
     // Always, as in Go etcd: HashKV at a compacted revision responds with this hash.
     hashCompactions: true,
     quarantineWhenCorrupt: config.refillCorruptMember,
-    servesV2: config.enableV2,
     authSettings: config.auth ?? {},
     forceNewCluster: config.forceNewCluster,
     downgradeCheckMs: config.downgradeCheckMs,

@@ -30,7 +30,6 @@ export interface MemberSettings {
   readonly maxWalFiles: number;
   readonly strictReconfigCheck: boolean;
   readonly quarantineWhenCorrupt: boolean;
-  readonly servesV2: boolean;
   readonly clusterVersionLimit: string | undefined;
   readonly downgradeCheckMs: number;
   readonly slowApplyMs: number;

@@ -91,7 +91,7 @@ export interface MemberOptions {
   readonly auth?: AuthApplier;
   /** Serve no reads while the alarm CORRUPT names this member. Default false, as in etcd. */
   readonly quarantineWhenCorrupt?: boolean;
-  /** `--enable-v2`: the member ends when v2 authentication, which would guard its keys elsewhere, is enabled. Default false. */
+  /** @deprecated Has no effect: the v2 API enforces v2 auth itself. */
   readonly servesV2?: boolean;
   /** Looks at what was restored, before the member takes part in anything; rejecting ends the start. */
   readonly beforeStart?: (member: StartingMember) => Promise<void>;
