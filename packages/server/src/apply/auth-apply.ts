@@ -83,7 +83,8 @@ export class AuthApply implements AuthApplier {
     if (user === undefined || user.options?.noPassword === true) throw errors.authFailed;
     // A Go member that uses JWTs sends no secret, and the index alone would be a guessable token.
     if (simpleToken === '') return emptyBytes;
-    const token = `${simpleToken}.${index}`;
+    // Go members derive the same token. From 3.5 on they use the index of the entry before the login.
+    const token = `${simpleToken}.${this.#options.ruleSet() === '3.4' ? index : index - 1}`;
     this.#options.tokens?.add(token, name, store.revision);
     return AuthenticateResponse.encode(AuthenticateResponse.create({ token }));
   }

@@ -78,7 +78,7 @@ export class Authenticator {
         .then((claims) => (claims instanceof EtcdError ? claims : this.#fromClaims(claims)));
     }
     const session = tokens.use(token);
-    if (session !== undefined || (loginIndexOf(token) ?? 0) <= log.appliedIndex())
+    if (session !== undefined || (loginIndexOf(token) ?? -1) < log.appliedIndex())
       return this.#fromSession(session);
     return this.#catchUp().then(
       () => this.#fromSession(tokens.use(token)),

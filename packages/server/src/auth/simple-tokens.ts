@@ -60,7 +60,7 @@ export function randomTokenPrefix(random: Random): string {
   return Array.from({ length: PREFIX_LENGTH }, () => LETTERS[random.nextBelow(LETTERS.length)]).join('');
 }
 
-/** The log index of the login that issued a token; undefined if the text is no simple token. */
+/** The log index of the login that issued a token, or the one before; undefined if the text is no simple token. */
 export function loginIndexOf(token: string): number | undefined {
   const match = /^[A-Za-z]{16}\.(\d{1,16})$/.exec(token);
   return match === null ? undefined : Number(match[1]);

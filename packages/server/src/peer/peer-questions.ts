@@ -12,10 +12,10 @@ import type { PeerAnswer, PeerHttpClient, PeerRequest } from './http-client.ts';
 import { MAX_LEASE_ANSWER_BYTES, STREAM_TIMEOUT_MS } from './limits.ts';
 import type { UrlPicker } from './url-picker.ts';
 
-/** etcd 3.4 ignores a forwarded token, and a certificate cannot be forwarded. */
-const promotionNotAuthorized = new EtcdError(
-  GrpcCode.FailedPrecondition,
-  'etcdserver: the leader did not accept the forwarded credentials; send MemberPromote to the leader',
+/** A Go leader hides the reason. Usually it is auth: etcd 3.4 ignores a forwarded token, and a certificate cannot be forwarded. */
+const promotionFailed = new EtcdError(
+  GrpcCode.Unknown,
+  'etcdserver: the forwarded promotion failed on the leader; if auth is enabled, send it to the leader directly',
 );
 
 const PROTOBUF = { 'Content-Type': 'application/protobuf' };
@@ -113,7 +113,7 @@ export async function promoteMember(
       throw known ?? new Error(`member promote: unknown error(${text})`);
     }
     default:
-      if (textOf(answer).startsWith('auth: ')) throw promotionNotAuthorized;
+      if (textOf(answer).includes('Internal Server Error')) throw promotionFailed;
       throw new Error(`member promote: unknown error(${textOf(answer)})`);
   }
 }
