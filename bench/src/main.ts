@@ -12,6 +12,7 @@ import { authV2, authV3 } from './workloads/auth.ts';
 import { catchUp } from './workloads/catch-up.ts';
 import { clusterGet, clusterIdle, clusterPut, clusterPutOneClient, failover } from './workloads/cluster.ts';
 import { get, put, putOneClient, range, txn } from './workloads/key-value.ts';
+import { proxyWorkloads } from './workloads/proxies.ts';
 import { restart } from './workloads/restart.ts';
 import { scale } from './workloads/scale.ts';
 import { stalls } from './workloads/stalls.ts';
@@ -32,6 +33,7 @@ const workloads: readonly Workload[] = [
   restart,
   stalls,
   scale,
+  ...proxyWorkloads,
 ];
 const clusterWorkloads: readonly ClusterWorkload[] = [
   clusterPut,

@@ -220,7 +220,14 @@ export const steps = [
   { args: ['elect', 'el'] },
   { args: ['elect', 'el', 'p', '-l'] },
   { args: ['elect'] },
-  { args: ['version', 'x'], replace: [['\\d+\\.\\d+(\\.\\d+)?', 'V']], noEndpoints: true },
+  {
+    args: ['version', 'x'],
+    replace: [
+      ['Quorate version: .*\\n', ''],
+      ['\\d+\\.\\d+(\\.\\d+)?', 'V'],
+    ],
+    noEndpoints: true,
+  },
   { args: ['lease', 'nope'], known: 'help wording is ours', replace: [['[^]*', '']] },
   { args: ['nope'] },
   { args: ['l'] },

@@ -19,8 +19,6 @@ function missing(): string | undefined {
 
 /** Tests that do not apply or whose feature is not there yet, by name, with the reason. */
 const waiting: readonly (readonly [pattern: RegExp, reason: string])[] = [
-  [/Auth|User|Role|JWT|Issue5182|RootWith|Permission/, 'authentication is not built yet'],
-  [/Proxy|proxy|Gateway/, 'the proxies are not built yet'],
   [/TestV3Metrics|CipherSuitesValid/, 'they want the version 3.4.23 in the metrics'],
   [/TestCtlV3Alarm$/, "/health names its reason, as etcd has done since 3.5, and the test wants 3.4's body"],
   [/TestCtlV2BackupV3|TestCtlV3Migrate|TestEtcdCorruptHash/, "they open the member's store as a bbolt file"],

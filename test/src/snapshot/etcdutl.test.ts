@@ -187,5 +187,8 @@ test('status prints what etcdctl prints', needsGo, async () => {
 });
 
 test('the version is the API level', async () => {
-  assert.match(await utl('version'), /^etcdutl version: 3\.7\.\d+\nAPI version: 3\.7\n$/);
+  assert.match(
+    await utl('version'),
+    /^etcdutl version: 3\.7\.\d+\nAPI version: 3\.7\nQuorate version: \d+\.\d+\.\d+\n$/,
+  );
 });

@@ -1,5 +1,5 @@
 /** etcdctl with ETCDCTL_API=2: keys in directories, over HTTP. */
-import { API_LEVEL } from '@quorate/base';
+import { API_LEVEL, QUORATE_VERSION } from '@quorate/base';
 import { ExitError } from '../cli/exit.ts';
 import { stderr, stdout } from '../cli/output.ts';
 import { etcdctlV2, globalFlags, type V2Command } from './command-tree.ts';
@@ -16,7 +16,7 @@ export async function runEtcdctlV2(args: readonly string[]): Promise<number> {
     const global = new GoFlags(globalFlags);
     let rest = global.parse(args, false);
     if (global.bool('version')) {
-      stdout.write(`etcdctl version: ${API_LEVEL}\nAPI version: 2\n`);
+      stdout.write(`etcdctl version: ${API_LEVEL}\nAPI version: 2\nQuorate version: ${QUORATE_VERSION}\n`);
       return V2Exit.Success;
     }
     for (;;) {
