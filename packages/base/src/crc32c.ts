@@ -1,11 +1,11 @@
-// CRC-32C (Castagnoli polynomial, reflected 0x82f63b78), slicing by eight. Long inputs go to the processor's CRC
+// CRC-32C (Castagnoli polynomial, reflected 0x82f63b78), slicing by sixteen. Long inputs go to the processor's CRC
 // instruction through `@node-rs/crc32`, where that is installed.
 import { createRequire } from 'node:module';
 
 type NativeCrc = (bytes: Uint8Array, initial: number) => number;
 
 /** Below this, calling the addon costs more than it saves. */
-const NATIVE_FROM_BYTES = 512;
+const NATIVE_FROM_BYTES = 1024;
 /** Loading the addon takes as long as the tables take for several MB, so it waits until this much has come. */
 const LOAD_AFTER_BYTES = 2 ** 20;
 
@@ -24,36 +24,67 @@ function nativeFor(length: number): NativeCrc | undefined {
   return native;
 }
 
-const TABLES: readonly Int32Array[] = (() => {
-  const first = new Int32Array(256);
+/** Sixteen tables of 256 entries: table k holds the CRC of a byte followed by k zeros. */
+const TABLE = /* @__PURE__ */ (() => {
+  const table = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1;
-    first[byte] = crc;
+    table[byte] = crc;
   }
-  const tables = [first];
-  for (let k = 1; k < 8; k++) {
-    const before = tables[k - 1] as Int32Array;
-    const table = new Int32Array(256);
-    for (let byte = 0; byte < 256; byte++) {
-      const crc = before[byte] as number;
-      table[byte] = (crc >>> 8) ^ (first[crc & 0xff] as number);
-    }
-    tables.push(table);
+  for (let at = 256; at < table.length; at++) {
+    const crc = table[at - 256] as number;
+    table[at] = (crc >>> 8) ^ (table[crc & 0xff] as number);
   }
-  return tables;
+  return table;
 })();
 
-const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-];
+/** From this length, reading whole words pays for a view. */
+const WORDS_FROM_BYTES = 64;
+/** Callers mostly pass one buffer again and again, so its view is kept, unless that would retain much memory. */
+const MAX_KEPT_BYTES = 8 * 2 ** 20;
+let keptBytes: Uint8Array | undefined;
+let keptView: DataView = new DataView(new ArrayBuffer(0));
+
+function viewOf(bytes: Uint8Array): DataView {
+  if (bytes === keptBytes) return keptView;
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
+  if (bytes.buffer.byteLength <= MAX_KEPT_BYTES) {
+    keptBytes = bytes;
+    keptView = view;
+  }
+  return view;
+}
+
+/** Advances the register over `[start, end)`, a multiple of sixteen bytes. */
+function overBlocks(register: number, view: DataView, start: number, end: number): number {
+  const table = TABLE;
+  let crc = register | 0;
+  for (let at = start; at < end; at += 16) {
+    const a = view.getInt32(at, true) ^ crc;
+    const b = view.getInt32(at + 4, true);
+    const c = view.getInt32(at + 8, true);
+    const d = view.getInt32(at + 12, true);
+    crc =
+      (table[768 + (d & 0xff)] as number) ^
+      (table[512 + ((d >>> 8) & 0xff)] as number) ^
+      (table[256 + ((d >>> 16) & 0xff)] as number) ^
+      (table[d >>> 24] as number) ^
+      (table[1792 + (c & 0xff)] as number) ^
+      (table[1536 + ((c >>> 8) & 0xff)] as number) ^
+      (table[1280 + ((c >>> 16) & 0xff)] as number) ^
+      (table[1024 + (c >>> 24)] as number) ^
+      (table[2816 + (b & 0xff)] as number) ^
+      (table[2560 + ((b >>> 8) & 0xff)] as number) ^
+      (table[2304 + ((b >>> 16) & 0xff)] as number) ^
+      (table[2048 + (b >>> 24)] as number) ^
+      (table[3840 + (a & 0xff)] as number) ^
+      (table[3584 + ((a >>> 8) & 0xff)] as number) ^
+      (table[3328 + ((a >>> 16) & 0xff)] as number) ^
+      (table[3072 + (a >>> 24)] as number);
+  }
+  return crc;
+}
 
 /**
  * CRC-32C of `bytes[start, end)`, continuing from `initial` (the CRC of what came before; 0 at the start).
@@ -65,22 +96,18 @@ export function crc32c(bytes: Uint8Array, initial = 0, start = 0, end = bytes.le
     return fast(new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start), initial >>> 0);
   let crc = ~initial;
   let at = start;
-  for (const last = end - 8; at <= last; at += 8) {
-    crc ^=
-      (bytes[at] as number) |
-      ((bytes[at + 1] as number) << 8) |
-      ((bytes[at + 2] as number) << 16) |
-      ((bytes[at + 3] as number) << 24);
-    crc =
-      (T7[crc & 0xff] as number) ^
-      (T6[(crc >>> 8) & 0xff] as number) ^
-      (T5[(crc >>> 16) & 0xff] as number) ^
-      (T4[crc >>> 24] as number) ^
-      (T3[bytes[at + 4] as number] as number) ^
-      (T2[bytes[at + 5] as number] as number) ^
-      (T1[bytes[at + 6] as number] as number) ^
-      (T0[bytes[at + 7] as number] as number);
+  if (end - start >= WORDS_FROM_BYTES) {
+    at = end - ((end - start) % 16);
+    crc = overBlocks(crc, viewOf(bytes), start, at);
   }
-  for (; at < end; at++) crc = (crc >>> 8) ^ (T0[(crc ^ (bytes[at] as number)) & 0xff] as number);
+  const table = TABLE;
+  for (; at + 4 <= end; at += 4) {
+    crc =
+      (table[768 + ((crc ^ (bytes[at] as number)) & 0xff)] as number) ^
+      (table[512 + (((crc >>> 8) ^ (bytes[at + 1] as number)) & 0xff)] as number) ^
+      (table[256 + (((crc >>> 16) ^ (bytes[at + 2] as number)) & 0xff)] as number) ^
+      (table[(crc >>> 24) ^ (bytes[at + 3] as number)] as number);
+  }
+  for (; at < end; at++) crc = (crc >>> 8) ^ (table[(crc ^ (bytes[at] as number)) & 0xff] as number);
   return ~crc >>> 0;
 }
