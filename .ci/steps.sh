@@ -25,7 +25,18 @@ go_tools() {
 
 quick_tests() { npm test; }
 
-long_tests() { npm run test:full -- .long.test; }
+# Builds Quorate 0.1.0 from this repository's history, for the rolling upgrade test.
+previous_release() {
+  rm -rf "$tools/quorate-0.1"
+  mkdir -p "$tools/quorate-0.1"
+  git archive 8ac4e0c | tar -x -C "$tools/quorate-0.1"
+  (cd "$tools/quorate-0.1" && npm ci --ignore-scripts && npm run --silent build)
+}
+
+long_tests() {
+  if [ -f "$tools/quorate-0.1/dist/etcd.js" ]; then export QUORATE_PREVIOUS_RELEASE=$tools/quorate-0.1; fi
+  npm run test:full -- .long.test
+}
 
 kills() { KILL_CYCLES=100 TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
 

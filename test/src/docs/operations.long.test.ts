@@ -1,4 +1,4 @@
-// Runs the commands of docs/OPERATIONS.md in one shell, on free ports, and compares what they print.
+// Runs the commands of each operations page in one shell, on free ports, and compares what they print.
 import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { readFileSync, symlinkSync } from 'node:fs';
@@ -59,9 +59,13 @@ function withoutIds(text: string): string {
     .trim();
 }
 
-test('the commands of the operations page print what it shows', { timeout: 180_000 }, async () => {
-  const found = consoleExamples(readFileSync(join(projectRoot, 'docs', 'OPERATIONS.md'), 'utf8'));
-  assert.ok(found.length > 20, 'the page has examples');
+for (const [page, commands] of Object.entries({ 'OPERATIONS.md': 20, 'BACKUP.md': 20, 'STORAGE.md': 8 })) {
+  test(`the commands of ${page} print what it shows`, { timeout: 180_000 }, () => runPage(page, commands));
+}
+
+async function runPage(page: string, commands: number): Promise<void> {
+  const found = consoleExamples(readFileSync(join(projectRoot, 'docs', page), 'utf8'));
+  assert.ok(found.length > commands, 'the page has examples');
   const directory = temporaryDirectory();
   symlinkSync(join(projectRoot, 'bin'), join(directory.path, 'bin'));
   const ports = new Map<string, string>();
@@ -86,4 +90,4 @@ test('the commands of the operations page print what it shows', { timeout: 180_0
     await shell.end();
     directory.dispose();
   }
-});
+}

@@ -69,6 +69,8 @@ export class TestMember {
   readonly dataDir: string;
   peerScheme: 'http' | 'https' = 'http';
   log = '';
+  /** Replaces the command of its kind. */
+  program: [string, ...string[]] | undefined;
   #child: ChildProcess | undefined;
   #ended: Promise<void> = Promise.resolve();
 
@@ -105,7 +107,7 @@ export class TestMember {
       ...(this.kind === 'go' ? ['--logger', 'zap', '--log-outputs', 'stderr', '--enable-v2'] : []),
       ...args,
     ];
-    const [program, ...before] = programOf(this.kind);
+    const [program, ...before] = this.program ?? programOf(this.kind);
     const child = spawn(program, [...before, ...all], { stdio: ['ignore', 'pipe', 'pipe'] });
     const keep = (chunk: Buffer): void => {
       this.log += chunk.toString();
@@ -331,7 +333,11 @@ export class TestCluster {
       const revisions = await Promise.all(members.map(async (member) => (await member.status()).revision));
       const revision = Math.min(...revisions);
       const hashes = await Promise.all(members.map((member) => member.hashKv(revision)));
-      if (new Set(hashes).size !== 1) throw new Error(`at ${revision}: ${hashes.join(' ')}`);
+      if (new Set(hashes).size === 1) return true;
+      // At the compacted revision, members that ran the compaction respond with the hash from before it.
+      const isCompacted = hashes.some((hash) => hash.endsWith(`@${revision}`));
+      const latest = isCompacted ? await Promise.all(members.map((member) => member.hashKv(0))) : hashes;
+      if (new Set(latest).size !== 1) throw new Error(`at ${revision}: ${hashes.join(' ')}`);
       return true;
     });
   }

@@ -34,17 +34,27 @@ export function holdMember({ flags }: Invocation): StoppedMember {
   if (!existsSync(walDir)) {
     throw new ExitError(ExitCode.Error, `the member's log is not in ${walDir}: give --wal-dir`);
   }
-  const held = lock(walDir, flags);
-  return { storeDirectory, walDirectory: walDir, release: () => held.release() };
+  // Both, since --wal-dir may name another directory than the one that a running member uses.
+  const held = [lock(walDir, flags)];
+  const release = (): void => {
+    for (const one of held) one.release();
+  };
+  try {
+    held.push(lock(snapDir, flags));
+  } catch (error) {
+    release();
+    throw error;
+  }
+  return { storeDirectory, walDirectory: walDir, release };
 }
 
 /** Waits for the lock only if --timeout is given. @throws DiskError that names the holder */
-function lock(walDir: string, flags: Flags): DiskLock {
+function lock(directory: string, flags: Flags): DiskLock {
   const timeoutMs = flags.changed('timeout') ? flags.durationMs('timeout') || Number.POSITIVE_INFINITY : 0;
   const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
     try {
-      return nodeDisk.lockDirectory(walDir);
+      return nodeDisk.lockDirectory(directory);
     } catch (error) {
       const isHeld = error instanceof DiskError && error.code === 'ELOCKED';
       if (!isHeld || performance.now() >= deadlineMs) throw error;

@@ -1,7 +1,7 @@
 /** What a snapshot file holds of the v2 API, for `snapshot save`, `status` and `restore`. */
 import { nodeDisk } from '@quorate/base';
 import { readEtcdSnapshot, readV2Backup } from '@quorate/storage';
-import { type NodeView, V2Error, V2Store } from '@quorate/v2store';
+import { V2Error, V2Store } from '@quorate/v2store';
 import type { Flags } from '../cli/flag-set.ts';
 import { stderr } from '../cli/output.ts';
 import type { Column } from './print.ts';
@@ -42,14 +42,14 @@ export function reportV2(path: string, flags: Flags): Column[] {
   return [];
 }
 
-/** Counts what a recursive listing shows, without the directories. */
+/** Counts the keys below `path`: hidden ones too, but no directories. */
 function countKeys(store: V2Store, path: string): number {
-  const found = store.get(path, true, false, 0);
-  const pending: NodeView[] = found instanceof V2Error ? [] : [found.node];
+  const pending = [path];
   let keys = 0;
-  for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
-    if (!node.dir) keys++;
-    for (const child of node.nodes ?? []) pending.push(child);
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    const found = store.get(next, false, false, 0);
+    if (!(found instanceof V2Error) && !found.node.dir) keys++;
+    for (const name of store.childNames(next)) pending.push(`${next}/${name}`);
   }
   return keys;
 }

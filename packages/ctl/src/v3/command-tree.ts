@@ -245,9 +245,14 @@ const maintenanceCommands: readonly Command[] = [
         name: 'save',
         synopsis: '<filename>',
         summary: "Save a snapshot of a member's database to a file.",
-        description: `
-The snapshot contains v3 data only; \`ETCDCTL_API=2 etcdctl backup --with-v3\` also backs up v2 keys.
-`,
+        description: 'The file holds the v3 data and, from a Quorate member, the v2 keys and users.',
+        flags: [
+          {
+            name: 'v2-user',
+            kind: 'string',
+            usage: 'name[:password] of a v2 user with the root role, if v2 authentication is enabled',
+          },
+        ],
         load: async () => (await import('./commands/snapshot.ts')).snapshotSave,
       },
       {

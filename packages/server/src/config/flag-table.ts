@@ -2,6 +2,7 @@
 
 import type { FlagSpec } from './flag-spec.ts';
 import { authFlags } from './flags/auth.ts';
+import { backupFlags } from './flags/backup.ts';
 import { clusteringFlags } from './flags/clustering.ts';
 import { discoveryFlags } from './flags/discovery.ts';
 import { ignoredFlags } from './flags/ignored.ts';
@@ -25,6 +26,7 @@ export const flagTable: readonly FlagSpec[] = [
   ...authFlags,
   ...monitoringFlags,
   ...loggingFlags,
+  ...backupFlags,
   ...tuningFlags,
   ...unsafeFlags,
   ...ignoredFlags,

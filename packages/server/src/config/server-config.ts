@@ -3,6 +3,7 @@
 import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { RotationSettings } from '../log/log-rotation.ts';
 import { authSettings } from './auth-settings.ts';
+import { type BackupSettings, backupSettings } from './backup-settings.ts';
 import { type DiscoverySettings, discoverySettings } from './discovery-settings.ts';
 import { featureGate } from './feature-gates.ts';
 import { parseGoDuration } from './go-values.ts';
@@ -118,6 +119,7 @@ export interface ServerConfig {
   readonly logRotation: RotationSettings | undefined;
   readonly audit?: AuditSettings | undefined;
   readonly tracing?: TracingSettings | undefined;
+  readonly backup?: BackupSettings | undefined;
   readonly auth?: AuthSettings;
   readonly unsafeNoFsync: boolean;
   readonly initialCorruptCheck: boolean;
@@ -273,6 +275,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     logOutputs: settings.list('log-outputs'),
     // A terminal may be a container's, read by a log collector; only a bare `etcd` is taken to be run by hand.
     logFormat: settings.names().length > 0 ? (settings.text('log-format') as 'json' | 'console') : undefined,
+    backup: backupSettings(settings),
     auth: authSettings(settings),
     logRotation: logRotation(settings),
     audit: auditSettings(settings),

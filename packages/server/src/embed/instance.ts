@@ -38,6 +38,7 @@ import { connectionErrorLog, listenAll } from './listeners.ts';
 import { memberOptions } from './member-options.ts';
 import { warnAboutOpenApi } from './open-api-warning.ts';
 import { PeerNetwork } from './peer-network.ts';
+import { startBackups } from './start-backups.ts';
 import { startCompactor } from './start-compactor.ts';
 
 /** How long open calls may take to end at a graceful stop. */
@@ -191,6 +192,7 @@ export async function startInstance(
     clock: systemClock,
     logger: logger.named('v3rpc'),
   });
+  startBackups(config, member, metrics, logger.named('server/backup'));
   const compactor = startCompactor(config, member, logger.named('server/compactor'));
   const asking: Asking = {
     member,

@@ -5,9 +5,12 @@ import { open, rename, rm } from 'node:fs/promises';
 import { describeError } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
-import { stdout } from '../../cli/output.ts';
+import { stderr, stdout } from '../../cli/output.ts';
 import { Progress } from '../../cli/progress.ts';
+import { askSecret } from '../../cli/stdin.ts';
+import { missingV2Text, v2BackupOf } from '../../etcdutl/v2-contents.ts';
 import { humanBytes } from '../../go/bytes-size.ts';
+import { splitCredentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
 
 const HASH_BYTES = 32;
@@ -25,15 +28,26 @@ export async function snapshotSave(invocation: Invocation): Promise<void> {
       );
     }
     await save(context, path);
+    if (v2BackupOf(path) === 'withheld') stderr.write(`Warning: ${missingV2Text.withheld}\n`);
   } catch (error) {
     throw new ExitError(ExitCode.Interrupted, describeError(error));
   }
   stdout.write(`Snapshot saved at ${path}\n`);
 }
 
+async function v2Credentials({ flags }: CommandContext): Promise<Record<string, string>> {
+  const given = flags.string('v2-user') || (process.env['QUORATE_V2_USER'] ?? '');
+  const user = await splitCredentials(given, '', () => askSecret('v2 password: '));
+  if (user === undefined) return {};
+  return {
+    'v2-authorization': `Basic ${Buffer.from(`${user.username}:${user.password}`).toString('base64')}`,
+  };
+}
+
 /** Writes beside the file and renames, so that the name never holds half a snapshot. */
 async function save(context: CommandContext, path: string): Promise<void> {
   const client = await context.client();
+  const metadata = await v2Credentials(context);
   const partial = `${path}.part`;
   const file = await open(partial, 'w', PRIVATE_FILE_MODE);
   const progress = new Progress('Saving snapshot', humanBytes);
@@ -43,7 +57,7 @@ async function save(context: CommandContext, path: string): Promise<void> {
     const hash = createHash('sha256');
     let tail: Buffer = Buffer.alloc(0);
     let size = 0;
-    for await (const { blob, remainingBytes } of client.maintenance.snapshot(settings)) {
+    for await (const { blob, remainingBytes } of client.maintenance.snapshot({ ...settings, metadata })) {
       await file.writeFile(blob);
       size += blob.length;
       progress.update(size, size + remainingBytes);

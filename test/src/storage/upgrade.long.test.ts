@@ -1,0 +1,94 @@
+// Data and clusters of Quorate 0.1 (commit 8ac4e0c). QUORATE_PREVIOUS_RELEASE names a built checkout of it.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { brotliDecompressSync } from 'node:zlib';
+import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
+import { projectRoot } from '../harness/process.ts';
+import { utl } from '../snapshot/tools.ts';
+import { storeFile } from './store-file.ts';
+
+const previous = process.env['QUORATE_PREVIOUS_RELEASE'];
+const skip = previous === undefined && 'QUORATE_PREVIOUS_RELEASE is not set';
+
+test('a data directory that 0.1 left in a crash opens whole, and is upgraded', async (t) => {
+  const cluster = new TestCluster([]);
+  t.after(() => cluster.dispose());
+  const member = await cluster.make('ours');
+  mkdirSync(member.dataDir);
+  const input = brotliDecompressSync(
+    readFileSync(join(projectRoot, 'test', 'testdata', 'data-dir-0.1.tar.br')),
+  );
+  execFileSync('tar', ['-xf', '-', '-C', member.dataDir], { input });
+  assert.equal(await utl('verify', '--data-dir', member.dataDir), 'OK: store format 1, revisions: 7\n');
+  cluster.startMember(member, 'new');
+  await cluster.healthy();
+  assert.equal(await member.hashKv(9), '3035479802@3');
+  assert.equal(await member.get('last'), 'in-wal');
+  const old = await member.call('kv/range', { key: btoa('history'), revision: 3 });
+  assert.ok(JSON.stringify(old).includes(`"value":"${btoa('v2')}"`));
+  assert.deepEqual((await member.call('lease/timetolive', { ID: 7, keys: true }))['keys'], [btoa('leased')]);
+  assert.match(await member.v2('GET', '/dir?sorted=true'), /in-snapshot.*in-wal/);
+  await member.end('SIGTERM');
+  assert.equal(await utl('verify', '--data-dir', member.dataDir), 'OK: store format 2, revisions: 8\n');
+});
+
+test('a rolling upgrade from 0.1 under writes, with snapshots both ways and a rollback', {
+  skip,
+}, async (t) => {
+  const cluster = new TestCluster(['--snapshot-count=20', '--snapshot-catchup-entries=5']);
+  const writer = new Writer('key/');
+  t.after(() => writer.stop().then(() => cluster.dispose()));
+  const [a, b, c] = [await cluster.make('ours'), await cluster.make('ours'), await cluster.make('ours')];
+  const start = (member: TestMember, version: 'old' | 'new'): void => {
+    member.program =
+      version === 'old' ? [process.execPath, join(previous as string, 'bin', 'etcd')] : undefined;
+    cluster.startMember(member, 'new');
+  };
+  /** Restarts a member so far behind that the leader has to send a snapshot. */
+  const restartBehind = async (member: TestMember, version: 'old' | 'new'): Promise<void> => {
+    member.log = '';
+    await eventually('a snapshot', 120_000, async () => {
+      await member.end('SIGTERM');
+      const wanted = writer.acknowledged.size + 100;
+      await eventually('writes', 60_000, async () => writer.acknowledged.size > wanted || undefined);
+      start(member, version);
+      await cluster.healthy();
+      return member.log.includes('taking the key-value store of the newest snapshot') || undefined;
+    });
+  };
+  for (const member of cluster.members) start(member, 'old');
+  await cluster.healthy();
+  await a.v2('PUT', '/tree?value=kept');
+  await assert.rejects(utl('defrag', '--data-dir', a.dataDir), /in use by another process \(Quorate 0\.1\)/);
+  writer.start(cluster.members);
+  await restartBehind(a, 'new');
+  await b.end('SIGKILL');
+  start(b, 'new');
+  await cluster.healthy();
+  await restartBehind(c, 'old');
+  await c.end('SIGTERM');
+  start(c, 'new');
+  await cluster.healthy();
+  await writer.stop();
+
+  await a.end('SIGTERM');
+  const before = readFileSync(storeFile(a.dataDir));
+  start(a, 'old');
+  await a.ended();
+  assert.ok(before.equals(readFileSync(storeFile(a.dataDir))), '0.1 leaves a store of format 2 alone');
+  await utl('convert', '--data-dir', a.dataDir, '--store-format', '1');
+  start(a, 'old');
+  await cluster.healthy();
+  assert.match(a.log, /MDB_INCOMPATIBLE/);
+  await cluster.equalHashes();
+  await cluster.equalV2();
+  const { kvs } = await a.call('kv/range', { key: btoa('key/'), range_end: btoa('key0') });
+  const keys = new Set((kvs as { key: string }[]).map(({ key }) => atob(key)));
+  assert.deepEqual(
+    [...writer.acknowledged.keys()].filter((key) => !keys.has(key)),
+    [],
+  );
+});
