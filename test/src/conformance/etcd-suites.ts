@@ -53,7 +53,11 @@ function layOut(root: string, tools: EtcdSuiteOptions['tools']): void {
 }
 
 /** @returns undefined if the test skipped itself */
-async function runTest(root: string, name: string): Promise<CheckResult | undefined> {
+async function runTest(
+  root: string,
+  name: string,
+  tools: EtcdSuiteOptions['tools'],
+): Promise<CheckResult | undefined> {
   const [suite, test] = name.split('/') as [string, string];
   const cwd = join(root, 'tests', `${suite}-${test}`);
   mkdirSync(cwd);
@@ -61,6 +65,7 @@ async function runTest(root: string, name: string): Promise<CheckResult | undefi
   const startedMs = performance.now();
   const { code, stdout, stderr } = await runCommand(...isolated(join(BINARIES, suite), flags), {
     cwd,
+    env: tools === 'quorate' ? { ETCDCTL_OUTPUT_VERSION: '3.7' } : {},
     timeoutMs: (TEST_TIMEOUT_SECONDS + 10) * 1000,
   });
   const log = join(LOGS, `${suite}-${test}.log`);
@@ -93,7 +98,7 @@ export async function etcdSuites({ only, tools, jobs }: EtcdSuiteOptions): Promi
       for (const name of queue) {
         const reason = exclusionOf(name);
         if (reason !== undefined) console.log(`excluded ${name}: ${reason}`);
-        const result = reason === undefined ? await runTest(directory.path, name) : undefined;
+        const result = reason === undefined ? await runTest(directory.path, name, tools) : undefined;
         if (result !== undefined) checks.push(result);
       }
     };

@@ -1,6 +1,6 @@
 // A whole server in this process: one instance, and the next one when its member has to begin anew.
 
-import type { FatalError } from '@quorate/base';
+import { FatalError } from '@quorate/base';
 import { formatGoDuration, type ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { Logger } from '../log/logger.ts';
@@ -48,6 +48,9 @@ export async function startServer(
 
 async function startInstances(options: StartOptions): Promise<EmbeddedServer> {
   const { config, logger, onFatal, signal, onPeerStream } = options;
+  if ((config.proxy?.mode ?? 'off') !== 'off') {
+    throw new FatalError('an embedded server cannot be a v2 proxy; remove --proxy or run the etcd command');
+  }
   logStart(config, logger);
   const tls = await memberTls(config, logger);
   signal?.throwIfAborted();
