@@ -1,10 +1,15 @@
 // Trouble, drawn one by one: each fault has a number, from which everything about it follows.
+import { DeleteRangeRequest } from '@quorate/proto';
 import { Draw } from './draw.ts';
 import { afterActivity } from './phases.ts';
 import { op } from './requests.ts';
 import type { FaultKind } from './settings.ts';
 import { addressOf, machineAt, type SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
+
+/** How often, and how long, a chain of leader changes looks for the next leader. */
+const SUCCESSOR_POLL_MS = 100;
+const SUCCESSOR_PATIENCE_MS = 8000;
 
 export class Faults {
   readonly #world: World;
@@ -103,6 +108,8 @@ export class Faults {
         if (leader !== undefined) this.#cut(durationMs, (from, to) => (from === leader) !== (to === leader));
         return;
       }
+      case 'divergentLogs':
+        return this.#diverge(draw.whole(2, 4), draw);
       case 'slowDisk':
         node.syncFactor = draw.pick([20, 200, 1000]);
         return this.#later(durationMs, () => {
@@ -167,6 +174,31 @@ export class Faults {
     }
   }
 
+  /**
+   * Cuts the leader off and fills its log. Once a successor has committed in its own term, the two change places, so that
+   * the next election is between a long, old log and a short, new one (Raft paper, 5.4.1).
+   */
+  #diverge(rounds: number, draw: Draw): void {
+    const world = this.#world;
+    const leader = world.leader();
+    if (rounds === 0 || leader?.member === undefined || world.nodes.length < 3) return;
+    const term = leader.member.term();
+    const reconnect = this.#disconnect((from, to) => (from === leader) !== (to === leader));
+    const request = DeleteRangeRequest.create({ key: Buffer.from('never written') });
+    for (let left = draw.pick([5, 50, 200]); left > 0; left--) this.#propose(leader, () => op('deleteRange', request));
+    const untilMs = world.scheduler.nowMs + SUCCESSOR_PATIENCE_MS;
+    const poll = (): void => {
+      const hasSuccessor = (world.leader()?.member?.term() ?? 0) > term;
+      if (!hasSuccessor && world.scheduler.nowMs < untilMs) {
+        this.#later(SUCCESSOR_POLL_MS, poll);
+        return;
+      }
+      reconnect();
+      if (hasSuccessor) this.#diverge(rounds - 1, draw);
+    };
+    poll();
+  }
+
   #membership(node: SimNode, draw: Draw) {
     const { operator } = this.#world;
     const stranger = node.member?.membership.members().find(({ peerURLs }) => !this.#isMachine(peerURLs));
@@ -203,15 +235,20 @@ export class Faults {
   }
 
   #cut(durationMs: number, isCut: (from: SimNode, to: SimNode) => boolean): void {
+    this.#later(durationMs, this.#disconnect(isCut));
+  }
+
+  /** @returns what restores the links */
+  #disconnect(isCut: (from: SimNode, to: SimNode) => boolean): () => void {
     const { nodes, network } = this.#world;
     const cut: [number, number][] = [];
     for (const from of nodes) {
       for (const to of nodes) if (from !== to && isCut(from, to)) cut.push([from.index, to.index]);
     }
     for (const [from, to] of cut) network.cut(from, to);
-    this.#later(durationMs, () => {
+    return () => {
       for (const [from, to] of cut) network.mend(from, to);
-    });
+    };
   }
 
   #later(delayMs: number, run: () => void): void {

@@ -166,7 +166,52 @@ const HASHES: GivenSettings = {
   quotaBytes: 0,
 };
 
+/** Deletes that are applied in steps, between reads and crashes. */
+const SLICED_DELETES: GivenSettings = {
+  ...STORM,
+  durationMs: 20_000,
+  deleteStepKeys: 1,
+  keys: 8,
+  backendCommitIntervalMs: 10,
+  faultMeanMs: 500,
+  restartMeanMs: 100,
+  faults: { kill: 1 },
+  operations: { put: 6, multi: 3, deleteRange: 3, serializableGet: 3, range: 3 },
+};
+
 export const MUTATIONS: readonly Mutation[] = [
+  {
+    // No settings: the default seeds must find this.
+    name: 'a longer log wins a vote whatever its last term',
+    file: 'raft/dist/log.js',
+    find: '(term === lastTerm && index >= this.lastIndex())',
+    replace: 'index >= this.lastIndex()',
+    seeds: 40,
+  },
+  {
+    name: 'readers see a part of a sliced delete',
+    file: 'storage/dist/mvcc/store.js',
+    find: 'this.ranges.range(before, this.indexRevision, maxBytes)',
+    replace: 'this.ranges.range(before, revision, maxBytes)',
+    seeds: 20,
+    settings: SLICED_DELETES,
+  },
+  {
+    name: 'a commit claims a sliced delete that has not ended',
+    file: 'server/dist/member/state-machine.js',
+    find: 'this.#kv.setConsistentIndex(consistentIndex, consistentTerm);',
+    replace: '{}',
+    seeds: 40,
+    settings: SLICED_DELETES,
+  },
+  {
+    name: 'a renewal does not stop the countdown of a lease',
+    file: 'server/dist/lease/lessor.js',
+    find: 'else\n            this.#countdown.cancel(id);',
+    replace: '',
+    seeds: 20,
+    settings: CHECKPOINT_STORM,
+  },
   {
     name: 'acknowledge before fsync',
     file: 'server/dist/member/log-driver.js',
@@ -359,7 +404,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a new segment of the log is not made durable by name',
     file: 'storage/dist/wal/create.js',
-    find: 'disk.syncDirectory(parentPath(directory));',
+    find: 'disk.syncDirectory(directory);',
     replace: '',
     seeds: 60,
     settings: { ...STORM, members: 1, durationMs: 10_000, faultMeanMs: 500 },

@@ -24,6 +24,8 @@ export interface FaultWeights {
   readonly flapping: number;
   /** The leader alone. */
   readonly isolateLeader: number;
+  /** Leaders are cut off one after the other, each with a long uncommitted tail, while the one before returns. */
+  readonly divergentLogs: number;
   /** Syncs take long. */
   readonly slowDisk: number;
   /** Writes or syncs fail with EIO. */
@@ -99,6 +101,8 @@ export interface SimSettings {
   /** Clocks run at rates between 1 − drift and 1 + drift. */
   readonly clockDrift: number;
   readonly leaseCheckpointIntervalMs: number;
+  /** Deletes of more keys than this are applied in steps, with faults and reads in between. */
+  readonly deleteStepKeys: number;
   readonly clients: number;
   /** Requests a client has in flight at most. */
   readonly pipeline: number;
@@ -236,6 +240,7 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
     preVote: draw.chance(0.8),
     clockDrift: draw.pick([0, 0, 0.01]),
     leaseCheckpointIntervalMs: draw.pick([2000, 10_000, 300_000]),
+    deleteStepKeys: new Draw(seed, 'delete steps').pick([1, 2, 128]),
     clients: draw.whole(2, 8),
     pipeline: draw.pick([1, 1, 2, 6]),
     thinkMeanMs: draw.pick([20, 100, 100, 400]),
@@ -247,7 +252,7 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
     v2Watchers: more.pick([0, 0, 1, 3]),
     quotaBytes: more.pick([0, 0, 0, 0, 30_000, 60_000]),
     otherSettings: more.pick([0, 0, 0.3, 1]),
-    faults: { ...thinned(draw, BASIC_FAULTS, faultKinds), ...thinned(more, MORE_FAULTS, faultKinds) },
+    faults: { ...thinned(draw, BASIC_FAULTS, faultKinds), ...thinned(more, MORE_FAULTS, faultKinds), ...thinned(new Draw(seed, 'divergence'), { divergentLogs: 3 }, mood === 'quiet' ? 0 : 0.5) },
     operations: { ...thinned(draw, BASIC_OPERATIONS, 0.7), ...thinned(more, MORE_OPERATIONS, 0.7) },
     // A run with given faults or operations consists of those alone.
     tenants:

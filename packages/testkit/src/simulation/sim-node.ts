@@ -159,6 +159,7 @@ export class SimNode {
       initialClusterToken: 'simulation',
       initialClusterState: joining === undefined ? 'new' : 'existing',
       ...(joining === undefined ? {} : { inquirer: this.#world.inquirer(this) }),
+      deleteStepKeys: settings.deleteStepKeys,
       quotaBackendBytes: settings.quotaBytes,
       ...processSettings(seed, settings, this.index, this.starts),
       clock: this.clock,
@@ -199,6 +200,7 @@ export class SimNode {
       (member) => {
         if (!current()) return;
         this.member = member;
+        slowDownSlicedWrites(member, this.clock);
         this.memberId = member.memberId;
         this.state = 'up';
         this.upSinceMs = this.clock.worldMs;
@@ -326,6 +328,19 @@ export class SimNode {
     };
     return { debug() {}, info: line('info'), warn: line('warn'), error: line('error') };
   }
+}
+
+/** Longer than a slice of the apply loop. */
+const SLICED_WRITE_MS = 20;
+
+/** Work takes no virtual time by itself, so a sliced write would never be interrupted. */
+function slowDownSlicedWrites({ kv }: Member, clock: SimClock): void {
+  const begin = kv.beginSlicedWrite?.bind(kv);
+  assert(begin !== undefined, 'the store has sliced writes');
+  kv.beginSlicedWrite = () => {
+    clock.consume(SLICED_WRITE_MS);
+    return begin();
+  };
 }
 
 /** A slow disk answers at last. */
