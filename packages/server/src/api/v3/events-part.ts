@@ -34,6 +34,10 @@ export function layOutEvents(
   return out;
 }
 
+function isRun(event: WatchEvent): boolean {
+  return event.runLength !== undefined;
+}
+
 /** Whether the events take at least so many bytes. */
 export function takeAtLeast(events: readonly WatchEvent[], withPrev: boolean, bytes: number): boolean {
   let size = 0;
@@ -76,6 +80,16 @@ export class EventsPartCache {
       this.#plainEvents = events;
     }
     return this.#plain;
+  }
+
+  /** The same bytes as `get`, but runs are not copied: a large revision may take gigabytes. @throws EtcdError answerTooLarge */
+  getParts(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] {
+    if (!events.some(isRun)) return [this.get(events, withPrev)];
+    if (takeAtLeast(events, withPrev, this.#maxBytes + 1)) throw answerTooLarge;
+    return events.map((event, at) => {
+      if (!isRun(event)) return layOutEvents(events, withPrev, at, at + 1);
+      return withPrev ? event.encodedWithPrev : event.encoded;
+    });
   }
 
   /** Lets go of the events; called when a turn is over, so that the last large batch is not kept for long. */

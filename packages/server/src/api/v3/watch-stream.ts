@@ -57,7 +57,6 @@ export class WatchStream implements WatchSink, LeaderBound {
   readonly #onClosed: () => void;
   readonly #stop = (): void => this.abort(errors.stopped);
   readonly #watchers = new Map<number, StreamWatcher>();
-  readonly #message: Uint8Array[] = [new Uint8Array(0), new Uint8Array(0), new Uint8Array(0)];
   #nextId = 0;
   /** In the order in which it is sent. While there is any, the stream is blocked. */
   #held: (HeldBatch | HeldAnswer)[] = [];
@@ -261,7 +260,8 @@ export class WatchStream implements WatchSink, LeaderBound {
     const { prevKv, data } = watchers[from] as Watcher;
     const { idField, fragment } = data as StreamWatcher;
     if (from + 1 === watchers.length || (fragment && events.length > 1)) return 1;
-    const part = this.#partOf(events, prevKv);
+    const parts = this.#partsOf(events, prevKv);
+    const part = parts?.length === 1 ? parts[0] : undefined;
     if (part === undefined) return 1;
     const size = this.#context.headers.field(revision).length + idField.length + part.length;
     const end = Math.min(watchers.length, from + RepeatedMessage.atOnce(size));
@@ -290,7 +290,7 @@ export class WatchStream implements WatchSink, LeaderBound {
       idFields.push(state.idField);
     }
     this.#context.options.observer?.watchEvents(countEvents(events) * count);
-    const part = this.#partOf(events, (watchers[from] as Watcher).prevKv);
+    const part = this.#partsOf(events, (watchers[from] as Watcher).prevKv)?.[0];
     if (part === undefined) return;
     const messages = repeated.layOut(this.#context.headers.field(revision), idFields, part);
     if (!this.#stream.sendPacked(messages, count) && !this.#blocked) this.#block();
@@ -320,20 +320,16 @@ export class WatchStream implements WatchSink, LeaderBound {
         return;
       }
     }
-    const part = this.#partOf(events, prevKv);
-    if (part === undefined) return;
-    const message = this.#message;
-    message[0] = header;
-    message[1] = state.idField;
-    message[2] = part;
-    if (!this.#stream.send(message) && !this.#blocked) this.#block();
+    const parts = this.#partsOf(events, prevKv);
+    if (parts === undefined) return;
+    if (!this.#stream.send([header, state.idField, ...parts]) && !this.#blocked) this.#block();
   }
 
   /** The events laid out; undefined once the stream has ended, as in etcd over what is too large for a message. */
-  #partOf(events: readonly WatchEvent[], withPrev: boolean): Uint8Array | undefined {
+  #partsOf(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] | undefined {
     if (this.#ended) return undefined;
     try {
-      return this.#parts.get(events, withPrev);
+      return this.#parts.getParts(events, withPrev);
     } catch (thrown) {
       this.abort(refusalOf(thrown));
       return undefined;

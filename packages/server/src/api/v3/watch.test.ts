@@ -447,3 +447,22 @@ test('hasleader: ended after three election timeouts without a leader, not befor
   member.state.leader = member.api.memberId;
   free.cancel();
 });
+
+test('a revision of many events arrives whole, in one response or in fragments', async () => {
+  const keys = Array.from({ length: 1005 }, (_, at) => `large/${1e4 + at}`);
+  const value = 'v'.repeat(1000);
+  const write = member.api.kv.beginWrite();
+  for (const key of keys) write.put(bytes(key), bytes(value), 0n, false);
+  const startRevision = write.end();
+  for (const fragment of [false, true]) {
+    const client = new WatchClient();
+    await client.created({ key: bytes('large/'), rangeEnd: bytes('large0'), startRevision, fragment });
+    await client.until((received) => received.at(-1)?.fragment === false);
+    assert.equal(client.received.length > 1, fragment);
+    assert.deepEqual(
+      await client.events(keys.length),
+      keys.map((key) => `0:${key}=${value}`),
+    );
+    client.cancel();
+  }
+});
