@@ -9,14 +9,17 @@ import { type ExpireTime, ttlSeconds } from './expire-time.ts';
 import { Inventory } from './inventory.ts';
 import { minExpirationSeconds, storeVersion } from './limits.ts';
 import { ListingJob } from './listing.ts';
-import { childPath, listingOf, TreeNode, viewOf } from './node.ts';
+import { type Expected, type Found, find, findExpected, growthOf } from './lookup.ts';
+import { listingOf, TreeNode, viewOf } from './node.ts';
 import { cleanPath } from './path.ts';
 import { recoverStore } from './recover.ts';
 import type { KeyTrim } from './render.ts';
 import { SaveJob } from './save.ts';
-import { nodeBytes, ownText } from './size.ts';
+import { ownText } from './size.ts';
 import { counterNames, StoreStats, storeStatsJson } from './stats.ts';
 import { type V2Watcher, WatcherHub } from './watcher-hub.ts';
+
+export type { Expected };
 
 /** Expiration of a write. */
 export interface TtlOptions {
@@ -28,15 +31,6 @@ export interface TtlOptions {
 
 /** A permanent write that is not a refresh. */
 export const permanent: TtlOptions = { expiration: undefined, refresh: false };
-
-/** Expected state of a compareAndSwap or compareAndDelete; `''` and 0 match anything. */
-export interface Expected {
-  readonly prevValue: string;
-  readonly prevIndex: number;
-}
-
-/** Where a walk down the tree ended: a node, or an error. */
-type Found = TreeNode | V2Error;
 
 /**
  * The v2 store. Operations return an event or a V2Error and never throw for a request's problem.
@@ -107,17 +101,7 @@ export class V2Store {
 
   /** By how much writing a value would change `sizeBytes`, missing directories included. */
   growthOf(path: string, value: string): number {
-    const names = cleanPath(path).split('/');
-    let node: TreeNode | undefined = this.#root;
-    let bytes = node.sizeBytes;
-    let growth = 0;
-    for (let at = 1; at < names.length; at++) {
-      const name = names[at] as string;
-      node = node?.children?.get(name);
-      bytes = nodeBytes(bytes, name, at === names.length - 1 ? value : '');
-      growth += bytes - (node?.sizeBytes ?? 0);
-    }
-    return growth;
+    return growthOf(this.#root, path, value);
   }
 
   /** Releases more of a large deleted directory; only `sizeBytes` shows it. @returns whether to call again */
@@ -242,7 +226,7 @@ export class V2Store {
     const clean = cleanPath(path);
     // etcd counts this refusal as a success.
     if (this.#readOnly.has(clean)) return this.#counted('compareAndSwap', this.#readOnlyError(), true);
-    const node = this.#findExpected(clean, expected);
+    const node = findExpected(this.#root, this.#index, clean, expected);
     if (node instanceof V2Error) return this.#counted('compareAndSwap', node);
     const prev = viewOf(node, undefined, nowMs);
     const index = ++this.#index;
@@ -272,7 +256,7 @@ export class V2Store {
 
   /** Deletes a file that has the expected value and index. */
   compareAndDelete(path: string, expected: Expected, nowMs: number): V2Result {
-    const node = this.#findExpected(cleanPath(path), expected);
+    const node = findExpected(this.#root, this.#index, cleanPath(path), expected);
     if (node instanceof V2Error) {
       // etcd counts all but a missing key as successes.
       const missing = node.errorCode === V2ErrorCode.keyNotFound || node.errorCode === V2ErrorCode.notDir;
@@ -362,34 +346,8 @@ export class V2Store {
     return new V2Error(V2ErrorCode.rootReadOnly, '/', this.#index);
   }
 
-  /** Walks down a clean path. */
   #find(path: string): Found {
-    let node = this.#root;
-    let start = 1;
-    while (start < path.length) {
-      if (node.children === undefined) return new V2Error(V2ErrorCode.notDir, node.path, this.#index);
-      const slash = path.indexOf('/', start);
-      const name = slash === -1 ? path.slice(start) : path.slice(start, slash);
-      const child = node.children.get(name);
-      if (child === undefined)
-        return new V2Error(V2ErrorCode.keyNotFound, childPath(node, name), this.#index);
-      node = child;
-      start = slash === -1 ? path.length : slash + 1;
-    }
-    return node;
-  }
-
-  /** A file that is as expected. */
-  #findExpected(path: string, expected: Expected): Found {
-    const node = this.#find(path);
-    if (node instanceof V2Error) return node;
-    if (node.children !== undefined) return new V2Error(V2ErrorCode.notFile, path, this.#index);
-    const { prevValue, prevIndex } = expected;
-    const causes: string[] = [];
-    if (prevValue !== '' && prevValue !== node.value) causes.push(`[${prevValue} != ${node.value}]`);
-    if (prevIndex !== 0 && prevIndex !== node.modifiedIndex)
-      causes.push(`[${prevIndex} != ${node.modifiedIndex}]`);
-    return causes.length === 0 ? node : new V2Error(V2ErrorCode.testFailed, causes.join(' '), this.#index);
+    return find(this.#root, this.#index, path);
   }
 
   #set(path: string, dir: boolean, value: string, ttl: TtlOptions, nowMs: number): V2Result {

@@ -3,6 +3,7 @@
 
 import { assert, type Clock, errors, latin1Key } from '@quorate/base';
 import { Lease as LeaseRecord } from '@quorate/proto';
+import { inheritedDelayMs, secondsToCheckpoint } from './checkpoint-timing.ts';
 import { Countdown } from './countdown.ts';
 import { ExpirySpread } from './expiry-spread.ts';
 import { LargeMap } from './large-map.ts';
@@ -15,7 +16,6 @@ import type {
   LessorOptions,
 } from './lessor-options.ts';
 import {
-  INHERITED_CHECKPOINTS_PER_TTL,
   LEASE_CHECKPOINT_ENTRIES_PER_TICK,
   LEASE_CHECKPOINT_INTERVAL_MS,
   LEASE_CHECKPOINTS_PER_ENTRY,
@@ -24,7 +24,6 @@ import {
   LEASE_REVOKES_PER_BATCH,
   LEASE_WAITERS_PER_LEASE,
   LEASES_QUEUED_PER_TURN,
-  MAX_EAGER_CHECKPOINTS,
   MAX_LEASE_TTL_SECONDS,
   REVOKED_LEASES_KEPT,
 } from './limits.ts';
@@ -75,9 +74,9 @@ export class Lessor {
   /** The countdown's time when this reign began. */
   #countedMs = 0;
   #hasLeader = false;
-  /** When the current leader and the one before it were first seen. */
+  /** When the current leader was first seen, and how long after the one before. */
   #electedMs = Number.NEGATIVE_INFINITY;
-  #previousElectedMs = Number.NEGATIVE_INFINITY;
+  #previousTermMs = Number.POSITIVE_INFINITY;
   /** Where leases of before this reign expire in it. */
   #spread = new ExpirySpread(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
 
@@ -302,7 +301,7 @@ export class Lessor {
     this.#hasLeader = leaderId !== 0n;
     this.#updateCountdown(this.#checkpointRule());
     if (!this.#hasLeader) return;
-    this.#previousElectedMs = this.#electedMs;
+    this.#previousTermMs = this.#clock.nowMs() - this.#electedMs;
     this.#electedMs = this.#clock.nowMs();
   }
 
@@ -385,7 +384,7 @@ export class Lessor {
       lease.inCheckpointHeap = false;
       if (!lease.alive) this.#revokedInCheckpointHeap--;
       if (!lease.alive || lease.expiryMs <= nowMs) continue;
-      const remainingTtlSeconds = this.#secondsToCheckpoint(lease, nowMs);
+      const remainingTtlSeconds = secondsToCheckpoint(lease, nowMs, this.#extendMs);
       if (remainingTtlSeconds === undefined) {
         if (lease.inherited === 'renewed') lease.inherited = undefined;
         this.#scheduleCheckpoint(lease);
@@ -395,16 +394,6 @@ export class Lessor {
       due.push({ id: lease.id, remainingTtlSeconds });
     }
     return due;
-  }
-
-  /** Undefined for a lease that was just renewed or is being renewed. */
-  #secondsToCheckpoint({ inherited, reset, expiryMs, ttlSeconds }: Lease, nowMs: number): number | undefined {
-    if (inherited === 'renewed' || reset !== undefined) return undefined;
-    // Every leader adds the extension; on record it would pile up.
-    if (inherited === 'idle')
-      return Math.min(ttlSeconds, Math.max(1, Math.ceil((expiryMs - this.#extendMs - nowMs) / 1000)));
-    const seconds = Math.ceil((expiryMs - nowMs) / 1000);
-    return seconds < ttlSeconds ? seconds : undefined;
   }
 
   /** Queues all leases, some in each turn. Until then a lease may expire late, and is renewed as ever. */
@@ -473,21 +462,11 @@ export class Lessor {
   #scheduleCheckpoint(lease: Lease): void {
     if (lease.inCheckpointHeap) return;
     let delayMs = this.#checkpointIntervalMs;
-    if (lease.inherited === 'idle') delayMs = Math.min(delayMs, this.#inheritedDelayMs(lease));
+    if (lease.inherited === 'idle')
+      delayMs = Math.min(delayMs, inheritedDelayMs(lease, this.size, this.#previousTermMs));
     else if (lease.effectiveTtlSeconds() * 1000 <= delayMs) return;
     lease.inCheckpointHeap = true;
     this.#checkpointHeap.push(this.#clock.nowMs() + delayMs, lease);
-  }
-
-  /**
-   * Without a checkpoint the next leader change would restart the lease again. But a checkpoint makes the next renewal
-   * a log write, so with many leases and stable leadership their clients get half a TTL to show up first.
-   */
-  #inheritedDelayMs(lease: Lease): number {
-    const ttlMs = lease.ttlSeconds * 1000;
-    if (lease.shortening) return Math.max(1000, ttlMs / INHERITED_CHECKPOINTS_PER_TTL);
-    const isUnstable = this.#electedMs - this.#previousElectedMs < ttlMs;
-    return isUnstable || this.size <= MAX_EAGER_CHECKPOINTS ? 0 : ttlMs / 2;
   }
 
   #save(lease: Lease): void {

@@ -185,7 +185,8 @@ export class Faults {
     const term = leader.member.term();
     const reconnect = this.#disconnect((from, to) => (from === leader) !== (to === leader));
     const request = DeleteRangeRequest.create({ key: Buffer.from('never written') });
-    for (let left = draw.pick([5, 50, 200]); left > 0; left--) this.#propose(leader, () => op('deleteRange', request));
+    for (let left = draw.pick([5, 50, 200]); left > 0; left--)
+      this.#propose(leader, () => op('deleteRange', request));
     const untilMs = world.scheduler.nowMs + SUCCESSOR_PATIENCE_MS;
     const poll = (): void => {
       const hasSuccessor = (world.leader()?.member?.term() ?? 0) > term;

@@ -252,7 +252,11 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
     v2Watchers: more.pick([0, 0, 1, 3]),
     quotaBytes: more.pick([0, 0, 0, 0, 30_000, 60_000]),
     otherSettings: more.pick([0, 0, 0.3, 1]),
-    faults: { ...thinned(draw, BASIC_FAULTS, faultKinds), ...thinned(more, MORE_FAULTS, faultKinds), ...thinned(new Draw(seed, 'divergence'), { divergentLogs: 3 }, mood === 'quiet' ? 0 : 0.5) },
+    faults: {
+      ...thinned(draw, BASIC_FAULTS, faultKinds),
+      ...thinned(more, MORE_FAULTS, faultKinds),
+      ...thinned(new Draw(seed, 'divergence'), { divergentLogs: 3 }, mood === 'quiet' ? 0 : 0.5),
+    },
     operations: { ...thinned(draw, BASIC_OPERATIONS, 0.7), ...thinned(more, MORE_OPERATIONS, 0.7) },
     // A run with given faults or operations consists of those alone.
     tenants:

@@ -1,0 +1,58 @@
+// Walks down the tree along a path. `index` is the store's, for errors.
+import { V2Error, V2ErrorCode } from './errors.ts';
+import { childPath, type TreeNode } from './node.ts';
+import { cleanPath } from './path.ts';
+import { nodeBytes } from './size.ts';
+
+/** Expected state of a compareAndSwap or compareAndDelete; `''` and 0 match anything. */
+export interface Expected {
+  readonly prevValue: string;
+  readonly prevIndex: number;
+}
+
+/** Where a walk down the tree ended: a node, or an error. */
+export type Found = TreeNode | V2Error;
+
+/** Walks down a clean path. */
+export function find(root: TreeNode, index: number, path: string): Found {
+  let node = root;
+  let start = 1;
+  while (start < path.length) {
+    if (node.children === undefined) return new V2Error(V2ErrorCode.notDir, node.path, index);
+    const slash = path.indexOf('/', start);
+    const name = slash === -1 ? path.slice(start) : path.slice(start, slash);
+    const child = node.children.get(name);
+    if (child === undefined) return new V2Error(V2ErrorCode.keyNotFound, childPath(node, name), index);
+    node = child;
+    start = slash === -1 ? path.length : slash + 1;
+  }
+  return node;
+}
+
+/** A file that is as expected. */
+export function findExpected(root: TreeNode, index: number, path: string, expected: Expected): Found {
+  const node = find(root, index, path);
+  if (node instanceof V2Error) return node;
+  if (node.children !== undefined) return new V2Error(V2ErrorCode.notFile, path, index);
+  const { prevValue, prevIndex } = expected;
+  const causes: string[] = [];
+  if (prevValue !== '' && prevValue !== node.value) causes.push(`[${prevValue} != ${node.value}]`);
+  if (prevIndex !== 0 && prevIndex !== node.modifiedIndex)
+    causes.push(`[${prevIndex} != ${node.modifiedIndex}]`);
+  return causes.length === 0 ? node : new V2Error(V2ErrorCode.testFailed, causes.join(' '), index);
+}
+
+/** See V2Store.growthOf. */
+export function growthOf(root: TreeNode, path: string, value: string): number {
+  const names = cleanPath(path).split('/');
+  let node: TreeNode | undefined = root;
+  let bytes = node.sizeBytes;
+  let growth = 0;
+  for (let at = 1; at < names.length; at++) {
+    const name = names[at] as string;
+    node = node?.children?.get(name);
+    bytes = nodeBytes(bytes, name, at === names.length - 1 ? value : '');
+    growth += bytes - (node?.sizeBytes ?? 0);
+  }
+  return growth;
+}
