@@ -106,7 +106,7 @@ export const DEFAULT_V2_QUOTA_BYTES = memoryShare(1 / 8, 1536 * 1024 * 1024);
 /** Size of the events kept for v2 watches. */
 export const V2_HISTORY_BYTES = memoryShare(1 / 32, 256 * 1024 * 1024);
 /** Size of one v2 value as JSON: its event and its response hold it twice each. */
-export const MAX_V2_VALUE_BYTES = memoryShare(1 / 48);
+export const MAX_V2_VALUE_BYTES = memoryShare(1 / 96);
 /** v2 keys with a TTL are expired at this pace (etcd's SYNC). */
 export const V2_SYNC_MS = 500;
 /** The leader looks at the members' versions at this pace. */

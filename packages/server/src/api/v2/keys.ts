@@ -86,6 +86,7 @@ export class KeysApi {
       return fits;
     };
     const parse = (body: Buffer | undefined): void => {
+      this.#transfers.bodyReceived(call.response);
       const problem = error ?? (body === undefined ? 'http: POST too large' : undefined);
       if (fits) this.#parse(call, query, body?.toString('latin1') ?? '', problem, next);
       else this.sendFailure(call.response, transfersFull);

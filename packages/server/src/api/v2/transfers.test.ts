@@ -49,9 +49,19 @@ test('a request is refused while others make progress, and displaces those that 
   const transfers = new Transfers(() => nowMs, 3 * LARGE);
   const [slow, stalled] = [new SlowResponse(), new SlowResponse()];
   for (const response of [slow, stalled]) transfers.end(response, 'v'.repeat(LARGE));
-  assert.equal(transfers.admitBody(new SlowResponse(), LARGE), false);
+  assert.equal(transfers.admitBody(new SlowResponse(), LARGE / 2), false);
   nowMs += stalledTransferMs;
   slow.emit('drain');
-  assert.equal(transfers.admitBody(new SlowResponse(), LARGE), true);
+  assert.equal(transfers.admitBody(new SlowResponse(), LARGE / 2), true);
   assert.deepEqual([slow.destroyed, stalled.destroyed], [false, true]);
+});
+
+test('a write that waits for the log is not disconnected', () => {
+  let nowMs = 0;
+  const transfers = new Transfers(() => nowMs, LARGE);
+  const waiting = new SlowResponse();
+  assert.equal(transfers.admitBody(waiting, LARGE), true);
+  transfers.bodyReceived(waiting);
+  nowMs += stalledTransferMs;
+  assert.deepEqual([transfers.makeRoom(LARGE), waiting.destroyed], [false, false]);
 });

@@ -17,8 +17,8 @@ interface Held {
 export class Transfers {
   readonly #nowMs: () => number;
   readonly #maxBytes: number;
-  /** In the order of their last progress. */
-  readonly #holders = new Map<V2Response, { readonly held: Held; readonly sinceMs: number }>();
+  /** In the order of their last progress. `sinceMs` is undefined while it is the client that waits. */
+  readonly #holders = new Map<V2Response, { readonly held: Held; sinceMs: number | undefined }>();
   readonly #references = new Map<Held, number>();
   #heldBytes = 0;
 
@@ -32,22 +32,29 @@ export class Transfers {
     if (bytes <= transferPieceBytes) return true;
     for (const [response, { sinceMs }] of this.#holders) {
       if (this.#heldBytes + bytes <= this.#maxBytes) break;
+      if (sinceMs === undefined) continue;
       if (this.#nowMs() - sinceMs < stalledTransferMs) return false;
       this.release(response);
       response.destroy?.();
     }
-    return true;
+    return this.#heldBytes === 0 || this.#heldBytes + bytes <= this.#maxBytes;
   }
 
   /** Counts a request body that has grown to `bytes`, until its response is over. @returns whether it fits */
   admitBody(response: V2Response, bytes: number): boolean {
     if (bytes <= transferPieceBytes) return true;
     if (!this.release(response)) response.on('close', () => this.release(response));
-    // It is held twice, as text and as a log entry.
-    const held = { length: 2 * bytes };
+    // It becomes text, a log entry, and a response with the new and the old value.
+    const held = { length: 4 * bytes };
     if (!this.makeRoom(held.length)) return false;
     this.hold(response, held);
     return true;
+  }
+
+  /** The whole body has arrived: however long the log takes, the client has not stalled. */
+  bodyReceived(response: V2Response): void {
+    const holder = this.#holders.get(response);
+    if (holder !== undefined) holder.sinceMs = undefined;
   }
 
   /** Notes that an exchange has made progress, and what it holds now. */
