@@ -10,6 +10,8 @@ import type { World } from './world.ts';
 /** How often, and how long, a chain of leader changes looks for the next leader. */
 const SUCCESSOR_POLL_MS = 100;
 const SUCCESSOR_PATIENCE_MS = 8000;
+/** A returning leader needs one campaign to learn the term and another to ask for votes; a rival would always be first. */
+const HEAD_START_MS = 4500;
 
 export class Faults {
   readonly #world: World;
@@ -109,7 +111,7 @@ export class Faults {
         return;
       }
       case 'divergentLogs':
-        return this.#diverge(draw.whole(2, 4), draw);
+        return this.#diverge(draw.whole(2, 3), draw);
       case 'slowDisk':
         node.syncFactor = draw.pick([20, 200, 1000]);
         return this.#later(durationMs, () => {
@@ -181,7 +183,7 @@ export class Faults {
   #diverge(rounds: number, draw: Draw): void {
     const world = this.#world;
     const leader = world.leader();
-    if (rounds === 0 || leader?.member === undefined || world.nodes.length < 3) return;
+    if (leader?.member === undefined || world.nodes.length < 3) return;
     const term = leader.member.term();
     const reconnect = this.#disconnect((from, to) => (from === leader) !== (to === leader));
     const request = DeleteRangeRequest.create({ key: Buffer.from('never written') });
@@ -195,7 +197,9 @@ export class Faults {
         return;
       }
       reconnect();
-      if (hasSuccessor) this.#diverge(rounds - 1, draw);
+      if (!hasSuccessor || rounds === 1) return;
+      world.network.favourite = { machine: leader.index, untilMs: world.scheduler.nowMs + HEAD_START_MS };
+      this.#diverge(rounds - 1, draw);
     };
     poll();
   }

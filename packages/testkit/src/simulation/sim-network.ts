@@ -35,6 +35,8 @@ export class SimNetwork {
   cutOff = 0;
   late = 0;
   duplicated = 0;
+  /** Until then, the vote requests of all other machines are lost. */
+  favourite: { readonly machine: number; readonly untilMs: number } | undefined;
   readonly #size: number;
   readonly #scheduler: Scheduler;
   readonly #draw: Draw;
@@ -61,6 +63,7 @@ export class SimNetwork {
   calm(): void {
     this.#settings = { ...this.#settings, loss: 0, duplication: 0 };
     this.#down.fill(0);
+    this.favourite = undefined;
     this.#held.clear();
   }
 
@@ -126,7 +129,7 @@ export class SimNetwork {
       return true;
     }
     const { loss, duplication } = this.#settings;
-    if (loss > 0 && draw.chance(loss)) {
+    if (this.#isRivalCampaign(from, type) || (loss > 0 && draw.chance(loss))) {
       this.lost++;
       return true;
     }
@@ -141,6 +144,13 @@ export class SimNetwork {
       this.#schedule(link, from, to, sentMs + draw.exponential(50), arrive);
     }
     return true;
+  }
+
+  #isRivalCampaign(from: number, type: number): boolean {
+    const { favourite } = this;
+    if (favourite === undefined || from === favourite.machine || this.#scheduler.nowMs >= favourite.untilMs)
+      return false;
+    return type === MessageType.MsgPreVote || type === MessageType.MsgVote;
   }
 
   #schedule(link: number, from: number, to: number, sentMs: number, arrive: () => void): void {
