@@ -1,0 +1,99 @@
+# Prometheus alert rules. Scrape each cluster as one job whose name starts with "quorate".
+groups:
+  - name: quorate
+    rules:
+      - alert: QuorateMemberDown
+        expr: up{job=~"quorate.*"} == 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+          description: Restart or replace the member before another one fails.
+
+      - alert: QuorateMajorityDown
+        expr: avg by (job) (up{job=~"quorate.*"}) <= 0.5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "At least half of the members of {{ $labels.job }} cannot be scraped."
+          description: Writes need a majority. Restart the members, or restore a backup if their data is lost.
+
+      - alert: QuorateNoLeader
+        expr: etcd_server_has_leader{job=~"quorate.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no leader."
+          description: Check that it can reach the peer URLs of a majority.
+
+      - alert: QuorateFrequentElections
+        expr: increase(etcd_server_leader_changes_seen_total{job=~"quorate.*"}[15m]) > 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} saw more than 4 leader changes in 15 minutes."
+          description: Look for slow disks, CPU throttling and packet loss.
+
+      - alert: QuorateAlarm
+        expr: etcd_debugging_server_alarms{job=~"quorate.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Member {{ $labels.server_id }} has the {{ $labels.alarm_type }} alarm."
+          description: The cluster refuses writes. For NOSPACE, delete keys or raise the quota. For CORRUPT, read the log of that member.
+
+      - alert: QuorateQuotaNearlyFull
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~"quorate.*"} / (etcd_server_quota_backend_bytes > 0) > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 90% of its quota."
+          description: Delete keys, compact, or raise --quota-backend-bytes.
+
+      - alert: QuorateSlowDisk
+        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"quorate.*"}[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The 99th percentile of WAL fsync on {{ $labels.instance }} exceeds 250 ms."
+          description: Move the data directory to a faster or less busy disk.
+
+      - alert: QuorateProposalsFailing
+        expr: rate(etcd_server_proposals_failed_total{job=~"quorate.*"}[5m]) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than one proposal a second fails on {{ $labels.instance }}."
+          description: Look for overload or an unstable leader.
+
+      - alert: QuorateFileDescriptorsLow
+        expr: os_fd_used{job=~"quorate.*"} / (os_fd_limit > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80% of its file descriptors."
+          description: Look for a client that leaks connections, or raise the limit.
+
+      - alert: QuorateCertificateExpiring
+        expr: quorate_tls_certificate_expiry_timestamp_seconds{job=~"quorate.*"} - time() < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within 14 days."
+          description: Renew the certificate.
+
+      - alert: QuorateBackupFailing
+        expr: increase(quorate_backup_failures_total{job=~"quorate.*"}[2h]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A scheduled backup of {{ $labels.instance }} failed in the last 2 hours."
+          description: Check the free space and permissions of --backup-dir.
+
+      - alert: QuorateAuditRecordsDropped
+        expr: increase(quorate_audit_records_dropped_total{job=~"quorate.*"}[15m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not write audit records."
+          description: Check the free space and permissions of the audit log.
