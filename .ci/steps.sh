@@ -7,7 +7,7 @@ export PATH=$PATH:/usr/local/go/bin
 system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
     golang-1.19-go python3-etcd python3-etcd3 dnsmasq-base nghttp2-client wrk curl procps iproute2 nftables strace
-    libfaketime e2fsprogs gcc libc6-dev openssl chromium fonts-dejavu-core)
+    libfaketime e2fsprogs gcc libc6-dev openssl chromium fonts-dejavu-core patroni postgresql prometheus systemd)
   export DEBIAN_FRONTEND=noninteractive
   for attempt in 1 2 3; do
     dpkg -s "${packages[@]}" >/dev/null 2>&1 && break
@@ -21,6 +21,15 @@ go_tools() {
   local h2spec=github.com/summerwind/h2spec/cmd/h2spec
   go install $h2spec@v2.6.0+incompatible || go install $h2spec@latest
   go build -C test/peers/go -o "$tools/etcd-newest" .
+}
+
+conda_tools() {
+  if command -v micromamba >/dev/null; then
+    micromamba create -y -q -p "$tools/conda" --override-channels -c conda-forge \
+      kubernetes-server=1.34 kubernetes-client=1.34 docker-compose=5 etcd=3.3.10
+  else
+    echo 'skipped: micromamba is needed to install Kubernetes, docker-compose and etcd 3.3'
+  fi
 }
 
 quick_tests() { npm test; }
@@ -68,5 +77,9 @@ conformance() {
 }
 
 etcd_suites() { npm run --silent conformance -- etcd37 --only '^common/TestAuth[A-Z]'; }
+
+applications() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- kubernetes patroni etcd33; }
+
+deploy() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- deploy; }
 
 package() { npm run --silent test:package; }

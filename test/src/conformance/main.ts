@@ -3,6 +3,7 @@
 // The random requests are the same in every run, but for `random --seed S --requests N --rounds R`: N for each API, in R
 // rounds with a seed each, S being the first.
 // `etcd37 [--only REGEXP] [--tools go|quorate] [--jobs N]` runs etcd 3.7's suites; it is long and runs only when named.
+// So do `deploy`, `kubernetes`, `patroni` and `etcd33`: see scenarios/suites.ts.
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { startGoMember } from '../harness/go-member.ts';
@@ -14,6 +15,7 @@ import { h2spec } from './h2spec.ts';
 import { httpTools } from './http-tools.ts';
 import { randomRequests } from './random/random-requests.ts';
 import { printSuite, type SuiteResult } from './report.ts';
+import { runScenario, SCENARIO_SUITES } from './scenarios/suites.ts';
 import { bothEtcdctls, etcdctlOnBoth } from './side-by-side.ts';
 
 const { values: options, positionals: wanted } = parseArgs({
@@ -94,6 +96,9 @@ if (wants('e2e')) record(await etcdE2e('go'));
 if (wanted.includes('etcd37')) {
   const tools = options.tools === 'go' ? 'go' : 'quorate';
   record(await etcdSuites({ only: new RegExp(options.only), tools, jobs: Number(options.jobs) }));
+}
+for (const scenario of wanted.flatMap((suite) => SCENARIO_SUITES[suite] ?? [])) {
+  record(await runScenario(scenario));
 }
 
 const checks = results.flatMap((suite) => suite.checks);

@@ -1,0 +1,127 @@
+// Checks the alert rules and the dashboard with promtool, and against the metrics of a running member.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { CertificateAuthority } from '../../harness/certificates.ts';
+import { TestCluster } from '../../harness/cluster.ts';
+import { projectRoot } from '../../harness/process.ts';
+import { check, run, type Scenario, whenOk, writeDocuments } from './scenario.ts';
+
+const ALERTS = join(projectRoot, 'deploy/alerts.yaml');
+const DASHBOARD = join(projectRoot, 'deploy/dashboard.json');
+
+/** Values are `START` or `START+INCREASE_PER_MINUTE`. */
+type Series = readonly [metric: string, healthy: string, faulty: string, label?: string];
+
+const CASES: Readonly<Record<string, readonly Series[]>> = {
+  QuorateMemberDown: [['up', '1', '0']],
+  QuorateMajorityDown: [
+    ['up', '1', '1', 'instance="a"'],
+    ['up', '1', '0', 'instance="b"'],
+    ['up', '0', '0', 'instance="c"'],
+  ],
+  QuorateNoLeader: [['etcd_server_has_leader', '1', '0']],
+  QuorateFrequentElections: [['etcd_server_leader_changes_seen_total', '9', '0+1']],
+  QuorateAlarm: [['etcd_debugging_server_alarms', '0', '1']],
+  QuorateQuotaNearlyFull: [
+    ['etcd_mvcc_db_total_size_in_use_in_bytes', '80', '95'],
+    ['etcd_server_quota_backend_bytes', '100', '100'],
+  ],
+  QuorateSlowDisk: [
+    ['etcd_disk_wal_fsync_duration_seconds_bucket', '0+100', '0+90', 'le="0.128"'],
+    ['etcd_disk_wal_fsync_duration_seconds_bucket', '0+100', '0+100', 'le="0.512"'],
+    ['etcd_disk_wal_fsync_duration_seconds_bucket', '0+100', '0+100', 'le="+Inf"'],
+  ],
+  QuorateProposalsFailing: [['etcd_server_proposals_failed_total', '0+1', '0+120']],
+  QuorateFileDescriptorsLow: [
+    ['os_fd_used', '70', '90'],
+    ['os_fd_limit', '100', '100'],
+  ],
+  QuorateCertificateExpiring: [['quorate_tls_certificate_expiry_timestamp_seconds', '1300000', '1100000']],
+  QuorateBackupFailing: [['quorate_backup_failures_total', '3', '0+1']],
+  QuorateAuditRecordsDropped: [['quorate_audit_records_dropped_total', '3', '0+1']],
+};
+
+/** A promtool test with a healthy and a faulty cluster, of which only the second may fire. */
+function ruleTest(alert: string): object {
+  const series = CASES[alert];
+  assert.ok(series, `${alert} has no test case`);
+  return {
+    interval: '1m',
+    input_series: series.flatMap(([metric, healthy, faulty, label = '']) =>
+      Object.entries({ healthy, faulty }).map(([state, values]) => ({
+        series: `${metric}{job="quorate-${state}",${label}}`,
+        values: `${values.includes('+') ? values : `${values}+0`}x20`,
+      })),
+    ),
+    promql_expr_test: [
+      {
+        expr: `count by (job) (ALERTS{alertname="${alert}",alertstate="firing"})`,
+        eval_time: '20m',
+        exp_samples: [{ labels: '{job="quorate-faulty"}', value: 1 }],
+      },
+    ],
+  };
+}
+
+/** What remains of a query without its labels, ranges and function names. */
+function metricsOf(query: string): string[] {
+  return query.replace(/\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(/g, ' ').match(/[a-z]\w+/g) ?? [];
+}
+
+/** Scrapes a member that has a certificate, backups, an alarm and a v2 key, since some metrics need them. */
+async function scrape(): Promise<string> {
+  const names = { commonName: 'member', alternativeNames: ['IP:127.0.0.1'] };
+  const { cert, key } = new CertificateAuthority('.', 'ca').issue('member', names);
+  const args = [
+    '--backup-dir=backups',
+    `--cert-file=${cert}`,
+    `--key-file=${key}`,
+    '--listen-metrics-urls=https://127.0.0.1:2381',
+  ];
+  const member = await (await TestCluster.start({ kinds: ['ours'], args })).leader();
+  await member.v2('PUT', '/greeting?value=hello');
+  await member.call('maintenance/alarm', {
+    action: 'ACTIVATE',
+    alarm: 'CORRUPT',
+    memberID: (await member.status()).id,
+  });
+  return whenOk(`${member.clientURL}/metrics`);
+}
+
+export const monitoring: Scenario = {
+  title: 'deploy/alerts.yaml and dashboard.json',
+  programs: ['promtool', 'openssl'],
+  async run() {
+    const { groups }: { groups: { rules: { alert: string; expr: string }[] }[] } = parse(
+      readFileSync(ALERTS, 'utf8'),
+    );
+    const { panels }: { panels: { targets: { expr: string }[] }[] } = JSON.parse(
+      readFileSync(DASHBOARD, 'utf8'),
+    );
+    const alerts = groups.flatMap(({ rules }) => rules);
+    const queries = panels
+      .flatMap(({ targets }) => targets)
+      .map(({ expr }, at) => ({ record: `query_${at}`, expr: expr.replaceAll('$__rate_interval', '1m') }));
+
+    check("promtool accepts the rules and the dashboard's queries");
+    await run('promtool', [
+      'check',
+      'rules',
+      ALERTS,
+      writeDocuments('queries.yaml', { groups: [{ name: 'dashboard', rules: queries }] }),
+    ]);
+
+    check('each alert fires for a faulty cluster and not for a healthy one');
+    const tests = alerts.map(({ alert }) => ruleTest(alert));
+    await run('promtool', ['test', 'rules', writeDocuments('tests.yaml', { rule_files: [ALERTS], tests })]);
+
+    check('a member exports every metric that they use');
+    const exported = new Set(['up', ...((await scrape()).match(/^\w+/gm) ?? [])]);
+    for (const { expr } of [...alerts, ...queries]) {
+      assert.notDeepEqual(metricsOf(expr), [], expr);
+      for (const metric of metricsOf(expr)) assert.ok(exported.has(metric), `${metric} has no sample`);
+    }
+  },
+};
