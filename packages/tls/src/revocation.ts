@@ -1,13 +1,13 @@
 // Certificate revocation lists (RFC 5280 §5). As in etcd, only serial numbers count, and an overdue list still applies;
 // OpenSSL's own check would refuse every connection then.
 import type { X509Certificate } from 'node:crypto';
+import { crlSerials } from './crl-serials.ts';
 import { TlsError } from './errors.ts';
 import { readTlsFile } from './files.ts';
 import { pemBlocks } from './pem.ts';
 import { isSignedBy } from './verify-chain.ts';
-import { x509 } from './x509-module.ts';
 
-function serialOf({ serialNumber }: { readonly serialNumber: string }): string {
+function canonical(serialNumber: string): string {
   return serialNumber.toLowerCase().replace(/^0+(?=.)/, '');
 }
 
@@ -31,8 +31,8 @@ export class RevocationList {
     this.#reload();
     for (let sent: X509Certificate | undefined = leaf; sent !== undefined; sent = sent.issuerCertificate) {
       // OpenSSL clients send the root unasked, and its serial number may equal that of a certificate it has revoked.
-      if (this.#serials.has(serialOf(sent)) && (sent === leaf || !isSignedBy(sent, sent))) {
-        return `transport: certificate serial ${serialOf(sent)} revoked`;
+      if (this.#serials.has(canonical(sent.serialNumber)) && (sent === leaf || !isSignedBy(sent, sent))) {
+        return `transport: certificate serial ${canonical(sent.serialNumber)} revoked`;
       }
     }
     return undefined;
@@ -41,11 +41,13 @@ export class RevocationList {
   #reload(): void {
     const contents = readTlsFile('certificate revocation list', this.#path);
     if (this.#contents?.equals(contents) === true) return;
-    const { X509Crl } = x509();
     const blocks = pemBlocks(contents.toString('latin1'), 'X509 CRL');
     try {
-      const lists = blocks.length > 0 ? blocks : [new Uint8Array(contents)];
-      this.#serials = new Set(lists.flatMap((list) => new X509Crl(list).entries.map(serialOf)));
+      const lists =
+        blocks.length > 0
+          ? blocks.map((pem) => Buffer.from(pem.replace(/-----.*?-----/g, ''), 'base64'))
+          : [contents];
+      this.#serials = new Set(lists.flatMap(crlSerials).map(canonical));
     } catch (cause) {
       throw new TlsError(
         `cannot use the certificate revocation list ${this.#path}: expected a CRL in PEM or DER`,
