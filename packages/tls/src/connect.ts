@@ -96,6 +96,7 @@ export function connectTls(options: ConnectOptions): TLSSocket {
 
 /** Whether trust is configured by means that only Node.js can evaluate. */
 function usesNodeTrust({ ca, crl, pfx, secureContext }: ConnectOptions): boolean {
+  if (process.env['NODE_TLS_REJECT_UNAUTHORIZED'] === '0') return true;
   return Boolean(crl || pfx || secureContext) || (!ca && !hasSystemRootsOverride());
 }
 

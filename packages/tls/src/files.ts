@@ -86,8 +86,17 @@ export function readKeyPair(certFile: string, keyFile: string): KeyPair {
   return { cert, key };
 }
 
+/** Every metrics scrape asks, and a CA bundle may be large. One entry per configured file. */
+const expiries = new Map<string, { readonly state: string; readonly expiry: Date | undefined }>();
+
 /** When the first of a file's certificates expires; undefined if it is not a readable certificate file. */
 export function earliestExpiry(path: string): Date | undefined {
+  const state = fileState(path);
+  if (expiries.get(path)?.state !== state) expiries.set(path, { state, expiry: readExpiry(path) });
+  return expiries.get(path)?.expiry;
+}
+
+function readExpiry(path: string): Date | undefined {
   try {
     const blocks = statSync(path).isFile() ? pemBlocks(readFileSync(path, 'latin1'), 'CERTIFICATE') : [];
     const times = blocks.map((block) => Date.parse(new X509Certificate(block).validTo));

@@ -127,6 +127,7 @@ const commonNames: readonly Row[] = [
 const hostnames: readonly Row[] = [
   ['listed', 'both', { hosts: ['127.0.0.1', 'A.etcd.test'] }],
   ['covered by a wildcard', 'both', { hosts: ['127.0.0.1', '*.etcd.test'] }],
+  ['covered by a wildcard on a one-label domain', 'both', { hosts: ['127.0.0.1', '*.svc'] }],
   ['the listed wildcard', 'both', { hosts: ['127.0.0.1', '*.wild.test'] }],
   ['below the listed wildcard', 'none', { hosts: ['127.0.0.1', 'a.wild.test'] }],
   ['wildcard one level up', 'none', { hosts: ['127.0.0.1', '*.test'] }],
@@ -166,7 +167,7 @@ export async function setupGroups(directory: string): Promise<SetupGroup[]> {
     }),
     await group('allowed common names', commonNames, { allowedCns: ['good', 'a+b'] }),
     await group('allowed hostnames', hostnames, {
-      allowedHostnames: ['a.etcd.test', '*.wild.test', 'fd00::1'],
+      allowedHostnames: ['a.etcd.test', 'b.svc', '*.wild.test', 'fd00::1'],
     }),
   ];
 }

@@ -53,6 +53,7 @@ test('encoding, line ends and document markers do not change the settings', () =
   for (const encoding of ['latin1', 'utf16le'] as const)
     assert.throws(() => read(Buffer.from(text, encoding)), /as UTF-8/);
   assert.match(read(`${text}---\nname: other\n`).warnings, /ignored the settings after "---"/);
+  assert.throws(() => read(text.replace(': ', ':\u00a0')), /non-breaking spaces/);
   assert.match(read('# nothing\n').warnings, /contains no settings/);
 });
 

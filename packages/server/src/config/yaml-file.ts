@@ -47,7 +47,10 @@ export function parseYaml(source: string): { readonly value: unknown; readonly h
   if (error !== undefined) {
     [first, ...others] = yaml.parseAllDocuments(indentContinuations(text), options);
     if (first?.errors.length !== 0) {
-      throw new Error(`line ${text.slice(0, error.pos[0]).split('\n').length}: ${withoutSource(error)}`);
+      const hint = text.includes('\u00a0') ? '; replace the non-breaking spaces in the file' : '';
+      throw new Error(
+        `line ${text.slice(0, error.pos[0]).split('\n').length}: ${withoutSource(error)}${hint}`,
+      );
     }
   }
   yaml.visit(first ?? null, {

@@ -212,7 +212,7 @@ test('TLS services are checked against the system’s authorities, through a pro
     const url = `https://localhost:${secure}${plain.pathname}`;
     const registry = (by: string): V2Registry => new V2Registry({ url, proxy: by, clock: steadyClock });
     process.env['SSL_CERT_FILE'] = '';
-    await assert.rejects(registry('').size(), { message: /self-signed certificate/ });
+    await assert.rejects(registry('').size(), { message: /unknown authority/ });
     await assert.rejects(registry(proxy).size(), { message: /answered with status 407/ });
     process.env['SSL_CERT_FILE'] = cert;
     assert.equal(await registry('').size(), '1');

@@ -11,6 +11,7 @@ import {
   RangeResponse,
   services,
 } from '@quorate/proto';
+import { clientTls } from '@quorate/tls';
 import { createServer, GrpcRouter, type WireServer } from '@quorate/wire';
 import { registerV3, type V3Server } from '../api/v3/register.ts';
 import { createMemoryMember, type MemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
@@ -56,7 +57,7 @@ function registry(token: string, changes: Partial<V3RegistryOptions> = {}): V3Re
     requestTimeoutMs: 2000,
     keepaliveTimeMs: 2000,
     keepaliveTimeoutMs: 6000,
-    tls: {},
+    tls: clientTls({}),
     secure: false,
     user: '',
     password: '',
@@ -241,7 +242,7 @@ test('endpoints that say https, and the others unless told otherwise, are spoken
   assert.equal(await sizeBy({ endpoints: [`https://${address}`], tls: { rejectUnauthorized: false } }), '7');
   await assert.rejects(sizeBy({ endpoints: [`https://${address}`] }), {
     name: 'RegistryUnavailable',
-    message: /self-signed certificate/,
+    message: /unknown authority/,
   });
   await assert.rejects(sizeBy({ endpoints: [`http://${address}`] }), { name: 'RegistryUnavailable' });
   rmSync(directory, { recursive: true });

@@ -21,8 +21,8 @@ test('slow requests are told of, once a second, with how many there were meanwhi
   put?.onHandled?.(1234.56);
   const line = { method: '/etcdserverpb.KV/Put', 'expected-duration': '300ms' };
   assert.deepEqual(lines, [
-    ['request took too long', { ...line, took: '301.0ms' }],
-    ['request took too long', { ...line, took: '1234.6ms', 'others-since-last-report': 2 }],
+    ['request stats: request took too long', { ...line, took: '301.0ms' }],
+    ['request stats: request took too long', { ...line, took: '1234.6ms', 'others-since-last-report': 2 }],
   ]);
   assert.deepEqual(durations, [300, 301, 500, 600, 1234.56]);
 });

@@ -28,7 +28,7 @@ export function reportSlowRequests(
         unreported++;
         return;
       }
-      logger.warn('request took too long', {
+      logger.warn('request stats: request took too long', {
         method: path,
         took: `${durationMs.toFixed(1)}ms`,
         'expected-duration': `${thresholdMs}ms`,

@@ -121,3 +121,26 @@ test('connections that are given up while nobody answers for the name leave no q
   questions.pop()?.(null, [{ address: '127.0.0.1', family: 4 }]);
   assert.equal((await asked).body.toString(), 'yes');
 });
+
+test('requests and streams originate from the local address', {
+  skip: process.platform !== 'linux' && 'needs 127.0.0.2',
+}, async (t) => {
+  const sources: (string | undefined)[] = [];
+  const server = createServer(({ socket }, response) => {
+    sources.push(socket.remoteAddress);
+    response.end();
+  });
+  const client = new PeerHttpClient(undefined, undefined, '127.0.0.2');
+  t.after(() => {
+    client.close();
+    server.close();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as { port: number };
+  const request = { url: `http://localhost:${port}`, path: '/', headers: {}, timeoutMs: 60_000 };
+  await client.fetch({ ...request, method: 'GET' });
+  await new Promise<void>((ended, failed) =>
+    client.stream(request, { answered: () => {}, received: () => {}, ended, failed }),
+  );
+  assert.deepEqual(sources, ['127.0.0.2', '127.0.0.2']);
+});
