@@ -28,6 +28,6 @@ test('why a start failed stands in the log, wherever that is, and on stderr', (t
   const lines = readFileSync(log, 'utf8').trimEnd().split('\n');
   const { level, msg } = JSON.parse(lines.at(-1) as string) as { level: string; msg: string };
   assert.equal(level, 'error');
-  assert.match(msg, /database of Go etcd/);
+  assert.match(msg, /Go etcd database/);
   assert.ok(stderr.endsWith(`${msg}\n`), stderr);
 });

@@ -112,7 +112,7 @@ export function checkConfig(config: Config): CheckedConfig {
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
     logger: config.logger,
   };
-  require(checked.id !== NO_NODE, 'id 0 stands for no node and cannot be used');
+  require(checked.id !== NO_NODE, 'id 0 is reserved and cannot be used');
   require(!isLocalTarget(checked.id), 'id is reserved for a local storage thread');
   require(checked.heartbeatTicks > 0, 'heartbeatTicks must be greater than 0');
   require(checked.electionTicks >

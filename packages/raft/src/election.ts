@@ -117,7 +117,7 @@ export function handleVoteResponse(raft: Raft, message: Message): void {
   raft.tracker.recordVote(message.from, !message.reject);
   const tally = raft.tracker.tallyVotes();
   raft.logger?.info(
-    `raft node ${hex64(raft.id)} has ${tally.granted} votes and ${tally.rejected} rejections after the answer of ${hex64(message.from)}`,
+    `raft node ${hex64(raft.id)} has ${tally.granted} votes and ${tally.rejected} rejections after the response from ${hex64(message.from)}`,
   );
   if (tally.result === VoteResult.won) {
     if (raft.role === Role.preCandidate) {
@@ -142,7 +142,7 @@ export function handleTimeoutNow(raft: Raft, message: Message): void {
 export function handleCheckQuorum(raft: Raft): void {
   if (!raft.tracker.quorumActive()) {
     raft.logger?.warn(
-      `raft node ${hex64(raft.id)} steps down: no quorum has answered for an election time-out`,
+      `raft node ${hex64(raft.id)} steps down: no quorum responded within the election timeout`,
     );
     raft.becomeFollower(raft.term, NO_NODE);
   }

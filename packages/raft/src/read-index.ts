@@ -21,7 +21,7 @@ function hasCommittedInTerm(raft: Raft): boolean {
 
 export function handleReadIndexAsLeader(raft: Raft, request: Message): void {
   if (raft.pendingReadIndex.length + raft.readOnly.length >= MAX_PENDING_READ_INDEX) {
-    raft.logger?.warn(`raft node ${hex64(raft.id)} drops a read-index request: too many are waiting`);
+    raft.logger?.warn(`raft node ${hex64(raft.id)} drops a read-index request: too many are pending`);
     return;
   }
   if (hasCommittedInTerm(raft)) startRead(raft, request);
@@ -81,7 +81,7 @@ export function handleReadIndexAsFollower(raft: Raft, request: Message): void {
 export function handleReadIndexResponse(raft: Raft, message: Message): void {
   if (message.entries.length !== 1) {
     raft.logger?.error(
-      `read-index answer from ${message.from} has ${message.entries.length} contexts instead of 1`,
+      `read-index response from ${message.from} has ${message.entries.length} contexts instead of 1`,
     );
     return;
   }

@@ -130,7 +130,7 @@ function handleAcknowledgement(raft: Raft, progress: Progress, message: Message)
       // Whatever snapshot it got there by: the log continues from here.
       if (progress.match + 1 >= raft.log.firstIndex()) {
         raft.logger?.info(
-          `raft node ${hex64(raft.id)}: ${hex64(progress.id)} is back from its snapshot, now ${progress.describe()}`,
+          `raft node ${hex64(raft.id)}: ${hex64(progress.id)} recovered from a snapshot, now ${progress.describe()}`,
         );
         progress.becomeProbe();
         progress.becomeReplicate();
@@ -154,7 +154,7 @@ function handleAcknowledgement(raft: Raft, progress: Progress, message: Message)
   }
   if (progress.id === raft.transferTarget && progress.match === raft.log.lastIndex()) {
     raft.logger?.info(
-      `raft node ${hex64(raft.id)} hands leadership over to ${hex64(progress.id)}, which is up to date now`,
+      `raft node ${hex64(raft.id)} transfers leadership to ${hex64(progress.id)}, which is up to date now`,
     );
     sendTimeoutNow(raft, progress.id);
   }

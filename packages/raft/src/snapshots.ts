@@ -77,7 +77,7 @@ function restore(raft: Raft, snapshot: Snapshot): boolean {
     confState.votersOutgoing.includes(raft.id);
   if (!known) {
     raft.logger?.warn(
-      `raft node ${hex64(raft.id)} refuses the snapshot at index ${index}: it is no member there`,
+      `raft node ${hex64(raft.id)} refuses the snapshot at index ${index}: it is not in the snapshot's configuration`,
     );
     return false;
   }

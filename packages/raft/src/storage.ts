@@ -195,7 +195,7 @@ export class MemoryStorage implements Storage {
   #unavailable(index: number): StorageRangeError {
     return new StorageRangeError(
       'unavailable',
-      `entry ${index} is not there (last index ${this.lastIndex()})`,
+      `entry ${index} is unavailable (last index ${this.lastIndex()})`,
     );
   }
 }

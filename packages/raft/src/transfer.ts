@@ -17,19 +17,19 @@ export function sendTimeoutNow(raft: Raft, target: bigint): void {
 export function handleTransferAsLeader(raft: Raft, progress: Progress): void {
   const target = progress.id;
   if (progress.isLearner) {
-    raft.logger?.info(`raft node ${hex64(raft.id)} does not hand leadership to learner ${hex64(target)}`);
+    raft.logger?.info(`raft node ${hex64(raft.id)} does not transfer leadership to learner ${hex64(target)}`);
     return;
   }
   if (raft.transferTarget !== NO_NODE) {
     if (raft.transferTarget === target) return;
     raft.logger?.info(
-      `raft node ${hex64(raft.id)} gives up handing leadership to ${raft.transferTarget} for ${hex64(target)}`,
+      `raft node ${hex64(raft.id)} aborts the leadership transfer to ${raft.transferTarget} for ${hex64(target)}`,
     );
     abortTransfer(raft);
   }
   if (target === raft.id) return;
   raft.logger?.info(
-    `raft node ${hex64(raft.id)} starts to hand leadership to ${hex64(target)} at term ${raft.term}`,
+    `raft node ${hex64(raft.id)} starts to transfer leadership to ${hex64(target)} at term ${raft.term}`,
   );
   // It must be done within an election time-out, counted from here.
   raft.electionElapsed = 0;
@@ -41,7 +41,7 @@ export function handleTransferAsLeader(raft: Raft, progress: Progress): void {
 export function handleTransferAsFollower(raft: Raft, message: Message): void {
   if (raft.leader === NO_NODE) {
     raft.logger?.info(
-      `raft node ${hex64(raft.id)} knows no leader at term ${raft.term} to pass a transfer on to`,
+      `raft node ${hex64(raft.id)} drops a leadership transfer: no leader at term ${raft.term}`,
     );
     return;
   }

@@ -250,7 +250,7 @@ class Channel implements GrpcChannel {
       this.#sweepTimer = this.#clock.setTimer(every, () => {
         const nowMs = this.#clock.nowMs();
         if (stall.stalledMs(nowMs) > writeStallTimeoutMs) {
-          this.#socket.destroy(new Error('peer takes no bytes'));
+          this.#socket.destroy(new Error('peer stopped reading'));
         }
         this.#connection.sweep(nowMs);
         if (this.state !== 'closed') next();

@@ -63,13 +63,13 @@ test('a follower with a wrong value is named, refuses to give it out, and gets i
   t.after(() => cluster.dispose());
   const { leader, follower, id } = await falsifiedFollower(cluster);
   await eventually('the refill', 30_000, async () =>
-    follower.log.includes('the key-value store has been fetched anew') ? true : undefined,
+    follower.log.includes('resynced the key-value store') ? true : undefined,
   );
   // By whoever leads by then.
   const logs = cluster.members.map(({ log }) => log).join('');
   assert.match(logs, /found data inconsistency between members/);
   assert.ok(logs.includes(`"member-id":"${BigInt(id).toString(16)}"`), 'the follower is the one');
-  assert.match(follower.log, /reads of it are refused/);
+  assert.match(follower.log, /local data may be corrupt; rejecting reads/);
   await eventually('the end of the alarm', 30_000, async () =>
     (await corruptAlarms(leader)).length === 0 ? true : undefined,
   );

@@ -39,7 +39,7 @@ test('a member that is sent a snapshot does not wait for v2 clients that wait', 
   assert.equal((await waiting).status, 200, 'the wait has begun');
   await sendSnapshot(first, late);
   const tookMs =
-    loggedAt(late.log, 'taking the key-value store of the newest snapshot') -
+    loggedAt(late.log, 'installing the key-value store of the newest snapshot') -
     loggedAt(late.log, 'closing etcd server');
   assert.ok(tookMs < GRACE_MS, `closing took ${tookMs} ms`);
   await cluster.healthy();

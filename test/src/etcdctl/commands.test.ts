@@ -100,7 +100,7 @@ test('files that are no certificates are refused', async () => {
   for (const flags of [[`--cacert=${none}`], [`--cert=${none}`, `--key=${none}`]]) {
     const refused = await etcdctl('https://127.0.0.1:1', ['get', 'a', ...flags]);
     assert.equal(refused.code, 128);
-    assert.match(refused.stderr, /^Error: the certificates cannot be used: .*\n$/);
+    assert.match(refused.stderr, /^Error: cannot load the TLS certificates: .*\n$/);
   }
 });
 
@@ -111,14 +111,14 @@ test('output that cannot be written is an error without a trace', async () => {
     ...[process.execPath, command('etcdctl'), '--endpoints', url(), 'member', 'list'],
   ]);
   assert.equal(full.code, 6);
-  assert.match(full.stderr, /^Error: the output cannot be written: ENOSPC.*\n$/);
+  assert.match(full.stderr, /^Error: cannot write output: ENOSPC.*\n$/);
 });
 
 test('a value that cannot be read is an error without a trace', async () => {
   const put = [process.execPath, command('etcdctl'), '--endpoints', url(), 'put', 'a'];
   const { code, stderr } = await runCommand('sh', ['-c', '"$@" < /', 'sh', ...put]);
   assert.equal(code, 128);
-  assert.match(stderr, /^Error: standard input cannot be read: EISDIR.*\n$/);
+  assert.match(stderr, /^Error: cannot read standard input: EISDIR.*\n$/);
 });
 
 test('API 2: the root is listed in all formats', async () => {

@@ -131,7 +131,7 @@ test('after a crash nothing is exported, copied or founded anew without what the
   wal.close();
 
   const args = ['export', '--data-dir', crashed, at('after.db')];
-  await assert.rejects(utl(...args), /lacks writes that the log holds: .* Start the member once/);
+  await assert.rejects(utl(...args), /the store is behind the WAL: .* Start the member once/);
   assert.equal(existsSync(at('after.db')), false);
   await utl(...args, '--skip-log-check');
   const env = { ...process.env, ETCDCTL_API: '2' };

@@ -71,7 +71,7 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     const expected = await describe(go);
     await go.end(signal);
     const ours = await startOurs(dataDir);
-    assert.match(ours.output(), /imported the database of Go etcd/);
+    assert.match(ours.output(), /imported the Go etcd database/);
     assert.deepEqual(await describe(ours), expected);
     const answer = await fetch(`${ours.endpoint}/v2/keys/two`);
     assert.equal(((await answer.json()) as { node: { value: string } }).node.value, 'tree');

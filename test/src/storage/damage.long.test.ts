@@ -17,7 +17,7 @@ async function hasAlarm(member: TestMember): Promise<boolean> {
 
 function resynced(member: TestMember, times: number): Promise<true> {
   return eventually(`resync ${times}`, PATIENCE_MS, async () => {
-    assert.equal(member.log.split('has been fetched anew').length - 1, times, member.log.slice(-3000));
+    assert.equal(member.log.split('resynced the key-value store').length - 1, times, member.log.slice(-3000));
     assert.equal(await hasAlarm(member), false);
     return true as const;
   });

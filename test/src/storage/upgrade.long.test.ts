@@ -56,7 +56,7 @@ test('a rolling upgrade from 0.1 under writes, with snapshots both ways and a ro
       await eventually('writes', 60_000, async () => writer.acknowledged.size > wanted || undefined);
       start(member, version);
       await cluster.healthy();
-      return member.log.includes('taking the key-value store of the newest snapshot') || undefined;
+      return member.log.includes('installing the key-value store of the newest snapshot') || undefined;
     });
   };
   for (const member of cluster.members) start(member, 'old');

@@ -35,7 +35,7 @@ class FileOutput implements Output {
         if (code === 'EIO') return;
         if (code !== 'EAGAIN') {
           if (this.#fd === STDERR) return;
-          throw new ExitError(ExitCode.Io, `the output cannot be written: ${(error as Error).message}`);
+          throw new ExitError(ExitCode.Io, `cannot write output: ${(error as Error).message}`);
         }
         // A pipe somebody else made non-blocking is full: wait a little and go on.
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);

@@ -30,7 +30,7 @@ function readBlocking(chunk: Buffer): number {
     } catch (error) {
       const code = (error as NodeJS.ErrnoException).code;
       if (code === 'EOF') return 0;
-      if (code !== 'EAGAIN') throw badArgs(`standard input cannot be read: ${(error as Error).message}`);
+      if (code !== 'EAGAIN') throw badArgs(`cannot read standard input: ${(error as Error).message}`);
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
     }
   }

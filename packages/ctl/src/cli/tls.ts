@@ -10,6 +10,6 @@ export function commandTls(settings: ClientTlsSettings, fail: (message: string) 
       logger: { info: () => {}, warn: (text) => stderr.write(`Warning: ${text}\n`) },
     });
   } catch (error) {
-    throw error instanceof TlsError ? fail(`the certificates cannot be used: ${error.message}`) : error;
+    throw error instanceof TlsError ? fail(`cannot load the TLS certificates: ${error.message}`) : error;
   }
 }

@@ -54,17 +54,15 @@ function expectWhole(applied: number, walDirectory: string, snapDirectory: strin
     log = readMemberLog(walDirectory, snapDirectory);
   } catch (error) {
     if (!(error instanceof WalError)) throw error;
-    throw refusal(`whether the store lacks writes is not known: ${error.message}`);
+    throw refusal(`cannot check the store against the WAL: ${error.message}`);
   }
   const { contents, committed } = log;
   if (applied < committed) {
-    throw refusal(
-      `the store lacks writes that the log holds: it has applied entry ${applied} of ${committed}`,
-    );
+    throw refusal(`the store is behind the WAL: it has applied entry ${applied} of ${committed}`);
   }
   const last = contents.entries.at(-1)?.index ?? committed;
   if (last > applied) {
-    logInfo('left out entries of the log which this member does not know to be committed', {
+    logInfo('skipped WAL entries not known to be committed', {
       'applied-index': applied,
       'last-index': last,
     });
@@ -73,7 +71,7 @@ function expectWhole(applied: number, walDirectory: string, snapDirectory: strin
 
 function refusal(reason: string): ExitError {
   const advice =
-    'Start the member once and stop it in an orderly way, or export the store as it is with --skip-log-check';
+    'Start the member once and stop it cleanly, or export the store as it is with --skip-log-check';
   return new ExitError(ExitCode.Error, `${reason}. ${advice}`);
 }
 

@@ -29,7 +29,7 @@ export async function loadStore(
     progress.clear();
     const loaded = step.value;
     if (loaded.foreignBuckets.length > 0) {
-      logInfo('left out buckets that etcd does not have', { buckets: loaded.foreignBuckets });
+      logInfo('skipped unknown buckets', { buckets: loaded.foreignBuckets });
     }
     adjust(builder, loaded);
     await builder.finish();

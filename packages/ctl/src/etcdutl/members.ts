@@ -108,7 +108,7 @@ export function encodeVoters(stored: readonly Uint8Array[]): string {
   for (const bytes of stored) {
     const text = Buffer.from(bytes).toString();
     const id = /"id"\s*:\s*(\d+)/.exec(text)?.[1];
-    if (id === undefined) fail(`the store holds a member without id: ${text}`);
+    if (id === undefined) fail(`the store contains a member with no ID: ${text}`);
     const isLearner = (JSON.parse(text) as { isLearner?: unknown }).isLearner === true;
     (isLearner ? learners : voters).push(BigInt(id as string));
   }

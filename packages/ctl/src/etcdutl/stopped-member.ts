@@ -26,13 +26,13 @@ export function holdMember({ flags }: Invocation): StoppedMember {
     throw new ExitError(
       ExitCode.Error,
       existsSync(join(snapDir, 'db'))
-        ? `${join(snapDir, 'db')} is a database of Go etcd: use its own tools, or start a member on it to import it`
+        ? `${join(snapDir, 'db')} is a Go etcd database: use its own tools, or start a member on it to import it`
         : `${dataDir} is not the data directory of a member: ${storeDirectory} is missing`,
     );
   }
   const walDir = flags.string('wal-dir') || join(dataDir, 'member', 'wal');
   if (!existsSync(walDir)) {
-    throw new ExitError(ExitCode.Error, `the member's log is not in ${walDir}: give --wal-dir`);
+    throw new ExitError(ExitCode.Error, `no WAL found in ${walDir}: set --wal-dir`);
   }
   // Both, since --wal-dir may name another directory than the one that a running member uses.
   const held = [lock(walDir, flags)];

@@ -48,7 +48,7 @@ export async function backup({ flags }: V2Context): Promise<void> {
   const target = directories(flags.string('backup-dir'), flags.string('backup-wal-dir'), 'backup-dir');
   const withV3 = flags.bool('with-v3');
   try {
-    if (!Wal.exists(nodeDisk, source.wal)) throw new Error(`there is no log in ${source.wal}`);
+    if (!Wal.exists(nodeDisk, source.wal)) throw new Error(`no WAL found in ${source.wal}`);
     // Nobody may write to the store while it is copied; the log alone can be read beside its owner.
     const held = withV3 ? nodeDisk.lockDirectory(source.wal) : undefined;
     try {

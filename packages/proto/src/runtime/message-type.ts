@@ -153,7 +153,7 @@ export class MessageType<T> {
    */
   decode(bytes: Uint8Array, start = 0, end: number = bytes.length, maxDepth = MAX_DECODE_DEPTH): T {
     if (start < 0 || start > end || end > bytes.length)
-      throw new DecodeError('bounds outside the bytes given');
+      throw new DecodeError('offset or length is outside the buffer');
     const message = this.#codec.empty();
     this.#codec.read(message, bytes, start, end, MAX_DECODE_DEPTH - maxDepth);
     return message;

@@ -70,7 +70,7 @@ export function toLogOp(internal: InternalRaftRequest, index: number): LogOp | u
     return { kind, request, raw: undefined, requester: requesterOf(internal) } as LogOp;
   }
   if (internal.range !== undefined || internal.downgradeVersionTest !== undefined) return undefined;
-  throw new FatalError(`log entry ${index} holds a request that this version does not know`);
+  throw new FatalError(`log entry ${index} contains a request type that this version does not support`);
 }
 
 function requesterOf(internal: InternalRaftRequest): Requester | undefined {

@@ -76,7 +76,7 @@ export class BackupDirectory {
     const { bavail, bsize } = await statfs(this.#path);
     if (bavail * bsize >= neededBytes) return;
     throw new Error(
-      `not enough room in ${this.#path}: ${neededBytes} bytes are needed, ${bavail * bsize} are free`,
+      `not enough disk space in ${this.#path}: ${neededBytes} bytes are needed, ${bavail * bsize} are free`,
     );
   }
 }

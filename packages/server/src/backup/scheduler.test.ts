@@ -52,7 +52,7 @@ test('backups are taken when due and rotated; a failed one leaves and removes no
   assert.equal(await runAt(3, { digest: async () => Buffer.alloc(32) }), RETRY_MS);
   await runAt(3, { read: () => Promise.reject(new Error('unreadable')) });
   await runAt(3, { sizeBytes: Number.MAX_SAFE_INTEGER });
-  assert.match(errors.join(), /SHA-256.*unreadable.*not enough room/);
+  assert.match(errors.join(), /SHA-256.*unreadable.*not enough disk space/);
   assert.deepEqual(counters, { lastSuccessWallMs: Date.UTC(2030, 0, 1, 2), failures: 3 });
   expectHours(1, 2);
 

@@ -51,8 +51,7 @@ export function goOnAlone(
   const own = standing.get(memberId);
   if (wasRemoved || own === 'removed') {
     throw new FatalError(
-      `member ${hex64(memberId)} has been removed from its cluster and cannot found a new one. To go on with its data, ` +
-        'save it with "etcdutl export" and restore that with "etcdutl snapshot restore"',
+      `member ${hex64(memberId)} has been removed from its cluster and cannot start a new one. To keep its data, run "etcdutl export", then "etcdutl snapshot restore"`,
     );
   }
   const changes: ConfChange[] = [];

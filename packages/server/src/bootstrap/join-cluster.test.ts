@@ -108,7 +108,7 @@ test('a member whose log is still empty does not join another cluster', () =>
   withPlace(async (place) => {
     await startWith(place, current);
     const other = { clusterId: 0xc2n, members: current.members };
-    await assert.rejects(startWith(place, other), /was made for cluster c1, but the initial cluster is c2/);
+    await assert.rejects(startWith(place, other), /WAL belongs to cluster c1, but the initial cluster is c2/);
   }));
 
 test('a place is not taken from a member that is behind: it was another one with the same peer URLs', () =>
@@ -121,7 +121,7 @@ test('a place is not taken from a member that is behind: it was another one with
     place.remove();
     await assert.rejects(
       startWith(place, (url) => (url === informed.peerURLs[0] ? undefined : stale)),
-      /member bef has been started before, and only 1 of the 2 other members that have to confirm/,
+      /member bef has been started before, and only 1 of the 2 required peers confirmed its membership/,
     );
   }));
 
@@ -139,7 +139,7 @@ test('members without a vote confirm nothing', () =>
     const answer = { clusterId: CLUSTER_ID, members };
     await assert.rejects(
       startWith(place, (url) => (url === learner.peerURLs[0] ? answer : undefined)),
-      /only 0 of the 1 other members/,
+      /only 0 of the 1 required peers/,
     );
     await startWith(place, answer);
   }));

@@ -38,7 +38,7 @@ export async function joinCluster(options: MemberOptions, initial: InitialCluste
   );
   const joined = await firstGoodAnswer(questions);
   if (joined.local.clientURLs.length > 0) {
-    options.logger.warn('this member has been started before; it goes on without what it had stored', {
+    options.logger.warn('this member has been started before; rejoining without its previous data', {
       'local-member-id': hex64(joined.local.id),
     });
   }
@@ -107,8 +107,7 @@ function firstGoodAnswer(questions: readonly Promise<GoodAnswer>[]): Promise<Goo
         if (confirmed >= majority) return resolve(answer);
         end(
           new FatalError(
-            `member ${hex64(local.id)} has been started before, and only ${confirmed} of the ${majority} other members ` +
-              'that have to confirm that it still is one do so; if its data is gone, remove it and add it again',
+            `member ${hex64(local.id)} has been started before, and only ${confirmed} of the ${majority} required peers confirmed its membership; if its data is lost, remove it and add it again`,
           ),
         );
       }, end);
@@ -131,7 +130,7 @@ export async function joinedMembers(
   if (cluster === undefined) return [];
   if (cluster.clusterId === clusterId) return cluster.members;
   throw new FatalError(
-    `the log of this member was made for cluster ${hex64(clusterId)}, but the initial cluster is ${hex64(cluster.clusterId)}`,
+    `the WAL belongs to cluster ${hex64(clusterId)}, but the initial cluster is ${hex64(cluster.clusterId)}`,
   );
 }
 

@@ -93,7 +93,7 @@ function readOrAdvise<T>(read: () => T): T {
   } catch (error) {
     if (!(error instanceof WalError) || error.code === 'DISK' || error.code === 'POISONED') throw error;
     throw new FatalError(
-      `${error.message}. The log of this member is damaged, and it must not go on without what it has lost. ` +
+      `${error.message}. The WAL is damaged, so this member cannot start safely. ` +
         'If the other members have a quorum, replace this one: "etcdctl member remove" it, remove its data directory, ' +
         '"etcdctl member add" it again, and start it with --initial-cluster-state existing; ' +
         'it then gets its data from the leader. Without other members, restore a snapshot ("etcdutl snapshot restore")',
@@ -137,8 +137,7 @@ async function placeAs(
   const place = await findPlace(options, true);
   if (place.memberId === memberId && place.clusterId === clusterId) return place;
   throw new FatalError(
-    `the log in ${paths.walDir} was made for member ${hex64(memberId)} of cluster ${hex64(clusterId)}, ` +
-      `but the initial cluster makes this member ${hex64(place.memberId)} of ${hex64(place.clusterId)}`,
+    `the WAL in ${paths.walDir} belongs to member ${hex64(memberId)} of cluster ${hex64(clusterId)}, but --initial-cluster identifies this member as ${hex64(place.memberId)} of cluster ${hex64(place.clusterId)}`,
   );
 }
 

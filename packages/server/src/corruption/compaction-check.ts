@@ -49,7 +49,7 @@ export class CompactionCheck {
     for (const [id, { hash, compactRevision }] of answers) {
       if (compactRevision === own.compactRevision) votes.set(id, hash);
       else {
-        logger.warn("skipped a peer's compaction hash: it was compacted elsewhere before", {
+        logger.warn("skipped a peer's compaction hash: its previous compact revision differs", {
           'remote-peer-id': hex64(id),
           'compact-revision': own.hashRevision,
         });

@@ -40,7 +40,7 @@ export function differences(comparison: Comparison): Difference[] {
     const reason =
       id === UNKNOWN_MEMBER
         ? 'hashes differ, and none has a majority'
-        : 'its hash is not the one of the majority';
+        : "its hash differs from the majority's";
     found.push({ id, reason });
   }
   return found;

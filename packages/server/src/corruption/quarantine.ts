@@ -39,7 +39,7 @@ export class Quarantine {
   #begin(): void {
     const { member, logger } = this.#options;
     if (this.#looking || this.#ended || !hasCorruptAlarm(member, member.memberId)) return;
-    logger.warn('quarantined: the data of this member is in doubt, and reads of it are refused', {
+    logger.warn('quarantined: local data may be corrupt; rejecting reads', {
       'local-member-id': hex64(member.memberId),
     });
     this.#looking = true;
@@ -50,7 +50,7 @@ export class Quarantine {
     this.look()
       .catch((error: Error) => {
         if (!this.#ended) {
-          this.#options.logger.warn('failed to compare the data of this member', { error: error.message });
+          this.#options.logger.warn('failed to compare local data with peers', { error: error.message });
         }
       })
       .finally(() => this.#again());
@@ -88,11 +88,11 @@ export class Quarantine {
     };
     switch (verdict.kind) {
       case 'sound':
-        logger.info('this member holds the same as the majority: lowering its alarm', fields);
+        logger.info('local data matches the majority; disarming alarm', fields);
         lowerCorruptAlarm(member, memberId, logger);
         return;
       case 'unclear':
-        logger.warn('no majority of the other members agrees: the alarm stays', fields);
+        logger.warn('no majority of the other members agrees; alarm remains active', fields);
         return;
       case 'corrupt':
         await this.#throwAway(verdict.agreeing, fields);
@@ -103,10 +103,7 @@ export class Quarantine {
     const { member, logger, refills, refill } = this.#options;
     const { memberId, clusterId, membership } = member;
     if (refills >= MAX_REFILLS) {
-      logger.error(
-        'this member holds other data than the majority, and fetching it anew has not helped: replace it',
-        fields,
-      );
+      logger.error('local data still differs from the majority after a resync; replace this member', fields);
       return;
     }
     // A leader is replaced by one whose data is known to be good.
@@ -115,7 +112,7 @@ export class Quarantine {
       .members()
       .filter(({ id }) => id !== memberId)
       .map(({ id, peerURLs }) => ({ id, urls: peerURLs, isSource: agreeing.includes(id) }));
-    logger.error('this member holds other data than the majority: fetching it anew', fields);
+    logger.error('local data differs from the majority; starting resync', fields);
     this.stop();
     refill({ memberId, clusterId, others });
   }

@@ -60,12 +60,12 @@ export async function refillIfOrdered(options: RefillOptions): Promise<boolean> 
   if (order === undefined) return false;
   options.attempts.count++;
   const { logger } = options;
-  logger.warn('quarantined: fetching the key-value store anew', { 'local-member-id': hex64(order.memberId) });
+  logger.warn('quarantined: resyncing the key-value store', { 'local-member-id': hex64(order.memberId) });
   const isNew = (await isRecorded(options, paths)) || (await fetchInRounds(options, paths, order));
   if (isNew) {
     switchStore(paths.backendDir, { keepOldAs: CORRUPT_SUFFIX });
     options.step?.('switched');
-    logger.info('the key-value store has been fetched anew', {
+    logger.info('resynced the key-value store', {
       'local-member-id': hex64(order.memberId),
       'old-store': paths.backendDir + CORRUPT_SUFFIX,
     });
@@ -130,7 +130,7 @@ async function fetchFrom(
   rmSync(fetched, { recursive: true, force: true });
   try {
     const { snapshot } = await options.fetch(order.memberId, order.clusterId, url, file);
-    if (snapshot === undefined) throw new Error('the answer has no snapshot');
+    if (snapshot === undefined) throw new Error('the response has no snapshot');
     const { index, term } = snapshot.metadata;
     await buildStore(file, fetched, { atLeast: { index, term } });
     options.step?.('fetched');
@@ -160,7 +160,7 @@ async function verify(options: RefillOptions, directory: string, order: RefillOr
     ({ hash, compactRevision }) => hash === own.hash && compactRevision === own.compactRevision,
   );
   if (matching.length <= (order.others.length + 1) / 2) {
-    throw new Error('what was fetched is not what the majority of the members holds');
+    throw new Error("the fetched store does not match the majority's hash");
   }
 }
 

@@ -77,11 +77,11 @@ export class HttpExchange {
       const { location } = told.headers;
       if (told.status < 300 || told.status > 399 || location === undefined) {
         if (told.status < 500) return told;
-        throw new RegistryUnavailable(`${url.host} answered with status ${told.status}`);
+        throw new RegistryUnavailable(`${url.host} returned status ${told.status}`);
       }
       url = redirected(url, location);
     }
-    throw new RegistryUnavailable(`${ask.url.host} redirects without an end`);
+    throw new RegistryUnavailable(`too many redirects from ${ask.url.host}`);
   }
 
   #once(ask: HttpAsk): Promise<HttpTold> {
@@ -92,7 +92,7 @@ export class HttpExchange {
         else reject(error);
       });
       const timer = this.#clock.setTimer(ask.timeoutMs, () => {
-        attempt.fail(new ExchangeTimeout(`${ask.url.host} did not answer in ${ask.timeoutMs / 1000} s`));
+        attempt.fail(new ExchangeTimeout(`${ask.url.host} did not respond within ${ask.timeoutMs / 1000} s`));
       });
       attempt.start();
     });
@@ -104,7 +104,9 @@ function redirected(from: URL, location: string): URL {
   try {
     to = new URL(location, from);
   } catch {
-    throw new RegistryUnavailable(`${from.host} redirects to ${JSON.stringify(location)}, which is no URL`);
+    throw new RegistryUnavailable(
+      `${from.host} redirects to ${JSON.stringify(location)}, which is not a valid URL`,
+    );
   }
   if (to.protocol !== 'http:' && to.protocol !== 'https:') {
     throw new RegistryUnavailable(`${from.host} redirects to ${to.protocol}, which is not HTTP`);
@@ -222,7 +224,7 @@ class Attempt {
   }
 
   #refusedByProxy(proxy: URL, status: number | undefined): void {
-    this.fail(new RegistryUnavailable(`the proxy ${proxy.host} answered with status ${status}`));
+    this.fail(new RegistryUnavailable(`the proxy ${proxy.host} returned status ${status}`));
   }
 
   #watch(request: ClientRequest): void {
@@ -238,12 +240,12 @@ class Attempt {
       chunks.push(chunk);
       if (size > MAX_ANSWER_BYTES) {
         this.fail(
-          new RegistryUnavailable(`${this.#ask.url.host} answered with more than ${MAX_ANSWER_BYTES} bytes`),
+          new RegistryUnavailable(`${this.#ask.url.host} returned more than ${MAX_ANSWER_BYTES} bytes`),
         );
       }
     });
     response.on('error', (error) => this.fail(unavailable(error)));
-    response.on('close', () => this.fail(new RegistryUnavailable('the answer was cut off')));
+    response.on('close', () => this.fail(new RegistryUnavailable('the response was truncated')));
     response.on('end', () => {
       if (this.#settled) return;
       this.#settled = true;

@@ -101,7 +101,7 @@ test('discovery URLs', () => {
   for (const text of ['', 'tok', 'ftp://h/tok', 'http://', 'http:///']) {
     assert.throws(() => parseDiscoveryUrl(text), { message: 'discovery: invalid URL' });
   }
-  assert.throws(() => parseDiscoveryUrl('http://h:1/'), /names no token/);
+  assert.throws(() => parseDiscoveryUrl('http://h:1/'), /missing token/);
   for (const proxy of ['http://', 'socks5://h:1']) {
     assert.throws(
       () => new V2Registry({ url: 'http://h/t', proxy, clock: steadyClock }),
@@ -123,10 +123,10 @@ test('a connection that fails, a server that fails and an endless answer are wor
     } else response.writeHead(503).end();
   });
   for (const [path, reason] of [
-    ['loop', /redirects without an end/],
+    ['loop', /too many redirects/],
     ['away', /not HTTP/],
     ['long', /more than 1048576 bytes/],
-    ['cut', /cut off|aborted|ECONNRESET/],
+    ['cut', /truncated|aborted|ECONNRESET/],
     ['sick', /status 503/],
   ] as const) {
     const registry = new V2Registry({
@@ -213,7 +213,7 @@ test('TLS services are checked against the system’s authorities, through a pro
     const registry = (by: string): V2Registry => new V2Registry({ url, proxy: by, clock: steadyClock });
     process.env['SSL_CERT_FILE'] = '';
     await assert.rejects(registry('').size(), { message: /unknown authority/ });
-    await assert.rejects(registry(proxy).size(), { message: /answered with status 407/ });
+    await assert.rejects(registry(proxy).size(), { message: /returned status 407/ });
     process.env['SSL_CERT_FILE'] = cert;
     assert.equal(await registry('').size(), '1');
     assert.equal(await member(url, 'a', proxy), 'a=http://ha:2380');

@@ -108,7 +108,7 @@ export function parseDiscoveryUrl(text: string): URL {
   const url = parseUrl(text);
   if (url.protocol !== 'http:' && url.protocol !== 'https:') throw new DiscoveryFailure(reasons.invalidUrl);
   const path = url.pathname.split('/').filter((part) => part !== '');
-  if (path.length === 0) throw new DiscoveryFailure(`${reasons.invalidUrl}: it names no token`);
+  if (path.length === 0) throw new DiscoveryFailure(`${reasons.invalidUrl}: missing token`);
   // Not changed in place: that ends Node.js 24 when the host (http://😀xn--) is none once it is read again.
   return parseUrl(`/${path.join('/')}`, url);
 }
@@ -123,7 +123,7 @@ function parseUrl(text: string, base?: URL): URL {
 
 function parsed(told: HttpTold): Record<string, unknown> {
   // A key's answer has nothing but a JSON object; a web page is no discovery service's.
-  if (told.body === '') throw new RegistryUnavailable('the answer is empty');
+  if (told.body === '') throw new RegistryUnavailable('the response is empty');
   let value: unknown;
   try {
     value = JSON.parse(told.body);

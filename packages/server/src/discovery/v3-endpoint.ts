@@ -13,7 +13,7 @@ const DEFAULT_PORT = 2379;
 
 /** `host:port`, `http://…`, `https://…`, `unix://path`, `unixs://path`. @throws DiscoveryFailure */
 export function parseEndpoint(text: string): Endpoint {
-  const refused = new DiscoveryFailure(`discovery: ${JSON.stringify(text)} is no endpoint`);
+  const refused = new DiscoveryFailure(`discovery: ${JSON.stringify(text)} is not a valid endpoint`);
   const match = /^(?:([a-z]+):\/\/)?(.+)$/.exec(text.trim());
   if (match === null) throw refused;
   const [, scheme, rest] = match as unknown as [string, string | undefined, string];

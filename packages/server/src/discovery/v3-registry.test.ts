@@ -167,7 +167,7 @@ test('endpoints in every form', () => {
   assert.equal(parseEndpoint('h:1').secure, undefined);
   assert.deepEqual(parseEndpoint('unix:///run/x').target, { path: '/run/x' });
   for (const text of ['', 'ftp://h:1', 'h:port', 'http://h:1/path', '::1']) {
-    assert.throws(() => parseEndpoint(text), /is no endpoint/, text);
+    assert.throws(() => parseEndpoint(text), /is not a valid endpoint/, text);
   }
 });
 

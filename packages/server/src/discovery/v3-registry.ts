@@ -83,7 +83,7 @@ export class V3Registry implements Registry {
           if (events.length > 0 || (canceled && compactRevision > 0)) resolve();
           else if (canceled) reject(new RegistryUnavailable(cancelReason));
         };
-        stream.onEnd = ({ message }) => reject(new RegistryUnavailable(message || 'the watch has ended'));
+        stream.onEnd = ({ message }) => reject(new RegistryUnavailable(message || 'the watch was closed'));
         const create = WatchCreateRequest.create({ ...this.#range(), startRevision: position + 1 });
         stream.send(WatchRequest.encode(WatchRequest.create({ createRequest: create })));
       });

@@ -90,7 +90,7 @@ test('a stream for whose messages there is no memory ends, and its handler is to
   };
   stream.send(long);
   assert.equal(isCancelled, true);
-  assert.match(response.written.join(''), /too much memory/);
+  assert.match(response.written.join(''), /response buffer limit exceeded/);
   assert.equal(answers.heldBytes, 0);
 });
 

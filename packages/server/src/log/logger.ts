@@ -94,7 +94,7 @@ function formatLine(
 }
 
 function lossLine(lines: number, shape: Shape): string {
-  return formatLine(shape, 'warn', 'embed/logger', 'lines of the log were lost: nobody was reading them', {
+  return formatLine(shape, 'warn', 'embed/logger', 'dropped log lines because the log output was blocked', {
     lines,
   });
 }

@@ -59,7 +59,7 @@ export class DiskWatch {
     const stalled = stalledMs(nowMs);
     if (stalled >= STEP_DOWN_AFTER_SHARE * electionMs) {
       if (!this.#hasOtherVoters()) return false;
-      logger.error('the log cannot be written in time; stepping down', {
+      logger.error('WAL sync stalled; stepping down', {
         'local-member-id': hex64(node.id),
         'sync-took': `${Math.round(stalled)}ms`,
       });
@@ -69,15 +69,12 @@ export class DiskWatch {
     if (stalled >= HAND_OVER_AFTER_SHARE * electionMs) {
       if (this.#offered) return false;
       this.#offered = true;
-      return this.#handOver('the log cannot be written in time; handing leadership over', stalled);
+      return this.#handOver('WAL sync stalled; transferring leadership', stalled);
     }
     if (this.#outrun < OUTRUN_SYNCS || nowMs < this.#nextSlowHandOverMs) return false;
     this.#outrun = 0;
     this.#nextSlowHandOverMs = nowMs + SLOW_HAND_OVER_INTERVAL_MS;
-    return this.#handOver(
-      "the disk is slow and a follower's is not; handing leadership over",
-      averageSyncMs(),
-    );
+    return this.#handOver('slow disk; transferring leadership to a faster follower', averageSyncMs());
   }
 
   #hasOtherVoters(): boolean {

@@ -62,7 +62,7 @@ export class Elections {
   peerGone(id: bigint): void {
     const { lifecycle, leadership, node, driver, logger } = this.#options;
     if (!lifecycle.isRunning || id !== leadership.leaderId || leadership.isLocal) return;
-    logger.warn('the leader is gone; not waiting for the election timeout', {
+    logger.warn('leader is down; skipping the election timeout', {
       'leader-member-id': hex64(id),
     });
     node.forgetLeader();

@@ -96,7 +96,7 @@ test('bare v2 requests are told from InternalRaftRequests', () => {
   const inside = InternalRaftRequest.encode(InternalRaftRequest.create({ v2: wrapped }));
   assert.equal(decodeEntry(inside, 1).v2?.path, '/1/b');
   assert.throws(() => decodeEntry(Buffer.from([0xff, 0xff]), 7), /log entry 7 cannot be decoded/);
-  assert.throws(() => toLogOp(InternalRaftRequest.create(), 8), /does not know/);
+  assert.throws(() => toLogOp(InternalRaftRequest.create(), 8), /does not support/);
 });
 
 test('chosen lease ids are positive', () => {

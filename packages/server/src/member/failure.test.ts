@@ -57,7 +57,7 @@ for (const [name, fault] of [
       assert.equal((outcome as PromiseRejectedResult).reason, errors.stopped);
     }
     assert.equal(place.fatals.length, 1);
-    assert.match(place.fatals[0]?.message ?? '', /write-ahead log: writing failed/);
+    assert.match(place.fatals[0]?.message ?? '', /write-ahead log: write failed/);
     assert.equal(stopped, 1);
     assert.equal(member.isStopping(), true);
     await assert.rejects(request(member, putOp('later', '1')), (error) => error === errors.stopped);

@@ -53,7 +53,7 @@ export class PeerMessages {
     const nowMs = clock.nowMs();
     if (nowMs < this.#nextReportMs) return;
     this.#nextReportMs = nowMs + REFUSAL_REPORT_INTERVAL_MS;
-    logger.warn('refused a message that no member sends', {
+    logger.warn('rejected invalid Raft message', {
       from: hex64(message.from),
       type: message.type,
       term: message.term,

@@ -188,7 +188,9 @@ export class Replica {
         committed: (entries) => this.#committed(entries),
         snapshot: (snapshot) => {
           if (onReplaced === undefined) {
-            throw new FatalError('a snapshot came from a peer; this member cannot take one');
+            throw new FatalError(
+              'received a snapshot, but this member is not configured to install snapshots',
+            );
           }
           this.snapshots.keepReceived(snapshot, this.loop.appliedIndex);
         },

@@ -62,7 +62,7 @@ export class Shutdown {
     lifecycle.failed(error);
     driver.stop();
     lessor.demote();
-    logger.error('the member cannot go on', { error: error.message });
+    logger.error('fatal error; stopping member', { error: error.message });
     halt();
     onFatal(error);
   }

@@ -114,7 +114,7 @@ export class StateMachine {
         return;
       default:
         throw new FatalError(
-          `log entry ${entry.index} is of a type that this version does not know (${entry.type})`,
+          `log entry ${entry.index} has a type that this version does not support (${entry.type})`,
         );
     }
   }
@@ -156,7 +156,7 @@ export class StateMachine {
       case 'memberUpdate':
       case 'memberPromote':
       case 'downgradeInfoSet':
-        throw new FatalError(`log entry ${entry.index} is not what was proposed (${op.kind})`);
+        throw new FatalError(`log entry ${entry.index} does not match its proposal (${op.kind})`);
       case 'clusterVersionSet':
       case 'clusterMemberAttrSet':
       case 'downgradeInfo': {

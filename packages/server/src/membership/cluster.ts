@@ -375,7 +375,7 @@ export class Cluster {
   // The paths under /0 are written by the log alone and were validated: anything but success is corruption.
   #expectEvent(result: V2Event | V2Error): void {
     if (result instanceof V2Error)
-      throw new FatalError(`v2 store refuses a membership change: ${result.message}`);
+      throw new FatalError(`v2 store rejected a membership change: ${result.message}`);
   }
 }
 

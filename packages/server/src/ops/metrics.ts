@@ -80,17 +80,15 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
   addV2HttpMetrics(page, v2Keys);
 
   const clientRequests = new LabelledCounter();
-  page.counters(
-    'etcd_server_client_requests_total',
-    "Requests by the API version of the client's library.",
-    () => clientRequests.samples(),
+  page.counters('etcd_server_client_requests_total', 'Total client requests by client API version.', () =>
+    clientRequests.samples(),
   );
   const streamFailures = new LabelledCounter();
-  page.counters('etcd_network_server_stream_failures_total', 'Streams to clients that broke.', () =>
+  page.counters('etcd_network_server_stream_failures_total', 'Total failed client streams.', () =>
     streamFailures.samples(),
   );
   const promotionFailures = new LabelledCounter();
-  page.counters('etcd_server_learner_promote_failures', 'Learners not promoted, by reason.', () =>
+  page.counters('etcd_server_learner_promote_failures', 'Total failed learner promotions by reason.', () =>
     promotionFailures.samples(),
   );
   let backups: BackupCounters | undefined;

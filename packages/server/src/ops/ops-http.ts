@@ -93,7 +93,7 @@ export function createOpsHandler(
 
   const answer = (response: HttpResponse, work: Promise<void>): void => {
     work.catch((error: unknown) => {
-      options.logger.error('failed to answer a request', { error: String(error) });
+      options.logger.error('failed to serve an HTTP request', { error: String(error) });
       if (!response.headersSent) respond(response, 500, TEXT, 'Internal Server Error\n');
     });
   };

@@ -12,7 +12,7 @@ async function askMembers(client: PeerHttpClient, url: string, timeoutMs: number
   if (answer.status !== 200) throw new Error(`unexpected http status ${answer.status}`);
   const members = parseMembers(answer.body.toString('utf8'));
   const clusterId = parseId(headerText(answer.headers, 'x-etcd-cluster-id'));
-  if (clusterId === undefined) throw new Error('the answer names no cluster');
+  if (clusterId === undefined) throw new Error('the response has no cluster ID');
   if (members.length === 0) throw new Error('failed to get raft cluster member(s) from the given URLs');
   return { clusterId, members };
 }

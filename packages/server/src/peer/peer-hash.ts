@@ -112,9 +112,9 @@ export async function answerHash(
 /** @throws Error when it is none */
 function parseHash(answer: PeerAnswer): PeerHash {
   const value: unknown = JSON.parse(answer.body.toString('utf8'));
-  if (!isObject(value)) throw new Error('the answer is no hash');
+  if (!isObject(value)) throw new Error('invalid hash response');
   const header = value['header'] ?? {};
-  if (!isObject(header)) throw new Error('the answer has no header');
+  if (!isObject(header)) throw new Error('the response has no header');
   return {
     hash: integer(value, 'hash'),
     compactRevision: integer(value, 'compact_revision'),

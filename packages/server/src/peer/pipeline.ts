@@ -100,7 +100,7 @@ export class Pipeline {
       (error, answer) => {
         this.#calls.delete(call);
         if (this.#stopped) return;
-        const reason = answer === undefined ? (error?.message ?? 'no answer') : postFailure(answer);
+        const reason = answer === undefined ? (error?.message ?? 'no response') : postFailure(answer);
         if (reason === undefined) succeeded(message, clock.nowMs() - startedMs);
         else {
           picker.failed(url);

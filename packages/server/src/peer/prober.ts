@@ -78,7 +78,7 @@ export class Prober {
   ): void {
     const theirMs = answer?.status === 200 ? timeOf(answer.body) : undefined;
     if (theirMs === undefined) {
-      const reason = error?.message ?? `unexpected answer (status ${answer?.status})`;
+      const reason = error?.message ?? `unexpected response (status ${answer?.status})`;
       if (this.#healthy || this.#mayReport()) {
         this.#options.logger.warn('prober detected unhealthy status', { ...this.#fields, error: reason });
       }

@@ -84,7 +84,7 @@ export class ResponseReader {
     const head = Buffer.concat([this.#head, at === 0 ? bytes : bytes.subarray(at)]);
     const stop = head.indexOf(END_OF_HEAD, Math.max(0, before - END_OF_HEAD.length));
     if (stop > MAX_RESPONSE_HEAD_BYTES || (stop === -1 && head.length > MAX_RESPONSE_HEAD_BYTES)) {
-      throw new ResponseError('the head of the response is too large');
+      throw new ResponseError('response headers are too large');
     }
     this.#head = head;
     if (stop === -1) return bytes.length;

@@ -49,7 +49,7 @@ test('the message before the store may be longer than others: the v2 store is in
   length.writeBigUInt64BE(BigInt(MAX_MESSAGE_BYTES) + 1n);
   body.emit('data', length);
   body.emit('end');
-  await assert.rejects(receiving, { message: 'the message was cut off' });
+  await assert.rejects(receiving, { message: 'the message was truncated' });
 });
 
 test('a body is sent in pieces, its message too', async () => {

@@ -138,11 +138,11 @@ export function receiveSnapshot<T>(
       }
     });
     body.on('error', fail);
-    body.on('aborted', () => fail(new Error('the connection was cut')));
+    body.on('aborted', () => fail(new Error('the connection was closed')));
     body.on('end', () => {
       if (over) return;
       const received = message;
-      if (received === undefined) return fail(new Error('the message was cut off'));
+      if (received === undefined) return fail(new Error('the message was truncated'));
       arrival.isWhole = true;
       sink.finish(received).then((stored) => {
         if (over) return;

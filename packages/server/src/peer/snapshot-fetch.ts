@@ -27,7 +27,7 @@ export function fetchSnapshot(
           isAnswered = true;
           if (response.statusCode !== 200) {
             response.resume();
-            reject(new Error(`${url} gives no snapshot (status ${response.statusCode})`));
+            reject(new Error(`${url} did not provide a snapshot (status ${response.statusCode})`));
             return;
           }
           response.setTimeout(SNAPSHOT_STALL_MS, () => {

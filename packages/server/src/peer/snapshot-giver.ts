@@ -33,7 +33,7 @@ export class SnapshotGiver {
       (error: Error) => {
         this.#giving--;
         const fields = { 'remote-peer-id': hex64(to), error: error.message };
-        this.#options.logger.warn('failed to give a database snapshot', fields);
+        this.#options.logger.warn('failed to serve database snapshot', fields);
         cut();
       },
     );
@@ -54,7 +54,7 @@ export class SnapshotGiver {
     try {
       const { index, term } = snapshot.metadata;
       const fields = { 'snapshot-index': index, 'remote-peer-id': hex64(to), bytes: store.sizeBytes };
-      logger.info('giving database snapshot', fields);
+      logger.info('serving database snapshot', fields);
       response.statusCode = 200;
       response.setHeader('Content-Type', BBOLT_FORM);
       const message: Message = RaftMessage.create({ type: MessageType.MsgSnap, to, term, snapshot });
@@ -71,9 +71,9 @@ export class SnapshotGiver {
         }
         chunk = await body.read(SNAPSHOT_CHUNK_BYTES);
       }
-      if (isCut) throw new Error('the connection was cut');
+      if (isCut) throw new Error('the connection was closed');
       response.end();
-      logger.info('gave database snapshot', fields);
+      logger.info('served database snapshot', fields);
     } finally {
       store.close();
     }

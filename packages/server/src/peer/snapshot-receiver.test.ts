@@ -110,7 +110,7 @@ test('a snapshot whose sender has fallen silent makes room for the next one', as
     },
   });
   const silent = new Request();
-  const givenUp = assert.rejects(receiver.receive(silent), { message: 'another snapshot came' });
+  const givenUp = assert.rejects(receiver.receive(silent), { message: 'superseded by another snapshot' });
   const message = await receiver.receive(request(21));
   await givenUp;
   assert.equal(message.snapshot?.metadata?.index, 21);

@@ -57,7 +57,7 @@ export class SnapshotReceiver {
     this.#checkOpen();
     // A leader sends one at a time: whoever sends now has given the last one up, or has taken the place of its sender, which
     // may have been cut off and would be waited for until the connection is given up.
-    this.#arrival?.giveUp('another snapshot came');
+    this.#arrival?.giveUp('superseded by another snapshot');
     const arrival = new Arrival();
     this.#arrival = arrival;
     const sender = this.#options.counters.sender(memberText(request));

@@ -35,7 +35,12 @@ export function buildStore(file: string, directory: string, options: BuildOption
     // Only when the thread has ended is everything that it had open closed.
     worker.on('exit', (code) => {
       if (outcome?.kind === 'done') resolve(outcome.loaded);
-      else reject(new Error(outcome?.kind === 'failed' ? outcome.message : `the thread ended with ${code}`));
+      else
+        reject(
+          new Error(
+            outcome?.kind === 'failed' ? outcome.message : `snapshot worker exited with code ${code}`,
+          ),
+        );
     });
   });
 }

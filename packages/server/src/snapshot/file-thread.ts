@@ -30,7 +30,7 @@ export class FileThread {
     this.#worker.unref();
     this.#worker.on('message', (reply: FileReply) => this.#answered(reply));
     this.#worker.on('error', (error) => this.#fail(error));
-    this.#worker.on('exit', () => this.#fail(new Error('the thread ended')));
+    this.#worker.on('exit', () => this.#fail(new Error('snapshot worker exited')));
   }
 
   /** Memory that the order brings along changes hands. @throws Error (rejects) when the order failed or the thread is gone */

@@ -110,7 +110,7 @@ test('of two snapshots that came, the one that the log names is taken', async ()
 test('a store further on than the snapshot it came with is refused', async () => {
   const { store, file, snap } = await scene('ahead');
   await assert.rejects(stageSnapshot(file, store, { atLeast: { index: 899, term: 1 } }), {
-    message: 'the store stands at index 900, the snapshot it came with at 899',
+    message: 'the store is at index 900, but its snapshot is at index 899',
   });
   assert.deepEqual(readdirSync(snap).sort(), ['0000000000000384.snap.db', 'db.lmdb']);
 });

@@ -60,7 +60,7 @@ export async function stageSnapshot(
     const { atLeast } = options;
     if (atLeast !== undefined && loaded.position.index > atLeast.index) {
       throw new Error(
-        `the store stands at index ${loaded.position.index}, the snapshot it came with at ${atLeast.index}`,
+        `the store is at index ${loaded.position.index}, but its snapshot is at index ${atLeast.index}`,
       );
     }
   } catch (error) {
@@ -204,7 +204,7 @@ export async function recoverStore(
   if (!existsSync(storeDirectory)) {
     const wasSwitching = existsSync(storeDirectory + REPLACED);
     if (wasSwitching && existsSync(ready)) {
-      logger.info('finishing an interrupted exchange of the key-value store', { path: storeDirectory });
+      logger.info('finishing an interrupted replacement of the key-value store', { path: storeDirectory });
       switchStore(storeDirectory, hooks);
     } else if (wasSwitching) {
       renameSync(storeDirectory + REPLACED, storeDirectory);
@@ -246,7 +246,7 @@ async function takeStaged(
       throw new FatalError(`cannot install the snapshot ${received}: ${(cause as Error).message}`, { cause });
     }
   }
-  logger.info('taking the key-value store of the newest snapshot', { 'snapshot-index': snapshot.index });
+  logger.info('installing the key-value store of the newest snapshot', { 'snapshot-index': snapshot.index });
   switchStore(storeDirectory, hooks);
 }
 

@@ -102,7 +102,7 @@ test('a store that is damaged, cut off, or not the one of the message is refused
   damaged[at] = 0x78; // in a value, where only the checksum can tell
   const cases: readonly (readonly [string, Buffer, Message, RegExp])[] = [
     ['damaged', damaged, snapshotAt(SENT.index), /^the checksum does not match$/],
-    ['cut-page', bytes.subarray(0, bytes.length - 3_000), snapshotAt(SENT.index), /is cut off$/],
+    ['cut-page', bytes.subarray(0, bytes.length - 3_000), snapshotAt(SENT.index), /is truncated$/],
     [
       'cut-pages',
       bytes.subarray(0, 40_960 + SUM_BYTES),
@@ -110,13 +110,13 @@ test('a store that is damaged, cut off, or not the one of the message is refused
       /^the checksum does not match$/,
     ],
     ['nothing', Buffer.alloc(0), snapshotAt(SENT.index), /^the checksum is missing$/],
-    ['no-pages', Buffer.alloc(700_000, 7), snapshotAt(SENT.index), /^the file is not one of LMDB/],
-    ['earlier', bytes, snapshotAt(SENT.index + 1), /^the store stands at index 9000 of term 4, the snapshot/],
+    ['no-pages', Buffer.alloc(700_000, 7), snapshotAt(SENT.index), /^the file is not an LMDB/],
+    ['earlier', bytes, snapshotAt(SENT.index + 1), /^the store is at index 9000 of term 4, but its snapshot/],
     [
       'other-term',
       bytes,
       snapshotAt(SENT.index, 5),
-      /^the store stands at index 9000 of term 4, the snapshot/,
+      /^the store is at index 9000 of term 4, but its snapshot/,
     ],
   ];
   for (const [name, sent, message, reason] of cases) {
@@ -142,7 +142,7 @@ test('an intake that is given up leaves nothing, whenever that is', async () => 
   const { snap, intake, write } = await scene('while-it-finishes');
   await write(bytes, 65_536);
   const finished = assert.rejects(intake.finish(snapshotAt(SENT.index)), {
-    message: 'the snapshot is given up',
+    message: 'snapshot transfer aborted',
   });
   intake.abandon();
   await finished;

@@ -125,7 +125,7 @@ export class StoreIntake {
     if (position.index !== index || position.term !== term) {
       this.abandon();
       throw new Error(
-        `the store stands at index ${position.index} of term ${position.term}, the snapshot it came with at ${index} of ${term}`,
+        `the store is at index ${position.index} of term ${position.term}, but its snapshot is at index ${index} of term ${term}`,
       );
     }
     return {
@@ -138,7 +138,7 @@ export class StoreIntake {
 
   /** Gives the store up, and removes what there is of it. */
   abandon(): void {
-    this.#outcome = { kind: 'failed', message: 'the snapshot is given up' };
+    this.#outcome = { kind: 'failed', message: 'snapshot transfer aborted' };
     if (this.#isOver) rmSync(this.#directory, { recursive: true, force: true });
     else this.#order({ kind: 'abandon' });
   }
@@ -148,7 +148,7 @@ export class StoreIntake {
       this.#ended = () => {
         const outcome = this.#outcome;
         if (outcome?.kind === 'done') resolve(outcome.result);
-        else reject(new Error(outcome?.message ?? 'the thread ended'));
+        else reject(new Error(outcome?.message ?? 'snapshot worker exited'));
       };
       if (this.#isOver) this.#ended();
       else this.#send('last');
@@ -208,7 +208,7 @@ export class StoreIntake {
     const outcome = this.#outcome;
     if (outcome?.kind !== 'done') {
       rmSync(this.#directory, { recursive: true, force: true });
-      this.#events.failed(new Error(outcome?.message ?? 'the thread ended'));
+      this.#events.failed(new Error(outcome?.message ?? 'snapshot worker exited'));
     }
     this.#ended?.();
   }

@@ -133,7 +133,7 @@ test('a database without its log is left alone', async () => {
   rmSync(`${dataDir}/member/wal`, { recursive: true });
   await assert.rejects(prepare(dataDir), {
     name: 'FatalError',
-    message: /the log that belongs to it is not in/,
+    message: /but its WAL is not in/,
   });
   assert.ok(existsSync(`${snap}/db`));
 });

@@ -84,7 +84,7 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
   const behind = store === undefined ? -1 : store.index - databaseIndex(boltPath, disk);
   if (behind > 0 && existsSync(boltPath + BACKUP_SUFFIX)) {
     // Not the one that was imported, but what a Go etcd began with that was started on our store: the backup stays.
-    logger.warn('removing a database of Go etcd that is behind the key-value store', { path: boltPath });
+    logger.warn('removing a Go etcd database that is behind the key-value store', { path: boltPath });
     rmSync(boltPath);
     return;
   }
@@ -95,20 +95,20 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
   }
   if (!Wal.exists(disk, paths.walDir)) {
     throw new FatalError(
-      `${boltPath} is a database of Go etcd, but the log that belongs to it is not in ${paths.walDir}: give --wal-dir, or remove what is of no use`,
+      `${boltPath} is a Go etcd database, but its WAL is not in ${paths.walDir}: set --wal-dir, or remove the database if it is not needed`,
     );
   }
-  logger.info('importing the database of Go etcd', {
+  logger.info('importing the Go etcd database', {
     path: boltPath,
     'size-bytes': disk.stat(boltPath)?.size,
   });
   try {
     const loaded = await stageSnapshot(boltPath, backendDir, {
       ...options,
-      onProgress: (records) => logger.info('importing the database of Go etcd', { records }),
+      onProgress: (records) => logger.info('importing the Go etcd database', { records }),
     });
     if (loaded.foreignBuckets.length > 0) {
-      logger.warn('left out buckets that etcd does not have', { buckets: loaded.foreignBuckets });
+      logger.warn('skipped unknown buckets', { buckets: loaded.foreignBuckets });
     }
     const snapshot = newestSnapshot(disk, paths);
     if (snapshot?.metadata.index === loaded.position.index) {
@@ -116,7 +116,7 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
     }
     setAside(backendDir, logger);
     switchStore(backendDir, options);
-    logger.info('imported the database of Go etcd', {
+    logger.info('imported the Go etcd database', {
       records: loaded.records,
       revision: loaded.revision,
       'applied-index': loaded.position.index,
@@ -162,7 +162,7 @@ function databaseIndex(path: string, disk: Disk): number {
 function setAside(backendDir: string, logger: Logger): void {
   if (!existsSync(backendDir)) return;
   const aside = backendDir + ASIDE_SUFFIX;
-  logger.warn('the database of Go etcd is newer than the key-value store, which is set aside', {
+  logger.warn('the Go etcd database is newer than the key-value store; moving the store aside', {
     path: aside,
   });
   rmSync(aside, { recursive: true, force: true });

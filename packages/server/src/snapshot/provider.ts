@@ -71,7 +71,7 @@ export class SnapshotProvider {
         }
         return { snapshot, store: await source.plan(confStateMeta(confState)), isPages: false };
       }
-      throw new Error(`the store moved on during each of ${MAX_PIN_TRIES} attempts at a snapshot`);
+      throw new Error(`the store changed during each of ${MAX_PIN_TRIES} snapshot attempts`);
     } catch (error) {
       source.close();
       throw error;

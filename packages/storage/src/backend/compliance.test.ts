@@ -419,7 +419,7 @@ test('LMDB: a defragmentation that would leave too little of the disk is not beg
     defragmentSpareBytes: Number.MAX_SAFE_INTEGER,
   });
   append(backend, 2, 0, false, 'x');
-  await assert.rejects(backend.defragment(), /not enough room on the disk/);
+  await assert.rejects(backend.defragment(), /not enough disk space/);
   append(backend, 3, 0, false, 'x');
   await backend.close();
   rmSync(directory, { recursive: true, force: true });

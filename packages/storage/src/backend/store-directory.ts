@@ -35,6 +35,6 @@ export function checkRoomForCopy(
   const { freeBytes } = nodeDisk.space(directory);
   if (freeBytes >= neededBytes) return;
   throw new Error(
-    `not enough room on the disk to ${purpose}: ${neededBytes} bytes are needed, ${freeBytes} are free`,
+    `not enough disk space to ${purpose}: ${neededBytes} bytes are needed, ${freeBytes} are free`,
   );
 }

@@ -116,7 +116,7 @@ export function readEtcdSnapshot(
       *entries(bucket) {
         for (const [key, value] of file.bucket(bucket)?.entries() ?? []) {
           if (value instanceof BboltBucket)
-            throw new BboltError('CORRUPT', `bucket ${bucket} holds a bucket`);
+            throw new BboltError('CORRUPT', `bucket ${bucket} contains a nested bucket`);
           yield [key, value];
         }
       },
@@ -134,7 +134,7 @@ function checkHash(source: ByteSource, path: string, databaseBytes: number): voi
   const chunk = Buffer.allocUnsafe(HASH_CHUNK_BYTES);
   for (let at = 0; at < databaseBytes; ) {
     const count = source.read(chunk, 0, Math.min(chunk.length, databaseBytes - at), at);
-    if (count === 0) throw new BboltError('CORRUPT', `${path} became shorter while it was read`);
+    if (count === 0) throw new BboltError('CORRUPT', `${path} was truncated while being read`);
     hash.update(chunk.subarray(0, count));
     at += count;
   }
@@ -144,7 +144,7 @@ function checkHash(source: ByteSource, path: string, databaseBytes: number): voi
   if (!recorded.equals(computed)) {
     throw new BboltError(
       'HASH_MISMATCH',
-      `${path} was changed or cut short: its SHA-256 is ${computed.toString('hex')}, not ${recorded.toString('hex')}`,
+      `${path} was modified or truncated: its SHA-256 is ${computed.toString('hex')}, not ${recorded.toString('hex')}`,
     );
   }
 }
@@ -170,12 +170,12 @@ export function* etcdSnapshotStatus(snapshot: EtcdSnapshot): Generator<void, Etc
   let revision = 0;
   let totalKey = 0;
   for (const [name, bucket] of snapshot.file.root.entries()) {
-    if (!(bucket instanceof BboltBucket)) throw new BboltError('CORRUPT', 'a value beside the buckets');
+    if (!(bucket instanceof BboltBucket)) throw new BboltError('CORRUPT', 'found a value outside any bucket');
     hash = crc32c(name, hash);
     const isKeyBucket = name.toString() === 'key';
     for (const [key, value] of bucket.entries()) {
       if (value instanceof BboltBucket)
-        throw new BboltError('CORRUPT', `bucket ${name.toString()} holds a bucket`);
+        throw new BboltError('CORRUPT', `bucket ${name.toString()} contains a nested bucket`);
       hash = crc32c(value, crc32c(key, hash));
       totalKey++;
       if (isKeyBucket && key.length >= 8) revision = Number(key.readBigUInt64BE(0));

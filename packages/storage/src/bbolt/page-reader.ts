@@ -148,10 +148,10 @@ function checkBounds(page: Page, bounds: KeyBounds): void {
   const { id, count } = page;
   if (count > 0) {
     if (bounds.low !== undefined && compareBytes(page.key(0), bounds.low) < 0) {
-      throw corrupt(id, 'its first key comes before the one its parent has for it');
+      throw corrupt(id, "its first key sorts before its parent's separator key");
     }
     if (bounds.high !== undefined && compareBytes(page.key(count - 1), bounds.high) >= 0) {
-      throw corrupt(id, 'its last key does not come before the next page of its parent');
+      throw corrupt(id, 'its last key does not sort before the next separator key');
     }
   }
 }
@@ -190,7 +190,7 @@ export class PageReader {
     const first = Buffer.allocUnsafe(pageSize);
     this.#readExactly(first, 0, pageSize, id);
     const named = readUint64Number(first, 0);
-    if (named !== id) throw corrupt(id, `it says it is page ${named}`);
+    if (named !== id) throw corrupt(id, `its header has page ID ${named}`);
     const overflow = first.readUInt32LE(12);
     const length = (overflow + 1) * pageSize;
     if (id + overflow >= highWater || length > MAX_PAGE_RUN_BYTES) {

@@ -127,7 +127,7 @@ export class BboltBucket {
 }
 
 function tooDeep(page: Page): BboltError {
-  return new BboltError('CORRUPT', 'the tree does not end: pages refer to each other', page.id);
+  return new BboltError('CORRUPT', 'the page tree contains a cycle', page.id);
 }
 
 /** What the child at a place may hold, by its parent's keys and its parent's own bounds. */
@@ -194,7 +194,7 @@ export class BboltFile {
     for (const id of list.ids) claim(id, 'a free page');
     for (let id = 0; id < this.meta.highWater; id++) {
       if (((used[id >> 3] as number) & (1 << (id & 7))) === 0) {
-        throw new BboltError('CORRUPT', 'it is in no tree and not free', id);
+        throw new BboltError('CORRUPT', 'it is neither reachable nor free', id);
       }
     }
   }
@@ -229,7 +229,7 @@ function readMeta(source: ByteSource): Meta {
       pageSize >= MIN_PAGE_BYTES && pageSize <= MAX_PAGE_BYTES && (pageSize & (pageSize - 1)) === 0;
     if (!isPageSize) return `its page size is ${pageSize}`;
     if (highWater < 3 || highWater * pageSize > size) {
-      return `it speaks of ${highWater} pages of ${pageSize} bytes, but the file has ${size} bytes`;
+      return `it declares ${highWater} pages of ${pageSize} bytes, but the file has ${size} bytes`;
     }
     return meta;
   };

@@ -209,10 +209,7 @@ test('a store that begins another log leaves members and configuration behind', 
 test('what is no store of etcd is refused with a reason', async () => {
   const key = (records: [Uint8Array, Uint8Array][]) =>
     writeFile((bucket) => (bucket === 'key' ? records : []));
-  await assert.rejects(
-    load(key([[Buffer.from('x'), keyValue(2)]])),
-    /bucket key has 78, which is no revision/,
-  );
+  await assert.rejects(load(key([[Buffer.from('x'), keyValue(2)]])), /invalid revision 78 in the key bucket/);
   await assert.rejects(
     load(key([[encodeRevisionKey(2, 0, false), Buffer.from([0x0a, 0xff])]])),
     /key-value of revision 2\.0: /,
@@ -224,11 +221,11 @@ test('what is no store of etcd is refused with a reason', async () => {
         [encodeRevisionKey(2, 0, true), keyValue(2)],
       ]),
     ),
-    /revision 2\.0 comes twice/,
+    /duplicate revision 2\.0/,
   );
   const huge = Buffer.from(encodeRevisionKey(2, 0, false));
   huge[0] = 0x7f;
-  await assert.rejects(load(key([[huge, keyValue(2)]])), /which is no revision/);
+  await assert.rejects(load(key([[huge, keyValue(2)]])), /invalid revision \w+ in the key bucket/);
 });
 
 test('a store is made where nothing is, and nowhere else', () => {

@@ -80,7 +80,7 @@ function findForeignBuckets(file: EtcdSnapshot): string[] {
   for (const [key, value] of file.file.root.entries()) {
     const name = key.toString('latin1');
     if (!(value instanceof BboltBucket)) {
-      throw new BboltError('CORRUPT', `a value lies beside the buckets, under ${JSON.stringify(name)}`);
+      throw new BboltError('CORRUPT', `found a value outside any bucket, under key ${JSON.stringify(name)}`);
     }
     if (!names.includes(name) && foreign.length < MAX_FOREIGN_BUCKETS_TOLD) foreign.push(name);
   }
@@ -89,7 +89,7 @@ function findForeignBuckets(file: EtcdSnapshot): string[] {
     file.file.bucket('meta') === undefined &&
     (file.file.bucket('key') !== undefined || foreign.length > 0)
   ) {
-    throw new BboltError('CORRUPT', 'it has no bucket meta: it is no database of etcd');
+    throw new BboltError('CORRUPT', 'not an etcd database: the meta bucket is missing');
   }
   return foreign;
 }
@@ -97,7 +97,7 @@ function findForeignBuckets(file: EtcdSnapshot): string[] {
 function settlePosition(file: EtcdSnapshot, builder: StoreBuilder, options: LoadOptions): StorePosition {
   const found = readPosition((key) => file.get('meta', key));
   if (!Number.isSafeInteger(found.index) || !Number.isSafeInteger(found.term)) {
-    throw new BboltError('CORRUPT', `its applied index ${found.index} is not one`);
+    throw new BboltError('CORRUPT', `invalid applied index ${found.index}`);
   }
   const { atLeast, restart } = options;
   let position = found;

@@ -21,11 +21,11 @@ export class RevisionOrder {
     const main = hasForm ? readUint64(bytes, start) : -1;
     const sub = hasForm ? readUint64(bytes, start + 9) : -1;
     if (!hasForm || !Number.isSafeInteger(main) || sub > MAX_SUB) {
-      return `bucket key has ${Buffer.from(bytes.subarray(start, end)).toString('hex')}, which is no revision`;
+      return `invalid revision ${Buffer.from(bytes.subarray(start, end)).toString('hex')} in the key bucket`;
     }
     // In the order of bytes a tombstone follows the same revision without the mark, and there cannot be both.
     if (main < this.main || (main === this.main && sub <= this.sub)) {
-      return `revision ${main}.${sub} comes twice`;
+      return `duplicate revision ${main}.${sub}`;
     }
     this.main = main;
     this.sub = sub;

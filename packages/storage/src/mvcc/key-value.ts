@@ -127,7 +127,7 @@ export class KeyValueReader {
     let at = start;
     while (at < end) {
       const tag = bytes[at++] as number;
-      assert(at < end, 'stored KeyValue holds a broken varint');
+      assert(at < end, 'stored KeyValue contains an invalid varint');
       // Most numbers are short; those of more than two bytes take the long way.
       let number = bytes[at++] as number;
       if (number >= 0x80) {
@@ -184,7 +184,7 @@ export class KeyValueReader {
     let low = byte & 0x7f;
     let high = 0;
     for (let shift = 7; byte >= 0x80; shift += 7) {
-      assert(at < end && shift < 70, 'stored KeyValue holds a broken varint');
+      assert(at < end && shift < 70, 'stored KeyValue contains an invalid varint');
       byte = bytes[at++] as number;
       const bits = byte & 0x7f;
       if (shift < 28) low |= bits << shift;

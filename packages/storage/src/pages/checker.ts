@@ -123,7 +123,7 @@ export class PageChecker {
     let at = 0;
     while (at < pages.length) {
       const pageBytes = this.#pageBytes(pages, at);
-      if (at + pageBytes > pages.length) throw new PageError(`page ${this.#next} is cut off`);
+      if (at + pageBytes > pages.length) throw new PageError(`page ${this.#next} is truncated`);
       this.#page(pages.subarray(at, at + pageBytes), pageBytes);
       this.#next++;
       at += pageBytes;
@@ -133,7 +133,7 @@ export class PageChecker {
   /** All pages have been given. @throws PageError when something is missing */
   finish(): void {
     if (this.#meta === undefined || this.#next !== this.#meta.lastPage + 1) {
-      throw new PageError(`the file ends in front of page ${this.#next}`);
+      throw new PageError(`the file ends before page ${this.#next}`);
     }
   }
 
@@ -141,7 +141,7 @@ export class PageChecker {
     if (this.#meta !== undefined) return this.#meta.pageBytes;
     // The page size is said by either meta page.
     const meta = readMeta(pages.subarray(at));
-    if (meta === undefined) throw new PageError('the file is not one of LMDB, version 2');
+    if (meta === undefined) throw new PageError('the file is not an LMDB version 2 file');
     return meta.pageBytes;
   }
 
@@ -152,19 +152,19 @@ export class PageChecker {
       return;
     }
     const meta = this.#meta as Meta;
-    if (number > meta.lastPage) throw new PageError('the file goes on behind its last page');
+    if (number > meta.lastPage) throw new PageError('trailing data after the last page');
     if (this.#waiting !== undefined) {
       this.#longPage(this.#waiting, page, pageBytes, number);
       return;
     }
     if (readCount(page, 0) !== number || !(readCount(page, 8) <= meta.transaction)) {
-      throw new PageError(`page ${number} says that it is page ${readCount(page, 0)}`);
+      throw new PageError(`page ${number} has page ID ${readCount(page, 0)}`);
     }
     const kind = page.readUInt16LE(18);
     if (number === 2) this.#mainLeaf(page, kind);
     else if (kind === leafPage) this.#leaf(page);
     else if (kind === branchPage) this.#branch(page);
-    else throw new PageError(`page ${number} is of kind ${kind}`);
+    else throw new PageError(`page ${number} has unexpected type ${kind}`);
     this.#nextBucket(number + 1);
   }
 
@@ -172,7 +172,7 @@ export class PageChecker {
   #metaPage(page: Buffer): void {
     const meta = readMeta(page);
     if (meta === undefined || readCount(page, 0) !== this.#next) {
-      throw new PageError(`page ${this.#next} is no meta page`);
+      throw new PageError(`page ${this.#next} is not a meta page`);
     }
     if (this.#next === 0) {
       this.#first = Buffer.from(page);
@@ -191,7 +191,7 @@ export class PageChecker {
   }
 
   #mainLeaf(page: Buffer, kind: number): void {
-    if (kind !== leafPage) throw new PageError('the main tree is no leaf');
+    if (kind !== leafPage) throw new PageError('the main tree is not a leaf');
     const nodes = this.#nodes(page);
     const { lastPage, main } = this.#meta as Meta;
     if (main.records !== nodes) throw new PageError(`the main tree counts ${main.records} buckets`);
@@ -205,7 +205,7 @@ export class PageChecker {
         continue;
       }
       if (page.readUInt16LE(node + 4) !== namedTree || page.readUInt32LE(node) !== treeBytes) {
-        throw new PageError('the main tree has a record that is no bucket');
+        throw new PageError('the main tree has a record that is not a bucket');
       }
       // The binding ends names with a zero byte.
       const stored = page.toString('latin1', key, value - 1);
@@ -224,12 +224,12 @@ export class PageChecker {
             tree.depth <= maxDepth &&
             tree.root === (tree.depth === 1 ? next : next + pages - 1));
       if (!isWhole || !(next + pages <= lastPage + 1)) {
-        throw new PageError(`bucket ${name} does not lie where it should`);
+        throw new PageError(`bucket ${name} is at an unexpected position`);
       }
       next += pages;
       this.#buckets.push({ name, tree });
     }
-    if (next !== lastPage + 1) throw new PageError(`the buckets end in front of page ${next}`);
+    if (next !== lastPage + 1) throw new PageError(`the buckets end before page ${next}`);
     this.#endPage = 3;
   }
 
@@ -278,7 +278,7 @@ export class PageChecker {
       this.#branches !== tree.branchPages ||
       this.#leaves !== tree.leafPages
     ) {
-      throw new PageError(`bucket ${name} is no tree of ${tree.records} records`);
+      throw new PageError(`bucket ${name} is not a tree of ${tree.records} records`);
     }
     this.#subtrees = [];
     this.#records = 0;
@@ -346,7 +346,7 @@ export class PageChecker {
       // The pages of long values come behind the leaf, in the order of the nodes.
       const begins = readCount(page, value);
       if (begins !== this.#next + 1 || begins + pages > this.#endPage) {
-        throw new PageError(`a value of page ${readCount(page, 0)} does not lie where it should`);
+        throw new PageError(`a value of page ${readCount(page, 0)} is at an unexpected position`);
       }
       this.#waiting = {
         page: from === 0 ? Buffer.from(page) : page,
@@ -370,7 +370,7 @@ export class PageChecker {
         page.readUInt16LE(18) !== longPage ||
         page.readUInt32LE(20) !== waiting.pages
       ) {
-        throw new PageError(`page ${number} does not begin a long value`);
+        throw new PageError(`page ${number} is not an overflow page`);
       }
       from = headBytes;
     }
@@ -408,13 +408,13 @@ export class PageChecker {
       const child = readChild(page, node);
       const subtree = this.#subtrees[first + at] as Subtree;
       if (keyEnd > page.length || child !== subtree.root || subtree.depth !== depth - 1) {
-        throw new PageError(`child ${at} of page ${number} is not the page that came`);
+        throw new PageError(`child ${at} of page ${number} is not the expected page`);
       }
       if (at === 0) continue; // whatever its key, the first child has all below the second
       const separator = page.subarray(key, keyEnd);
       const before = this.#subtrees[first + at - 1] as Subtree;
       if (compareBytes(before.lastKey, separator) >= 0 || compareBytes(separator, subtree.firstKey) > 0) {
-        throw new PageError(`child ${at} of page ${number} has other keys than it should`);
+        throw new PageError(`child ${at} of page ${number} has keys outside its range`);
       }
     }
     const firstKey = (this.#subtrees[first] as Subtree).firstKey;
@@ -428,7 +428,7 @@ export class PageChecker {
     const lower = page.readUInt16LE(20);
     const upper = page.readUInt16LE(22);
     if (lower < 2 || (lower & 1) !== 0 || lower > upper || upper > page.length - headBytes) {
-      throw new PageError(`page ${this.#next} has room from ${lower} to ${upper}`);
+      throw new PageError(`page ${this.#next} has invalid free space bounds from ${lower} to ${upper}`);
     }
     return lower >> 1;
   }
@@ -438,7 +438,7 @@ export class PageChecker {
     const offset = readUint16(page, headBytes + 2 * at);
     const node = headBytes + offset;
     if (offset < readUint16(page, 22) || (offset & 1) !== 0 || node + nodeHeadBytes > page.length) {
-      throw new PageError(`node ${at} of page ${this.#next} lies outside`);
+      throw new PageError(`node ${at} of page ${this.#next} is out of bounds`);
     }
     return node;
   }
@@ -448,11 +448,11 @@ export class PageChecker {
     const node = this.#node(page, at);
     const flags = readUint16(page, node + 4);
     if (flags !== 0 && flags !== (this.#next === 2 ? namedTree : longValue)) {
-      throw new PageError(`node ${at} of page ${this.#next} is of kind ${flags}`);
+      throw new PageError(`node ${at} of page ${this.#next} has unexpected type ${flags}`);
     }
     const size = flags === longValue ? longReferenceBytes : readUint32(page, node);
     if (node + nodeHeadBytes + readUint16(page, node + 6) + size > page.length) {
-      throw new PageError(`node ${at} of page ${this.#next} is cut off`);
+      throw new PageError(`node ${at} of page ${this.#next} is truncated`);
     }
     return node;
   }

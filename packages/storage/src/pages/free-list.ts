@@ -90,7 +90,7 @@ export class FreeListChecker {
       throw new PageError(`page ${number} has invalid bounds`);
     for (let at = 0; at < lower / 2; at++) {
       const node = nodeOf(page, at);
-      if (node < headBytes + upper) throw new PageError(`node ${at} of page ${number} lies outside`);
+      if (node < headBytes + upper) throw new PageError(`node ${at} of page ${number} is out of bounds`);
       if (depth > 1) this.#walk(readChild(page, node), depth - 1);
       else this.#records.push(this.#valueOf(page, node));
     }

@@ -43,7 +43,7 @@ export function readNewestMeta(file: number): Meta {
   if (one !== undefined) readSync(file, second, 0, metaBytes, one.pageBytes);
   const other = readMeta(second);
   if (one === undefined || other === undefined)
-    throw new PageError('the file is not one of LMDB, version 2: a meta page is missing or invalid');
+    throw new PageError('the file is not an LMDB version 2 file: a meta page is missing or invalid');
   return other.transaction > one.transaction ? other : one;
 }
 
@@ -60,7 +60,7 @@ export function pinState(file: number, pin: () => void): PinnedState {
     pin();
     if (readNewestMeta(file).transaction === before.transaction) return before;
   }
-  throw new PageError(`commits came in between ${maxPinTries} times`);
+  throw new PageError(`concurrent commits interrupted all ${maxPinTries} snapshot attempts`);
 }
 
 /** A branch page under way: its children are being laid out. */
@@ -195,7 +195,7 @@ export class PagePacker {
       return;
     }
     if (flags !== branchPage || this.#levels.length >= maxDepth) {
-      throw new PageError(`page ${number} is of kind ${flags}, ${this.#levels.length} levels down`);
+      throw new PageError(`page ${number} has unexpected type ${flags}, ${this.#levels.length} levels down`);
     }
     const kept = this.#spare.pop() ?? Buffer.allocUnsafeSlow(this.#pageBytes);
     page.copy(kept);
@@ -262,7 +262,7 @@ export class PagePacker {
     this.#onUsed?.(long.from + long.at, pages);
     if (long.at === 0) {
       if (target.readUInt16LE(18) !== longPage || readCount(target, 0) !== long.from) {
-        throw new PageError(`page ${long.from} does not begin a long value`);
+        throw new PageError(`page ${long.from} is not an overflow page`);
       }
       writeCount(target, 0, this.#next);
     }
@@ -288,7 +288,7 @@ export class PagePacker {
     } else this.#fill(number, page);
     this.#onUsed?.(number, 1);
     if (readCount(page, 0) !== number || !(readCount(page, 8) <= this.#transaction)) {
-      throw new PageError(`page ${number} says that it is page ${readCount(page, 0)}`);
+      throw new PageError(`page ${number} has page ID ${readCount(page, 0)}`);
     }
   }
 
@@ -311,7 +311,7 @@ function newPiece(): Buffer {
 
 /** The buckets that the only leaf of the main tree names. */
 function bucketsOf(leaf: Buffer): Bucket[] {
-  if (leaf.readUInt16LE(18) !== leafPage) throw new PageError('the main tree is no leaf');
+  if (leaf.readUInt16LE(18) !== leafPage) throw new PageError('the main tree is not a leaf');
   const nodes = leaf.readUInt16LE(20) >> 1;
   const buckets: Bucket[] = [];
   for (let at = 0; at < nodes; at++) {
@@ -319,7 +319,7 @@ function bucketsOf(leaf: Buffer): Bucket[] {
     const value = node + nodeHeadBytes + leaf.readUInt16LE(node + 6);
     if (at === 0 && leaf.readUInt16LE(node + 4) === 0) continue; // the format marker
     if (leaf.readUInt16LE(node + 4) !== namedTree || leaf.readUInt32LE(node) !== treeBytes) {
-      throw new PageError('the main tree has a record that is no bucket');
+      throw new PageError('the main tree has a record that is not a bucket');
     }
     buckets.push({ tree: readTree(leaf, value), rootAt: value + treeRootOffset });
   }

@@ -285,7 +285,7 @@ test('a reader may stop anywhere', async () => {
   assert.equal(checker.sizeBytes, undefined);
   checker.take(file.subarray(4096, 8192));
   assert.equal(checker.sizeBytes, file.length);
-  assert.throws(() => checker.finish(), /the file ends in front of page 2/);
+  assert.throws(() => checker.finish(), /the file ends before page 2/);
   const path = freshPath();
   const store = new PagedStore(path, () => {});
   store.take(file.subarray(0, 8192));

@@ -44,6 +44,6 @@ export function findNewestSnapshot(
 
 function readSnapFile(disk: Disk, path: string): RaftSnapshot {
   const size = disk.stat(path)?.size ?? 0;
-  if (size > MAX_SNAP_FILE_BYTES) throw new SnapFileError(`a file of ${size} bytes is no snapshot file`);
+  if (size > MAX_SNAP_FILE_BYTES) throw new SnapFileError(`a file of ${size} bytes is not a snapshot file`);
   return decodeSnapFile(readWholeFile(disk, path));
 }

@@ -202,7 +202,7 @@ export class Snapshotter {
    * past their place would make them count, and they are not what the store was made of. @throws FatalError
    */
   setAsideAfter(index: number): void {
-    guard('cannot set a snapshot aside', () => {
+    guard('cannot rename a damaged snapshot file', () => {
       this.#removeLeftovers();
       const names = this.#disk.list(this.directory).filter((name) => indexOfSnapFile(name) > index);
       for (const name of names) this.#setAside(joinPath(this.directory, name));

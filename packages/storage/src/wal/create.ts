@@ -56,6 +56,6 @@ export function createLog(
 
 function refuseExistingLog(disk: Disk, directory: string): void {
   if (listSegments(disk, directory).length > 0) {
-    throw new WalError('EXISTS', 'there is a log already', { file: directory });
+    throw new WalError('EXISTS', 'a log already exists', { file: directory });
   }
 }

@@ -67,7 +67,7 @@ function matchesPosition(reader: RecordReader, mark: WalSnapshotMark, from: WalP
   if (mark.term !== from.term) {
     throw new WalError(
       'SNAPSHOT_MISMATCH',
-      `the snapshot at index ${from.index} has term ${mark.term} in the log, but term ${from.term} was asked for`,
+      `the snapshot at index ${from.index} has term ${mark.term} in the log, but term ${from.term} was requested`,
       { file: reader.path, offset: reader.endOffset },
     );
   }
@@ -192,7 +192,7 @@ function checkAgainstMarks(
     if (index > commit || entries[index - from.index - 1]?.term === term) continue;
     throw new WalError(
       'SLICE_OUT_OF_RANGE',
-      `the entries up to ${index} are not those of the snapshot there: they can only be read from it on`,
+      `the entries up to ${index} conflict with the snapshot at that index; open the log from that snapshot`,
       { file: directory },
     );
   }
@@ -267,7 +267,7 @@ export function repairTornTail(disk: Disk, directory: string, warn: WalWarn): bo
     file.close();
   }
   disk.syncDirectory(directory);
-  warn('repaired a WAL segment: cut a half-written record off its end', {
+  warn('repaired a WAL segment: truncated a torn final record', {
     path,
     offset: reader.endOffset,
     'broken-path': brokenPath,

@@ -179,7 +179,7 @@ export class RecordReader {
     this.bytes = chunk;
     this.#chunkOffset = offset;
     this.#chunkLength = kept + read;
-    if (this.#chunkLength < count) throw this.#corrupt('the file became shorter while it was read');
+    if (this.#chunkLength < count) throw this.#corrupt('the file was truncated while being read');
     return 0;
   }
 

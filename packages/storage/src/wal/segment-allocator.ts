@@ -128,7 +128,7 @@ export class SegmentAllocator {
     this.#gaveUp = true;
     if (file !== undefined) this.#discard(file);
     if (error !== undefined) {
-      this.#warn('could not prepare the next WAL segment ahead of time', { error: error.message });
+      this.#warn('failed to preallocate the next WAL segment', { error: error.message });
     }
   }
 

@@ -381,7 +381,7 @@ export class Wal {
   #poison(cause: unknown): WalError {
     if (this.#failure !== undefined) return this.#failure;
     if (!(cause instanceof DiskError)) throw cause;
-    this.#failure = new WalError('DISK', `writing failed, nothing more will be accepted: ${cause.message}`, {
+    this.#failure = new WalError('DISK', `write failed; rejecting further writes: ${cause.message}`, {
       file: cause.path,
       cause,
     });

@@ -286,7 +286,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     node.inService = false;
     this.count('rot found');
     // Without a snapshot that can be read, the log that begins behind it, or holds entries that it took the place of, is as good as lost.
-    const isWithoutSnapshot = /no segment reaches back|can only be read from it on/.test(text);
+    const isWithoutSnapshot = /no segment reaches back|open the log from that snapshot/.test(text);
     const saysWhere = text.includes('/data/member') && (isWithoutSnapshot || /offset \d+/.test(text));
     // What looked like the torn end of the log was cut off, with a warning; that more is missing shows only against the store.
     const isBehindItsStore = text.includes('the log has lost entries') && node.hasNamedDamage;

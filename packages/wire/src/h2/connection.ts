@@ -119,7 +119,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     const unfinished = !paused && (reader.unfinished || blocks.streamId !== 0);
     const unfinishedMs = this.#unfinished.stalledMs(unfinished, reader.progress + blocks.progress, nowMs);
     if (unfinishedMs > this.limits.frameTimeoutMs) {
-      this.fail(ErrorCode.enhanceYourCalm, 'frame not finished in time');
+      this.fail(ErrorCode.enhanceYourCalm, 'timed out reading a frame');
       return;
     }
     // What other connections hold may have kept the credit back; they do not tell when they let go.

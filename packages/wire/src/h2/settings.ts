@@ -117,7 +117,7 @@ export class Settings {
   #changeWindows(change: number): void {
     const { streams, floods } = this.#options;
     if (++this.#windowChanges > FREE_WINDOW_CHANGES) {
-      floods.countControl('changes of the window', Math.floor(streams.size / STREAMS_A_CONTROL));
+      floods.countControl('window size changes', Math.floor(streams.size / STREAMS_A_CONTROL));
     }
     for (const stream of streams.values()) {
       stream.sendWindow += change;

@@ -127,7 +127,7 @@ export class HpackDecoder {
     if (value === mask) {
       let shift = 0;
       for (;;) {
-        if (position >= end) throw new HpackError('integer cut off');
+        if (position >= end) throw new HpackError('truncated integer');
         if (shift > 21) throw new HpackError('integer too large');
         const byte = bytes[position++] as number;
         value += (byte & 0x7f) << shift;
@@ -140,12 +140,12 @@ export class HpackDecoder {
   }
 
   #string(bytes: Buffer, at: number, end: number): string {
-    if (at >= end) throw new HpackError('string cut off');
+    if (at >= end) throw new HpackError('truncated string');
     const huffman = (bytes[at] as number) >= 0x80;
     const length = this.#integer(bytes, at, end, 7);
     const from = this.#at;
     const to = from + length;
-    if (to > end) throw new HpackError('string cut off');
+    if (to > end) throw new HpackError('truncated string');
     this.#at = to;
     if (!huffman) return bytes.toString('latin1', from, to);
     const text = huffmanDecode(bytes, from, to);

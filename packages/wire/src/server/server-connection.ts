@@ -137,7 +137,7 @@ export class ServerConnection extends Http2Connection {
       return;
     }
     if (head.heldBytes > 0 && this.receiveWindow.holdsTooMuch) {
-      this.streams.fail(id, ErrorCode.enhanceYourCalm, 'connection holds too many long request heads');
+      this.streams.fail(id, ErrorCode.enhanceYourCalm, 'request header buffer limit exceeded');
       return;
     }
     this.#open(id, head, endStream);
@@ -344,7 +344,7 @@ export class ServerConnection extends Http2Connection {
     super.sweep(nowMs);
     if (this.closed) return;
     if (!this.settings.received && nowMs - this.#startedMs > this.limits.handshakeTimeoutMs) {
-      this.fail(ErrorCode.protocolError, 'no SETTINGS in time');
+      this.fail(ErrorCode.protocolError, 'timed out waiting for SETTINGS');
       return;
     }
     this.held.goOn();
@@ -352,7 +352,7 @@ export class ServerConnection extends Http2Connection {
     const isBehind = this.held.behind || this.#isWriterWaiting;
     const untakenMs = this.#answerStall.stalledMs(isBehind, this.sender.answerBytesTaken, nowMs);
     if (untakenMs > this.limits.writeStallTimeoutMs) {
-      this.fail(ErrorCode.enhanceYourCalm, 'answers are not taken');
+      this.fail(ErrorCode.enhanceYourCalm, 'client is not reading responses');
       return;
     }
     if (this.#drainStage === 1 && nowMs - this.#drainStartedMs > DRAIN_PING_TIMEOUT_MS) this.#finishDrain();
@@ -375,7 +375,7 @@ export class ServerConnection extends Http2Connection {
       this.#pingSentMs = -1;
     } else if (this.#pingSentMs >= 0) {
       if (nowMs - this.#pingSentMs > this.limits.keepaliveTimeoutMs) {
-        this.socket.destroy(new Error('keepalive ping not answered'));
+        this.socket.destroy(new Error('keepalive ping timed out'));
       }
     } else if (nowMs - this.#lastHeardMs > this.limits.keepaliveIntervalMs) {
       this.#pingSentMs = nowMs;

@@ -73,7 +73,7 @@ async function receive(
   const body = new Body(pieces, () => {
     if (end === 'error') body.emit('error', new Error('reset'));
     else if (end === 'full') events?.failed(new Error('no space left'));
-    else if (end === 'given up') arrival.giveUp('another snapshot came');
+    else if (end === 'given up') arrival.giveUp('superseded by another snapshot');
     else body.emit(end);
   });
   const receiving = receiveSnapshot(

@@ -63,7 +63,7 @@ function unescapeComponent(text: string, errors: FormErrors): string | undefined
     return undefined;
   }
   const decoded = decodeEscapes(text, true);
-  if (decoded === undefined) errors.first ??= 'names and values have to be UTF-8';
+  if (decoded === undefined) errors.first ??= 'names and values must be valid UTF-8';
   return decoded;
 }
 

@@ -8,12 +8,12 @@ import { countedAnswerBytes, rangeAtOnceBytes, smallRangesShare, writeAnswersSha
 
 export const answersFull = new EtcdError(
   GrpcCode.ResourceExhausted,
-  'etcdserver: answers that wait for their clients hold too much memory',
+  'etcdserver: response buffer limit exceeded',
 );
 
 export const answerDropped = new EtcdError(
   GrpcCode.Unavailable,
-  'etcdserver: the request was applied, but its answer dropped: answers that wait for their clients hold too much memory',
+  'etcdserver: the request was applied, but its response was dropped: response buffer limit exceeded',
 );
 
 export class AnswerMemory {

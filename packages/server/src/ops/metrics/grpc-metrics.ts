@@ -61,10 +61,10 @@ export function addGrpcMetrics(page: Exposition, router: GrpcRouter, extensive: 
 
   page.counters(
     'grpc_server_started_total',
-    'Calls begun on this server.',
+    'Total RPCs started.',
     each(({ counters }) => counters.started),
   );
-  page.counters('grpc_server_handled_total', 'Calls ended on this server, by status code.', () =>
+  page.counters('grpc_server_handled_total', 'Total RPCs completed, by status code.', () =>
     methods.flatMap(({ route, labels }) =>
       GRPC_CODE_NAMES.map(
         (name, code): Sample => [{ grpc_code: name, ...labels }, route.counters.handled[code] as number],
@@ -73,16 +73,16 @@ export function addGrpcMetrics(page: Exposition, router: GrpcRouter, extensive: 
   );
   page.counters(
     'grpc_server_msg_received_total',
-    'Messages received in calls on this server.',
+    'Total gRPC messages received.',
     each(({ counters }) => counters.messagesReceived),
   );
   page.counters(
     'grpc_server_msg_sent_total',
-    'Messages sent in calls on this server.',
+    'Total gRPC messages sent.',
     each(({ counters }) => counters.messagesSent),
   );
   if (!extensive) return;
-  page.histograms('grpc_server_handling_seconds', 'How long calls took, from head to status.', () =>
+  page.histograms('grpc_server_handling_seconds', 'RPC latency in seconds.', () =>
     methods.map(({ labels, durations }) => [labels, durations as Histogram] as const),
   );
 }

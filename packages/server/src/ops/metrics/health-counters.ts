@@ -34,8 +34,8 @@ export class HealthCounters {
   }
 
   addTo(page: Exposition): void {
-    page.counter('etcd_server_health_success', 'Good answers of /health.', () => this.#successes);
-    page.counter('etcd_server_health_failures', 'Bad answers of /health.', () => this.#failures);
+    page.counter('etcd_server_health_success', 'Total successful /health checks.', () => this.#successes);
+    page.counter('etcd_server_health_failures', 'Total failed /health checks.', () => this.#failures);
     const checks = (): CheckCounter[] => [...this.#checks.values()];
     page.gauges('etcd_server_healthcheck', 'The last result of each health check.', () =>
       checks().map(({ type, name, healthy }): Sample => [{ type, name }, healthy ? 1 : 0]),

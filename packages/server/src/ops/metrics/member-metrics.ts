@@ -62,27 +62,27 @@ export function addMemberMetrics(
   features: readonly Feature[],
 ): void {
   const { counters } = member;
-  page.gauges('etcd_server_version', 'The version of etcd that this server is like.', () => [
+  page.gauges('etcd_server_version', 'The etcd version that this server implements.', () => [
     [{ server_version: API_LEVEL }, 1],
   ]);
-  page.gauges('etcd_server_go_version', 'What this server runs on.', () => [
+  page.gauges('etcd_server_go_version', 'The runtime version of this server.', () => [
     [{ server_go_version: `node${process.versions.node}` }, 1],
   ]);
-  page.gauges('etcd_server_id', 'The id of this member.', () => [[{ server_id: hex64(member.memberId) }, 1]]);
+  page.gauges('etcd_server_id', 'The ID of this member.', () => [[{ server_id: hex64(member.memberId) }, 1]]);
   page.gauges('etcd_cluster_version', 'The version that the cluster has agreed on.', () => {
     const version = member.membership.clusterVersion();
     if (version === undefined) return [];
     return [[{ cluster_version: version.split('.').slice(0, 2).join('.') }, 1]];
   });
-  page.gauges('etcd_server_feature_enabled', 'Features of etcd, and whether they are on.', () =>
+  page.gauges('etcd_server_feature_enabled', 'Whether each feature gate is enabled.', () =>
     features.map(({ name, stage, enabled }): Sample => [{ name, stage }, flag(enabled)]),
   );
   page.gauge('etcd_server_has_leader', 'Whether there is a leader.', () => flag(counters.hasLeader));
-  page.gauge('etcd_server_is_leader', 'Whether this member leads.', () => flag(counters.isLeader));
+  page.gauge('etcd_server_is_leader', 'Whether this member is the leader.', () => flag(counters.isLeader));
   page.gauge('etcd_server_is_learner', 'Whether this member is a learner.', () => flag(counters.isLearner));
   page.counter(
     'etcd_server_leader_changes_seen_total',
-    'Changes of leader seen by this member.',
+    'Total leader changes seen by this member.',
     () => counters.leaderChangesSeen,
   );
   page.counter(
@@ -92,22 +92,22 @@ export function addMemberMetrics(
   );
   page.gauge(
     'etcd_server_proposals_committed_total',
-    'The index up to which the log is committed.',
+    'The Raft commit index.',
     () => counters.proposalsCommitted,
   );
   page.gauge(
     'etcd_server_proposals_applied_total',
-    'The index up to which the log is applied.',
+    'The Raft applied index.',
     () => counters.proposalsApplied,
   );
   page.gauge(
     'etcd_server_proposals_pending',
-    'Proposals whose outcome is open.',
+    'Number of pending proposals.',
     () => counters.proposalsPending,
   );
   page.counter(
     'etcd_server_proposals_failed_total',
-    'Proposals that failed.',
+    'Total failed proposals.',
     () => counters.proposalsFailed,
   );
   page.counter(
@@ -117,23 +117,21 @@ export function addMemberMetrics(
   );
   page.counter(
     'etcd_server_slow_read_indexes_total',
-    'Read indices that took long.',
+    'Total slow read index requests.',
     () => counters.slowReadIndexes,
   );
   page.counter(
     'etcd_server_read_indexes_failed_total',
-    'Read indices that failed.',
+    'Total failed read index requests.',
     () => counters.readIndexesFailed,
   );
-  page.gauge(
-    'etcd_server_quota_backend_bytes',
-    'Size at which the store takes no more writes.',
-    () => member.status().dbSizeQuota,
+  page.gauge('etcd_server_quota_backend_bytes', 'Backend quota in bytes.', () => member.status().dbSizeQuota);
+  page.histograms(
+    'etcd_server_apply_duration_seconds',
+    'Apply latency per batch of entries, in seconds.',
+    () => [[{ version: 'v3', op: 'Batch', success: 'true' }, times.applies]],
   );
-  page.histograms('etcd_server_apply_duration_seconds', 'Time to apply the entries of a batch.', () => [
-    [{ version: 'v3', op: 'Batch', success: 'true' }, times.applies],
-  ]);
-  page.gauges('etcd_debugging_server_alarms', 'Alarms that are raised.', () =>
+  page.gauges('etcd_debugging_server_alarms', 'Active alarms.', () =>
     member
       .alarms()
       .map(
@@ -147,25 +145,29 @@ export function addMemberMetrics(
 
   page.counter(
     'etcd_debugging_server_lease_expired_total',
-    'Leases that ran out.',
+    'Total expired leases.',
     () => counters.leasesExpired,
   );
   page.counter('etcd_debugging_lease_granted_total', 'Leases granted.', () => counters.leasesGranted);
   page.counter('etcd_debugging_lease_revoked_total', 'Leases revoked.', () => counters.leasesRevoked);
   page.counter(
     'etcd_debugging_lease_renewed_total',
-    'Renewals of leases by the leader.',
+    'Total lease renewals handled by the leader.',
     () => counters.leasesRenewed,
   );
   page.histogram('etcd_debugging_lease_ttl_total', 'TTLs of leases granted, in seconds.', times.leaseTtls);
 
-  page.histogram('etcd_disk_wal_fsync_duration_seconds', 'Time of syncs of the log.', times.walSyncs);
-  page.histogram('etcd_disk_wal_write_duration_seconds', 'Time of writes to the log.', times.walWrites);
-  page.gauge('etcd_disk_wal_write_bytes_total', 'Bytes written to the log.', () => times.walBytes);
-  page.histogram('etcd_snap_fsync_duration_seconds', 'Time of syncs of snapshot files.', times.snapshotSyncs);
+  page.histogram('etcd_disk_wal_fsync_duration_seconds', 'WAL fsync latency in seconds.', times.walSyncs);
+  page.histogram('etcd_disk_wal_write_duration_seconds', 'WAL write latency in seconds.', times.walWrites);
+  page.gauge('etcd_disk_wal_write_bytes_total', 'Total bytes written to the WAL.', () => times.walBytes);
+  page.histogram(
+    'etcd_snap_fsync_duration_seconds',
+    'Snapshot file fsync latency in seconds.',
+    times.snapshotSyncs,
+  );
   page.histogram(
     'etcd_debugging_snap_save_total_duration_seconds',
-    'Time of snapshots, from gathering the state to recording them in the log.',
+    'Snapshot duration in seconds, from state capture to the WAL record.',
     times.snapshotSaves,
   );
   page.histogram(

@@ -43,15 +43,15 @@ export function addNetworkMetrics(page: Exposition, network: NetworkView): void 
 
   page.gauges(
     'etcd_network_known_peers',
-    'Peers that are known.',
+    'Known peers.',
     pairs(() => 1),
   );
   page.gauges(
     'etcd_network_active_peers',
-    'Peers that can be reached.',
+    'Active peer connections.',
     pairs((peer) => (peer.isActive ? 1 : 0)),
   );
-  page.counters('etcd_network_disconnected_peers_total', 'How often peers were lost.', () =>
+  page.counters('etcd_network_disconnected_peers_total', 'Total peer disconnections.', () =>
     pairs((peer) => peer.counters.disconnections)().filter(([, value]) => value > 0),
   );
   page.counters(
@@ -71,10 +71,10 @@ export function addNetworkMetrics(page: Exposition, network: NetworkView): void 
   );
   page.counters(
     'etcd_network_peer_received_failures_total',
-    'Streams of peers that broke.',
+    'Total failed peer streams.',
     by('From', (counters) => counters.receiveFailures, false),
   );
-  page.histograms('etcd_network_peer_round_trip_time_seconds', 'Round trips to peers.', () =>
+  page.histograms('etcd_network_peer_round_trip_time_seconds', 'Peer round-trip time in seconds.', () =>
     network.peers().map((peer) => [{ To: hex64(peer.id) }, peer.counters.roundTrips] as const),
   );
   page.counters(
@@ -114,7 +114,7 @@ function addReceivedSnapshots(page: Exposition, snapshots: SnapshotReceiveCounte
   );
   page.counters(
     'etcd_network_snapshot_receive_failures',
-    'Snapshots of peers that could not be received.',
+    'Total failures to receive a snapshot.',
     from((sender) => sender.failed),
   );
   page.gauges(
@@ -127,13 +127,17 @@ function addReceivedSnapshots(page: Exposition, snapshots: SnapshotReceiveCounte
   );
   page.histogram(
     'etcd_snap_db_save_total_duration_seconds',
-    'Time to write stores received with snapshots to disk.',
+    'Time to save a received database snapshot, in seconds.',
     snapshots.fileSaves,
   );
-  page.histogram('etcd_snap_db_fsync_duration_seconds', 'Time of syncs of such files.', snapshots.fileSyncs);
+  page.histogram(
+    'etcd_snap_db_fsync_duration_seconds',
+    'Fsync latency of received database snapshots, in seconds.',
+    snapshots.fileSyncs,
+  );
   page.gauge(
     'etcd_server_snapshot_apply_in_progress_total',
-    'Whether a store is being made of a snapshot.',
+    'Whether a snapshot is being installed.',
     () => snapshots.staging,
   );
 }

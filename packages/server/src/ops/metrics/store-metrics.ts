@@ -78,18 +78,18 @@ export function addStoreMetrics(
     );
     page.gauge(
       `${prefix}_db_total_size_in_bytes`,
-      'Size of the file of the store.',
+      'Database file size in bytes.',
       () => backend.size().bytes,
     );
   }
   page.gauge(
     'etcd_mvcc_db_total_size_in_use_in_bytes',
-    'Bytes of the store that hold data.',
+    'Database size in use, in bytes.',
     () => backend.size().bytesInUse,
   );
   page.gauge(
     'etcd_mvcc_db_open_read_transactions',
-    'Open views of the store: each holds pages that were replaced since.',
+    'Number of open read transactions.',
     () => backend.openReaders,
   );
   page.histogram('etcd_mvcc_hash_duration_seconds', 'Time to hash the whole store.', times.hashes);
@@ -99,20 +99,24 @@ export function addStoreMetrics(
     times.revisionHashes,
   );
 
-  page.histogram('etcd_disk_backend_commit_duration_seconds', 'Time of commits of the store.', times.commits);
+  page.histogram(
+    'etcd_disk_backend_commit_duration_seconds',
+    'Backend commit latency in seconds.',
+    times.commits,
+  );
   page.histogram(
     'etcd_disk_backend_defrag_duration_seconds',
-    'Time of defragmentations of the store.',
+    'Defragmentation duration in seconds.',
     times.defragmentations,
   );
   page.histogram(
     'etcd_disk_backend_snapshot_duration_seconds',
-    'How long views of the whole store were open for reading it out.',
+    'Backend snapshot duration in seconds.',
     times.snapshots,
   );
   page.gauge(
     'etcd_disk_defrag_inflight',
-    'Whether a defragmentation is under way.',
+    'Whether defragmentation is in progress.',
     () => times.defragmenting,
   );
 
@@ -121,7 +125,7 @@ export function addStoreMetrics(
     'Bytes of keys and values put so far.',
     () => counters.putBytes,
   );
-  page.gauge('etcd_debugging_mvcc_keys_total', 'Keys that exist.', () => kv.keyCount);
+  page.gauge('etcd_debugging_mvcc_keys_total', 'Number of keys.', () => kv.keyCount);
   page.gauge('etcd_debugging_mvcc_current_revision', 'The current revision.', () => kv.revision);
   page.gauge(
     'etcd_debugging_mvcc_compact_revision',
@@ -133,35 +137,41 @@ export function addStoreMetrics(
     'Revisions removed by compactions.',
     () => counters.compactedRevisions,
   );
-  page.gauge('etcd_debugging_mvcc_db_compaction_last', 'When the last compaction ended, Unix seconds.', () =>
-    Math.floor(counters.lastCompactionMs / 1000),
+  page.gauge(
+    'etcd_debugging_mvcc_db_compaction_last',
+    'Unix time at which the last compaction finished.',
+    () => Math.floor(counters.lastCompactionMs / 1000),
   );
   page.histogram(
     'etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds',
-    'Time of the slices in which compactions remove revisions.',
+    'Duration of each database compaction step.',
     times.removalPauses,
   );
   page.histogram(
     'etcd_debugging_mvcc_db_compaction_total_duration_milliseconds',
-    'Time of compactions from begin to end.',
+    'Total duration of each compaction.',
     times.compactions,
   );
   page.histogram(
     'etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds',
-    'Time of the slices in which compactions walk over the index.',
+    'Duration of each index compaction step.',
     times.indexPauses,
   );
   page.gauge('etcd_debugging_mvcc_watcher_total', 'Watchers.', () => watches.watchers);
   page.gauge('etcd_debugging_mvcc_watch_stream_total', 'Watch streams.', () => watches.streams);
   page.gauge(
     'etcd_debugging_mvcc_slow_watcher_total',
-    'Watchers that read history, or wait for their client.',
+    'Number of watchers that are catching up or blocked by a slow client.',
     () => kv.watchHub.stats.unsynced + kv.watchHub.stats.paused,
   );
-  page.counter('etcd_debugging_mvcc_events_total', 'Events given to watch streams.', () => watches.events);
+  page.counter(
+    'etcd_debugging_mvcc_events_total',
+    'Total events sent to watch streams.',
+    () => watches.events,
+  );
   page.gauge(
     'etcd_debugging_mvcc_pending_events_total',
-    'Events between store and watch streams; there is no queue between them, so none.',
+    'Pending watch events; always 0 because events are not queued.',
     () => 0,
   );
   addV2Metrics(page, member);
@@ -221,12 +231,10 @@ function addV2Metrics(page: Exposition, member: MemberApi): void {
   page.counters('etcd_debugging_store_writes_failed_total', 'Writes to the v2 store that failed.', () =>
     writes(['Fail']),
   );
-  page.counter('etcd_debugging_store_expires_total', 'Keys of the v2 store that expired.', () =>
-    since('expireCount'),
-  );
+  page.counter('etcd_debugging_store_expires_total', 'Total expired v2 keys.', () => since('expireCount'));
   page.counter(
     'etcd_debugging_store_watch_requests_total',
-    'Watches of the v2 store begun.',
+    'Total v2 watch requests.',
     () => v2.stats.process.watchRequests,
   );
   page.gauge(

@@ -3,7 +3,7 @@ import type { KeyCounters } from '../../api/v2/key-counters.ts';
 import type { Exposition, Sample } from './exposition.ts';
 
 export function addV2HttpMetrics(page: Exposition, keys: KeyCounters): void {
-  page.counters('etcd_http_received_total', 'Requests on /v2/keys, watches left out.', () =>
+  page.counters('etcd_http_received_total', 'Total /v2/keys requests, excluding watches.', () =>
     [...keys.methods].map(([method, { received }]): Sample => [{ method }, received]),
   );
   page.counters('etcd_http_failed_total', 'Requests on /v2/keys that failed, by status.', () =>
@@ -13,7 +13,7 @@ export function addV2HttpMetrics(page: Exposition, keys: KeyCounters): void {
   );
   page.histograms(
     'etcd_http_successful_duration_seconds',
-    'Time of requests on /v2/keys that succeeded.',
+    'Latency of successful /v2/keys requests in seconds.',
     () => [...keys.methods].map(([method, { durations }]) => [{ method }, durations] as const),
   );
 }
