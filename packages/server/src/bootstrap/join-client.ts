@@ -94,7 +94,7 @@ export class JoinClient {
       this.#endpoints = [...this.#endpoints.slice(1), this.#endpoints[0]!];
       const message = (error as Error).message.replace(/^discovery: /, '');
       if (
-        /user name is empty|permission denied|authentication failed/.test(message) &&
+        /user name (is empty|not found)|permission denied|authentication failed/.test(message) &&
         method.path !== services.Cluster.MemberPromote.path
       ) {
         throw new Error(
