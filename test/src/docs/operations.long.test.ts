@@ -59,7 +59,12 @@ function withoutIds(text: string): string {
     .trim();
 }
 
-for (const [page, commands] of Object.entries({ 'OPERATIONS.md': 20, 'BACKUP.md': 20, 'STORAGE.md': 8 })) {
+for (const [page, commands] of Object.entries({
+  'OPERATIONS.md': 20,
+  'BACKUP.md': 20,
+  'STORAGE.md': 8,
+  'MIGRATION.md': 5,
+})) {
   test(`the commands of ${page} print what it shows`, { timeout: 180_000 }, () => runPage(page, commands));
 }
 

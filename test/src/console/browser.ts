@@ -1,0 +1,99 @@
+// An installed Chromium, and the steps that the console's tests share.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
+import { command } from '../harness/process.ts';
+
+const executablePath =
+  process.env['QUORATE_CHROMIUM'] ??
+  (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .flatMap((directory) => ['chromium', 'google-chrome'].map((name) => join(directory, name)))
+    .find(existsSync);
+
+export const withoutBrowser = executablePath === undefined && 'needs chromium on PATH or in QUORATE_CHROMIUM';
+
+export function launchBrowser(): Promise<Browser> {
+  const args = [
+    '--disable-gpu',
+    '--disable-quic',
+    '--no-first-run',
+    '--disable-background-networking',
+    '--disable-component-update',
+    '--disable-sync',
+    '--no-proxy-server',
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+    '--font-render-hinting=none',
+  ];
+  return chromium.launch({ executablePath: executablePath!, args });
+}
+
+export class ConsolePage {
+  readonly page: Page;
+  /** Uncaught exceptions and violations of the content security policy. */
+  readonly errors: string[] = [];
+
+  constructor(page: Page) {
+    this.page = page;
+    page.on('pageerror', (error) => this.errors.push(String(error.stack)));
+    page.on(
+      'console',
+      (message) => /Content Security Policy|Trusted/.test(message.text()) && this.errors.push(message.text()),
+    );
+  }
+
+  static async open(browser: Browser, url: string): Promise<ConsolePage> {
+    const ui = new ConsolePage(await browser.newPage({ viewport: { width: 1360, height: 860 } }));
+    await ui.page.goto(url);
+    return ui;
+  }
+
+  async go(route: string): Promise<void> {
+    await this.page.goto(new URL(`#/${route}`, this.page.url()).href);
+  }
+
+  sees(text: string | RegExp): Promise<void> {
+    return this.page.getByText(text).first().waitFor();
+  }
+
+  click(name: string): Promise<void> {
+    return this.page.getByRole('button', { name, exact: true }).last().click();
+  }
+
+  fill(label: string, text: string): Promise<void> {
+    return this.page.getByLabel(label, { exact: true }).fill(text);
+  }
+
+  item(name: string): Locator {
+    return this.page.getByRole('treeitem', { name, exact: true });
+  }
+
+  /** Fills in the open dialog, and waits until it has succeeded. */
+  async submit(fields: Readonly<Record<string, string>> = {}): Promise<void> {
+    for (const [label, text] of Object.entries(fields)) await this.fill(label, text);
+    await this.page.locator('dialog [type=submit]').click();
+    await this.page.locator('dialog').waitFor({ state: 'detached' });
+  }
+
+  /** Saves a screenshot if QUORATE_SCREENSHOTS names a directory. */
+  async capture(name: string): Promise<void> {
+    const directory = process.env['QUORATE_SCREENSHOTS'];
+    if (directory !== undefined) await this.page.screenshot({ path: join(directory, `${name}.png`) });
+  }
+}
+
+export async function startEtcdctlUi(
+  args: readonly string[],
+): Promise<{ url: URL; stop(): Promise<unknown> }> {
+  const child = spawn(process.execPath, [command('etcdctl'), 'ui', '--dial-timeout=20s', ...args]);
+  const exited = once(child, 'exit');
+  const stop = (): Promise<unknown> => {
+    child.kill();
+    return exited;
+  };
+  for await (const line of createInterface(child.stdout)) return { url: new URL(line), stop };
+  throw new Error(`etcdctl ui exited: ${await child.stderr.toArray()}`);
+}

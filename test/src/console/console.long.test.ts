@@ -1,0 +1,275 @@
+// The console in Chromium, on three members with authentication. The cases share one page and run in order.
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { EtcdClient } from '@quorate/client';
+import type { Browser } from 'playwright-core';
+import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
+import { TestCluster, type TestMember } from '../harness/cluster.ts';
+import { ConsolePage, launchBrowser, withoutBrowser } from './browser.ts';
+
+const KEY = '/config/checkout/settings';
+const settings = (replicas: number): string =>
+  JSON.stringify({ replicas, region: 'eu-west', features: { wallet: true } });
+
+describe('web console', { skip: withoutBrowser }, () => {
+  let cluster: TestCluster;
+  let home: TestMember;
+  let client: EtcdClient;
+  let browser: Browser;
+  let ui: ConsolePage;
+  const stored = async (key: string | Buffer): Promise<string> =>
+    Buffer.from((await client.kv.get(key))!.value).toString('latin1');
+
+  before(async () => {
+    cluster = await TestCluster.start({
+      kinds: ['ours', 'ours', 'ours'],
+      args: [...CHEAP_BCRYPT, '--election-timeout=2500'],
+    });
+    const leader = await cluster.leader();
+    home = cluster.members.find((member) => member !== leader)!;
+    const session = Session.connect(home);
+    await session.enableAuth().finally(() => session.close());
+    client = new EtcdClient({
+      endpoints: [leader.clientURL],
+      username: 'root',
+      password: passwordOf('root'),
+    });
+    browser = await launchBrowser();
+    ui = await ConsolePage.open(browser, `${home.clientURL}/ui`);
+  });
+  afterEach(() => assert.deepEqual(ui.errors.splice(0), []));
+  after(async () => {
+    client?.close();
+    await Promise.all([browser?.close(), cluster?.dispose()]);
+  });
+
+  test('signing in needs the right password', async () => {
+    await ui.fill('User', 'root');
+    await ui.fill('Password', 'wrong');
+    await ui.click('Sign in');
+    await ui.sees('authentication failed');
+    await ui.capture('sign-in');
+    await ui.submit({ Password: passwordOf('root') });
+    await ui.sees('can survive 1 member failure');
+  });
+
+  test('the tree follows writes, and works from the keyboard', async () => {
+    await ui.page.keyboard.press('2');
+    await ui.sees('No keys yet');
+    await ui.capture('empty');
+    await client.kv.put(KEY, settings(1), { lease: (await client.lease.grant(3600, 0xabcn)).ID });
+    await ui.item('/config/').press('ArrowRight');
+    await ui.item('checkout/').press('ArrowRight');
+    await ui.item('settings').waitFor();
+    for (const key of ['ArrowDown', 'Enter']) await ui.page.keyboard.press(key);
+    await ui.sees('"replicas": 1');
+    await ui.capture('key');
+  });
+
+  test('an edit keeps the lease, and a conflict overwrites nothing until asked', async () => {
+    await ui.click('Edit');
+    await ui.fill('Value', settings(3));
+    await client.kv.put(KEY, settings(2), { ignoreLease: true });
+    await ui.click('Save');
+    await ui.sees('changed while you were editing');
+    await ui.capture('conflict');
+    assert.equal(await stored(KEY), settings(2));
+    await ui.click('Overwrite with mine');
+    await ui.sees(/^Modified$/);
+    assert.equal(await stored(KEY), settings(3));
+    assert.equal((await client.kv.get(KEY))?.lease, 0xabcn);
+  });
+
+  test('the history shows each change and rolls back', async () => {
+    await ui.click('History');
+    await ui.sees('Version 3');
+    await ui.page.getByRole('button', { name: 'Version 2' }).click();
+    await ui.sees(/- +"replicas": 1/);
+    await ui.capture('history');
+    await ui.click('Roll back to this');
+    await ui.submit();
+    assert.equal(await stored(KEY), settings(2));
+  });
+
+  test('markup stays text, and invalid UTF-8 survives a link and an edit', async () => {
+    const markup = '<img src=x onerror=alert(1)>';
+    const binary = Buffer.from('bin\xff\0#&%', 'latin1');
+    await client.kv.put(markup, '<script>alert(2)</script>');
+    await client.kv.put(binary, Buffer.of(0xc3, 0x28));
+    await ui.item(markup).click();
+    await ui.sees('<script>alert(2)</script>');
+    assert.equal(await ui.page.locator('main img, main script').count(), 0);
+    await ui.item('bin\\xff\\x00#&%').click();
+    await ui.page.reload();
+    await ui.sees('c3 28');
+    await ui.click('Edit');
+    await ui.fill('Value', 'ff 0d 0a');
+    await ui.click('Save');
+    await ui.sees('000000 ff 0d 0a');
+    await ui.capture('hex');
+    assert.equal(await stored(binary), '\xff\r\n');
+  });
+
+  test('a prefix is paged, searched, measured, and counted before it is deleted', async () => {
+    await Promise.all(
+      Array.from({ length: 60 }, (_, index) => client.kv.put(`/jobs/${index + 10}`, 'queued')),
+    );
+    await ui.item('/jobs/').click();
+    await ui.item('Show more').click();
+    await ui.item('69').waitFor();
+    await ui.sees('840 B');
+    await ui.fill('Search by prefix', '/jobs/4');
+    await ui.item('/jobs/49').waitFor();
+    await ui.click('Delete prefix');
+    await ui.sees('Delete 60 keys?');
+    await client.kv.put('/jobs/late', '');
+    await ui.click('Delete 60 keys');
+    await ui.sees('now has 61 keys');
+    await ui.capture('delete');
+    await client.kv.delete('/jobs/late');
+    await ui.submit();
+    await ui.sees('No matches');
+    assert.deepEqual(await client.kv.getPrefix('/jobs/'), []);
+  });
+
+  test('a v2 edit detects a conflict and keeps the TTL', async () => {
+    await ui.go('keys?api=v2');
+    await ui.sees('No keys yet');
+    await home.v2('PUT', '/service/leader?value=first&ttl=900');
+    await ui.item('/service/').click();
+    await ui.item('leader').click();
+    await ui.click('Edit');
+    await ui.fill('Value', 'mine & é');
+    await home.v2('PUT', '/service/leader?value=theirs&ttl=900');
+    await ui.click('Save');
+    await ui.click('Overwrite with mine');
+    await ui.sees(/^TTL$/);
+    const { node } = JSON.parse(await home.v2('GET', '/service/leader'));
+    assert.deepEqual([node.value, node.ttl > 0], ['mine & é', true]);
+  });
+
+  test('a watch misses nothing while paused', async () => {
+    for (const api of ['v2', 'v3']) {
+      await ui.go(`watch?api=${api}`);
+      await ui.page.getByLabel(api === 'v2' ? 'Directory to watch' : 'Prefix to watch').waitFor();
+      await ui.sees('Watching');
+      await ui.click('Pause');
+      for (const value of ['starting', 'ready'])
+        await (api === 'v2' ? home.v2('PUT', `/state?value=${value}`) : client.kv.put('/state', value));
+      await ui.click('Resume');
+      await ui.sees('2 events');
+    }
+    await ui.capture('watch');
+  });
+
+  test('locks show holder and waiters, and revoking a lease passes the lock on', async () => {
+    for (const lease of [0xf00dn, 0xbeefn]) {
+      await client.lease.grant(3600, lease);
+      await client.kv.put(`/deploy/${lease.toString(16)}`, '', { lease });
+    }
+    await client.kv.put('/scheduler/abc', 'node-1', { lease: 0xabcn });
+    await ui.go('locks');
+    for (const name of ['Holder f00d', 'Waiter 1 beef', 'Leader abc'])
+      await ui.page.getByRole('row', { name }).waitFor();
+    await ui.capture('locks');
+    await ui.page.getByRole('link', { name: 'f00d' }).click();
+    await ui.sees('1 lease');
+    await ui.capture('leases');
+    await ui.click('Revoke');
+    await ui.submit();
+    await ui.go('locks');
+    await ui.page.getByRole('row', { name: 'Holder beef' }).waitFor();
+  });
+
+  test('a user created in the console has exactly the rights of its role', async () => {
+    await ui.go('access');
+    await ui.click('New role');
+    await ui.submit({ Name: 'viewer' });
+    await ui.click('Grant permission');
+    await ui.submit({ 'Key or prefix': '/config/' });
+    await ui.click('New user');
+    await ui.submit({ Name: 'vera', Password: 'pw' });
+    await ui.sees('vera');
+    await ui.click('Grant role');
+    await ui.page.locator('select').selectOption('viewer');
+    await ui.submit();
+    await ui.page.getByLabel('Revoke viewer from vera').waitFor();
+    await ui.capture('access');
+
+    const vera = await ConsolePage.open(browser, `${home.clientURL}/ui/#/keys?key=${KEY}`);
+    await vera.submit({ User: 'vera', Password: 'pw' });
+    await vera.item('settings').waitFor();
+    assert.deepEqual(await vera.page.getByRole('treeitem').allTextContents(), [
+      '/config/',
+      'checkout/',
+      'settings',
+    ]);
+    await vera.click('Edit');
+    await vera.fill('Value', 'draft');
+    await client.auth.userChangePassword('vera', 'new');
+    await vera.sees('session has expired');
+    await vera.submit({ Password: 'new' });
+    assert.equal(await vera.page.locator('textarea').inputValue(), 'draft');
+    await vera.click('Save');
+    await vera.sees('Your roles do not allow this');
+    await vera.click('Discard');
+    await vera.go('access');
+    await vera.sees('do not give you access');
+    await vera.capture('forbidden');
+    await vera.go('cluster');
+    await vera.sees('can survive 1 member failure');
+    await vera.page.close();
+  });
+
+  test('maintenance downloads a snapshot, compacts and transfers leadership', async () => {
+    await ui.go('maintenance');
+    const [download] = await Promise.all([ui.page.waitForEvent('download'), ui.click('Download snapshot')]);
+    const file = readFileSync(await download.path());
+    assert.deepEqual(createHash('sha256').update(file.subarray(0, -32)).digest(), file.subarray(-32));
+    await ui.capture('maintenance');
+    await ui.click('Compact history');
+    await ui.submit();
+    await assert.rejects(client.kv.range({ key: Buffer.from(KEY), revision: 2 }), /compacted/);
+    await ui.click('Transfer leadership');
+    await ui.page.locator('select').selectOption({ label: home.name });
+    await ui.submit();
+    await ui.sees(`${home.name} is the leader`);
+  });
+
+  test('v2 authentication has its own sign-in, and the snapshot page warns about it', async () => {
+    await ui.go('access?api=v2');
+    await ui.sees('v2 authentication is off');
+    await ui.click('New user');
+    await ui.submit({ Name: 'root', Password: 'v2-é' });
+    const headers = { authorization: `Basic ${btoa(`root:${passwordOf('root')}`)}` };
+    assert.equal((await fetch(`${home.clientURL}/v2/auth/enable`, { method: 'PUT', headers })).status, 200);
+    await ui.go('maintenance');
+    await ui.sees('omits the v2 keys');
+    await ui.go('access?api=v2');
+    await ui.click('Sign in to v2');
+    await ui.submit({ User: 'root', Password: 'v2-é' });
+    await ui.sees('guest');
+  });
+
+  test('the page survives the death of the leader that served it, and reports each further loss', async () => {
+    await ui.click('Switch theme');
+    await ui.go('cluster');
+    await home.end('SIGKILL');
+    await ui.sees('cannot survive another failure');
+    await ui.page.getByRole('row', { name: new RegExp(`^${home.name} .*Down`) }).waitFor();
+    await ui.page.getByRole('cell', { name: 'Leader', exact: true }).waitFor();
+    await ui.capture('leader-killed');
+    await ui.go('keys');
+    await ui.click('New key');
+    await ui.submit({ Key: 'after', Value: 'failover' });
+    assert.equal(await stored('after'), 'failover');
+    await ui.go('cluster');
+    await cluster.live()[1]!.end('SIGKILL');
+    await ui.sees('has lost quorum');
+    await cluster.live()[0]!.end('SIGKILL');
+    await ui.sees('Disconnected');
+    await ui.capture('disconnected');
+  });
+});

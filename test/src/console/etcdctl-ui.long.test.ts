@@ -1,0 +1,139 @@
+// `etcdctl ui`: its guards, a member that requires client certificates, and Go etcd.
+import assert from 'node:assert/strict';
+import { get } from 'node:http';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import type { Browser } from 'playwright-core';
+import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
+import { CertificateAuthority } from '../harness/certificates.ts';
+import { hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
+import { freePort, startMember, temporaryDirectory } from '../harness/process.ts';
+import { ConsolePage, launchBrowser, startEtcdctlUi, withoutBrowser } from './browser.ts';
+
+let browser: Browser | undefined;
+after(() => browser?.close());
+
+async function open(url: URL): Promise<ConsolePage> {
+  browser ??= await launchBrowser();
+  return ConsolePage.open(browser, url.href);
+}
+
+async function createKey(ui: ConsolePage, api: string): Promise<void> {
+  await ui.go(`keys?api=${api}`);
+  await ui.sees('No keys yet');
+  await ui.sees(/^Live$/);
+  await ui.click('New key');
+  await ui.submit({ Key: '/a/b', Value: 'relayed' });
+  await ui.item('b').waitFor();
+  await ui.sees('relayed');
+}
+
+test('a member with client certificates and no console of its own', async (t) => {
+  const directory = temporaryDirectory();
+  const authority = new CertificateAuthority(directory.path, 'ca');
+  const { cert, key } = authority.issue('root', { commonName: 'root', alternativeNames: ['IP:127.0.0.1'] });
+  const clientPort = await freePort();
+  const [plain, secure] = [`http://127.0.0.1:${clientPort}`, `https://127.0.0.1:${await freePort()}`];
+  const member = await startMember({
+    dataDir: join(directory.path, 'data'),
+    clientPort,
+    peerPort: await freePort(),
+    args: [
+      `--listen-client-urls=${plain},${secure}`,
+      `--cert-file=${cert}`,
+      `--key-file=${key}`,
+      `--trusted-ca-file=${authority.cert}`,
+      '--client-cert-auth',
+      '--enable-ui=false',
+      ...CHEAP_BCRYPT,
+    ],
+  });
+  t.after(() => member.end('SIGKILL').then(directory.dispose));
+  const session = Session.connect(member);
+  await session.enableAuth().finally(() => session.close());
+  assert.equal((await fetch(`${plain}/ui/`)).status, 404);
+  const { url, stop } = await startEtcdctlUi([
+    `--endpoints=https://127.0.0.1:${await freePort()},${secure}`,
+    `--cert=${cert}`,
+    `--key=${key}`,
+    `--cacert=${authority.cert}`,
+  ]);
+  t.after(stop);
+
+  await t.test('requests need the token, a loopback Host and the same Origin', async () => {
+    const status = (path: string, headers: Record<string, string>): Promise<number | undefined> =>
+      new Promise((resolve, reject) =>
+        get(url.origin, { path, headers }, (response) => resolve(response.resume().statusCode)).on(
+          'error',
+          reject,
+        ),
+      );
+    const token = { 'x-console-token': url.searchParams.get('token')! };
+    for (const path of ['/metrics', '/v2/keys/', '/ui/config.json']) {
+      assert.equal(await status(path, { ...token, origin: url.origin }), 200);
+      for (const headers of [
+        {},
+        { 'x-console-token': 'wrong' },
+        { ...token, host: 'other.example' },
+        { ...token, origin: 'null' },
+      ]) {
+        assert.equal(await status(path, headers), 403);
+      }
+    }
+    assert.equal(await status('/ui/../metrics', {}), 404);
+    assert.equal(await status('/members/1/metrics', token), 503);
+    assert.equal(
+      (await fetch(`${url.origin}/v3/kv/put`, { method: 'POST', headers: token, body: '{' })).status,
+      400,
+    );
+  });
+
+  await t.test("the page acts as the certificate's user", { skip: withoutBrowser }, async () => {
+    const ui = await open(new URL('/ui/', url));
+    await ui.sees('token is missing');
+    await ui.page.goto(url.href);
+    await ui.sees(/Expires in 4\d h/);
+    assert.doesNotMatch(ui.page.url(), /token/);
+    await createKey(ui, 'v3');
+    assert.deepEqual(ui.errors, []);
+    await ui.page.close();
+  });
+});
+
+for (const [kind, isInstalled] of [
+  ['go', hasGoEtcd],
+  ['newer-go', NEWER_GO_ETCD !== undefined],
+] as const) {
+  test(`${kind} etcd with --user`, {
+    skip: withoutBrowser || (!isInstalled && 'needs that Go etcd'),
+  }, async (t) => {
+    const cluster = await TestCluster.start({ kinds: [kind, kind], args: CHEAP_BCRYPT });
+    t.after(() => cluster.dispose());
+    const member = cluster.members[0]!;
+    const session = Session.connect(member);
+    await session.enableAuth().finally(() => session.close());
+    const { url, stop } = await startEtcdctlUi([
+      `--endpoints=${member.clientURL}`,
+      `--user=root:${passwordOf('root')}`,
+    ]);
+    t.after(stop);
+    const ui = await open(url);
+    await ui.sees('2 of 2 voting members are up');
+    await ui.page.getByRole('row', { name: /^m2 .* of 2 GiB/ }).waitFor();
+    await createKey(ui, 'v3');
+    if (kind === 'go') {
+      await createKey(ui, 'v2');
+      await ui.go('access?api=v2');
+      await ui.click('New role');
+      await ui.submit({ Name: 'app' });
+      await ui.click('Grant permission');
+      await ui.submit({ 'Key or prefix': '/a/' });
+      await ui.sees('read /a/*');
+    } else {
+      await ui.go('keys?api=v2');
+      await ui.sees('does not serve the v2 API');
+    }
+    assert.deepEqual(ui.errors, []);
+    await ui.page.close();
+  });
+}
