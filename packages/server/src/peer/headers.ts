@@ -13,6 +13,7 @@ export const PROMOTE_PATH = '/members/promote/';
 export const HASH_PATH = '/members/hashkv';
 export const LEASES_PATH = '/leases';
 export const LEASES_INTERNAL_PATH = '/leases/internal';
+export const LEASES_BATCH_PATH = '/leases/batch';
 export const VERSION_PATH = '/version';
 export const DOWNGRADE_PATH = '/downgrade/enabled';
 

@@ -48,6 +48,10 @@ export const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 export const MAX_LEASE_ANSWER_BYTES = MAX_MESSAGE_BYTES;
 /** Bodies of requests about leases and hashes. */
 export const MAX_LEASE_REQUEST_BYTES = 64 * 1024;
+/** Forwarded renewals wait at most this long for the previous batch. */
+export const RENEWAL_BATCH_WAIT_MS = 10;
+/** A leader without batch support is tried again after this time, in case it was upgraded. */
+export const RENEWAL_BATCH_RETRY_MS = 60_000;
 
 /** Peers are asked for their time so often. */
 export const PROBE_INTERVAL_MS = 4000;

@@ -17,6 +17,7 @@ import {
   DOWNGRADE_PATH,
   HASH_PATH,
   headerText,
+  LEASES_BATCH_PATH,
   LEASES_INTERNAL_PATH,
   LEASES_PATH,
   MEMBERS_PATH,
@@ -36,6 +37,7 @@ import { MAX_LEASE_REQUEST_BYTES, MAX_MESSAGE_BYTES, QUORUM_WAIT_MS } from './li
 import { membersBody } from './members-json.ts';
 import { answerHash } from './peer-hash.ts';
 import { probingBody } from './prober.ts';
+import { renewBatch } from './renewal-batch.ts';
 import { BBOLT_FORM, PAGES_FORM } from './snapshot-body.ts';
 import type { SnapshotGiver } from './snapshot-giver.ts';
 import type { SnapshotReceiver } from './snapshot-receiver.ts';
@@ -43,6 +45,7 @@ import type { EtcdTransport } from './transport.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 const JSON_TYPE = 'application/json';
+const BINARY = 'application/octet-stream';
 const PROTOBUF = 'application/protobuf';
 
 /** What the port serves once the member is there. */
@@ -131,6 +134,7 @@ export class PeerPort {
         this.#hash(parts, request, response);
         return;
       case LEASES_PATH:
+      case LEASES_BATCH_PATH:
       case LEASES_INTERNAL_PATH:
         this.#lease(parts, path, request, response);
         return;
@@ -407,7 +411,8 @@ export class PeerPort {
       }
       try {
         if (path === LEASES_PATH) renew(member, body, response);
-        else timeToLive(member, body, response);
+        else if (path === LEASES_INTERNAL_PATH) timeToLive(member, body, response);
+        else renewBatch(member.lease, parts.clock, body, (ttls) => respond(response, 200, BINARY, ttls));
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error;
         fail(response, 400, 'error unmarshalling request');

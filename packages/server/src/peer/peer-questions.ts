@@ -7,7 +7,7 @@ import {
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
 } from '@quorate/proto';
-import { LEASES_INTERNAL_PATH, LEASES_PATH, PROMOTE_PATH } from './headers.ts';
+import { LEASES_BATCH_PATH, LEASES_INTERNAL_PATH, LEASES_PATH, PROMOTE_PATH } from './headers.ts';
 import type { PeerAnswer, PeerHttpClient, PeerRequest } from './http-client.ts';
 import { MAX_LEASE_ANSWER_BYTES, STREAM_TIMEOUT_MS } from './limits.ts';
 import type { UrlPicker } from './url-picker.ts';
@@ -57,6 +57,18 @@ export async function renewLease(
   const response = LeaseKeepAliveResponse.decode(answer.body);
   if (response.ID !== leaseId) throw new Error('lease: renew id mismatch');
   return response.TTL;
+}
+
+/** See renewal-batch.ts. Undefined from Go etcd and Quorate 0.1, which lack the route. @throws Error */
+export async function renewLeases(
+  client: PeerHttpClient,
+  picker: UrlPicker,
+  ids: Buffer,
+): Promise<Buffer | undefined> {
+  const answer = await askAny(client, picker, { method: 'POST', path: LEASES_BATCH_PATH, body: ids });
+  if (answer.status === 404) return undefined;
+  if (answer.status !== 200) throw new Error(`lease: unknown error(${textOf(answer)})`);
+  return answer.body;
 }
 
 /** Undefined when there is no such lease. @throws EtcdError its keys are too large to be told; Error */

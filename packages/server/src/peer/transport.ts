@@ -8,8 +8,9 @@ import type { Identity, StreamKind } from './headers.ts';
 import type { PeerHttpClient } from './http-client.ts';
 import { MAX_REMOTES, REPORT_INTERVAL_MS, SWEEP_MS } from './limits.ts';
 import { Peer, type PeerHooks, type StreamTimeouts } from './peer.ts';
-import { leaseTimeToLive, promoteMember, renewLease } from './peer-questions.ts';
+import { leaseTimeToLive, promoteMember, renewLease, renewLeases } from './peer-questions.ts';
 import { Pipeline } from './pipeline.ts';
+import { RenewalBatcher } from './renewal-batch.ts';
 import type { SnapshotSender } from './snapshot-sender.ts';
 import type { Outgoing } from './stream-writer.ts';
 import { UrlPicker } from './url-picker.ts';
@@ -38,6 +39,7 @@ export class EtcdTransport implements PeerTransport {
   readonly #peers = new Map<bigint, Peer>();
   readonly #remotes = new Map<bigint, Remote>();
   readonly #hooks: PeerHooks;
+  #renewals: { readonly leader: bigint; readonly batcher: RenewalBatcher } | undefined;
   #sweeper: Timer | undefined;
   #stopped = false;
   #nextMisdirectedReportMs = 0;
@@ -132,7 +134,14 @@ export class EtcdTransport implements PeerTransport {
   }
 
   renewLease(leader: bigint, leaseId: bigint): Promise<number> {
-    return renewLease(this.#options.client, this.#pickerOf(leader), leaseId);
+    if (this.#renewals?.leader !== leader) {
+      const { client, clock } = this.#options;
+      const renewOne = (id: bigint): Promise<number> => renewLease(client, this.#pickerOf(leader), id);
+      const renewMany = (ids: Buffer): Promise<Buffer | undefined> =>
+        renewLeases(client, this.#pickerOf(leader), ids);
+      this.#renewals = { leader, batcher: new RenewalBatcher({ renewOne, renewMany }, clock) };
+    }
+    return this.#renewals.batcher.renew(leaseId);
   }
 
   leaseTimeToLive(leader: bigint, leaseId: bigint, withKeys: boolean) {
@@ -204,7 +213,8 @@ export class EtcdTransport implements PeerTransport {
   // ----------------------------------------------------------------------------------------------------- internal
 
   #pickerOf(id: bigint): UrlPicker {
-    return this.#peers.get(id)?.picker ?? new UrlPicker([]);
+    // A batch of renewals that leaves after `stop` must not open a connection.
+    return (this.#stopped ? undefined : this.#peers.get(id)?.picker) ?? new UrlPicker([]);
   }
 
   #dropRemote(id: bigint): void {
