@@ -138,6 +138,8 @@ export interface HttpResponse {
   flushHeaders(): void;
   /** Hands what was written to the socket now instead of at the end of the turn, where the response can. */
   flush?(): void;
+  /** True if the caller may reuse a chunk's memory as soon as `write` returns. */
+  readonly copiesWrites?: boolean;
   /** Aborts the response, so that the client sees that it is incomplete. */
   destroy?(): unknown;
   on(event: 'close' | 'drain' | 'finish', listener: () => void): unknown;

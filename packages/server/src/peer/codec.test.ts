@@ -38,7 +38,9 @@ function decode(
   const messages: Message[] = [];
   const frames = new FrameBuffer(make((message) => messages.push(message)));
   for (let at = 0; at < bytes.length; at += chunk) {
-    frames.push(Buffer.from(bytes.subarray(at, at + chunk)));
+    const borrowed = Buffer.from(bytes.subarray(at, at + chunk));
+    frames.push(borrowed);
+    borrowed.fill(0xff);
   }
   return messages;
 }
@@ -118,4 +120,22 @@ test('bytes that are no messages end the stream instead of taking memory', () =>
   const reader = (deliver: (message: Message) => void) => new AppendReader(FOLLOWER, LEADER, deliver);
   assert.throws(() => decode(reader, Buffer.from('07', 'hex'), 1), RangeError);
   assert.throws(() => decode(reader, Buffer.from(`01${'00000000ffffffff'}`, 'hex'), 9), RangeError);
+});
+
+test('an append of many entries is not copied again for every chunk', () => {
+  const messages = [append(7, 7, 0, [1]), append(7, 7, 1, Array(128).fill(8192))];
+  const bytes = encode(new AppendEncoder(), messages);
+  const buffers = new Set<ArrayBufferLike>();
+  const observed = (deliver: (message: Message) => void): FrameReader => {
+    const reader = new AppendReader(FOLLOWER, LEADER, deliver);
+    return {
+      readFrame: (joined, at) => {
+        buffers.add(joined.buffer);
+        return reader.readFrame(joined, at);
+      },
+    };
+  };
+  same(decode(observed, bytes, 16_384), messages);
+  const allocated = [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0);
+  assert(allocated < 5 * bytes.length, `${allocated} bytes allocated for ${bytes.length}`);
 });

@@ -1,5 +1,5 @@
-// Cuts a stream of bytes into frames. Chunks are kept as they come until a frame is complete, so that a large frame
-// costs one copy and not one per chunk.
+// Splits a stream of bytes into frames. Chunks are appended to a buffer that is replaced when full and never overwritten,
+// because decoded entries are views of it.
 
 /** What a frame reader answers: bytes used, or how many bytes it takes at least to go on. */
 export interface FrameReader {
@@ -10,34 +10,46 @@ export interface FrameReader {
   readFrame(bytes: Buffer, at: number): number;
 }
 
+/** Small, because one entry in the Raft log keeps its whole buffer alive. */
+const MIN_BUFFER_BYTES = 1024;
+/** How much is allocated for the announced part of a frame that has not arrived. */
+const MAX_ANNOUNCED_BYTES = 2 * 1024 * 1024;
+
 export class FrameBuffer {
   readonly #reader: FrameReader;
-  #chunks: Buffer[] = [];
-  #length = 0;
+  /** The unread bytes are `#buffer[#start, #end)`. */
+  #buffer = Buffer.alloc(0);
+  #start = 0;
+  #end = 0;
   #needed = 1;
 
   constructor(reader: FrameReader) {
     this.#reader = reader;
   }
 
-  /** Takes bytes in and gives complete frames to the reader. @throws Error of the reader */
+  /** Copies the chunk and gives complete frames to the reader. @throws Error of the reader */
   push(chunk: Buffer): void {
-    this.#chunks.push(chunk);
-    this.#length += chunk.length;
-    if (this.#length < this.#needed) return;
-    const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks, this.#length);
-    let at = 0;
-    this.#needed = 1;
-    while (at < bytes.length) {
-      const used = this.#reader.readFrame(bytes, at);
-      if (used <= 0) {
-        this.#needed = -used;
-        break;
-      }
-      at += used;
+    if (this.#end + chunk.length > this.#buffer.length) this.#grow(chunk.length);
+    this.#buffer.set(chunk, this.#end);
+    this.#end += chunk.length;
+    if (this.#end - this.#start < this.#needed) return;
+    const bytes = this.#buffer.subarray(0, this.#end);
+    while (this.#end - this.#start >= this.#needed) {
+      const used = this.#reader.readFrame(bytes, this.#start);
+      this.#needed = Math.max(1, -used);
+      if (used <= 0) return;
+      this.#start += used;
     }
-    this.#length = bytes.length - at;
-    // A copy of the rest, so that a few bytes do not hold a large chunk.
-    this.#chunks = this.#length === 0 ? [] : [at === 0 ? bytes : Buffer.from(bytes.subarray(at))];
+  }
+
+  #grow(chunkBytes: number): void {
+    const unread = this.#end - this.#start;
+    // An append reveals its length entry by entry, so only doubling keeps the copying linear.
+    const expected = Math.max(2 * unread, Math.min(this.#needed, MAX_ANNOUNCED_BYTES));
+    const grown = Buffer.allocUnsafeSlow(Math.max(MIN_BUFFER_BYTES, expected + chunkBytes));
+    this.#buffer.copy(grown, 0, this.#start, this.#end);
+    this.#buffer = grown;
+    this.#start = 0;
+    this.#end = unread;
   }
 }

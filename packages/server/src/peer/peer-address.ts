@@ -1,5 +1,11 @@
 // Where a member's URL leads: `http://host:port`, `https://…`, `unix://…` or `unixs://…`.
-import { connect as connectNet, isIP, type Socket, type TcpSocketConnectOpts } from 'node:net';
+import {
+  connect as connectNet,
+  isIP,
+  type OnReadOpts,
+  type Socket,
+  type TcpSocketConnectOpts,
+} from 'node:net';
 import { type ClientTlsOptions, connectTls } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS } from '@quorate/wire';
 import { lookupHost } from './host-lookup.ts';
@@ -46,9 +52,11 @@ export function tcpTarget(
 export function dial(
   { secure, host, port, socketPath }: PeerAddress,
   tls: ClientTlsOptions | undefined,
-  localAddress?: string,
+  localAddress: string | undefined,
+  onread: OnReadOpts,
 ): Socket {
-  const target = socketPath === undefined ? tcpTarget(host, port, localAddress) : { path: socketPath };
+  const address = socketPath === undefined ? tcpTarget(host, port, localAddress) : { path: socketPath };
+  const target = { ...address, onread };
   const socket = secure
     ? connectTls({
         ...target,

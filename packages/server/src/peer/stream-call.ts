@@ -6,6 +6,8 @@ import type { ClientTlsOptions } from '@quorate/tls';
 import { addressOf, dial } from './peer-address.ts';
 import { ResponseError, type ResponseEvents, ResponseReader } from './response-reader.ts';
 
+const READ_BUFFER_BYTES = 64 * 1024;
+
 export interface StreamRequest {
   readonly url: string;
   readonly path: string;
@@ -15,6 +17,7 @@ export interface StreamRequest {
   readonly localAddress?: string | undefined;
 }
 
+/** All reads share one buffer: the bytes given to `received` are valid only during the call. */
 export interface StreamCallEvents extends ResponseEvents {
   /** The connection failed, or ended before the answer was complete; told at most once, and nothing after it. */
   failed(error: Error): void;
@@ -42,9 +45,7 @@ export class StreamCall {
       () => this.destroy(new Error(`no answer within ${request.timeoutMs} ms`)),
       request.timeoutMs,
     );
-    const socket = ask(request, tls);
-    this.#socket = socket;
-    socket.on('data', (chunk: Buffer) => {
+    const socket = ask(request, tls, (chunk) => {
       if (this.#over) return;
       try {
         reader.push(chunk);
@@ -53,6 +54,7 @@ export class StreamCall {
         this.destroy(error);
       }
     });
+    this.#socket = socket;
     socket.on('error', (error) => this.#fail(error));
     socket.on('close', () => {
       reader.closed();
@@ -84,11 +86,20 @@ export class StreamCall {
 }
 
 /** Dials and asks. What cannot be asked for fails as a connection does, in a later turn. */
-function ask(request: StreamRequest, tls: ClientTlsOptions | undefined): Socket {
+function ask(
+  request: StreamRequest,
+  tls: ClientTlsOptions | undefined,
+  onData: (chunk: Buffer) => void,
+): Socket {
+  const buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
+  const callback = (length: number): boolean => {
+    onData(buffer.subarray(0, length));
+    return true;
+  };
   try {
     const address = addressOf(request.url);
     const head = headOf(address.authority, request);
-    const socket = dial(address, tls, request.localAddress);
+    const socket = dial(address, tls, request.localAddress, { buffer, callback });
     socket.write(head, 'latin1');
     return socket;
   } catch (error) {

@@ -128,7 +128,8 @@ export class StreamWriter {
   #write(): void {
     const connection = this.#connection as Outgoing;
     const end = Math.min(this.#written + STREAM_PIECE_BYTES, this.#out.position);
-    const bytes = Buffer.from(this.#out.buffer.subarray(this.#written, end));
+    const view = this.#out.buffer.subarray(this.#written, end);
+    const bytes = connection.response.copiesWrites === true ? view : Buffer.from(view);
     if (end < this.#out.position) this.#written = end;
     else this.#forget();
     this.bytesSent += bytes.length;

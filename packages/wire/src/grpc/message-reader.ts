@@ -8,6 +8,8 @@ import { HeldContent } from '../h2/held-content.ts';
 
 const PREFIX_BYTES = 5;
 const FIRST_ALLOCATION_BYTES = 4096;
+/** Memory for an incomplete message is at most this multiple of what has arrived. */
+const GROWTH_FACTOR = 4;
 
 /** The peer's message cannot be taken; ends the call with this status. */
 export class MessageError {
@@ -225,7 +227,7 @@ export class MessageReader {
     let content = this.#content as Buffer;
     const needed = this.#contentBytes + end - start;
     if (needed > content.length) {
-      const grown = Buffer.allocUnsafeSlow(Math.min(this.#size, Math.max(needed, content.length * 2)));
+      const grown = Buffer.allocUnsafeSlow(Math.min(this.#size, needed * GROWTH_FACTOR));
       content.copy(grown, 0, 0, this.#contentBytes);
       this.#content = grown;
       this.#owner.onHeld(grown.length - content.length);

@@ -4,7 +4,12 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
 import { Output } from '../h2/output.ts';
-import { HTTP1_BODY_HELD_BYTES, HTTP1_PIPELINE_BYTES, type WireLimits } from '../limits.ts';
+import {
+  HTTP1_BODY_HELD_BYTES,
+  HTTP1_PIPELINE_BYTES,
+  OUTPUT_BUFFER_BYTES,
+  type WireLimits,
+} from '../limits.ts';
 import type { HttpHandler } from '../types.ts';
 import { HeadParser } from './head-parser.ts';
 import { type Exchange, Http1Request, Http1Response } from './messages.ts';
@@ -215,8 +220,14 @@ export class Http1Connection implements Exchange {
     if (typeof bytes === 'string') {
       this.out.utf8(bytes);
     } else {
-      this.out.reserve(bytes.length);
-      this.out.copy(bytes, 0, bytes.length);
+      // A large body goes through pooled buffers, because a buffer of its own would be garbage after one use.
+      for (let at = 0; at < bytes.length; ) {
+        if (this.out.length >= OUTPUT_BUFFER_BYTES) this.out.flush();
+        const count = Math.min(bytes.length - at, OUTPUT_BUFFER_BYTES - this.out.length);
+        this.out.reserve(count);
+        this.out.copy(bytes, at, at + count);
+        at += count;
+      }
     }
     this.#scheduleFlush();
   }

@@ -163,6 +163,7 @@ export class Http1Response extends EventEmitter implements HttpResponse {
   headersSent = false;
   writableEnded = false;
   isOpenEnded = false;
+  readonly copiesWrites = true;
   readonly #exchange: Exchange;
   readonly #headOnly: boolean;
   #headers: Header[] = [];
