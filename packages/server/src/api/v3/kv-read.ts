@@ -9,9 +9,10 @@ import { methods } from '../../dispatch/methods.ts';
 import { failWithThrown } from '../../dispatch/status.ts';
 import type { V3Context } from './context.ts';
 import { answerLargeRange } from './large-range.ts';
-import { rangeAtOnceBytes } from './limits.ts';
+import { rangeAtOnceBytes, responseChunkBytes } from './limits.ts';
+import { RangeBody } from './range-body.ts';
 import { isPlainGet, mayBeLarge } from './range-plan.ts';
-import { rangeResponse } from './range-response.ts';
+import { rangeBodySize, rangeResponse, rangeTail } from './range-response.ts';
 
 const nothing: readonly Uint8Array[] = [];
 
@@ -55,7 +56,15 @@ export function registerKvRange(
       return;
     }
     const kvs = request.countOnly ? nothing : outcome.kvs;
-    call.reply(rangeResponse(headers.field(outcome.revision), kvs, outcome.more, outcome.count));
+    const header = headers.field(outcome.revision);
+    if (rangeBodySize(kvs) < responseChunkBytes / 2 || context.answers.isFull) {
+      call.reply(rangeResponse(header, kvs, outcome.more, outcome.count));
+      return;
+    }
+    // Pooled memory: a new buffer of this size for each response would keep the garbage collector busy.
+    const body = new RangeBody(context.chunks);
+    for (const record of kvs) body.append(record);
+    call.reply([header, ...body.parts(), rangeTail(outcome.more, outcome.count)], () => body.release());
   };
 
   dispatcher.unary(methods.KV.Range, answer);
