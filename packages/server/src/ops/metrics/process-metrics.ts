@@ -1,15 +1,14 @@
 // process_*, nodejs_* (from prom-client, which knows the event loop and the garbage collector) and etcd's os_fd_*.
 import { readdirSync } from 'node:fs';
-import { collectDefaultMetrics, Registry } from 'prom-client';
+import type { Counter, Registry } from 'prom-client';
 import { limitOf } from '../process-limits.ts';
+import type { Exposition } from './exposition.ts';
 
 /** How often the delay of the event loop is looked at. */
 const LOOP_LOOK_MS = 200;
 
-import type { Exposition } from './exposition.ts';
-
 /** Of the process, which may hold several members one after the other. */
-let collected: Registry | undefined;
+let collected: Promise<Registry> | undefined;
 
 /** Renders prom-client's part of the page. */
 export function addProcessMetrics(page: Exposition): () => Promise<string> {
@@ -18,13 +17,23 @@ export function addProcessMetrics(page: Exposition): () => Promise<string> {
   page.gauge('process_virtual_memory_max_bytes', 'Most virtual memory that may be used, in bytes.', () =>
     limitOf('Max address space'),
   );
-  if (collected === undefined) {
-    collected = new Registry();
-    // Its default looks at the loop every 10 ms, which is most of what an idle member would do.
-    collectDefaultMetrics({ register: collected, eventLoopMonitoringPrecision: LOOP_LOOK_MS });
-  }
-  const registry = collected;
-  return () => registry.metrics();
+  return async () => {
+    collected ??= startCollecting();
+    return (await collected).metrics();
+  };
+}
+
+/** Runs on the first scrape, because loading prom-client would delay every start. */
+async function startCollecting(): Promise<Registry> {
+  const library = await import('prom-client');
+  const register = new library.Registry();
+  const { user, system } = process.cpuUsage();
+  // Its default samples the event loop every 10 ms, which is most of what an idle member would do.
+  library.collectDefaultMetrics({ register, eventLoopMonitoringPrecision: LOOP_LOOK_MS });
+  // The library counts CPU time only from now on.
+  for (const [name, micros] of Object.entries({ cpu_user: user, cpu_system: system, cpu: user + system }))
+    (register.getSingleMetric(`process_${name}_seconds_total`) as Counter).inc(micros / 1e6);
+  return register;
 }
 
 /** Open descriptors of this process where the system lists them, else 0. */
