@@ -14,8 +14,8 @@ import {
   type LmdbDatabase,
   type LmdbRangeOptions,
   type LmdbRoot,
-  type LmdbStats,
   type LmdbTransaction,
+  type LmdbTreeStats,
   openLmdb,
 } from './lmdb-module.ts';
 import { checkAddressSpace, initialMapBytes } from './map-size.ts';
@@ -68,7 +68,7 @@ function makePrivate(file: number): void {
   }
 }
 
-function pagesOf(stats: LmdbStats): number {
+function pagesOf(stats: LmdbTreeStats): number {
   return stats.treeBranchPageCount + stats.treeLeafPageCount + stats.overflowPages;
 }
 
@@ -282,14 +282,9 @@ export class LmdbEnvironment {
 
   /** Size of the file and how much of it is used, from the counters LMDB keeps. */
   size(): BackendSize {
-    let pages = 2;
-    let stats: LmdbStats | undefined;
-    for (const name of bucketNames) {
-      stats = this.databases[name].getStats();
-      pages += pagesOf(stats);
-    }
-    const last = stats as LmdbStats;
-    pages += pagesOf(last.root) + pagesOf(last.free);
+    const last = this.databases.meta.getStats();
+    let pages = 2 + pagesOf(last.root) + pagesOf(last.free);
+    for (const name of bucketNames) pages += pagesOf(this.databases[name].db.stat());
     const bytes = (last.lastPageNumber + 1) * last.pageSize;
     return { bytes, bytesInUse: Math.min(bytes, pages * last.pageSize) };
   }

@@ -16,12 +16,15 @@ export interface LmdbRangeOptions {
   transaction?: LmdbTransaction;
 }
 
-export interface LmdbStats {
-  readonly pageSize: number;
+export interface LmdbTreeStats {
   readonly treeBranchPageCount: number;
   readonly treeLeafPageCount: number;
   readonly overflowPages: number;
   readonly entryCount: number;
+}
+
+export interface LmdbStats extends LmdbTreeStats {
+  readonly pageSize: number;
   readonly lastPageNumber: number;
   readonly mapSize: number;
   readonly root: LmdbStats;
@@ -40,6 +43,8 @@ export interface LmdbDatabase {
   putSync(key: Uint8Array, value: Uint8Array, options?: { readonly append: boolean }): boolean;
   removeSync(key: Uint8Array): boolean;
   getStats(): LmdbStats;
+  /** The native handle. `stat` is the cheap part of `getStats`, and needs the transaction that `getStats` opens. */
+  readonly db: { stat(): LmdbTreeStats };
 }
 
 export interface LmdbRoot extends LmdbDatabase {

@@ -73,7 +73,7 @@ export class PendingRevisions {
       total += this.ends[to - 1]! - this.starts[from]!;
       from = to;
     }
-    const bytes = new Uint8Array(new ArrayBuffer(total + extraBytes));
+    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(total + extraBytes).buffer);
     let end = 0;
     for (let run = 0; run < runs.length; run += 2) {
       const from = runs[run] as number;

@@ -18,6 +18,9 @@ interface Waiting {
   readonly failed: (error: Error) => void;
 }
 
+/** The thread keeps few objects. A small young generation also frees committed batches sooner. */
+const resourceLimits = { maxYoungGenerationSizeMb: 3 };
+
 function workerUrl(): URL {
   // Beside this module in a plain build; beside the commands, one level up, when bundled into chunks.
   const beside = new URL('./lmdb-worker.js', import.meta.url);
@@ -36,7 +39,12 @@ export class WriterThread {
   constructor(settings: WriterSettings, onEnd: (error: Error) => void, damaged: (detail: string) => Error) {
     this.damaged = damaged;
     // Flags of the process (an --input-type, a profiler) are not meant for this thread.
-    this.worker = new Worker(workerUrl(), { workerData: settings, name: 'backend', execArgv: [] });
+    this.worker = new Worker(workerUrl(), {
+      workerData: settings,
+      name: 'backend',
+      execArgv: [],
+      resourceLimits,
+    });
     this.worker.unref();
     this.worker.on('message', (reply: WriterReply) => this.answered(reply));
     this.worker.on('error', onEnd);

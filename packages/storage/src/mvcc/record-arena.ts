@@ -65,7 +65,9 @@ export class RecordArena {
 
   private addSegment(bound: number): void {
     if (this.segments.length > 0) this.segmentEnds[this.segments.length - 1] = this.at;
-    const bytes = Math.max(recordSegmentBytes, bound + HEADER_BYTES);
+    // A whole number of such records fits, so that a run of large ones leaves little unused.
+    const recordBytes = bound + HEADER_BYTES;
+    const bytes = Math.max(1, Math.floor(recordSegmentBytes / recordBytes)) * recordBytes;
     // Not from the shared pool: a view of it must not keep strangers' memory alive, and words need alignment.
     this.buffer = Buffer.allocUnsafeSlow((bytes + 3) & ~3);
     this.words = new Int32Array(this.buffer.buffer);
