@@ -1,7 +1,7 @@
 // The life cycle of the process, whatever it serves: signals, fatal errors, exit codes and systemd notification.
 import { AssertionError, FatalError } from '@quorate/base';
 import { commandSupport, type createLogger } from '@quorate/server';
-import { tierUpSoon } from './tier-up.ts';
+import { tuneV8 } from './v8-tuning.ts';
 
 /** A member, a proxy or the discovery service, once it is ready. */
 export interface Service {
@@ -31,7 +31,6 @@ export async function runService(
   logger: ReturnType<typeof createLogger>,
   start: (onFatal: OnFatal) => Promise<Service>,
 ): Promise<void> {
-  tierUpSoon();
   const logFailure = (error: unknown): void => {
     const isKnown = error instanceof FatalError;
     logger.end();
@@ -80,5 +79,6 @@ export async function runService(
     logFailure(error);
     throw error;
   }
+  tuneV8();
   commandSupport.notifySystemd(logger, process.env);
 }

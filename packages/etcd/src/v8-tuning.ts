@@ -1,0 +1,37 @@
+// V8 settings for the `etcd` command. They affect the whole process, so an embedded member does not set them.
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+
+/** The settings were measured on Node.js 20. Later versions have other compilers and heuristics. */
+const FIRST_UNTUNED_V8 = 12;
+/** Bytecode that a function runs before V8 considers optimizing it. The default of 132 KiB triples the warm-up. */
+const INTERRUPT_BUDGET_BYTES = 20_000;
+/** Bytecode inlined into one function. With the default of 920, compiling takes a third of a new member's CPU time. */
+const INLINING_BUDGET_BYTES = 200;
+
+const SMALL_HEAP_BYTES = 128 * 2 ** 20;
+const SMALL_HEAP_GROWTH_PERCENT = 400;
+/** With a lower heap limit, as in a small container, memory matters more than collections. */
+const MIN_HEAP_LIMIT_BYTES = 2 ** 30;
+const HEAP_CHECK_MS = 1000;
+
+/**
+ * V8 counts new buffers against the growth that it allows the heap. The v3 store is outside the heap, so that allowance is
+ * a few megabytes and large values cause constant full collections. A large heap, such as a v2 tree, keeps V8's own policy.
+ */
+function relaxSmallHeap(): void {
+  let wasSmall = false;
+  setInterval(() => {
+    const isSmall = getHeapStatistics().used_heap_size < SMALL_HEAP_BYTES;
+    if (isSmall !== wasSmall)
+      setFlagsFromString(`--heap-growing-percent=${isSmall ? SMALL_HEAP_GROWTH_PERCENT : 0}`);
+    wasSmall = isSmall;
+  }, HEAP_CHECK_MS).unref();
+}
+
+/** Call after start-up: a changed flag invalidates the code cache of Node.js's own modules. */
+export function tuneV8(): void {
+  if (Number.parseInt(process.versions.v8, 10) >= FIRST_UNTUNED_V8) return;
+  setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET_BYTES}`);
+  setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${INLINING_BUDGET_BYTES}`);
+  if (getHeapStatistics().heap_size_limit >= MIN_HEAP_LIMIT_BYTES) relaxSmallHeap();
+}
