@@ -1,206 +1,182 @@
-// The servers under measurement: ours and, where it is installed, Go etcd, each a process of its own on loopback.
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+// Starts the members under measurement, each a process on loopback.
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import http from 'node:http';
+import https from 'node:https';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { mutualTlsFlags, tlsPem } from './certificates.ts';
+import { type Contender, programOf } from './programs.ts';
 
-/** Who is measured. */
-export type Contender = 'quorate' | 'go-etcd';
+export interface Setup {
+  readonly flags?: readonly string[];
+  /** Flags of Node.js, for Quorate. */
+  readonly nodeFlags?: readonly string[];
+  /** On the client and the peer ports. */
+  readonly mutualTls?: boolean;
+}
 
-/** A running server. */
 export interface RunningServer {
   readonly contender: Contender;
+  /** The client port. The peer port is the next one. */
   readonly port: number;
+  readonly url: string;
   readonly dataDir: string;
-  /** Resident memory in MB. */
-  rssMb(): number;
-  /** CPU seconds used so far, user and system. */
+  pid(): number;
+  /** Resident memory in MiB. `RssAnon` excludes mapped files. */
+  rssMb(field?: 'VmRSS' | 'RssAnon'): number;
   cpuSeconds(): number;
-  /** Ends the process with SIGKILL and waits; the data stays. */
+  /** Sends SIGKILL and waits. The data stays. */
   kill(): Promise<void>;
   signal(name: NodeJS.Signals): void;
-  /** Ends the process with SIGTERM and waits; the data stays. */
-  stop(): Promise<void>;
-  /** Starts it again on the same data. Resolves with the seconds until it answered. */
+  /** Stops with SIGTERM and starts on the same data. Returns the seconds from the start until it is healthy. */
   restart(): Promise<number>;
-  /** Stops and removes the data. */
+  /** Stops the process and removes the data. */
   dispose(): Promise<void>;
 }
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
-const CLOCK_TICKS_PER_SECOND = 100;
-
-/** Without a setting for outgoing TLS, of which nothing is measured: reading those certificates is longer than the start. */
-const { NODE_EXTRA_CA_CERTS: _, ...environment } = process.env;
-
-/** Path of Go etcd, or undefined when it is not installed. */
-export function findGoEtcd(): string | undefined {
-  const path = process.env['GO_ETCD'] ?? '/usr/bin/etcd';
-  const { status, stdout } = spawnSync(path, ['--version'], { encoding: 'utf8' });
-  return status === 0 && stdout.includes('Go Version') ? path : undefined;
+export interface RunningCluster {
+  readonly members: readonly RunningServer[];
+  dispose(): Promise<unknown>;
 }
 
-/** First line of `etcd --version`. */
-export function versionOf(path: string): string {
-  return spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout.split('\n')[0] ?? 'unknown';
+const CLOCK_TICKS_PER_SECOND = 100;
+const START_TIMEOUT_MS = 300_000;
+const POLL_MS = 10;
+const LOG_TAIL_CHARACTERS = 4000;
+
+/** Node.js would spend longer on reading extra certificates than on starting the member. */
+const { NODE_EXTRA_CA_CERTS: _, BENCH_NODE_FLAGS, ...environment } = process.env;
+
+/** User and system time of all threads. */
+export function cpuSecondsOf(pid: number | undefined): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
+  return (Number(fields[11]) + Number(fields[12])) / CLOCK_TICKS_PER_SECOND;
 }
 
 export function canConnect(port: number): Promise<boolean> {
+  const socket = connect(port, '127.0.0.1');
+  return once(socket, 'connect')
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}
+
+/** The body of a successful GET, or undefined. */
+function page(url: string): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket = connect(port, '127.0.0.1');
-    socket.once('connect', () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.once('error', () => resolve(false));
+    (url.startsWith('https') ? https : http)
+      .get(url, { ...tlsPem, agent: false }, (response) =>
+        resolve(text(response).then((body) => (response.statusCode === 200 ? body : undefined))),
+      )
+      .on('error', () => resolve(undefined));
   });
 }
 
-async function answers(port: number): Promise<boolean> {
-  if (!(await canConnect(port))) return false;
-  try {
-    const response = await fetch(`http://127.0.0.1:${port}/health`);
-    return response.ok;
-  } catch {
-    return false;
+export async function findLeader({ members }: RunningCluster): Promise<RunningServer> {
+  for (const member of members) {
+    if ((await page(`${member.url}/metrics`))?.includes('\netcd_server_is_leader 1')) return member;
   }
+  throw new Error('the cluster has no leader');
 }
 
-/** Starts a single member on 127.0.0.1:`port` (peers on the next port) with a data directory of its own. */
+function memberFlags(port: number, ports: readonly number[], scheme: string): string[] {
+  const url = (at: number): string => `${scheme}://127.0.0.1:${at}`;
+  return [
+    `--name=m${port}`,
+    `--listen-client-urls=${url(port)}`,
+    `--advertise-client-urls=${url(port)}`,
+    `--listen-peer-urls=${url(port + 1)}`,
+    `--initial-advertise-peer-urls=${url(port + 1)}`,
+    `--initial-cluster=${ports.map((at) => `m${at}=${url(at + 1)}`).join()}`,
+    '--log-level=error',
+    `--quota-backend-bytes=${8 * 2 ** 30}`,
+    ...(scheme === 'https' ? mutualTlsFlags : []),
+  ];
+}
+
+/** Starts a member of the cluster whose client ports are `ports`, and waits until it is healthy. */
 export async function startServer(
   contender: Contender,
   port: number,
-  extra: readonly string[] = [],
-  flags: readonly string[] = [],
+  setup: Setup = {},
+  ports: readonly number[] = [port],
 ): Promise<RunningServer> {
-  return startMember(contender, 'bench', port, `bench=http://127.0.0.1:${port + 1}`, extra, flags);
-}
-
-/** A running cluster of three; the figures of a RunningServer are summed over its members. */
-export interface RunningCluster extends RunningServer {
-  readonly members: readonly RunningServer[];
-  /** A fourth member that can be started once it has been added; it does not wait until it serves. */
-  readonly newcomer: { readonly peerUrl: string; launch(): Promise<RunningServer> };
-}
-
-/** Starts three members on ports from `port` on (up to `port` + 7) and waits until all of them serve. */
-export async function startCluster(
-  contender: Contender,
-  port: number,
-  extra: readonly string[] = [],
-): Promise<RunningCluster> {
-  const ports = [port, port + 2, port + 4];
-  const address = (at: number): string => `m${at}=http://127.0.0.1:${at + 1}`;
-  const cluster = ports.map(address).join(',');
-  const members = await Promise.all(
-    ports.map((at) => startMember(contender, `m${at}`, at, cluster, extra, [])),
-  );
-  const all = [...members];
-  const launch = async (): Promise<RunningServer> => {
-    const flags = [...extra, '--initial-cluster-state', 'existing'];
-    const at = port + 6;
-    const newcomer = await startMember(
-      contender,
-      `m${at}`,
-      at,
-      `${cluster},${address(at)}`,
-      flags,
-      [],
-      'started',
-    );
-    all.push(newcomer);
-    return newcomer;
-  };
-  const sum = (read: (member: RunningServer) => number): number =>
-    members.reduce((total, member) => total + read(member), 0);
-  return {
-    ...(members[0] as RunningServer),
-    members,
-    newcomer: { peerUrl: `http://127.0.0.1:${port + 7}`, launch },
-    rssMb: () => sum((member) => member.rssMb()),
-    cpuSeconds: () => sum((member) => member.cpuSeconds()),
-    stop: async () => {
-      await Promise.all(members.map((member) => member.stop()));
-    },
-    dispose: async () => {
-      await Promise.all(all.map((member) => member.dispose()));
-    },
-  };
-}
-
-async function startMember(
-  contender: Contender,
-  name: string,
-  port: number,
-  cluster: string,
-  extra: readonly string[],
-  flags: readonly string[],
-  until: 'serving' | 'started' = 'serving',
-): Promise<RunningServer> {
+  if (await canConnect(port)) throw new Error(`port ${port} is in use; set BENCH_PORT to a free range`);
   const dataDir = mkdtempSync(join(tmpdir(), `bench-${contender}-`));
-  const [client, peer] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
-  const args = [
-    ...['--name', name, '--data-dir', join(dataDir, 'data'), '--enable-v2'],
-    ...['--listen-client-urls', client, '--advertise-client-urls', client],
-    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer, '--initial-cluster', cluster],
-    ...['--log-level', 'error', '--quota-backend-bytes', '8589934592'],
-    ...(contender === 'go-etcd' ? ['--logger', 'zap', '--log-outputs', 'stderr'] : []),
-    ...extra,
+  const scheme = setup.mutualTls === true ? 'https' : 'http';
+  const url = `${scheme}://127.0.0.1:${port}`;
+  const node = [process.execPath, ...(BENCH_NODE_FLAGS?.match(/\S+/g) ?? []), ...(setup.nodeFlags ?? [])];
+  const [command = '', ...args] = [
+    ...(contender === 'quorate' ? node : []),
+    programOf(contender),
+    `--data-dir=${join(dataDir, 'data')}`,
+    ...memberFlags(port, ports, scheme),
+    ...(contender === 'go-etcd' ? [] : ['--enable-v2', '--logger=zap']),
+    ...(setup.flags ?? []),
   ];
   let child: ChildProcess;
+  const hasExited = (): boolean => child.exitCode !== null || child.signalCode !== null;
 
   const launch = async (): Promise<number> => {
-    const begun = performance.now();
-    child =
-      contender === 'go-etcd'
-        ? spawn(findGoEtcd() as string, args, { stdio: ['ignore', 'ignore', 'inherit'] })
-        : spawn(process.execPath, [...nodeFlags(), ...flags, join(root, 'bin', 'etcd'), ...args], {
-            stdio: ['ignore', 'ignore', 'inherit'],
-            env: { ...environment, BENCH_PROBE_FILE: join(dataDir, 'probe') },
-          });
-    while (until === 'serving') {
-      if (child.exitCode !== null) throw new Error(`${contender} ended with code ${child.exitCode}`);
-      if (await answers(port)) return (performance.now() - begun) / 1000;
-      if (performance.now() - begun > 300_000) throw new Error(`${contender} did not come up`);
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-    return 0;
-  };
-  const end = (signal: NodeJS.Signals): Promise<void> =>
-    new Promise((resolve) => {
-      if (child.exitCode !== null || child.signalCode !== null) return resolve();
-      child.once('exit', () => resolve());
-      child.kill(signal);
+    const startMs = performance.now();
+    let log = '';
+    child = spawn(command, args, {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      env: { ...environment, BENCH_PROBE_FILE: join(dataDir, 'probe') },
     });
-  const stop = (): Promise<void> => end('SIGTERM');
+    child.stderr?.on('data', (chunk: Buffer) => {
+      log = (log + chunk).slice(-LOG_TAIL_CHARACTERS);
+    });
+    child.once('exit', () => child.killed || console.error(`${contender} exited:\n${log}`));
+    while (!(await canConnect(port)) || (await page(`${url}/health`)) === undefined) {
+      if (hasExited() || performance.now() - startMs > START_TIMEOUT_MS)
+        throw new Error(`${contender} did not start`);
+      await sleep(POLL_MS);
+    }
+    return (performance.now() - startMs) / 1000;
+  };
+  const stop = async (signal: NodeJS.Signals): Promise<void> => {
+    if (!hasExited() && child.kill(signal)) await once(child, 'exit');
+  };
+  const cleanUp = (): void => {
+    process.off('exit', cleanUp);
+    child.kill('SIGKILL');
+    rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
+  };
 
+  process.on('exit', cleanUp);
   await launch();
   return {
     contender,
     port,
+    url,
     dataDir,
-    rssMb: () => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1]) / 1024,
-    cpuSeconds: () => {
-      const fields = readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-      return (Number(fields[11]) + Number(fields[12])) / CLOCK_TICKS_PER_SECOND;
-    },
-    kill: () => end('SIGKILL'),
+    pid: () => child.pid as number,
+    rssMb: (field = 'VmRSS') =>
+      Number(readFileSync(`/proc/${child.pid}/status`, 'utf8').match(`${field}:\\s+(\\d+)`)?.[1]) / 1024,
+    cpuSeconds: () => cpuSecondsOf(child.pid),
+    kill: () => stop('SIGKILL'),
     signal: (name) => child.kill(name),
-    stop,
-    restart: async () => {
-      await stop();
-      return launch();
-    },
-    dispose: async () => {
-      await stop();
-      rmSync(dataDir, { recursive: true, force: true });
-    },
+    restart: () => stop('SIGTERM').then(launch),
+    // Node.js writes a profile only on a graceful exit.
+    dispose: () => stop(BENCH_NODE_FLAGS === undefined ? 'SIGKILL' : 'SIGTERM').then(cleanUp),
   };
 }
 
-/** Extra flags for the Node.js process under measurement, e.g. `--cpu-prof`. */
-function nodeFlags(): string[] {
-  return (process.env['BENCH_NODE_FLAGS'] ?? '').split(' ').filter((flag) => flag !== '');
+/** Starts three members on the six ports from `port`. */
+export async function startCluster(
+  contender: Contender,
+  port: number,
+  setup: Setup,
+): Promise<RunningCluster> {
+  const ports = [port, port + 2, port + 4];
+  const members = await Promise.all(ports.map((at) => startServer(contender, at, setup, ports)));
+  return { members, dispose: () => Promise.all(members.map((member) => member.dispose())) };
 }

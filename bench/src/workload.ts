@@ -1,42 +1,29 @@
-// One workload: what is sent, what is read off, and the goal that the architecture sets for it.
-import type { RunningCluster, RunningServer } from './servers.ts';
+// What a workload provides to the runner.
+import type { RunningCluster, RunningServer, Setup } from './servers.ts';
 
-/** One figure of a workload. */
 export interface Figure {
+  /** The row of the table, if the workload has several. Default: the workload's name. */
+  readonly row?: string;
   readonly name: string;
+  /** Higher is better for rates (`…/s`) and for `% of anonymous`; lower is better for all others. */
   readonly unit: string;
   readonly value: number;
 }
 
-/** What every workload has. */
-interface WorkloadBase {
+interface WorkloadBase extends Setup {
   readonly name: string;
+  /** The description on the page. */
   readonly what: string;
-  /** Goals by figure name: ours divided by Go's, at least (`>=`) or at most (`<=`). */
-  readonly goals: Readonly<Record<string, string>>;
-  /** Bounds of our own figures, whatever Go does, by the end of their names. */
-  readonly limits?: Readonly<Record<string, number>>;
-  /** Takes long: one round is enough. */
+  /** Runs for one round only. */
   readonly once?: boolean;
-  /** Runs only when asked for by name. */
-  readonly onDemand?: boolean;
-  /** A page of its own under docs/, made from the figures of each contender. */
-  readonly page?: {
-    readonly file: string;
-    readonly render: (results: ReadonlyMap<string, readonly Figure[]>) => string;
-  };
 }
 
-/** A workload. A fresh server is started for each run of it. */
+/** Each round gets a new member. */
 export interface Workload extends WorkloadBase {
-  /** Flags for Node.js when it runs our server. */
-  readonly nodeFlags?: readonly string[];
   run(server: RunningServer, seconds: number): Promise<Figure[]>;
 }
 
-/** A workload on three members. */
+/** Each round gets a new cluster of three. */
 export interface ClusterWorkload extends WorkloadBase {
-  /** Flags of all members. */
-  readonly flags?: readonly string[];
   runCluster(cluster: RunningCluster, seconds: number): Promise<Figure[]>;
 }

@@ -1,4 +1,4 @@
-// The v3 key-value workloads of the architecture's table.
+// Small v3 requests to one plaintext member.
 import { Compare, PutRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
 import { grpcLoad, type LoadResult, type LoadShape, openChannels } from '../load.ts';
 import type { Figure, Workload } from '../workload.ts';
@@ -28,16 +28,14 @@ function rate(result: LoadResult): Figure[] {
 }
 
 /** Writes keys 0 … count−1 with transactions of 100 puts. */
-export async function fill(port: number, count: number): Promise<void> {
+export async function fill(port: number, count: number, value: Uint8Array = VALUE): Promise<void> {
   const [channel] = await openChannels(port, 1);
   let next = 0;
   const worker = async (): Promise<void> => {
     while (next < count) {
       const success = [];
       for (let n = 0; n < 100 && next < count; n++) {
-        success.push(
-          RequestOp.create({ requestPut: PutRequest.create({ key: keyOf(next++), value: VALUE }) }),
-        );
+        success.push(RequestOp.create({ requestPut: PutRequest.create({ key: keyOf(next++), value }) }));
       }
       await channel?.unary(TXN, TxnRequest.encode(TxnRequest.create({ success })));
     }
@@ -49,7 +47,6 @@ export async function fill(port: number, count: number): Promise<void> {
 export const put: Workload = {
   name: 'put',
   what: '8 connections × 32 in flight, random keys out of 1 M, 128-byte values',
-  goals: { throughput: '>=3' },
   run: async ({ port }, seconds) =>
     rate(
       await grpcLoad(
@@ -67,7 +64,6 @@ export const put: Workload = {
 export const putOneClient: Workload = {
   name: 'put, one client',
   what: '1 connection, 1 in flight, 128-byte values',
-  goals: { p50: '<=0.85' },
   run: async ({ port }, seconds) => {
     const result = await grpcLoad(
       port,
@@ -83,7 +79,6 @@ export const putOneClient: Workload = {
 export const get: Workload = {
   name: 'get',
   what: 'linearizable, 8 × 32 in flight, random existing keys out of 100 k',
-  goals: { throughput: '>=10' },
   run: async ({ port }, seconds) => {
     await fill(port, 100_000);
     const request = (): Uint8Array => RangeRequest.encode(RangeRequest.create({ key: randomKey(100_000) }));
@@ -94,7 +89,6 @@ export const get: Workload = {
 export const range: Workload = {
   name: 'range',
   what: '100 keys from a random key on, limit 100, out of 100 k keys, 8 × 32 in flight',
-  goals: { throughput: '>=50' },
   run: async ({ port }, seconds) => {
     await fill(port, 100_000);
     const rangeEnd = Buffer.from('l');
@@ -107,7 +101,6 @@ export const range: Workload = {
 export const txn: Workload = {
   name: 'txn',
   what: 'compare version > 0, then put, else put; random keys out of 10 k, 8 × 32 in flight',
-  goals: { throughput: '>=8' },
   run: async ({ port }, seconds) => {
     const request = (): Uint8Array => {
       const key = randomKey(10_000);

@@ -2,11 +2,10 @@
 // the ratio compares only the proxies.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { findGoEtcd, type RunningServer, startServer } from '../servers.ts';
+import { programOf } from '../programs.ts';
+import { cpuSecondsOf, type RunningServer, startServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
 import { get, put } from './key-value.ts';
 import { v2Get } from './v2.ts';
@@ -15,8 +14,6 @@ import { watch } from './watch.ts';
 /** From the port of the runner's server to those of the backend and the proxy. */
 const PORT_OFFSET = 1000;
 const START_TIMEOUT_MS = 30_000;
-const CLOCK_TICKS_PER_SECOND = 100;
-const ETCD = fileURLToPath(new URL('../../../bin/etcd', import.meta.url));
 
 type ProxyArgs = (backend: RunningServer, address: string) => string[];
 
@@ -31,11 +28,6 @@ const v2Proxy: ProxyArgs = ({ port, dataDir }, address) => [
   `--data-dir=${join(dataDir, 'v2-proxy')}`,
 ];
 
-function cpuSecondsOf(pid: number | undefined): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-  return (Number(fields[11]) + Number(fields[12])) / CLOCK_TICKS_PER_SECOND;
-}
-
 async function waitUntilHealthy(port: number): Promise<void> {
   const deadlineMs = performance.now() + START_TIMEOUT_MS;
   while ((await fetch(`http://127.0.0.1:${port}/health`).catch(() => undefined))?.ok !== true) {
@@ -49,8 +41,7 @@ function through(name: string, args: ProxyArgs, workload: Workload): Workload {
   const run = async ({ contender, port: firstPort }: RunningServer, seconds: number): Promise<Figure[]> => {
     const backend = await startServer('quorate', firstPort + PORT_OFFSET);
     const port = backend.port + PORT_OFFSET;
-    const program = contender === 'quorate' ? ETCD : (findGoEtcd() as string);
-    const proxy = spawn(program, args(backend, `127.0.0.1:${port}`), { stdio: 'ignore' });
+    const proxy = spawn(programOf(contender), args(backend, `127.0.0.1:${port}`), { stdio: 'ignore' });
     const exited = once(proxy, 'exit');
     try {
       await waitUntilHealthy(port);
@@ -61,18 +52,19 @@ function through(name: string, args: ProxyArgs, workload: Workload): Workload {
       if (perSecond === undefined) return figures;
       // Includes the CPU time of the warm-up, for both contenders.
       const value = ((cpuSeconds() - cpuBefore) * 1e6) / (perSecond * seconds);
-      return [...figures, { name: 'proxy cpu per request', unit: 'µs', value }];
+      return [...figures, { name: 'proxy CPU per request', unit: 'µs', value }];
     } finally {
       proxy.kill('SIGKILL');
       await exited;
       await backend.dispose();
     }
   };
-  return { name, what: workload.what, goals: { throughput: '>=1', events: '>=1' }, onDemand: true, run };
+  return { name, what: workload.what, run };
 }
 
+export const v2ProxyGet: Workload = through('v2-proxy', v2Proxy, v2Get);
+
 export const proxyWorkloads: readonly Workload[] = [
-  through('v2-proxy', v2Proxy, v2Get),
   through('gateway', subcommand('gateway'), get),
   through('grpc-proxy-get', subcommand('grpc-proxy'), get),
   through('grpc-proxy-put', subcommand('grpc-proxy'), put),

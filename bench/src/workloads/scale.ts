@@ -1,9 +1,7 @@
 // How memory, disk and restart grow with the number of keys. Not part of the default run: ten million keys take minutes.
-import { arch, platform, totalmem } from 'node:os';
 import { PutRequest, RequestOp, StatusResponse, TxnRequest } from '@quorate/proto';
 import { openChannels } from '../load.ts';
 import type { RunningServer } from '../servers.ts';
-import { brief } from '../statistics.ts';
 import type { Figure, Workload } from '../workload.ts';
 
 const MILLIONS = (process.env['BENCH_MILLIONS'] ?? '1,2,5,10').split(',').map(Number);
@@ -41,7 +39,7 @@ async function load(port: number, from: number, to: number): Promise<number> {
   return (performance.now() - begun) / 1000;
 }
 
-async function databaseMb(port: number): Promise<number> {
+export async function databaseMb(port: number): Promise<number> {
   const [channel] = await openChannels(port, 1);
   const answer = await channel?.unary('/etcdserverpb.Maintenance/Status', new Uint8Array(0));
   channel?.close();
@@ -60,61 +58,20 @@ async function run(server: RunningServer): Promise<Figure[]> {
     const restart = await server.restart();
     await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
     const add = (name: string, value: number, unit: string): void => {
-      figures.push({ name: `${millions} M keys, ${name}`, unit, value });
+      figures.push({ row: `${millions} M keys`, name, unit, value });
     };
     add('loaded at', perSecond, 'keys/s');
-    add('memory', rss, 'MB');
-    add('database', disk, 'MB');
+    add('RSS', rss, 'MiB');
+    add('database', disk, 'MiB');
     add('restart', restart, 's');
-    add('memory after restart', server.rssMb(), 'MB');
+    add('RSS after restart', server.rssMb(), 'MiB');
   }
   return figures;
 }
 
-function table(figures: readonly Figure[]): string[] {
-  const value = (millions: number, name: string): number =>
-    figures.find((figure) => figure.name === `${millions} M keys, ${name}`)?.value ?? Number.NaN;
-  return [
-    '| keys | loaded at | database | memory after loading | restart | memory after restart | restart per M keys | memory per M keys |',
-    '|---|---|---|---|---|---|---|---|',
-    ...MILLIONS.map((millions) => {
-      const restart = value(millions, 'restart');
-      const memory = value(millions, 'memory after restart');
-      const cells = [
-        `${millions} M`,
-        `${brief(value(millions, 'loaded at'))} keys/s`,
-        `${value(millions, 'database').toFixed(0)} MB`,
-        `${value(millions, 'memory').toFixed(0)} MB`,
-        `${restart.toFixed(1)} s`,
-        `${memory.toFixed(0)} MB`,
-        `${(restart / millions).toFixed(2)} s`,
-        `${(memory / millions).toFixed(0)} MB`,
-      ];
-      return `| ${cells.join(' | ')} |`;
-    }),
-  ];
-}
-
-function page(results: ReadonlyMap<string, readonly Figure[]>): string {
-  const lines = [
-    '# Scale',
-    '',
-    'Written by `npm run bench -- scale`: keys of 23 bytes in no order with values of 32 bytes, loaded in transactions of',
-    '100 puts; after each step the server is stopped with SIGTERM and started until `/health` answers. Memory is the',
-    'resident set of the process; the log of the last 64 MiB of writes is in it.',
-    '',
-    `Machine: ${Math.round(totalmem() / 2 ** 30)} GiB, ${platform()} ${arch()}, Node.js ${process.versions.node}, ${new Date().toISOString().slice(0, 10)}; generator on the same machine.`,
-  ];
-  for (const [name, figures] of results) lines.push('', `## ${name}`, '', ...table(figures));
-  return `${lines.join('\n')}\n`;
-}
-
 export const scale: Workload = {
   name: 'scale',
-  what: `${MILLIONS.join(', ')} million keys: memory, disk and restart (only when asked for by name)`,
-  goals: {},
+  what: `${MILLIONS.join(', ')} million keys of 23 bytes in scattered order with 32-byte values, loaded into one member in transactions of 100 puts`,
   once: true,
-  onDemand: true,
-  page: { file: 'SCALE.md', render: page },
   run,
 };

@@ -152,8 +152,6 @@ export const stalls: Workload = {
     `${KEYS} keys with ${REVISIONS} revisions; while each kind of long work runs, a process of high priority gets a key every 2 ms ` +
     'and the clients that ask for the work run at the lowest. ' +
     'A stall is the time on a core between two looks of a 2 ms timer in the server',
-  goals: {},
-  limits: { 'longest stall': 50, 'get p99 ÷ quiet': 10 },
   once: true,
   nodeFlags: ['--import', new URL('../probes/loop-probe.js', import.meta.url).href],
   run,

@@ -21,7 +21,6 @@ function figures(result: LoadResult): Figure[] {
 export const v2Put: Workload = {
   name: 'v2 PUT',
   what: '64 connections, random keys out of 1000, 128-byte values',
-  goals: { throughput: '>=1.5' },
   run: async ({ port }, seconds) =>
     figures(
       await httpLoad(port, () => putRequest(Math.floor(Math.random() * 1000)), {
@@ -35,7 +34,6 @@ export const v2Put: Workload = {
 export const v2Get: Workload = {
   name: 'v2 GET',
   what: '64 connections, one existing key',
-  goals: { throughput: '>=1.2' },
   run: async ({ port }, seconds) => {
     await httpLoad(port, () => putRequest(1), { connections: 1, inFlight: 1, seconds: 0.1 });
     const request = 'GET /v2/keys/bench/1 HTTP/1.1\r\nHost: localhost\r\n\r\n';

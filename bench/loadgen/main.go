@@ -1,0 +1,79 @@
+// Command loadgen drives an etcd cluster with the official Go client.
+// It takes a job as one JSON argument and prints a result as JSON; see bench/src/go-load.ts.
+package main
+
+import (
+	"encoding/json"
+	"log"
+	"os"
+	"runtime/debug"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+type job struct {
+	Operation   string
+	Endpoints   []string
+	TLS         struct{ CA, Cert, Key string }
+	ServerPids  []int
+	Connections int
+	Clients     int
+	ValueBytes  int
+	Keys        int
+	Seconds     float64
+	// If positive, the job sends this many requests and ignores Seconds.
+	Requests int64
+}
+
+// The generator shares its cores with the servers, so it trades memory for less garbage collection.
+const heapLimitBytes = 512 << 20
+
+// A job that takes longer has lost a response or an event.
+const gracePeriod = 5 * time.Minute
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+// connect pins each connection to one endpoint, in turn.
+func connect(j job) []*clientv3.Client {
+	files := transport.TLSInfo{TrustedCAFile: j.TLS.CA, CertFile: j.TLS.Cert, KeyFile: j.TLS.Key}
+	connections := make([]*clientv3.Client, j.Connections)
+	for i := range connections {
+		client := must(clientv3.New(clientv3.Config{
+			Endpoints: []string{j.Endpoints[i%len(j.Endpoints)]},
+			TLS:       must(files.ClientConfig()),
+			Logger:    zap.NewNop(),
+		}))
+		must(client.Get(client.Ctx(), "connected"))
+		connections[i] = client
+	}
+	return connections
+}
+
+func main() {
+	var j job
+	if len(os.Args) != 2 || json.Unmarshal([]byte(os.Args[1]), &j) != nil {
+		log.Fatal("usage: loadgen JOB_AS_JSON")
+	}
+	debug.SetGCPercent(800)
+	debug.SetMemoryLimit(heapLimitBytes)
+	time.AfterFunc(seconds(j.Seconds)+gracePeriod, func() { log.Fatalf("%s timed out", j.Operation) })
+	prepare, ok := operations[j.Operation]
+	if !ok {
+		log.Fatalf("unknown operation %q", j.Operation)
+	}
+	connections := connect(j)
+	newClient := prepare(j, connections)
+	clients := make([]request, j.Clients)
+	for i := range clients {
+		clients[i] = newClient(connections[i%len(connections)])
+	}
+	must(os.Stdout.Write(must(json.Marshal(measure(j, clients)))))
+}

@@ -1,0 +1,38 @@
+// Finds or builds the programs that the benchmarks run.
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const root: string = fileURLToPath(new URL('../..', import.meta.url));
+
+/** `go-etcd` is the newest release; `go-etcd-v2` is one that still has the v2 API. */
+export type Contender = 'quorate' | 'go-etcd' | 'go-etcd-v2';
+
+const built = new Map<string, string>();
+
+/** Builds a Go module of this repository. Returns undefined if Go is not installed. */
+export function buildGo(directory: string, name: string): string | undefined {
+  if (built.has(name)) return built.get(name);
+  const path = join(root, '.cache', 'bench', name);
+  const { error, status } = spawnSync('go', ['build', '-buildvcs=false', '-o', path, '.'], {
+    cwd: join(root, directory),
+    stdio: 'inherit',
+  });
+  if (error !== undefined) return undefined;
+  if (status !== 0) throw new Error(`go build failed in ${directory}`);
+  built.set(name, path);
+  return path;
+}
+
+export function programOf(contender: Contender): string {
+  const { BENCH_QUORATE, GO_ETCD, QUORATE_NEWER_GO_ETCD } = process.env;
+  if (contender === 'quorate') return BENCH_QUORATE ?? join(root, 'bin', 'etcd');
+  if (contender === 'go-etcd-v2') return GO_ETCD ?? '/usr/bin/etcd';
+  return QUORATE_NEWER_GO_ETCD ?? buildGo('test/peers/go', 'etcd') ?? programOf('go-etcd-v2');
+}
+
+/** The version of a Go etcd, or undefined if it is not installed. */
+export function goVersionOf(contender: Contender): string | undefined {
+  const { status, stdout } = spawnSync(programOf(contender), ['--version'], { encoding: 'utf8' });
+  return status === 0 ? /etcd Version: (\S+).*Go Version: go/s.exec(stdout)?.[1] : undefined;
+}

@@ -1,0 +1,79 @@
+// Restart, snapshot and a new member, for a store of 4 KiB values in two sizes.
+import { spawnSync } from 'node:child_process';
+import { EtcdClient } from '@quorate/client';
+import { type RunningServer, startServer } from '../servers.ts';
+import type { Figure, Workload } from '../workload.ts';
+import { fill } from './key-value.ts';
+import { databaseMb } from './scale.ts';
+
+const VALUE = Buffer.alloc(4096, 'v');
+/** A short log forces the leader to send its whole store to the new member. */
+const flags = ['--snapshot-count=100', '--snapshot-catchup-entries=10'];
+
+async function withClient<T>({ url }: RunningServer, use: (client: EtcdClient) => Promise<T>): Promise<T> {
+  const client = new EtcdClient({ endpoints: [url] });
+  try {
+    return await use(client);
+  } finally {
+    client.close();
+  }
+}
+
+async function snapshotSeconds(client: EtcdClient, keys: number): Promise<number> {
+  const startMs = performance.now();
+  let bytes = 0;
+  for await (const { blob } of client.maintenance.snapshot()) bytes += blob.length;
+  if (bytes < keys * VALUE.length) throw new Error(`the snapshot has only ${bytes} bytes`);
+  return (performance.now() - startMs) / 1000;
+}
+
+async function post(url: string, body: object): Promise<unknown> {
+  const response = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
+  if (!response.ok) throw new Error(`POST ${url}: ${await response.text()}`);
+  return response.json();
+}
+
+async function joinSeconds(leader: RunningServer, keys: number): Promise<number> {
+  const port = leader.port + 2;
+  await post(`${leader.url}/v3/cluster/member/add`, {
+    peerURLs: [`http://127.0.0.1:${port + 1}`],
+    isLearner: true,
+  });
+  const startMs = performance.now();
+  const setup = { flags: [...flags, '--initial-cluster-state=existing'] };
+  const learner = await startServer(leader.contender, port, setup, [leader.port, port]);
+  const range = { key: btoa('k'), range_end: btoa('l'), count_only: true, serializable: true };
+  const { count } = (await post(`${learner.url}/v3/kv/range`, range)) as { count?: string };
+  const seconds = (performance.now() - startMs) / 1000;
+  await learner.dispose();
+  if (Number(count) !== keys) throw new Error(`the new member has ${count} of ${keys} keys`);
+  return seconds;
+}
+
+async function measure(server: RunningServer, keys: number): Promise<Figure[]> {
+  const startMs = performance.now();
+  await fill(server.port, keys, VALUE);
+  const loadSeconds = (performance.now() - startMs) / 1000;
+  spawnSync('sync');
+  return [
+    { name: 'load', unit: 's', value: loadSeconds },
+    { name: 'restart', unit: 's', value: await server.restart() },
+    { name: 'RSS after restart', unit: 'MiB', value: server.rssMb() },
+    { name: 'RSS without mapped files', unit: 'MiB', value: server.rssMb('RssAnon') },
+    { name: 'database', unit: 'MiB', value: await databaseMb(server.port) },
+    {
+      name: 'snapshot',
+      unit: 's',
+      value: await withClient(server, (client) => snapshotSeconds(client, keys)),
+    },
+    { name: 'new member', unit: 's', value: await joinSeconds(server, keys) },
+  ];
+}
+
+export const largeStores: readonly Workload[] = [50_000, 500_000].map((keys) => ({
+  name: `${((keys * VALUE.length) / 1e9).toFixed(1)} GB`,
+  what: `${keys} keys with 4 KiB values`,
+  once: true,
+  flags,
+  run: (server) => measure(server, keys),
+}));
