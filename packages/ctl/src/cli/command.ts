@@ -15,6 +15,8 @@ export type Run = (invocation: Invocation) => Promise<void> | void;
 
 export interface Command {
   readonly name: string;
+  /** Wins an ambiguous abbreviation, which meant this command before the others were added. */
+  readonly preferred?: boolean;
   /** What follows the name in the usage line. */
   readonly synopsis?: string;
   readonly summary: string;
@@ -94,7 +96,7 @@ function matchName(commands: readonly Command[], word: string): Command | undefi
   const exact = commands.find((command) => command.name === word);
   if (exact !== undefined || word === '') return exact;
   const fitting = commands.filter((command) => command.name.startsWith(word));
-  return fitting.length === 1 ? fitting[0] : undefined;
+  return fitting.length === 1 ? fitting[0] : fitting.find((command) => command.preferred);
 }
 
 function unknownText(root: Command, word: string): string {

@@ -71,6 +71,7 @@ export const etcdutl: Command = {
     },
     {
       name: 'defrag',
+      preferred: true,
       synopsis: '--data-dir <directory>',
       summary: 'Defragment the database of a stopped member.',
       flags: dataDirFlags,
@@ -139,6 +140,7 @@ To lower the version of a running cluster, use 'etcdctl downgrade'.
     completionCommand('etcdutl', () => etcdutl),
     {
       name: 'version',
+      preferred: true,
       summary: 'Print the version.',
       load: async () => (await import('./version.ts')).version,
     },

@@ -395,6 +395,7 @@ const authCommands: readonly Command[] = [
   },
   {
     name: 'user',
+    preferred: true,
     synopsis: '<subcommand>',
     summary: 'Manage users.',
     commands: [
