@@ -184,6 +184,22 @@ test('a txn that fails leaves no trace', async () => {
   );
 });
 
+test('a txn with several errors reports that of its first operation', async () => {
+  const store = await openStore();
+  const badRead = rangeOp('a', { revision: 50 });
+  const badPut = putOp('missing', '', { lease: 9n, ignoreValue: true });
+  for (const [success, error] of [
+    [[badRead, badPut], errors.futureRevision],
+    [[txnOp({ success: [badRead] }), badPut], errors.futureRevision],
+    [[badPut, badRead], errors.leaseNotFound],
+  ] as const) {
+    assert.throws(
+      () => runWriteTxn(store, leases, TxnRequest.create({ success: [...success] }), true),
+      error,
+    );
+  }
+});
+
 test('requests that our api refuses and that of an etcd lets in are applied as there', async () => {
   const store = await openStore();
   for (const key of ['b', 'a']) put(store, key, key); // revisions 2 and 3

@@ -80,30 +80,22 @@ class TxnChecker {
     this.#leases = leases;
   }
 
-  /** Puts first, then ranges: the order in which etcd finds errors. */
-  check(txn: TxnRequest, path: BranchPath, writes: boolean): void {
-    if (writes) {
-      path.rewind();
-      this.#walk(txn, path, (op) => this.#checkWrite(op));
-    }
-    path.rewind();
-    this.#walk(txn, path, (op) => this.#checkRange(op));
-  }
-
-  #walk(txn: TxnRequest, path: BranchPath, visit: (op: RequestOp) => void): void {
+  /** Throws the error of the first operation that would fail, as etcd 3.7 does. */
+  check(txn: TxnRequest, path: BranchPath): void {
     const ops = path.next() ? txn.success : txn.failure;
     for (let at = 0; at < ops.length; at++) {
       const op = ops[at] as RequestOp;
-      if (op.requestTxn !== undefined) this.#walk(op.requestTxn, path, visit);
-      else visit(op);
+      if (op.requestTxn !== undefined) this.check(op.requestTxn, path);
+      else if (op.requestRange !== undefined) this.#checkRange(op.requestRange);
+      else this.#checkWrite(op);
     }
   }
 
   #checkWrite(op: RequestOp): void {
     const put = op.requestPut;
     if (put !== undefined) {
-      if ((put.ignoreValue || put.ignoreLease) && !this.#willExist(put.key)) throw errors.keyNotFound;
       if (put.lease !== 0n && !this.#leases.has(put.lease)) throw errors.leaseNotFound;
+      if ((put.ignoreValue || put.ignoreLease) && !this.#willExist(put.key)) throw errors.keyNotFound;
     }
     if (put !== undefined || op.requestDeleteRange !== undefined) this.#writes.push(op);
   }
@@ -120,9 +112,8 @@ class TxnChecker {
     return true;
   }
 
-  #checkRange(op: RequestOp): void {
-    const range = op.requestRange;
-    if (range === undefined || range.revision === 0) return;
+  #checkRange(range: RangeRequest): void {
+    if (range.revision === 0) return;
     if (range.revision > this.#store.revision) throw errors.futureRevision;
     if (range.revision < this.#store.compactRevision) throw errors.compacted;
   }
@@ -195,7 +186,7 @@ export function runReadTxn(
   const rangesBefore = store.counters.ranges;
   const path = new BranchPath();
   decideBranches(store, txn, path);
-  new TxnChecker(store, leases).check(txn, path, false);
+  new TxnChecker(store, leases).check(txn, path);
   path.rewind();
   const succeeded = path.next();
   const { revision } = store;
@@ -214,7 +205,7 @@ export function runReadTxn(
 export function checkWriteTxn(store: MvccStore, leases: LeaseLookup, txn: TxnRequest): void {
   const path = new BranchPath();
   decideBranches(store, txn, path);
-  new TxnChecker(store, leases).check(txn, path, true);
+  new TxnChecker(store, leases).check(txn, path);
 }
 
 /**
@@ -264,7 +255,7 @@ function planWriteTxn(store: MvccStore, leases: LeaseLookup, txn: TxnRequest): B
   const path = new BranchPath();
   decideBranches(store, txn, path);
   countReads(store, rangesBefore);
-  new TxnChecker(store, leases).check(txn, path, true);
+  new TxnChecker(store, leases).check(txn, path);
   path.rewind();
   return path;
 }

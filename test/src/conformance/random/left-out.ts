@@ -45,3 +45,10 @@ export function timeLeftAndKeyOrder(_: unknown, response: LeaseTimeToLiveRespons
 export function leaseOrder(_: unknown, { leases }: LeaseLeasesResponse): void {
   leases.sort((one, other) => (one.ID < other.ID ? -1 : 1));
 }
+
+/** Of several errors in a txn, 3.7 reports the first. 3.4 checks puts before reads, and a put's key before its lease. */
+export function differInTxnErrorOrder(responses: readonly unknown[]): boolean {
+  const [quorate = '', go = ''] = responses.map((response) => JSON.stringify(response));
+  if (quorate.includes('mvcc: required revision')) return /(key|requested lease) not found/.test(go);
+  return quorate.includes('requested lease not found') && go.includes('key not found');
+}

@@ -3,6 +3,7 @@ import { services } from '@quorate/proto';
 import { connectGrpc, type GrpcChannel, GrpcError } from '@quorate/wire';
 import type { Call, JsonCall } from './call.ts';
 import { type Differences, TIMEOUT_MS } from './differences.ts';
+import { differInTxnErrorOrder } from './left-out.ts';
 import { plain } from './plain.ts';
 import type { V3Requests, WatchStep } from './v3-requests.ts';
 import { WatchStream } from './watch-stream.ts';
@@ -101,7 +102,9 @@ export async function compareV3(
             : [ask(mine, step), ask(other, step)],
         );
         requests.learn(step, answers[0]);
-        differences.add(number, step.path, plain(step.request), ...answers);
+        if (step.path !== services.KV.Txn.path || !differInTxnErrorOrder(answers)) {
+          differences.add(number, step.path, plain(step.request), ...answers);
+        }
       }
       const oldest = watches[0];
       if (oldest !== undefined && oldest.number <= number - WATCH_STEPS) {
