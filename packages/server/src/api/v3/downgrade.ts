@@ -87,8 +87,8 @@ export function checkTarget(
   inFlight: DowngradeInfo,
 ): EtcdError | undefined {
   if (clusterVersion === undefined) return errors.clusterVersionUnavailable;
-  if (!isDowngradeTarget(target)) return downgradeTooFar;
   const [major, minor] = clusterVersion.split('.') as [string, string];
   if (target !== `${major}.${Number(minor) - 1}.0`) return errors.invalidDowngradeTargetVersion;
+  if (!isDowngradeTarget(target)) return downgradeTooFar;
   return inFlight.enabled ? errors.downgradeInProcess : undefined;
 }

@@ -347,7 +347,8 @@ test('range stream: limit sets more, empty ranges answer once, sorts and filters
   assert.equal(empty.received[0]?.rangeResponse?.count, 0);
   for (const init of [
     { sortOrder: SortOrder.DESCEND },
-    { sortTarget: SortTarget.MOD },
+    { sortTarget: SortTarget.MOD, sortOrder: SortOrder.ASCEND },
+    { sortTarget: SortTarget.MOD, key: bytes('big/'), rangeEnd: bytes('big0') },
     { minModRevision: 3 },
   ]) {
     const refused = new FakeStream(router, KV.RangeStream);
@@ -472,4 +473,18 @@ test('a cancelled call is not answered and its write not made', async () => {
   cancelled.cancel();
   await new Promise((resolve) => setImmediate(resolve));
   assert.equal((await call(router, KV.Range, { key: bytes('cancelled') })).count, 0);
+});
+
+test('range stream: a sort target without an order sorts the whole of a small range', async () => {
+  const values = [...'abcdefghijklmno'];
+  for (const [at, value] of values.entries()) {
+    await call(router, KV.Put, { key: bytes(`by-value/${99 - at}`), value: bytes(value) });
+  }
+  const stream = new FakeStream(router, KV.RangeStream);
+  stream.write({ key: bytes('by-value/'), rangeEnd: bytes('by-value0'), sortTarget: SortTarget.VALUE });
+  assert.equal((await stream.ended()).code, 0);
+  assert.deepEqual(
+    stream.received.flatMap(({ rangeResponse }) => rangeResponse?.kvs.map((kv) => text(kv.value))),
+    values,
+  );
 });

@@ -48,9 +48,8 @@ export function registerMaintenance(dispatcher: Dispatcher, context: Maintenance
   });
 
   dispatcher.unary(methods.Maintenance.Defragment, (call) => {
-    answerLater(context, call, member.defragment(), () =>
-      replyWith(context, call, member.revision(), noBody),
-    );
+    // etcd sends no header here.
+    answerLater(context, call, member.defragment(), () => call.reply(noBody));
   });
 
   dispatcher.unary(methods.Maintenance.Hash, (call) => {

@@ -3,13 +3,17 @@ import type { EtcdError } from '@quorate/base';
 import type { RangeRequest } from '@quorate/proto';
 import type { RangeScan } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
+import { answerTooLarge } from '../../apply/range.ts';
 import type { LeaderBound } from '../../dispatch/admission.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
+import { unsortableStream } from '../../dispatch/validation/arguments.ts';
+import { isInKeyOrder } from '../../dispatch/validation/range-order.ts';
 import type { V3Context } from './context.ts';
-import { rangeStreamFirstKeys, rangeStreamMaxKeys } from './limits.ts';
+import { rangeAtOnceBytes, rangeStreamFirstKeys, rangeStreamMaxKeys } from './limits.ts';
 import { refusalOf } from './mvcc-errors.ts';
 import { bytesTag, fieldPrefix } from './protobuf-bytes.ts';
+import { mayBeLarge } from './range-plan.ts';
 import { layOutKvs, rangeTail } from './range-response.ts';
 import type { SlicedTask } from './sliced.ts';
 
@@ -56,7 +60,7 @@ class RangeStream implements SlicedTask, LeaderBound {
   step(): boolean {
     if (this.#ended || this.#blocked) return false;
     const request = this.#request;
-    if (request.countOnly) return this.#countOnly(request);
+    if (request.countOnly || !isInKeyOrder(request)) return this.#sendWhole(request);
     let kvs: Uint8Array[];
     try {
       this.#scan ??= this.#open(request);
@@ -80,13 +84,17 @@ class RangeStream implements SlicedTask, LeaderBound {
     return this.#context.member.kv.openScan(key, rangeEnd, revision, Math.max(limit, 0), keysOnly);
   }
 
-  #countOnly(request: RangeRequest): boolean {
+  /** A count, or a sort target without an order. Sorting chunk by chunk would be wrong, so a large range is refused. */
+  #sendWhole(request: RangeRequest): boolean {
+    const { member } = this.#context;
     try {
-      this.#revision = this.#context.member.revision();
-      const { count } = this.#context.member.range(request);
-      this.#finish(noBytes, false, count);
+      if (!request.countOnly && mayBeLarge(request, member.kv)) throw answerTooLarge;
+      this.#revision = member.revision();
+      const { kvs, more, count } = member.range(request, rangeAtOnceBytes);
+      if (request.countOnly) this.#finish(noBytes, false, count);
+      else this.#finish(layOutKvs(kvs), more, count);
     } catch (thrown) {
-      this.abort(refusalOf(thrown));
+      this.abort(thrown === answerTooLarge ? unsortableStream : refusalOf(thrown));
     }
     return false;
   }

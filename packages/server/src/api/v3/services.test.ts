@@ -95,7 +95,7 @@ test('maintenance: status, alarms, hashes, leadership', async () => {
   assert.equal(hash.hashRevision, member.api.revision());
   assert.equal((await failure(router, Maintenance.HashKV, { revision: 1e6 })).code, GrpcCode.OutOfRange);
   await call(router, Maintenance.Hash, {});
-  await call(router, Maintenance.Defragment, {});
+  assert.deepEqual(await call(router, Maintenance.Defragment, {}), { header: undefined });
   assert.equal(
     (await failure(router, Maintenance.MoveLeader, { targetID: 1n })).message,
     'etcdserver: bad leader transferee',

@@ -16,14 +16,18 @@ import { parsePeerUrls } from './peer-urls.ts';
 import { hasFilter } from './range-order.ts';
 import { checkRange } from './request-shape.ts';
 
+export const unsortableStream = new EtcdError(
+  GrpcCode.Unimplemented,
+  'RangeStream does not support custom sort orders',
+);
+
 export function checkRangeStream(request: RangeRequest): EtcdError | undefined {
   const failure = checkRange(request);
   if (failure !== undefined) return failure;
-  if (request.sortTarget !== SortTarget.KEY || request.sortOrder === SortOrder.DESCEND) {
-    return new EtcdError(GrpcCode.Unimplemented, 'etcdserver: RangeStream does not sort');
-  }
+  const ascendsByKey = request.sortTarget === SortTarget.KEY && request.sortOrder === SortOrder.ASCEND;
+  if (request.sortOrder !== SortOrder.NONE && !ascendsByKey) return unsortableStream;
   if (hasFilter(request)) {
-    return new EtcdError(GrpcCode.Unimplemented, 'etcdserver: RangeStream does not filter by revision');
+    return new EtcdError(GrpcCode.Unimplemented, 'RangeStream does not support revision filters');
   }
   return undefined;
 }

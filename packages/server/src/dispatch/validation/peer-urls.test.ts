@@ -31,6 +31,7 @@ test('downgrade: one minor down, one at a time, versions in either form', () => 
   for (const bad of ['', '3', 'v3.6', '3.6.x', '3.6.1.2']) assert.equal(clusterVersionOf(bad), undefined);
   assert.equal(checkTarget('3.6.0', '3.7.0', off), undefined);
   assert.equal(checkTarget('3.5.0', '3.7.0', off), errors.invalidDowngradeTargetVersion);
+  assert.equal(checkTarget('3.0.0', '3.7.0', off), errors.invalidDowngradeTargetVersion);
   assert.equal(checkTarget('3.7.0', '3.7.0', off), errors.invalidDowngradeTargetVersion);
   assert.equal(checkTarget('3.5.0', '3.6.0', off), undefined);
   assert.equal(checkTarget('3.4.0', '3.5.0', off), downgradeTooFar);
