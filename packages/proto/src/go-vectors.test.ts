@@ -60,6 +60,10 @@ test('vectors cover every message of etcd 3.4', () => {
     'etcdserverpb.DowngradeRequest',
     'etcdserverpb.DowngradeResponse',
     'etcdserverpb.DowngradeVersionTestRequest',
+    'etcdserverpb.ExactWatchCancelRequest',
+    'etcdserverpb.ExactWatchCreateRequest',
+    'etcdserverpb.ExactWatchRequest',
+    'etcdserverpb.ExactWatchResponse',
     'etcdserverpb.RangeStreamResponse',
     'grpc.health.v1.HealthCheckRequest',
     'grpc.health.v1.HealthCheckResponse',
@@ -70,4 +74,16 @@ test('vectors cover every message of etcd 3.4', () => {
     'membershippb.Member',
     'membershippb.RaftAttributes',
   ]);
+});
+
+test('the watch messages with exact IDs read and write what Go wrote', () => {
+  const watches = vectors.filter(({ type }) => /\.Watch(Create|Cancel)?Re/.test(type));
+  assert.ok(watches.length > 0);
+  for (const vector of watches) {
+    const type = types.get(vector.type.replace('.Watch', '.ExactWatch'));
+    assert.ok(type !== undefined, vector.type);
+    const message = type.decode(Buffer.from(vector.hex, 'hex'));
+    assert.equal(type.encode(message).toString('hex'), vector.hex);
+    if (vector.json !== undefined) assert.equal(toJson(type, message), vector.json);
+  }
 });

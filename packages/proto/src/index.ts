@@ -2,6 +2,7 @@
  * @quorate/proto: etcd's messages. Every message M is exported as an interface and as a MessageType of the same
  * name with create, encode, encodeTo, decode and field descriptions; `services` describes every gRPC method.
  */
+export { exactWatch } from './exact-watch.ts';
 export * from './gen/index.ts';
 export { fromJson, fromJsonValue, jsonString, toJson } from './json.ts';
 export { findJsonEnd, JsonError, JsonNumber, type JsonValue, parseJson, parseJsonAt } from './json-parse.ts';

@@ -5,8 +5,11 @@ import { fromKeyRange, prefixRange } from '@quorate/client';
 import {
   CampaignRequest,
   CampaignResponse,
+  ExactWatchRequest,
+  ExactWatchResponse,
   LockRequest,
   LockResponse,
+  type MessageInit,
   services,
   UnlockRequest,
 } from '@quorate/proto';
@@ -41,6 +44,27 @@ test('the gRPC proxy', async (t) => {
     assert.equal(bytes % 512, 32);
     assert.deepEqual(await (await fetch(`${proxy.url}/health`)).json(), { health: 'true', reason: '' });
     assert.equal(await metric(`${proxy.url}/metrics`, 'etcd_server_has_leader'), 1);
+  });
+
+  await t.test('returns 64-bit watch IDs exactly, as the member does', async (t) => {
+    const ids = [2n ** 53n, 2n ** 53n + 1n, 2n ** 63n - 1n, -(2n ** 63n)];
+    for (const port of [Number(new URL(member.clientURL).port), proxy.port]) {
+      const { stream } = new RawWatch(t, port);
+      const received: bigint[] = [];
+      stream.onMessage = (message) => received.push(ExactWatchResponse.decode(message).watchId);
+      const send = (request: MessageInit<ExactWatchRequest>): unknown =>
+        stream.send(ExactWatchRequest.encode(ExactWatchRequest.from(request)));
+      const expectAll = async (what: string): Promise<void> => {
+        await until(what, () => received.length >= ids.length);
+        assert.deepEqual(new Set(received.splice(0)), new Set(ids), what);
+      };
+      for (const watchId of ids) send({ createRequest: { key: 'ids', watchId } });
+      await expectAll('the create responses');
+      await member.put('ids', 'v');
+      await expectAll('the events');
+      for (const watchId of ids) send({ cancelRequest: { watchId } });
+      await expectAll('the cancel responses');
+    }
   });
 
   await t.test('rejects malformed and oversized requests', async (t) => {

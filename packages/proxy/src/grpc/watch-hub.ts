@@ -108,7 +108,7 @@ export class WatchHub implements Hub, SessionHub {
     const feed = response.created ? this.#creating.shift() : this.#feeds.get(response.watchId);
     this.header = response.header;
     if (feed === undefined) {
-      if (response.watchId === NO_WATCH_ID && !response.canceled) this.#progress.onResponse(response);
+      if (response.watchId === Number(NO_WATCH_ID) && !response.canceled) this.#progress.onResponse(response);
     } else if (response.created) this.#onCreated(feed, response);
     else if (response.canceled || response.compactRevision !== 0) this.#onCanceled(feed, response);
     else this.#onEvents(feed, response);

@@ -1,10 +1,11 @@
 // One client's watch stream: its requests, its watch IDs and its flow control.
 import {
   EMPTY_BYTES,
+  type ExactWatchCreateRequest,
+  ExactWatchRequest,
+  ExactWatchResponse,
   type ResponseHeader,
-  type WatchCreateRequest,
-  WatchRequest,
-  WatchResponse,
+  type WatchResponse,
 } from '@quorate/proto';
 import type { MessageBytes, ServerStream } from '@quorate/wire';
 import { MAX_WATCH_BUFFER_BYTES } from '../limits.ts';
@@ -23,18 +24,18 @@ export interface SessionHub {
   leave(client: WatchClient): void;
 }
 
-export const NO_WATCH_ID = -1;
+export const NO_WATCH_ID = -1n;
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
 
 export class WatchSession implements WatchClient {
   readonly suspended: Set<Watcher> = new Set();
   readonly #stream: ServerStream;
   readonly #hub: SessionHub;
-  readonly #watchers = new Map<number, Watcher>();
+  readonly #watchers = new Map<bigint, Watcher>();
   /** The stream is paused while a create request is in flight, which keeps responses in request order. */
   #creating: Watcher | undefined;
   #writable = true;
-  #nextId = 0;
+  #nextId = 0n;
 
   constructor(stream: ServerStream, hub: SessionHub, namespace: Namespace) {
     this.#stream = stream;
@@ -43,7 +44,7 @@ export class WatchSession implements WatchClient {
     stream.onDrain = () => this.#onDrain();
     stream.onMessage = endOnError(this, (bytes) => {
       // A copy, because the watcher keeps views into it.
-      this.#onRequest(WatchRequest.decode(new Uint8Array(namespace.request(WatchRequest, bytes))));
+      this.#onRequest(ExactWatchRequest.decode(new Uint8Array(namespace.request(ExactWatchRequest, bytes))));
       if (this.#creating !== undefined || !this.#writable) stream.pause();
     });
   }
@@ -56,12 +57,12 @@ export class WatchSession implements WatchClient {
     while (this.#watchers.has(this.#nextId)) this.#nextId++;
     const requestedId = watcher.request.watchId;
     if (response.canceled) this.#respond({ ...response, watchId: NO_WATCH_ID });
-    else if (requestedId !== 0 && this.#watchers.has(requestedId)) {
+    else if (requestedId !== 0n && this.#watchers.has(requestedId)) {
       this.#respond({ ...response, watchId: NO_WATCH_ID, canceled: true, cancelReason: DUPLICATE_ID });
     } else {
       const watchId = requestedId || this.#nextId++;
       watcher.id = watchId;
-      watcher.idField = WatchResponse.encode(WatchResponse.create({ watchId }));
+      watcher.idField = ExactWatchResponse.encode(ExactWatchResponse.create({ watchId }));
       this.#watchers.set(watchId, watcher);
       this.#respond({ ...response, watchId });
     }
@@ -89,7 +90,7 @@ export class WatchSession implements WatchClient {
     for (const watcher of this.#watchers.values()) {
       if (watcher.feed?.id === undefined || watcher.nextRevision > nextRevision) return;
     }
-    this.#respond(response);
+    this.#respond({ ...response, watchId: NO_WATCH_ID });
   }
 
   end(code?: number, message?: string): void {
@@ -101,7 +102,7 @@ export class WatchSession implements WatchClient {
     this.suspended.clear();
   }
 
-  #onRequest({ createRequest, cancelRequest, progressRequest }: WatchRequest): void {
+  #onRequest({ createRequest, cancelRequest, progressRequest }: ExactWatchRequest): void {
     if (createRequest !== undefined) this.#create(createRequest);
     else if (progressRequest !== undefined) this.#hub.requestProgress(this);
     else if (cancelRequest !== undefined) {
@@ -110,10 +111,10 @@ export class WatchSession implements WatchClient {
     }
   }
 
-  #create(request: WatchCreateRequest): void {
-    const { key, rangeEnd, prevKv, filters, watchId, startRevision } = request;
-    if (!Number.isSafeInteger(watchId) || !Number.isSafeInteger(startRevision)) {
-      const cancelReason = 'grpcproxy: the watch ID and the start revision must be less than 2^53';
+  #create(request: ExactWatchCreateRequest): void {
+    const { key, rangeEnd, prevKv, filters, startRevision } = request;
+    if (!Number.isSafeInteger(startRevision)) {
+      const cancelReason = 'grpcproxy: the start revision must be less than 2^53';
       this.#respond({
         header: this.#hub.header,
         watchId: NO_WATCH_ID,
@@ -146,8 +147,8 @@ export class WatchSession implements WatchClient {
     if (this.#creating === undefined && this.#writable) this.#stream.resume();
   }
 
-  #respond(response: Partial<WatchResponse>): void {
-    this.#send(WatchResponse.encode(WatchResponse.create(response)));
+  #respond(response: Partial<ExactWatchResponse>): void {
+    this.#send(ExactWatchResponse.encode(ExactWatchResponse.create(response)));
   }
 
   #send(message: MessageBytes): void {

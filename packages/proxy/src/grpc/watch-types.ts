@@ -1,5 +1,5 @@
 // The state that watch coalescing keeps. A watcher is a client's watch; a feed is a watch on the member.
-import type { WatchCreateRequest, WatchResponse } from '@quorate/proto';
+import type { ExactWatchCreateRequest, WatchResponse } from '@quorate/proto';
 
 /** What the hub needs of a client's watch stream. */
 export interface WatchClient {
@@ -20,11 +20,11 @@ export interface WatchClient {
 
 export interface Watcher {
   readonly client: WatchClient;
-  readonly request: WatchCreateRequest;
+  readonly request: ExactWatchCreateRequest;
   /** Equal for watchers that select the same events. */
   readonly selector: string;
   /** The client's watch ID; undefined until the member has accepted the watcher. */
-  id: number | undefined;
+  id: bigint | undefined;
   /** `id` as an encoded field of WatchResponse. */
   idField: Uint8Array;
   /** Every event before this revision was delivered or not requested. Never less than `feed.nextRevision`. */

@@ -5,6 +5,7 @@ import {
   AlarmAction,
   AlarmType,
   DowngradeAction,
+  exactWatch,
   type LeaderRequest,
   type RangeRequest,
   type RequestOp,
@@ -38,7 +39,7 @@ import {
 import { checkOverlaps } from './validation/txn-overlap.ts';
 import { checkScans } from './validation/txn-scan.ts';
 
-const { KV, Watch, Lease, Cluster, Maintenance, Auth, Lock, Election, Health } = services;
+const { KV, Lease, Cluster, Maintenance, Auth, Lock, Election, Health } = services;
 
 /** A watch on the empty key starts here. */
 const firstKey = Uint8Array.of(0);
@@ -118,7 +119,7 @@ export const methods = {
     Compact: row(KV.Compact, { ...admin, subject: ({ revision }) => ({ target: { revision } }) }),
   },
   Watch: {
-    Watch: row(Watch.Watch, {
+    Watch: row(exactWatch, {
       ...dataRead,
       permission: (auth, who, { createRequest: create }) =>
         create && auth.checkRead(who, create.key.length === 0 ? firstKey : create.key, create.rangeEnd),

@@ -203,3 +203,14 @@ test('who has sent the last byte gets the answer of a put, but no lock that it w
   while ((await call(router, KV.Range, { key: Buffer.from('H/'), rangeEnd: Buffer.from('H0') })).count > 1)
     await new Promise((resolve) => setImmediate(resolve));
 });
+
+test('watch: an ID beyond 2^53 is returned exactly', async () => {
+  const body = '{"create_request":{"key":"YQ==","watch_id":"9007199254740993"}}';
+  const response = await fetch(`${url}/v3/watch`, { method: 'POST', body });
+  let line = '';
+  for await (const chunk of response.body ?? []) {
+    line += Buffer.from(chunk).toString();
+    if (line.includes('\n')) break;
+  }
+  assert.equal(JSON.parse(line).result.watch_id, '9007199254740993');
+});

@@ -1,11 +1,11 @@
 // Which HTTP path stands for which gRPC method.
-import { type AnyMethodInfo, services } from '@quorate/proto';
+import { type AnyMethodInfo, exactWatch, services } from '@quorate/proto';
 
 /** Prefixes of etcd's releases: 3.0–3.2, 3.3 and from 3.4 on. */
 const PREFIXES = ['/v3/', '/v3beta/', '/v3alpha/'];
 
 const byPath: ReadonlyMap<string, AnyMethodInfo> = new Map(
-  Object.values(services).flatMap((methods) =>
+  Object.values({ ...services, Watch: { Watch: exactWatch } }).flatMap((methods) =>
     Object.values(methods as Readonly<Record<string, AnyMethodInfo>>).flatMap((method) =>
       method.http.map((path) => [path, method] as const),
     ),

@@ -1,12 +1,12 @@
 // What a Watch stream knows about one of its watchers.
 import { latin1Key } from '@quorate/base';
-import type { WatchCreateRequest } from '@quorate/proto';
+import type { ExactWatchCreateRequest } from '@quorate/proto';
 import type { Watcher } from '@quorate/storage';
 import type { WatchedRange } from './watch-access.ts';
 import { watchIdField } from './watch-response.ts';
 
 export class StreamWatcher implements WatchedRange {
-  readonly id: number;
+  readonly id: bigint;
   readonly key: string;
   readonly rangeEnd: string;
   /** The encoded `watch_id` field. */
@@ -17,7 +17,7 @@ export class StreamWatcher implements WatchedRange {
   progressDue = true;
   watcher: Watcher | undefined;
 
-  constructor(id: number, request: WatchCreateRequest) {
+  constructor(id: bigint, request: ExactWatchCreateRequest) {
     this.id = id;
     this.key = request.key.length === 0 ? '\0' : latin1Key(request.key);
     this.rangeEnd = latin1Key(request.rangeEnd);

@@ -1,6 +1,6 @@
 // The permissions of one Watch stream: checked when a watcher is created, and again after every change of users or roles.
 import { type EtcdError, GrpcCode, keyFromLatin1 } from '@quorate/base';
-import type { WatchCreateRequest, WatchRequest } from '@quorate/proto';
+import type { ExactWatchCreateRequest, ExactWatchRequest } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import { enumName } from '../../dispatch/subjects.ts';
@@ -8,7 +8,7 @@ import type { V3Context } from './context.ts';
 
 /** A watcher's range as latin-1 strings, which keep no network buffer alive. */
 export interface WatchedRange {
-  readonly id: number;
+  readonly id: bigint;
   readonly key: string;
   readonly rangeEnd: string;
 }
@@ -16,9 +16,9 @@ export interface WatchedRange {
 /** What the stream does with the decisions. */
 export interface GuardedWatches {
   open(): Iterable<WatchedRange>;
-  create(request: WatchCreateRequest): void;
+  create(request: ExactWatchCreateRequest): void;
   refuse(cancelReason: string): void;
-  cancel(id: number, cancelReason: string): void;
+  cancel(id: bigint, cancelReason: string): void;
   /** `isWaiting` has become false. */
   resume(): void;
 }
@@ -26,7 +26,7 @@ export interface GuardedWatches {
 export class WatchAccess {
   readonly #context: V3Context<'readBarrier'>;
   readonly #stream: ServerStream;
-  readonly #access: StreamAccess<WatchRequest>;
+  readonly #access: StreamAccess<ExactWatchRequest>;
   readonly #watches: GuardedWatches;
   readonly #unsubscribe: () => void;
   #isWaiting = false;
@@ -35,7 +35,7 @@ export class WatchAccess {
   constructor(
     context: V3Context<'readBarrier'>,
     stream: ServerStream,
-    access: StreamAccess<WatchRequest>,
+    access: StreamAccess<ExactWatchRequest>,
     watches: GuardedWatches,
   ) {
     this.#context = context;
@@ -51,7 +51,7 @@ export class WatchAccess {
   }
 
   /** A denial may only mean that this member lags behind a grant, so it is confirmed after a read index. */
-  create(request: WatchRequest, create: WatchCreateRequest): void {
+  create(request: ExactWatchRequest, create: ExactWatchCreateRequest): void {
     if (this.#access.check(request) === undefined) {
       this.#decide(request, create, undefined);
       return;
@@ -73,7 +73,7 @@ export class WatchAccess {
     this.#unsubscribe();
   }
 
-  #decide(request: WatchRequest, create: WatchCreateRequest, denial: EtcdError | undefined): void {
+  #decide(request: ExactWatchRequest, create: ExactWatchCreateRequest, denial: EtcdError | undefined): void {
     this.#access.record(request, denial);
     if (denial === undefined) this.#watches.create(create);
     else this.#watches.refuse(cancelReasonOf(denial));

@@ -4,7 +4,7 @@
 // events, and tells the hub to pause those watchers; what follows is read from history once the stream has drained.
 
 import { type EtcdError, errors, type Timer } from '@quorate/base';
-import { FilterType, type WatchCreateRequest, WatchRequest } from '@quorate/proto';
+import { type ExactWatchCreateRequest, ExactWatchRequest, FilterType } from '@quorate/proto';
 import {
   countEvents,
   MvccError,
@@ -56,8 +56,8 @@ export class WatchStream implements WatchSink, LeaderBound {
   readonly #unbind: (() => void) | undefined;
   readonly #onClosed: () => void;
   readonly #stop = (): void => this.abort(errors.stopped);
-  readonly #watchers = new Map<number, StreamWatcher>();
-  #nextId = 0;
+  readonly #watchers = new Map<bigint, StreamWatcher>();
+  #nextId = 0n;
   /** In the order in which it is sent. While there is any, the stream is blocked. */
   #held: (HeldBatch | HeldAnswer)[] = [];
   /** Watchers that the hub was told to pause. */
@@ -71,7 +71,7 @@ export class WatchStream implements WatchSink, LeaderBound {
   constructor(
     context: V3Context<'kv' | 'readBarrier'>,
     stream: ServerStream,
-    access: StreamAccess<WatchRequest>,
+    access: StreamAccess<ExactWatchRequest>,
     parts: EventsPartCache,
     onClosed: () => void,
   ) {
@@ -125,9 +125,9 @@ export class WatchStream implements WatchSink, LeaderBound {
 
   #receive(bytes: Uint8Array): void {
     if (this.#ended) return;
-    let request: WatchRequest;
+    let request: ExactWatchRequest;
     try {
-      request = WatchRequest.decode(bytes);
+      request = ExactWatchRequest.decode(bytes);
     } catch (thrown) {
       this.abort(undecodable(thrown, 'stream'));
       return;
@@ -138,11 +138,7 @@ export class WatchStream implements WatchSink, LeaderBound {
     // A request without any of them is ignored, as etcd does.
   }
 
-  #create(request: WatchCreateRequest): void {
-    if (!Number.isSafeInteger(request.watchId)) {
-      this.#refuse('etcdserver: watch ID out of range');
-      return;
-    }
+  #create(request: ExactWatchCreateRequest): void {
     if (request.startRevision < 0) {
       this.#refuse(errors.compacted.message);
       return;
@@ -170,12 +166,12 @@ export class WatchStream implements WatchSink, LeaderBound {
       return;
     }
     // etcd, too, looks at the range first.
-    if (request.watchId !== 0 && this.#watchers.has(request.watchId)) {
+    if (request.watchId !== 0n && this.#watchers.has(request.watchId)) {
       this.#context.member.kv.watchHub.cancel(watcher);
       this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
       return;
     }
-    const state = new StreamWatcher(request.watchId === 0 ? this.#freeId() : request.watchId, request);
+    const state = new StreamWatcher(request.watchId === 0n ? this.#freeId() : request.watchId, request);
     state.watcher = watcher;
     watcher.data = state;
     this.#watchers.set(state.id, state);
@@ -191,12 +187,12 @@ export class WatchStream implements WatchSink, LeaderBound {
     this.#send(this.#context.headers.now(), body);
   }
 
-  #freeId(): number {
+  #freeId(): bigint {
     while (this.#watchers.has(this.#nextId)) this.#nextId++;
     return this.#nextId++;
   }
 
-  #cancel(id: number, cancelReason = ''): void {
+  #cancel(id: bigint, cancelReason = ''): void {
     const state = this.#watchers.get(id);
     if (state === undefined) return; // ignored, as etcd does
     this.#context.member.kv.watchHub.cancel(state.watcher as Watcher);
