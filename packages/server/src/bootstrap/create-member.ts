@@ -341,6 +341,11 @@ async function openKv(
     hashCompactions: options.hashCompactions ?? false,
     onError,
     ...(isOfThisStore ? { index: stagedIndex.index } : {}),
+    onCompacted: (revision, durationMs) =>
+      logger.info('finished scheduled compaction', {
+        'compact-revision': revision,
+        took: `${durationMs.toFixed(1)}ms`,
+      }),
     onRestoreProgress: (revisions) => {
       logger.info('restoring key index', { revisions });
       options.observer?.restoring?.(revisions);

@@ -17,6 +17,7 @@ export interface CompactionOptions {
   /** Whether an open scan still reads below this revision. With `evict` it must not wait for them any more. */
   readonly scansBelow: (revision: number, evict: boolean) => boolean;
   readonly onError: (error: Error) => void;
+  readonly onCompacted?: ((revision: number, durationMs: number) => void) | undefined;
   readonly counters: MvccCounters;
 }
 
@@ -167,7 +168,9 @@ export class Compaction {
     this.working = 0;
     writeFinishedCompact(backend, revision);
     counters.lastCompactionMs = clock.wallMs();
-    this.observer?.compacted(clock.nowMs() - this.begunMs);
+    const durationMs = clock.nowMs() - this.begunMs;
+    this.observer?.compacted(durationMs);
+    this.options.onCompacted?.(revision, durationMs);
     const done = this.waiters.filter((waiter) => waiter.revision <= revision);
     this.waiters = this.waiters.filter((waiter) => waiter.revision > revision);
     backend.forceCommit().then(

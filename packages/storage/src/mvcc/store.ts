@@ -90,6 +90,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
       sleepIntervalMs: options.compactionSleepIntervalMs ?? defaultCompactionSleepIntervalMs,
       scansBelow: (revision, evict) => this.scansBelow(revision, evict),
       onError: options.onError,
+      onCompacted: options.onCompacted,
       counters: this.counters,
     });
     this.compactionHashes = options.hashCompactions === true ? new CompactionHashes() : undefined;

@@ -279,6 +279,8 @@ export interface MvccOptions {
   readonly compactionSleepIntervalMs?: number;
   /** Hash what the store holds up to the revision of each compaction before it takes effect. Default false. */
   readonly hashCompactions?: boolean;
+  /** Called when a compaction has removed its last revision, also one that was resumed after a restart. */
+  readonly onCompacted?: (revision: number, durationMs: number) => void;
 }
 
 /** The multi-version key-value store. Single-threaded: a write txn ends in the turn that began it, unless it is sliced. */
