@@ -1,0 +1,53 @@
+// The `etcd` command: chooses between a member, the proxies and the discovery service.
+import { FatalError } from '@quorate/base';
+import {
+  commandSupport,
+  createLogger,
+  type LogLevel,
+  loadCommand,
+  type ServerConfig,
+  SettingsError,
+} from '@quorate/server';
+import { startMemberOrProxy } from './role.ts';
+import { exitCodeOf, runService } from './service.ts';
+import { versionText } from './version.ts';
+
+const SUBCOMMANDS: readonly string[] = ['gateway', 'grpc-proxy', 'discovery-service'];
+
+function serve(config: ServerConfig, warnings: readonly string[]): Promise<void> {
+  const logger = createLogger({
+    level: config.logLevel as LogLevel,
+    outputs: config.logOutputs,
+    format: config.logFormat,
+    rotation: config.logRotation,
+  });
+  for (const warning of warnings) logger.warn(warning);
+  return runService(logger, (onFatal) => startMemberOrProxy(config, logger, onFatal));
+}
+
+async function main(args: readonly string[]): Promise<void> {
+  if (SUBCOMMANDS.includes(args[0] ?? '')) {
+    const { runSubcommand } = await import('./subcommands.ts');
+    const code = await runSubcommand(args);
+    if (code !== 0) process.exit(code);
+    return;
+  }
+  const command = loadCommand(args, process.env);
+  if (command.kind === 'help') process.stdout.write(commandSupport.helpText());
+  else if (command.kind === 'version') process.stdout.write(versionText());
+  else await serve(command.config, command.warnings);
+}
+
+function describe(error: unknown): string {
+  if (error instanceof SettingsError) {
+    return error.exitCode === 2
+      ? `${error.message}\n${commandSupport.usage}`
+      : `error verifying flags, ${error.message}. See 'etcd --help'.`;
+  }
+  return error instanceof FatalError ? error.message : String((error as Error)?.stack ?? error);
+}
+
+main(process.argv.slice(2)).catch((error: unknown) => {
+  process.stderr.write(`${describe(error)}\n`);
+  process.exit(error instanceof SettingsError ? error.exitCode : exitCodeOf(error));
+});
