@@ -12,11 +12,26 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
     'e2e/TestHTTPLivezReadyzHandler',
     'e2e/TestPeriodicCheckDetectsCorruption',
   ],
+  "starts Go etcd 3.6 on the member's data directory, which has no bbolt file": [
+    'e2e/TestDowngradeCancellationAfterDowngrading1InClusterOf3',
+    'e2e/TestDowngradeCancellationAfterDowngrading2InClusterOf3',
+    'e2e/TestDowngradeUpgrade2InClusterOf3',
+    'e2e/TestDowngradeUpgradeClusterOf1',
+    'e2e/TestDowngradeUpgradeClusterOf1WithSnapshot',
+    'e2e/TestDowngradeUpgradeClusterOf3',
+    'e2e/TestDowngradeUpgradeClusterOf3WithSnapshot',
+  ],
+  "expects the metrics of Go's runtime and of bbolt, among others": ['e2e/TestNoMetricsMissing'],
   'expects the v2 API to be removed': [
     'e2e/TestV2DeprecationEnforceDefaultValue',
     'e2e/TestV2DeprecationNotYet',
   ],
-  'dials an outside address': ['e2e/TestCtlV3MemberAddAsLearnerWithOneMemberDown'],
+  'dials an outside address': [
+    'e2e/TestCtlV3MemberAddAsLearnerWithOneMemberDown',
+    'e2e/TestEtcdPeerLocalAddr',
+  ],
+  "reads the debug log of Go's HTTP/2 library": ['common/TestAuthority'],
+  'expects a TLS alert that Node.js cannot send': ['e2e/TestEtcdPeerCNAuth', 'e2e/TestEtcdPeerMultiCNAuth'],
 };
 
 /** Why the test `suite/TestName` is not run, or undefined. */

@@ -15,6 +15,10 @@ const TOOLS = ['etcdctl', 'etcdutl'] as const;
 const BINARIES = process.env['QUORATE_ETCD_SUITES'] ?? join(projectRoot, '.cache', 'etcd-suites');
 const LOGS = join(projectRoot, '.cache', 'etcd-suites-logs');
 const TEST_TIMEOUT_SECONDS = 300;
+const PREVIOUS_RELEASE = join(BINARIES, 'etcd-previous');
+/** The tests that skip themselves without Go etcd 3.6. */
+const NEEDS_PREVIOUS_RELEASE =
+  /^e2e\/Test(Downgrade|MixVersions|ReleaseUpgrade|ClusterUpgrade|V2Deprecation)/;
 
 export interface EtcdSuiteOptions {
   /** Selects tests by `suite/TestName`. */
@@ -24,9 +28,9 @@ export interface EtcdSuiteOptions {
   readonly jobs: number;
 }
 
-function go(...args: string[]): string {
+function go(module: string, ...args: string[]): string {
   return execFileSync('go', args, {
-    cwd: join(projectRoot, 'test', 'peers', 'go-suites'),
+    cwd: join(projectRoot, 'test', 'peers', module),
     env: { ...process.env, GOTOOLCHAIN: 'local', GOFLAGS: '-modcacherw -buildvcs=false' },
     encoding: 'utf8',
   });
@@ -35,17 +39,24 @@ function go(...args: string[]): string {
 function buildMissing(): void {
   const build = (name: string, verb: readonly string[], target: string): void => {
     const flags = '-ldflags=-s -X go.etcd.io/etcd/api/v3/version.Version=3.7.0';
-    if (!existsSync(join(BINARIES, name))) go(...verb, flags, '-o', join(BINARIES, name), target);
+    if (!existsSync(join(BINARIES, name)))
+      go('go-suites', ...verb, flags, '-o', join(BINARIES, name), target);
   };
   for (const suite of SUITES) build(suite, ['test', '-c', '-vet=off', '-tags=e2e'], `${MODULE}/${suite}`);
   for (const tool of TOOLS) build(tool, ['build'], `go.etcd.io/etcd/${tool}/v3`);
 }
 
+function buildPreviousRelease(): void {
+  if (existsSync(PREVIOUS_RELEASE)) return;
+  go('go-previous', 'build', '-ldflags=-s', '-o', PREVIOUS_RELEASE, 'go.etcd.io/etcd/server/v3');
+}
+
 /** Creates the folders that the tests find relative to their working directory, `tests/NAME`. */
 function layOut(root: string, tools: EtcdSuiteOptions['tools']): void {
   for (const name of ['bin', 'tests']) mkdirSync(join(root, name));
-  const { Dir } = JSON.parse(go('mod', 'download', '-json', MODULE)) as { Dir: string };
+  const { Dir } = JSON.parse(go('go-suites', 'mod', 'download', '-json', MODULE)) as { Dir: string };
   symlinkSync(join(Dir, 'fixtures'), join(root, 'tests', 'fixtures'));
+  symlinkSync(join(projectRoot, 'deploy', 'etcd.conf.yml'), join(root, 'etcd.conf.yml.sample'));
   symlinkSync(command('etcd'), join(root, 'bin', 'etcd'));
   for (const tool of TOOLS) {
     symlinkSync(tools === 'go' ? join(BINARIES, tool) : command(tool), join(root, 'bin', tool));
@@ -62,16 +73,22 @@ async function runTest(
   const cwd = join(root, 'tests', `${suite}-${test}`);
   mkdirSync(cwd);
   const flags = ['-test.v', `-test.run=^${test}$`, `-test.timeout=${TEST_TIMEOUT_SECONDS}s`];
+  if (NEEDS_PREVIOUS_RELEASE.test(name)) flags.push(`-bin-last-release=${PREVIOUS_RELEASE}`);
   const startedMs = performance.now();
   const { code, stdout, stderr } = await runCommand(...isolated(join(BINARIES, suite), flags), {
     cwd,
-    env: tools === 'quorate' ? { ETCDCTL_OUTPUT_VERSION: '3.7' } : {},
+    env: {
+      // The suites start thousands of processes.
+      NODE_COMPILE_CACHE: join(root, 'compile-cache'),
+      ...(tools === 'quorate' ? { ETCDCTL_OUTPUT_VERSION: '3.7' } : {}),
+    },
     timeoutMs: (TEST_TIMEOUT_SECONDS + 10) * 1000,
   });
   const log = join(LOGS, `${suite}-${test}.log`);
   writeFileSync(log, stdout + stderr);
   const ok = code === 0 && stdout.includes(`--- PASS: ${test} `);
-  const skipped = code === 0 && stdout.includes(`--- SKIP: ${test} `);
+  // Go also reports a pass when every subtest skipped itself.
+  const skipped = code === 0 && stdout.includes('--- SKIP: ') && !stdout.includes(`--- PASS: ${test}/`);
   const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
   console.log(`${skipped ? 'skip' : ok ? 'pass' : 'FAIL'} ${name} ${seconds} s`);
   return skipped ? undefined : { name, ok, detail: `see ${log}` };
@@ -87,12 +104,12 @@ export async function etcdSuites({ only, tools, jobs }: EtcdSuiteOptions): Promi
   const directory = temporaryDirectory();
   try {
     layOut(directory.path, tools);
-    const queue = SUITES.flatMap((suite) => {
+    const names = SUITES.flatMap((suite) => {
       const listed = execFileSync(join(BINARIES, suite), ['-test.list=.'], { encoding: 'utf8' });
       return (listed.match(/^Test\w+/gm) ?? []).map((test) => `${suite}/${test}`);
-    })
-      .filter((name) => only.test(name))
-      .values();
+    }).filter((name) => only.test(name));
+    if (names.some((name) => NEEDS_PREVIOUS_RELEASE.test(name))) buildPreviousRelease();
+    const queue = names.values();
     const checks: CheckResult[] = [];
     const work = async (): Promise<void> => {
       for (const name of queue) {
