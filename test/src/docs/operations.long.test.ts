@@ -86,9 +86,7 @@ async function runPage(page: string, commands: number): Promise<void> {
   const shell = new Shell(directory.path);
   try {
     for (const { command, output } of found) {
-      // Only the members of this very run may be killed, not others that go by the same name.
-      const own = command.replace(/(pkill -[A-Z]+) -f/, '$1 -P $$$$ -f');
-      const printed = await shell.run(translate(own, ports));
+      const printed = await shell.run(translate(command, ports));
       assert.equal(withoutIds(translate(printed, back)), withoutIds(output), command);
     }
   } finally {

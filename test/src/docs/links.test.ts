@@ -1,0 +1,58 @@
+// Every relative link in a Markdown page must point to an existing file, and to an existing heading if it names one.
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { test } from 'node:test';
+import { projectRoot } from '../harness/process.ts';
+
+/** Other top-level directories may hold a user's data or build output. */
+const SOURCE_DIRECTORIES = new Set(['bench', 'deploy', 'docs', 'examples', 'packages', 'scripts', 'test']);
+const GENERATED_DIRECTORY = /^(\..*|node_modules|dist)$/;
+/** Inline links and images, reference definitions, and HTML attributes. */
+const LINK = /(?:\]\(|^\[[^\]^]+\]: +|\b(?:src|href)=")([^\s)"]+)/gm;
+
+function pagesIn(directory: string): string[] {
+  return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    if (!entry.isDirectory()) return path.endsWith('.md') ? [path] : [];
+    const isSource =
+      directory === projectRoot ? SOURCE_DIRECTORIES.has(entry.name) : !GENERATED_DIRECTORY.test(entry.name);
+    return isSource ? pagesIn(path) : [];
+  });
+}
+
+function withoutCodeBlocks(page: string): string {
+  return readFileSync(page, 'utf8').replace(/^ *```.*?^ *```/gms, '');
+}
+
+/** The anchors that GitHub derives from the headings. */
+function anchorsOf(page: string): string[] {
+  return [...withoutCodeBlocks(page).matchAll(/^#+ (.+)/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}_ -]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+function relativeLinksOf(page: string): string[] {
+  const prose = withoutCodeBlocks(page).replace(/`[^`\n]*`/g, '');
+  return [...prose.matchAll(LINK)].map(([, link = '']) => link).filter((link) => !URL.canParse(link));
+}
+
+function resolves(page: string, link: string): boolean {
+  const [path = '', anchor] = link.split('#').map(decodeURIComponent);
+  const target = path === '' ? page : join(dirname(page), path);
+  if (!existsSync(target)) return false;
+  return anchor === undefined || !target.endsWith('.md') || anchorsOf(target).includes(anchor);
+}
+
+test('all relative Markdown links resolve', () => {
+  const links = pagesIn(projectRoot).flatMap((page) => relativeLinksOf(page).map((link) => ({ page, link })));
+  assert.ok(links.length > 0, 'the pages have links');
+  const broken = links.filter(({ page, link }) => !resolves(page, link));
+  assert.deepEqual(
+    broken.map(({ page, link }) => `${relative(projectRoot, page)}: ${link}`),
+    [],
+  );
+});
