@@ -52,7 +52,7 @@ export async function runService(
     stopping = true;
     if (service === undefined || service.isRestarting?.() === true) {
       // No client is being served, and the files on disk are crash-safe.
-      logger.info('received signal; the start is given up', { signal });
+      logger.info('received signal; aborting startup', { signal });
       exitBySignal(signal);
       return;
     }

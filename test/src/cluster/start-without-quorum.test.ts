@@ -17,7 +17,7 @@ test('a signal ends a member that still waits for its first quorum', async (t) =
     await eventually('the start', 20_000, hasLogged('starting etcd server'));
     await lonely.end(signal);
     // As pid 1 of a container it would not end at all if it left the signal to the kernel.
-    await eventually('the signal', 1000, hasLogged('received signal; the start is given up'));
+    await eventually('the signal', 1000, hasLogged('received signal; aborting startup'));
   }
   // What was left behind is the beginning of a member like any other.
   for (const member of cluster.members) cluster.startMember(member, 'new');

@@ -76,7 +76,7 @@ test('what only API 2 knows is refused while a member has none, and harms nobody
     ['DELETE', '/a'],
     ['GET', '/a?quorum=true'],
   ] as const) {
-    assert.match(await ours.v2(method, path), /API 2 is not available/);
+    assert.match(await ours.v2(method, path), /the v2 API is not available/);
   }
   assert.match(await ours.v2('GET', '/a'), /Key not found/);
   await exercise(cluster, 'after');

@@ -280,7 +280,7 @@ async function assemble(
     made.start();
   } catch (error) {
     // Else its timers would go on.
-    made.reportFailure(new FatalError(`the start failed: ${String(error)}`, { cause: error }));
+    made.reportFailure(new FatalError(`startup failed: ${String(error)}`, { cause: error }));
     throw error;
   }
   if (made.failure !== undefined) throw made.failure;
@@ -301,7 +301,7 @@ async function openBackend(
   const { disk, clock } = options;
   if (disk.stat(paths.boltPath) !== undefined && disk.stat(paths.backendDir) === undefined) {
     throw new FatalError(
-      `${paths.boltPath} is a database of Go etcd; it has to be imported before this member can start on it`,
+      `${paths.boltPath} is a Go etcd database and must be imported before this member can start`,
     );
   }
   const backendOptions: BackendOptions = {
@@ -384,7 +384,7 @@ function checkBackend(log: OpenedLog, backend: Backend, kv: MvccStore): void {
   const hasMembers = backend.range('members', Buffer.alloc(1), undefined, 1).length > 0;
   if (hasMembers && !isKnown && wasAddedBy(log, applied)) {
     throw new FatalError(
-      `the key-value store belongs to a cluster without member ${hex64(log.memberId)}, whose log this is`,
+      `the key-value store and the WAL are from different clusters: the store has no member ${hex64(log.memberId)}`,
     );
   }
 }

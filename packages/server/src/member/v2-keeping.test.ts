@@ -41,7 +41,7 @@ test('no request on keys gets into a log that a Go etcd without API 2 reads', as
   await whenReady(member);
   const added = await addLearner(member);
   const refused = new RegExp(
-    `API 2 is not available while member ${added.member?.id.toString(16)} runs Go etcd 3.7.4`,
+    `the v2 API is not available while member ${added.member?.id.toString(16)} runs Go etcd 3.7.4`,
   );
   await assert.rejects(request(member, write('a')), refused);
   await assert.rejects(request(member, v2Op({ method: 'QGET', path: '/1/a' })), refused);

@@ -40,7 +40,7 @@ export function refusalOfV2({ cluster, transport, v2 }: V2KeepingOptions): EtcdE
     if (hasV2Data(v2)) return undefined;
     return new EtcdError(
       GrpcCode.FailedPrecondition,
-      `etcdserver: API 2 is not available while member ${hex64(id)} runs Go etcd ${software.version}, which has none`,
+      `etcdserver: the v2 API is not available while member ${hex64(id)} runs Go etcd ${software.version}, which does not support it`,
     );
   }
   return undefined;

@@ -111,7 +111,7 @@ test('connections that are given up while nobody answers for the name leave no q
   const events = { answered() {}, received() {}, ended() {} };
   for (let tries = 0; tries < 3; tries++) {
     await Promise.all([
-      assert.rejects(client.fetch(question), /no answer within/),
+      assert.rejects(client.fetch(question), /no response within/),
       new Promise((failed) => client.stream({ ...question, headers: {} }, { ...events, failed })),
     ]);
   }

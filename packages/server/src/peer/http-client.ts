@@ -71,7 +71,7 @@ export class PeerHttpClient {
   fetch(request: PeerRequest): Promise<PeerAnswer> {
     return new Promise((resolve, reject) => {
       this.ask(request, (error, answer) => {
-        if (answer === undefined) reject(error ?? new Error('no answer'));
+        if (answer === undefined) reject(error ?? new Error('no response'));
         else resolve(answer);
       });
     });
@@ -96,7 +96,7 @@ export class PeerHttpClient {
       request.timeoutMs === undefined
         ? undefined
         : setTimeout(
-            () => call.destroy(new Error(`no answer within ${request.timeoutMs} ms`)),
+            () => call.destroy(new Error(`no response within ${request.timeoutMs} ms`)),
             request.timeoutMs,
           );
     let over = false;
@@ -135,7 +135,7 @@ export class PeerHttpClient {
       done(error, answer);
     };
     const timer = setTimeout(() => {
-      finish(new Error(`no answer within ${request.timeoutMs} ms`), undefined);
+      finish(new Error(`no response within ${request.timeoutMs} ms`), undefined);
       call.destroy();
     }, request.timeoutMs);
     call.on('error', (error: NodeJS.ErrnoException) => {
@@ -156,7 +156,7 @@ export class PeerHttpClient {
         length += chunk.length;
         chunks.push(chunk);
         if (length <= (request.maxAnswerBytes ?? MAX_ANSWER_BYTES)) return;
-        finish(new EtcdError(GrpcCode.ResourceExhausted, "a member's answer is too large"), undefined);
+        finish(new EtcdError(GrpcCode.ResourceExhausted, 'peer response is too large'), undefined);
         call.destroy();
       });
       response.on('error', (error) => finish(error, undefined));
@@ -167,7 +167,7 @@ export class PeerHttpClient {
           body: Buffer.concat(chunks),
         });
       });
-      response.on('close', () => finish(new Error('the answer was cut off'), undefined));
+      response.on('close', () => finish(new Error('the response was truncated'), undefined));
     });
     call.end(request.body);
     return {

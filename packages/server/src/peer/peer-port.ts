@@ -279,7 +279,7 @@ export class PeerPort {
       fail(response, 403, 'error sender not found');
     } else if (member.isQuarantined()) fail(response, 503, errors.corrupt.message);
     else if (giver?.give(from, response, () => cut(request, response)) !== true) {
-      fail(response, 503, 'this member gives no snapshot now');
+      fail(response, 503, 'this member cannot provide a snapshot now');
     }
   }
 
@@ -300,7 +300,7 @@ export class PeerPort {
     const { snapshots, transport, logger } = parts;
     if (snapshots === undefined) {
       request.resume();
-      fail(response, 500, 'this member takes no snapshots');
+      fail(response, 500, 'this member does not accept snapshots');
       return;
     }
     snapshots.receive(request).then(

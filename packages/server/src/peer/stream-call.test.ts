@@ -93,7 +93,7 @@ test('whoever answers something else, or not in time, or is not there, has faile
   const mute = await listen(() => {});
   const second = call(mute, 20);
   await second.over;
-  assert.deepEqual(second.events, ['failed: no answer within 20 ms']);
+  assert.deepEqual(second.events, ['failed: no response within 20 ms']);
   mute.close();
 
   const gone = new Promise<string>((resolve) => {

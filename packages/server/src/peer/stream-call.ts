@@ -42,7 +42,7 @@ export class StreamCall {
       ended: () => this.#ended(),
     });
     this.#timer = setTimeout(
-      () => this.destroy(new Error(`no answer within ${request.timeoutMs} ms`)),
+      () => this.destroy(new Error(`no response within ${request.timeoutMs} ms`)),
       request.timeoutMs,
     );
     const socket = ask(request, tls, (chunk) => {

@@ -194,7 +194,7 @@ export class EtcdTransport implements PeerTransport {
       clock,
       succeeded: () => {},
       failed: (_message, reason) => {
-        logger.debug('failed to send to a remote that is no peer', {
+        logger.debug('failed to send to a remote that is not a known peer', {
           'remote-peer-id': hex64(id),
           error: reason,
         });

@@ -49,7 +49,7 @@ export class WriterThread {
     this.worker.on('message', (reply: WriterReply) => this.answered(reply));
     this.worker.on('error', onEnd);
     this.worker.on('exit', (code) => {
-      if (!this.closing) onEnd(new Error(`the writer thread ended with code ${code}`));
+      if (!this.closing) onEnd(new Error(`the writer thread exited with code ${code}`));
     });
   }
 

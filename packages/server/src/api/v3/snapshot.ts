@@ -19,7 +19,7 @@ const blobTag = bytesTag(3);
 
 const notTaken = new EtcdError(
   GrpcCode.ResourceExhausted,
-  'etcdserver: the snapshot was not taken any more, and another one is asked for',
+  'etcdserver: stalled snapshot download canceled to serve a new request',
 );
 
 /** Registers Snapshot. */

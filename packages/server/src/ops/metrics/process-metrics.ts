@@ -13,8 +13,8 @@ let collected: Promise<Registry> | undefined;
 /** Renders prom-client's part of the page. */
 export function addProcessMetrics(page: Exposition): () => Promise<string> {
   page.gauge('os_fd_used', 'Open file descriptors.', openDescriptors);
-  page.gauge('os_fd_limit', 'Most file descriptors that may be open.', () => limitOf('Max open files'));
-  page.gauge('process_virtual_memory_max_bytes', 'Most virtual memory that may be used, in bytes.', () =>
+  page.gauge('os_fd_limit', 'Maximum number of open file descriptors.', () => limitOf('Max open files'));
+  page.gauge('process_virtual_memory_max_bytes', 'Maximum virtual memory in bytes.', () =>
     limitOf('Max address space'),
   );
   return async () => {
