@@ -42,7 +42,7 @@ export const sections: readonly Section[] = [
     title: 'Large stores',
     note:
       'One plaintext member with a warm page cache. The snapshot is streamed to a client that discards it. ' +
-      'The new member is a learner, timed from its start until it is healthy and counts all keys.',
+      'The new member is a learner, timed from its start until it counts all keys.',
     baseline,
     workloads: largeStores,
   },

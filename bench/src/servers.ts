@@ -18,6 +18,8 @@ export interface Setup {
   readonly nodeFlags?: readonly string[];
   /** On the client and the peer ports. */
   readonly mutualTls?: boolean;
+  /** The member has started when this path responds. Default: `/health`. */
+  readonly readyPath?: string;
 }
 
 export interface RunningServer {
@@ -135,7 +137,7 @@ export async function startServer(
       log = (log + chunk).slice(-LOG_TAIL_CHARACTERS);
     });
     child.once('exit', () => child.killed || console.error(`${contender} exited:\n${log}`));
-    while (!(await canConnect(port)) || (await page(`${url}/health`)) === undefined) {
+    while (!(await canConnect(port)) || (await page(url + (setup.readyPath ?? '/health'))) === undefined) {
       if (hasExited() || performance.now() - startMs > START_TIMEOUT_MS)
         throw new Error(`${contender} did not start`);
       await sleep(POLL_MS);

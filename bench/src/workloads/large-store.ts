@@ -1,11 +1,14 @@
 // Restart, snapshot and a new member, for a store of 4 KiB values in two sizes.
 import { spawnSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '@quorate/client';
 import { type RunningServer, startServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
 import { fill } from './key-value.ts';
 import { databaseMb } from './scale.ts';
 
+const JOIN_TIMEOUT_MS = 300_000;
+const POLL_MS = 50;
 const VALUE = Buffer.alloc(4096, 'v');
 /** A short log forces the leader to send its whole store to the new member. */
 const flags = ['--snapshot-count=100', '--snapshot-catchup-entries=10'];
@@ -40,13 +43,19 @@ async function joinSeconds(leader: RunningServer, keys: number): Promise<number>
     isLearner: true,
   });
   const startMs = performance.now();
-  const setup = { flags: [...flags, '--initial-cluster-state=existing'] };
+  // A health check sent before the store arrives can wait for its whole timeout, which would be measured too.
+  const setup = { flags: [...flags, '--initial-cluster-state=existing'], readyPath: '/version' };
   const learner = await startServer(leader.contender, port, setup, [leader.port, port]);
   const range = { key: btoa('k'), range_end: btoa('l'), count_only: true, serializable: true };
-  const { count } = (await post(`${learner.url}/v3/kv/range`, range)) as { count?: string };
+  for (;;) {
+    const response = await post(`${learner.url}/v3/kv/range`, range).catch(String);
+    if ((response as { count?: string }).count === String(keys)) break;
+    if (performance.now() - startMs > JOIN_TIMEOUT_MS)
+      throw new Error(`the new member did not catch up: ${JSON.stringify(response)}`);
+    await sleep(POLL_MS);
+  }
   const seconds = (performance.now() - startMs) / 1000;
   await learner.dispose();
-  if (Number(count) !== keys) throw new Error(`the new member has ${count} of ${keys} keys`);
   return seconds;
 }
 
