@@ -181,3 +181,13 @@ test('a hash under way at the close is refused, be it at the index or at the bac
     t.mock.restoreAll();
   }
 });
+
+test('a compaction at revision 0 does not freeze the current hash', async () => {
+  const clock = new ManualClock();
+  const store = await openTestStore(clock, memoryBackend(clock), { hashCompactions: true });
+  await clock.until(store.compact(0));
+  const txn = store.beginWrite();
+  txn.put(bytes('a'), bytes('b'), 0n, false);
+  txn.end();
+  assert.equal((await clock.until(store.hashByRevision(0))).hashRevision, 2);
+});

@@ -252,7 +252,8 @@ class Store implements MvccStore, ScanSource, WatchSource {
     // First, since a hash may cut a commit, which takes the applied index along.
     writeScheduledCompact(this.backend, revision);
     // What it takes in is settled now; nothing is removed before.
-    this.compactionHashes?.keep(revision, this.hashAt(revision));
+    // To HashKV, revision 0 means the current one.
+    if (revision > 0) this.compactionHashes?.keep(revision, this.hashAt(revision));
     this.compactedRevision = revision;
     return this.compaction.request(revision);
   }

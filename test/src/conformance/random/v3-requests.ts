@@ -49,6 +49,7 @@ export class V3Requests {
   /** The store's revision, as the last answer told it. */
   #newest = 1;
   #compacted = 0;
+  readonly #compactions = new Set<number>();
   /**
    * Go etcd does not survive a txn that deletes from a key on and then puts one of the deleted keys while it ignores value or
    * lease: a txn has the one or the other.
@@ -71,7 +72,9 @@ export class V3Requests {
     this.#answered = header?.revision ?? 0;
     if (header === undefined) return;
     this.#newest = header.revision;
-    if (path === KV.Compact.path) this.#compacted = (request as CompactionRequest).revision;
+    if (path !== KV.Compact.path) return;
+    this.#compacted = (request as CompactionRequest).revision;
+    this.#compactions.add(this.#compacted);
   }
 
   next(): Step {
@@ -333,8 +336,9 @@ export class V3Requests {
 
   #hashKv(): Call {
     const revision = Math.max(0, this.#revision());
-    // Newer etcd gives the hash at the compacted revision itself, too.
-    return call(Maintenance.HashKV, { revision: revision === this.#compacted ? 0 : revision }, hashRevision);
+    // Newer etcd keeps the hashes of recent compactions, where 3.4 returns an error.
+    const asked = this.#compactions.has(revision) ? 0 : revision;
+    return call(Maintenance.HashKV, { revision: asked }, hashRevision);
   }
 
   #watch(): Partial<WatchCreateRequest> {
