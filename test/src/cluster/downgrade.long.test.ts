@@ -1,5 +1,7 @@
 // A downgrade of a cluster of three processes by one minor version, through the API.
 import assert from 'node:assert/strict';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 
@@ -54,8 +56,13 @@ test('a downgrade is checked, survives a crash of everybody, can be called off, 
   await allAt(cluster, '3.6.0');
   for (const member of cluster.members) {
     await member.end('SIGTERM');
+    const database = join(member.dataDir, 'member', 'snap', 'db');
+    assert.ok(existsSync(database), 'the member leaves a database for Go etcd');
+    writeFileSync(`${database}.go-etcd-backup`, 'an earlier backup');
     cluster.startMember(member, 'new', cluster.members, ['--cluster-version-limit', '3.6']);
     await cluster.healthy();
+    assert.ok(!existsSync(database), 'the copy is removed before it becomes stale');
+    assert.equal(readFileSync(`${database}.go-etcd-backup`, 'utf8'), 'an earlier backup');
     await member.put(`with-${member.name}`, '3.6');
   }
   await eventually('the end of the downgrade', 30_000, async () =>

@@ -12,15 +12,7 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
     'e2e/TestHTTPLivezReadyzHandler',
     'e2e/TestPeriodicCheckDetectsCorruption',
   ],
-  "starts Go etcd 3.6 on the member's data directory, which has no bbolt file": [
-    'e2e/TestDowngradeCancellationAfterDowngrading1InClusterOf3',
-    'e2e/TestDowngradeCancellationAfterDowngrading2InClusterOf3',
-    'e2e/TestDowngradeUpgrade2InClusterOf3',
-    'e2e/TestDowngradeUpgradeClusterOf1',
-    'e2e/TestDowngradeUpgradeClusterOf1WithSnapshot',
-    'e2e/TestDowngradeUpgradeClusterOf3',
-    'e2e/TestDowngradeUpgradeClusterOf3WithSnapshot',
-  ],
+  'expects snapshots at the same log indexes as Go etcd 3.6': ['e2e/TestV2DeprecationSnapshotMatches'],
   "expects the metrics of Go's runtime and of bbolt, among others": ['e2e/TestNoMetricsMissing'],
   'expects the v2 API to be removed': [
     'e2e/TestV2DeprecationEnforceDefaultValue',

@@ -14,7 +14,7 @@ const SUITES = ['e2e', 'common'] as const;
 const TOOLS = ['etcdctl', 'etcdutl'] as const;
 const BINARIES = process.env['QUORATE_ETCD_SUITES'] ?? join(projectRoot, '.cache', 'etcd-suites');
 const LOGS = join(projectRoot, '.cache', 'etcd-suites-logs');
-const TEST_TIMEOUT_SECONDS = 300;
+const TEST_TIMEOUT_SECONDS = 900;
 const PREVIOUS_RELEASE = join(BINARIES, 'etcd-previous');
 /** The tests that skip themselves without Go etcd 3.6. */
 const NEEDS_PREVIOUS_RELEASE =

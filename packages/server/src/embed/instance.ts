@@ -28,6 +28,7 @@ import { createOpsHandler } from '../ops/ops-http.ts';
 import { reportSlowRequests } from '../ops/slow-requests.ts';
 import { StartPages } from '../ops/start-pages.ts';
 import type { SnapshotReceiveCounters } from '../peer/snapshot-receive-counters.ts';
+import { exportForDowngrade } from '../snapshot/downgrade-export.ts';
 import type { StagedIndex } from '../snapshot/index.ts';
 import type { MemberTls } from '../tls/tls.ts';
 import { banner } from './banner.ts';
@@ -104,9 +105,13 @@ export async function startInstance(
     onConnectionError: connectionErrorLog(logger, 'peer'),
   });
   let member: Member;
+  let isReplaced = false;
   let onReplaced: () => void = () => {};
   const replaced = new Promise<void>((resolve) => {
-    onReplaced = resolve;
+    onReplaced = () => {
+      isReplaced = true;
+      resolve();
+    };
   });
   let onFailed: () => void = () => {};
   const failed = new Promise<void>((resolve) => {
@@ -231,7 +236,14 @@ export async function startInstance(
       v3.close();
       await Promise.all(servers.map((server) => server.closeGracefully(closeTimeoutMs)));
       // Peers are served to the end: leadership is handed over on the way out.
-      await member.stop().finally(() => dataLock?.release());
+      try {
+        await member.stop();
+        if (!isReplaced && member.failure === undefined) {
+          await exportForDowngrade(member.membership, dataPaths(config.dataDir, config.walDir), logger);
+        }
+      } finally {
+        dataLock?.release();
+      }
       peerServer.destroy();
     })();
     return stopped;

@@ -305,6 +305,7 @@ export class Replica {
       driver,
       loop,
       snapshots: this.snapshots,
+      isDowngrading: () => this.#parts.cluster.downgradeInfo().enabled,
       halt: () => this.#halt(),
     });
   }

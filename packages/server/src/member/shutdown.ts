@@ -30,6 +30,7 @@ export interface ShutdownOptions {
   readonly lessor: Lessor;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly isDowngrading: () => boolean;
   /** Ends everything that moves, and tells everybody who waits. */
   readonly halt: () => void;
   readonly onReplaced: (() => void) | undefined;
@@ -39,6 +40,7 @@ export interface ShutdownOptions {
 export class Shutdown {
   readonly #options: ShutdownOptions;
   #stopPromise: Promise<void> | undefined;
+  #isReplaced = false;
 
   constructor(options: ShutdownOptions) {
     this.#options = options;
@@ -70,6 +72,7 @@ export class Shutdown {
   /** A leader's whole state is on the disk: another member is to begin anew with it. */
   replaced(): void {
     const { lifecycle, halt, onReplaced } = this.#options;
+    this.#isReplaced = true;
     lifecycle.beginStopping();
     halt();
     onReplaced?.();
@@ -88,8 +91,16 @@ export class Shutdown {
         await new Promise<void>((resolve) => clock.setTimer(STOP_POLL_MS, resolve));
       }
       await snapshots.finish();
+      if (this.#options.isDowngrading()) await this.#snapshotForDowngrade();
     }
     await this.#close();
+  }
+
+  /** An older etcd replays the WAL from the last snapshot, and crashes on the entry that set the newer cluster version. */
+  async #snapshotForDowngrade(): Promise<void> {
+    const { lifecycle, loop, snapshots } = this.#options;
+    if (lifecycle.hasFailed || this.#isReplaced || loop.isMidEntry) return;
+    await snapshots.takeIfChanged(loop.appliedIndex, loop.appliedTerm);
   }
 
   #hasWorkInFlight(): boolean {

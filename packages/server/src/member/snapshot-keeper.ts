@@ -129,6 +129,12 @@ export class SnapshotKeeper {
       });
   }
 
+  /** Takes a snapshot unless one is running or the last one is of `index`, and waits for it. */
+  takeIfChanged(index: number, term: number): Promise<void> {
+    if (this.#running === undefined && index > this.#snapshotIndex) this.take(index, term);
+    return this.finish();
+  }
+
   /** Waits for the snapshot under way. */
   async finish(): Promise<void> {
     await this.#running;

@@ -28,3 +28,10 @@ export function encodeConfState(state: Voters): string {
 export function confStateMeta(state: Voters): ExtraMeta {
   return [[confStateKey, Buffer.from(encodeConfState(state))]];
 }
+
+/** The configuration that a member list describes. */
+export function votersOf(members: readonly { id: bigint; isLearner: boolean }[]): Voters {
+  const ids = (isLearner: boolean): bigint[] =>
+    members.filter((member) => member.isLearner === isLearner).map(({ id }) => id);
+  return { voters: ids(false), learners: ids(true) };
+}

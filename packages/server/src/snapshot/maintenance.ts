@@ -3,7 +3,7 @@
 import { API_LEVEL, EtcdError, GrpcCode } from '@quorate/base';
 import type { ExtraBucket } from '@quorate/storage';
 import type { MemberApi } from '../contracts/member-api.ts';
-import { confStateMeta } from './conf-state.ts';
+import { confStateMeta, votersOf } from './conf-state.ts';
 import { pinWithV2, type V2Capture } from './pin-with-v2.ts';
 import { type StoreFile, storeSource } from './store-source.ts';
 
@@ -25,10 +25,7 @@ export async function openMaintenanceSnapshot(
     let v2Bucket: ExtraBucket | undefined;
     if (v2 === undefined) await source.pin();
     else v2Bucket = await pinWithV2(source, v2);
-    const members = member.membership.members();
-    const ids = (isLearner: boolean): bigint[] =>
-      members.filter((one) => one.isLearner === isLearner).map(({ id }) => id);
-    const file = await source.plan(confStateMeta({ voters: ids(false), learners: ids(true) }), v2Bucket);
+    const file = await source.plan(confStateMeta(votersOf(member.membership.members())), v2Bucket);
     const version = member.status().storageVersion || API_LEVEL;
     return {
       sizeBytes: file.sizeBytes,

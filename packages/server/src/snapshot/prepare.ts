@@ -8,6 +8,7 @@ import { V2Store } from '@quorate/v2store';
 import type { Logger } from '../contracts/logger.ts';
 import { type DataPaths, dataPaths } from '../datadir/data-dir.ts';
 import { Cluster } from '../membership/cluster.ts';
+import { EXPORT_MARKER_SUFFIX } from './downgrade-export.ts';
 import {
   hasUnfinishedInstall,
   type InstallHooks,
@@ -44,6 +45,7 @@ export async function prepareStore(options: PrepareOptions): Promise<void> {
   try {
     // The store that is there first: it may be the newer one.
     if (existsSync(paths.boltPath)) await importDatabase(paths, options);
+    rmSync(paths.boltPath + EXPORT_MARKER_SUFFIX, { force: true });
     const { index = 0, term = 0 } = newestSnapshot(options.disk, paths)?.metadata ?? {};
     await recoverStore(paths.backendDir, { index, term }, options.logger, options);
   } catch (cause) {
@@ -82,6 +84,12 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
   const store = await storedPosition(backendDir);
   // A database that is further than the store means that a Go etcd has been running here since.
   const behind = store === undefined ? -1 : store.index - databaseIndex(boltPath, disk);
+  if (behind >= 0 && existsSync(boltPath + EXPORT_MARKER_SUFFIX)) {
+    // Go etcd never wrote to the copy, which must not replace the backup of an earlier import.
+    rmSync(boltPath);
+    disk.syncDirectory(paths.snapDir);
+    return;
+  }
   if (behind > 0 && existsSync(boltPath + BACKUP_SUFFIX)) {
     // Not the one that was imported, but what a Go etcd began with that was started on our store: the backup stays.
     logger.warn('removing a Go etcd database that is behind the key-value store', { path: boltPath });

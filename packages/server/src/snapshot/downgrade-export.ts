@@ -1,0 +1,44 @@
+// etcd's downgrade procedure restarts each member with an older binary on the same data directory. That binary is Go
+// etcd, so a member that stops during a downgrade leaves a copy of its store as a bbolt file.
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { nodeDisk } from '@quorate/base';
+import { planStoreFile, StoreView } from '@quorate/storage';
+import type { Logger } from '../contracts/logger.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
+import type { DataPaths } from '../datadir/data-dir.ts';
+import { confStateMeta, votersOf } from './conf-state.ts';
+
+/** An empty file with this suffix says that the bbolt file began as a copy of the store. */
+export const EXPORT_MARKER_SUFFIX = '.exported';
+
+/** Call after a clean stop, with the data directory still locked. A failure is logged; the store is only read. */
+export async function exportForDowngrade(
+  membership: MemberApi['membership'],
+  { backendDir, boltPath, snapDir }: DataPaths,
+  logger: Logger,
+): Promise<void> {
+  if (!membership.downgradeInfo().enabled) return;
+  const partial = `${boltPath}.tmp.export`;
+  let view: StoreView | undefined;
+  try {
+    view = new StoreView(backendDir);
+    const { index } = view.pin();
+    const plan = planStoreFile(view, confStateMeta(votersOf(membership.members())));
+    await writeFile(boltPath + EXPORT_MARKER_SUFFIX, '', { mode: 0o600 });
+    await writeFile(partial, plan.databaseChunks(), { mode: 0o600, flush: true });
+    await rename(partial, boltPath);
+    nodeDisk.syncDirectory(snapDir);
+    logger.info('exported the store for the downgrade', { path: boltPath, 'applied-index': index });
+  } catch (error) {
+    logger.error(
+      'cannot export the store for the downgrade; start and stop Quorate again before starting Go etcd',
+      {
+        path: boltPath,
+        error: (error as Error).message,
+      },
+    );
+    await rm(partial, { force: true });
+  } finally {
+    await view?.close();
+  }
+}
