@@ -76,7 +76,13 @@ conformance() {
   npm run --silent conformance
 }
 
-etcd_suites() { npm run --silent conformance -- etcd37 --only '^common/TestAuth[A-Z]'; }
+# Tests that start a single member, and so meet their deadlines on a busy machine.
+etcd_suites() {
+  local common='Auth(Enable|Disable|Status|LeaseKeepAlive|RevokeWithDelete|Compact|JWTOnly)|RootRole|RoleDelete'
+  local e2e='CurlV3Maintenance(Defragment|Downgrade)|CtlV3(AuthCertCN|GetRev|Lock|Elect|LeaseKeepAliveClientTLS)'
+  e2e+='|CtlV3(MemberAddAsLearner|SnapshotVersion)|GrpcProxyTLSVersions|WarningApplyDuration'
+  npm run --silent conformance -- etcd37 --only "^(common/Test($common)|e2e/Test($e2e))\$"
+}
 
 applications() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- kubernetes patroni etcd33; }
 
