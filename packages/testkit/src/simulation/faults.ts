@@ -187,12 +187,19 @@ export class Faults {
     const term = leader.member.term();
     const reconnect = this.#disconnect((from, to) => (from === leader) !== (to === leader));
     const request = DeleteRangeRequest.create({ key: Buffer.from('never written') });
-    for (let left = draw.pick([5, 50, 200]); left > 0; left--)
+    for (let left = draw.pick([20, 50, 200]); left > 0; left--)
       this.#propose(leader, () => op('deleteRange', request));
     const untilMs = world.scheduler.nowMs + SUCCESSOR_PATIENCE_MS;
+    // The logs conflict only once a later leader has committed an entry.
+    let hasSuccessor = false;
+    const done = (): void => {
+      hasSuccessor = true;
+    };
     const poll = (): void => {
-      const hasSuccessor = (world.leader()?.member?.term() ?? 0) > term;
       if (!hasSuccessor && world.scheduler.nowMs < untilMs) {
+        const next = world.leader();
+        if (next !== undefined && (next.member?.term() ?? 0) > term)
+          this.#propose(next, () => op('deleteRange', request), done);
         this.#later(SUCCESSOR_POLL_MS, poll);
         return;
       }
@@ -227,13 +234,16 @@ export class Faults {
     return index !== undefined && this.#world.machine(index) !== undefined;
   }
 
-  #propose(node: SimNode, request: () => ReturnType<typeof op>): void {
+  #propose(node: SimNode, request: () => ReturnType<typeof op>, done?: () => void): void {
     const world = this.#world;
     world.onNode(node, () => {
       const made = request();
       node.member?.propose(made, {
         cancelled: false,
-        done: () => world.count(`${made.kind} done`),
+        done: () => {
+          world.count(`${made.kind} done`);
+          done?.();
+        },
         failed: (error) => world.count(`${made.kind} failed: ${error.message}`),
       });
     });
