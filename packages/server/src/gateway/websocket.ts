@@ -25,7 +25,8 @@ export function createWebSockets(http: HttpHandler, maxRequestBytes: number): Up
     const path = (request.url ?? '').split('?', 1)[0] as string;
     if (request.headers.upgrade?.toLowerCase() !== 'websocket' || !isGatewayPath(path)) return false;
     // Loaded on first use, since few members ever see a WebSocket.
-    server ??= new (createRequire(import.meta.url)('ws') as typeof import('ws')).WebSocketServer(options);
+    const ws: typeof import('ws') = createRequire(import.meta.url)('ws');
+    server ??= new ws.WebSocketServer(options);
     server.handleUpgrade(request, socket, head, (client) => {
       const answer = new Answer(client);
       const body = bodyFrom(client, methodAt(path)?.clientStreaming === true);
