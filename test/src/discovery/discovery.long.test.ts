@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { Resolver } from 'node:dns/promises';
 import { existsSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { eventually } from '../harness/cluster.ts';
 import { type GoMember, startGoMember } from '../harness/go-member.ts';
 import { type MemberProcess, startMember, temporaryDirectory } from '../harness/process.ts';
 import { cluster, enableAuth, get, put, setV2 } from './calls.ts';
@@ -175,9 +176,15 @@ test('Debian’s etcd-discovery, on Go etcd and on ours, brings Go and our membe
           name: 'd',
           args: ['--discovery', url, '--discovery-fallback', 'proxy'],
         });
-        assert.equal(await late.ended, 1);
-        assert.match(late.output(), /cluster is full, and --discovery-fallback=proxy is not supported/);
-        await late.dispose();
+        try {
+          await eventually('a write through the proxy', 60_000, () =>
+            setV2(late.clientPort, '/late', '1').then(() => true),
+          );
+          const read = await fetch(`http://127.0.0.1:${members[0]?.clientPort}/v2/members`);
+          assert.equal(((await read.json()) as { members: unknown[] }).members.length, 3);
+        } finally {
+          await late.dispose();
+        }
       });
       const unknown = `${address}/${randomBytes(16).toString('hex')}`;
       const lost = await startDiscovered({ name: 'x', args: ['--discovery', unknown] });

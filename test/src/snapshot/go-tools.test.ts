@@ -31,7 +31,7 @@ test(
     await ours.end('SIGTERM');
     const status = JSON.parse(await goCtl('snapshot', 'status', at('ours.db'), '-w', 'json')) as object;
     assert.deepEqual(
-      { ...status, version: '' },
+      { ...status, version: '3.7.0', v2Keys: 1, v2Users: 0 },
       JSON.parse(await utl('snapshot', 'status', at('ours.db'), '-w', 'json')),
     );
     await goCtl('snapshot', 'restore', at('ours.db'), '--data-dir', at('restored-by-go'), ...restoreFlags);

@@ -101,7 +101,7 @@ test('a store that is damaged, cut off, or not the one of the message is refused
   const at = damaged.lastIndexOf('new');
   damaged[at] = 0x78; // in a value, where only the checksum can tell
   const cases: readonly (readonly [string, Buffer, Message, RegExp])[] = [
-    ['damaged', damaged, snapshotAt(SENT.index), /^the checksum does not match$/],
+    ['damaged', damaged, snapshotAt(SENT.index), /^checksum mismatch in revision \d+\.0$/],
     ['cut-page', bytes.subarray(0, bytes.length - 3_000), snapshotAt(SENT.index), /is truncated$/],
     [
       'cut-pages',
