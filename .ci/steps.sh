@@ -4,6 +4,9 @@ export H2SPEC=$tools/h2spec
 export QUORATE_NEWER_GO_ETCD=${QUORATE_NEWER_GO_ETCD:-$tools/etcd-newest}
 export PATH=$PATH:/usr/local/go/bin
 
+# For runs that need no registry: Node.js would parse the extra CAs in each of their many processes.
+offline() { env -u NODE_EXTRA_CA_CERTS "$@"; }
+
 system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
     golang-1.19-go python3-etcd python3-etcd3 dnsmasq-base nghttp2-client wrk curl procps iproute2 nftables strace
@@ -21,6 +24,7 @@ go_tools() {
   local h2spec=github.com/summerwind/h2spec/cmd/h2spec
   go install $h2spec@v2.6.0+incompatible || go install $h2spec@latest
   go build -C test/peers/go -o "$tools/etcd-newest" .
+  go build -C test/peers/go-suites -o "$tools/etcdctl" go.etcd.io/etcd/etcdctl/v3
 }
 
 conda_tools() {
@@ -73,7 +77,7 @@ transcripts() {
 
 conformance() {
   npm ci --prefix test/peers/node --no-audit --no-fund
-  npm run --silent conformance
+  offline npm run --silent conformance
 }
 
 # Tests that start a single member, and so meet their deadlines on a busy machine.
@@ -81,7 +85,7 @@ etcd_suites() {
   local common='Auth(Enable|Disable|Status|LeaseKeepAlive|RevokeWithDelete|Compact|JWTOnly)|RootRole|RoleDelete'
   local e2e='CurlV3Maintenance(Defragment|Downgrade)|CtlV3(AuthCertCN|GetRev|Lock|Elect|LeaseKeepAliveClientTLS)'
   e2e+='|CtlV3(MemberAddAsLearner|SnapshotVersion)|GrpcProxyTLSVersions|WarningApplyDuration'
-  npm run --silent conformance -- etcd37 --only "^(common/Test($common)|e2e/Test($e2e))\$"
+  offline npm run --silent conformance -- etcd37 --only "^(common/Test($common)|e2e/Test($e2e))\$"
 }
 
 applications() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- kubernetes patroni etcd33; }

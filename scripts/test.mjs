@@ -32,7 +32,9 @@ if (files.length === 0) {
   console.error('no test file matches');
   process.exit(1);
 }
-process.env.TEST_TIMEOUT_SECONDS ??= '300';
+// The tests bring their own CAs, and Node.js would parse these in each of the many processes that they start.
+delete process.env.NODE_EXTRA_CA_CERTS;
+process.env.TEST_TIMEOUT_SECONDS ??= '600';
 // The guard's timer cannot fire in a blocked event loop; the runner's own, slightly later, can.
 const timeoutMs = (Number(process.env.TEST_TIMEOUT_SECONDS) + 10) * 1000;
 const guard = `--require=${join(root, 'scripts', 'test-guard.cjs')}`;

@@ -1,7 +1,8 @@
 // etcd's own end-to-end suite (3.4, from Debian's source package) with our server, and Go's or our etcdctl.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { isolated, noIsolation } from '../harness/isolation.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
 import { isInstalled, runCommand } from './run-command.ts';
@@ -14,10 +15,14 @@ const GO = existsSync('/usr/lib/go-1.19/bin/go') ? '/usr/lib/go-1.19/bin/go' : '
 function missing(): string | undefined {
   if (!existsSync(join(GOCODE, 'src', SUITE))) return 'golang-etcd-server-dev is not installed';
   if (!existsSync(GO)) return 'golang-go is not installed';
+  if (noIsolation !== false) return noIsolation;
   return isInstalled('/usr/bin/etcdctl') ? undefined : 'etcd-client is not installed';
 }
 
-/** Tests that do not apply or whose feature is not there yet, by name, with the reason. */
+/** The tests mostly wait, for elections and commands. */
+const JOBS = 3;
+
+/** Tests that do not apply, by name, with the reason. */
 const waiting: readonly (readonly [pattern: RegExp, reason: string])[] = [
   [/TestV3Metrics|CipherSuitesValid/, 'they want the version 3.4.23 in the metrics'],
   [/TestCtlV3Alarm$/, "/health names its reason, as etcd has done since 3.5, and the test wants 3.4's body"],
@@ -36,7 +41,7 @@ interface Attempt {
   readonly detail: string;
 }
 
-/** Runs every test of the suite that applies, one by one, with `etcdctl` being Go's or ours. */
+/** Runs every test of the suite that applies, each in a private network, with `etcdctl` being Go's or ours. */
 export async function etcdE2e(etcdctl: 'go' | 'ours'): Promise<SuiteResult> {
   const suite = `etcd's e2e suite, ${etcdctl === 'go' ? "Go's" : 'our'} etcdctl`;
   const reason = missing();
@@ -61,29 +66,38 @@ export async function etcdE2e(etcdctl: 'go' | 'ours'): Promise<SuiteResult> {
     mkdirSync(bin);
     symlinkSync(command('etcd'), join(bin, 'etcd'));
     symlinkSync(etcdctl === 'go' ? '/usr/bin/etcdctl' : command('etcdctl'), join(bin, 'etcdctl'));
-    const cwd = join(GOCODE, 'src', SUITE);
+    // The tests find their certificates under ../../integration, and create sockets in their working directory.
+    symlinkSync(join(GOCODE, 'src', SUITE, '../../integration'), join(directory.path, 'integration'));
+    mkdirSync(join(directory.path, 'tests'));
     const attempt = async (name: string): Promise<Attempt> => {
       const args = ['-test.run', `^${name}$`, '-test.timeout', '90s', '-bin-dir', bin];
-      const { code, stdout, stderr } = await runCommand(binary, args, { cwd, timeoutMs: 100_000 });
+      const cwd = mkdtempSync(join(directory.path, 'tests', 'e2e-'));
+      const { code, stdout, stderr } = await runCommand(...isolated(binary, args), {
+        cwd,
+        timeoutMs: 100_000,
+      });
       return { ok: code === 0, detail: (stdout + stderr).slice(0, 600) };
     };
-    const { stdout } = await runCommand(binary, ['-test.list', '.*'], { cwd });
+    const { stdout } = await runCommand(binary, ['-test.list', '.*']);
     const names = stdout.split('\n').filter((line) => line.startsWith('Test'));
     for (const [pattern, reason] of waiting) {
       const left = names.filter((name) => pattern.test(name));
       console.log(`left out, ${reason}: ${left.join(' ')}`);
     }
     const checks: CheckResult[] = [];
-    for (const name of names) {
-      if (leftOut(name) !== undefined) continue;
-      let result = await attempt(name);
-      if (!result.ok) {
-        // The suite has fixed ports and waits of its own: a second try tells a slow machine from a fault.
-        console.log(`second try of ${name} after: ${result.detail.replaceAll('\n', ' ').slice(0, 300)}`);
-        result = await attempt(name);
+    const queue = names.filter((name) => leftOut(name) === undefined).values();
+    const work = async (): Promise<void> => {
+      for (const name of queue) {
+        let result = await attempt(name);
+        if (!result.ok) {
+          // The suite has deadlines of its own: a second try tells a slow machine from a fault.
+          console.log(`second try of ${name} after: ${result.detail.replaceAll('\n', ' ').slice(0, 300)}`);
+          result = await attempt(name);
+        }
+        checks.push({ name, ...result });
       }
-      checks.push({ name, ...result });
-    }
+    };
+    await Promise.all(Array.from({ length: JOBS }, work));
     return { suite, checks };
   } finally {
     directory.dispose();
