@@ -56,7 +56,8 @@ test('a rolling upgrade from 0.1 under writes, with snapshots both ways and a ro
       await eventually('writes', 60_000, async () => writer.acknowledged.size > wanted || undefined);
       start(member, version);
       await cluster.healthy();
-      return member.log.includes('installing the key-value store of the newest snapshot') || undefined;
+      const verb = version === 'old' ? 'taking' : 'installing';
+      return member.log.includes(`${verb} the key-value store of the newest snapshot`) || undefined;
     });
   };
   for (const member of cluster.members) start(member, 'old');
