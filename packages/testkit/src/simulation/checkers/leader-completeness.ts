@@ -26,6 +26,7 @@ export class LeaderCompletenessChecker {
     if (type !== MessageType.MsgApp && type !== MessageType.MsgHeartbeat) return;
     if (message.commit > 0) this.#committed(term, message.commit);
     if (type !== MessageType.MsgApp) return;
+    if (message.logTerm > 0 && message.logTerm < term) this.#holds(term, message.index, message.logTerm);
     let before = message.logTerm;
     for (const entry of message.entries) {
       this.#follows(entry.index, entry.term, before, message.from);
@@ -58,6 +59,17 @@ export class LeaderCompletenessChecker {
     own.firstIndex = index;
     for (const [earlier, { committed }] of this.#terms) {
       if (earlier < term && index <= committed) this.#violated(committed, earlier, term, index);
+    }
+  }
+
+  /** Terms never decrease along a log, so no entry of an older term can be at or after a committed one. */
+  #holds(leaderTerm: number, index: number, entryTerm: number): void {
+    for (const [term, { firstIndex, committed }] of this.#terms) {
+      if (term <= entryTerm || term >= leaderTerm || firstIndex > Math.min(committed, index)) continue;
+      this.#report(
+        'leader-completeness',
+        `entry ${firstIndex} of term ${term} was committed; the leader of term ${leaderTerm} has entry ${index} of term ${entryTerm}`,
+      );
     }
   }
 
