@@ -223,8 +223,13 @@ function runMutation(scratch, mutation) {
   );
   const args = [join(scratch, 'scripts', 'simulate.mjs'), '--no-build', '--quiet', '--json', '--no-shrink'];
   args.push('--seeds', String(mutation.seeds), '--settings', JSON.stringify(mutation.settings ?? {}));
+  // Most mutations are caught by the first seed, so more processes would only add start-up time.
+  args.push('--jobs', '1');
   const started = performance.now();
-  const child = spawnSync(process.execPath, args, { encoding: 'utf8', maxBuffer: 1 << 28 });
+  const child = spawnSync(process.execPath, [...SIMULATION_NODE_OPTIONS, ...args], {
+    encoding: 'utf8',
+    maxBuffer: 1 << 28,
+  });
   writeFileSync(file, text);
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
   let outcome;
