@@ -40,6 +40,7 @@ quick_tests() { npm test; }
 
 # Builds Quorate 0.1.0 from this repository's history, for the rolling upgrade test.
 previous_release() {
+  git cat-file -e 8ac4e0c || { echo 'skipped: this clone lacks the history of 0.1.0'; return; }
   rm -rf "$tools/quorate-0.1"
   mkdir -p "$tools/quorate-0.1"
   git archive 8ac4e0c | tar -x -C "$tools/quorate-0.1"
