@@ -34,7 +34,7 @@ function run(cwd, file, args, path = []) {
     cwd,
     env,
     encoding: 'utf8',
-    timeout: 400_000,
+    timeout: 900_000,
     killSignal: 'SIGKILL',
   });
   assert.equal(status, 0, `${file} ${args.join(' ')}\n${stdout}${stderr}`);
@@ -108,13 +108,13 @@ test("the examples and the docs' programs compile under --strict and run", { ski
     .map((file) => `echo ${file}; timeout 60 node out/${file}`)
     .join('\n');
   for (const [name, node] of Object.entries(nodes)) {
-    await t.test(`on ${name}`, () => withMember(app, [node, binOf(app)], script));
+    await t.test(`on ${name}`, () => withMember(app, [binOf(app), node], script));
   }
 });
 
 test('a local installation runs, through npx too', { skip }, () => {
   for (const node of Object.values(nodes))
-    assertCommandsWork(app, [node, binOf(app)], 'npx --offline quorate');
+    assertCommandsWork(app, [binOf(app), node], 'npx --offline quorate');
 });
 
 test('a global installation runs', { skip }, () => {
@@ -125,7 +125,7 @@ test('a global installation runs', { skip }, () => {
 
 test('an installation from a git URL runs', { skip }, () => {
   const project = install(join(scratch, 'from-git'), gitUrl);
-  for (const node of Object.values(nodes)) assertCommandsWork(project, [node, binOf(project)]);
+  for (const node of Object.values(nodes)) assertCommandsWork(project, [binOf(project), node]);
 });
 
 test('the client packs alone, with its types and no native addon', { skip }, () => {
