@@ -27,6 +27,7 @@ const waiting: readonly (readonly [pattern: RegExp, reason: string])[] = [
   [/TestV3Metrics|CipherSuitesValid/, 'they want the version 3.4.23 in the metrics'],
   [/TestCtlV3Alarm$/, "/health names its reason, as etcd has done since 3.5, and the test wants 3.4's body"],
   [/TestCtlV2BackupV3|TestCtlV3Migrate|TestEtcdCorruptHash/, "they open the member's store as a bbolt file"],
+  [/TestEtcdPeerCNAuth/, 'it expects a TLS alert that Node.js cannot send'],
   [/TestEtcdExampleConfig/, "the sample file is not in Debian's package"],
 ];
 
