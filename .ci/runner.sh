@@ -20,12 +20,12 @@ step() {
 
 # Starts a step whose output is printed by `summary`.
 background_step() {
-  step "$1" >>"$results/background" &
+  step "$1" >"$results/$1.background" &
 }
 
 summary() {
   wait
-  [ ! -f "$results/background" ] || cat "$results/background"
+  find "$results" -name '*.background' -exec cat {} +
   printf '\n== done (%s s)\n' "$SECONDS"
   awk '{ passed += $2; failed += $3 } $3 > 0 { print "failed step: " $1 }
     END { print passed " passed, " failed " failed"; exit failed > 0 }' "$results/counts"

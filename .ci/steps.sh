@@ -54,17 +54,16 @@ long_tests() {
 
 kills() { KILL_CYCLES=100 TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
 
-simulation() {
-  nice -n 19 npm run --silent simulate -- --seeds 100
-  nice -n 19 npm run --silent simulate -- --no-build --mutations
-}
+simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 100; }
+
+mutations() { offline nice -n 19 npm run --silent simulate -- --mutations; }
 
 robustness() {
-  npm run --silent robustness -- --minutes 1 --members 3
-  npm run --silent robustness -- --minutes 0.5 --members 5 --network loopback
-  npm run --silent robustness -- --minutes 0.25 --members 3 --go 2
-  npm run --silent robustness -- --minutes 0.25 --members 3 --go 1
-  npm run --silent robustness -- --minutes 0.25 --members 3 --go 1 --newer-go
+  offline npm run --silent robustness -- --minutes 1 --members 3
+  offline npm run --silent robustness -- --minutes 0.5 --members 5 --network loopback
+  offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 2
+  offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1
+  offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1 --newer-go
 }
 
 transcripts() {
