@@ -81,7 +81,8 @@ export const authV3: Workload = {
           connections: 8,
           inFlight: 32,
           seconds: seconds / PAIRS,
-          callOptions: token === undefined ? {} : { metadata: { token } },
+          // Frozen metadata is indexed by HPACK, as the token of a real client is.
+          callOptions: token === undefined ? {} : { metadata: Object.freeze({ token }) },
         });
     const value = Buffer.from(VALUE);
     const get = load(services.KV.Range.path, (key) => RangeRequest.encode(RangeRequest.create({ key })));
