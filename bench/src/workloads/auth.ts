@@ -81,7 +81,7 @@ export const authV3: Workload = {
           connections: 8,
           inFlight: 32,
           seconds: seconds / PAIRS,
-          // Frozen metadata is indexed by HPACK, as the token of a real client is.
+          // Frozen metadata is indexed by HPACK, as grpc-go indexes its token.
           callOptions: token === undefined ? {} : { metadata: Object.freeze({ token }) },
         });
     const value = Buffer.from(VALUE);
