@@ -20,6 +20,15 @@ const PREVIOUS_RELEASE = join(BINARIES, 'etcd-previous');
 const NEEDS_PREVIOUS_RELEASE =
   /^e2e\/Test(Downgrade|MixVersions|ReleaseUpgrade|ClusterUpgrade|V2Deprecation)/;
 
+/**
+ * These tests return before their member has exited. Run alone, they fail the suite's final check for leaked goroutines,
+ * also with Go etcd, so each runs together with a later test.
+ */
+const FOLLOWED_BY: Readonly<Record<string, string>> = {
+  'e2e/TestEtcdExampleConfig': 'TestEtcdMultiPeer',
+  'e2e/TestEtcdUnixPeers': 'TestEtcdTLSVersion',
+};
+
 export interface EtcdSuiteOptions {
   /** Selects tests by `suite/TestName`. */
   readonly only: RegExp;
@@ -72,7 +81,8 @@ async function runTest(
   const [suite, test] = name.split('/') as [string, string];
   const cwd = join(root, 'tests', `${suite}-${test}`);
   mkdirSync(cwd);
-  const flags = ['-test.v', `-test.run=^${test}$`, `-test.timeout=${TEST_TIMEOUT_SECONDS}s`];
+  const pattern = name in FOLLOWED_BY ? `${test}|${FOLLOWED_BY[name]}` : test;
+  const flags = ['-test.v', `-test.run=^(${pattern})$`, `-test.timeout=${TEST_TIMEOUT_SECONDS}s`];
   if (NEEDS_PREVIOUS_RELEASE.test(name)) flags.push(`-bin-last-release=${PREVIOUS_RELEASE}`);
   const startedMs = performance.now();
   const { code, stdout, stderr } = await runCommand(...isolated(join(BINARIES, suite), flags), {
