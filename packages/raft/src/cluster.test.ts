@@ -29,7 +29,7 @@ const VARIANTS: ReadonlyArray<{ name: string; settings: ClusterSettings; confCha
   },
   {
     name: 'commit news deferred',
-    settings: { checkQuorum: true, preVote: true, deferCommitNews: true },
+    settings: { checkQuorum: true, preVote: true, deferCommitNews: true, requesterConfirmsRead: true },
     confChanges: true,
   },
   {

@@ -48,6 +48,8 @@ export interface Config {
    * at once all the same. Default false.
    */
   readonly deferCommitNews?: boolean;
+  /** A follower counts toward the quorum that confirms its own read-index request. Default false. */
+  readonly requesterConfirmsRead?: boolean;
   /** A leader that is removed or demoted steps down when it applies that change. Default false. */
   readonly stepDownOnRemoval?: boolean;
   /** Where log lines go; default nowhere. */
@@ -74,6 +76,7 @@ export interface CheckedConfig {
   readonly disableProposalForwarding: boolean;
   readonly disableConfChangeValidation: boolean;
   readonly deferCommitNews: boolean;
+  readonly requesterConfirmsRead: boolean;
   readonly stepDownOnRemoval: boolean;
   readonly logger: Logger | undefined;
 }
@@ -109,6 +112,7 @@ export function checkConfig(config: Config): CheckedConfig {
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     deferCommitNews: config.deferCommitNews ?? false,
+    requesterConfirmsRead: config.requesterConfirmsRead ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
     logger: config.logger,
   };

@@ -2,7 +2,7 @@
 // that is still in office has been applied.
 
 import { hex64 } from '@quorate/base';
-import { broadcastHeartbeat } from './heartbeat.ts';
+import { broadcastHeartbeat, heartbeatTo } from './heartbeat.ts';
 import { MAX_PENDING_READ_INDEX } from './limits.ts';
 import { NO_BYTES } from './messages.ts';
 import type { Raft } from './raft.ts';
@@ -42,6 +42,13 @@ function startRead(raft: Raft, request: Message): void {
   // what it has answered before. etcd leaves that out.
   const isAlone = raft.tracker.isSingleton() && raft.isVoter();
   if (isAlone || raft.config.readOnlyOption === ReadOnlyOption.leaseBased) {
+    answer(raft, request, raft.log.committed);
+    return;
+  }
+  // The response carries this leader's term, and a follower in a later term drops it. By accepting it, the follower proves
+  // what its heartbeat response would: that it had not voted for a successor when the commit index was read.
+  if (raft.config.requesterConfirmsRead && raft.tracker.isQuorum(new Set([raft.id, request.from]))) {
+    if (raft.tracker.get(request.from)?.commitIsNews(raft.log.committed)) heartbeatTo(raft, request.from);
     answer(raft, request, raft.log.committed);
     return;
   }

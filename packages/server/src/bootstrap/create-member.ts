@@ -450,6 +450,7 @@ function startRaft(
     ...RAFT_LIMITS,
     checkQuorum: true,
     deferCommitNews: true,
+    requesterConfirmsRead: true,
     preVote: options.preVote ?? true,
     logger: raftLogger,
   });
