@@ -86,6 +86,8 @@ export const MAX_SNAPSHOT_LOG_BYTES = memoryShare(1 / 16);
 export const SNAPSHOT_MIN_INTERVAL_MS = 1000;
 /** Catch-up entries are kept in memory up to this many bytes. */
 export const CATCH_UP_BYTES = memoryShare(1 / 32, 64 * 1024 * 1024);
+/** The log in memory is trimmed whenever it has grown by this share of the catch-up window. */
+export const TRIM_SHARE = 1 / 4;
 /** A follower that was sent the whole state has so long to begin with it before entries that it needs next are dropped, as in etcd. */
 export const LOG_HOLD_MS = 30_000;
 /**

@@ -62,3 +62,29 @@ test('who was sent a snapshot goes on with entries, however much was written mea
   assert.equal(type, MessageType.MsgSnap, 'it has had its time');
   await trio.stop();
 });
+
+test('between snapshots, a leader frees only the entries that every member has', async () => {
+  const trio = new Trio();
+  await trio.start({ snapshotCatchUpEntries: 2 });
+  const [leader] = trio.leaders() as [Member];
+  const late = trio.members.find((member) => member !== leader) as Member;
+  const snapshots: Message[] = [];
+  trio.onSend = (message) => message.type === MessageType.MsgSnap && snapshots.push(message);
+  trio.cutOff.add(late.memberId);
+  await write(trio, leader);
+  trio.cutOff.clear();
+  await write(trio, leader);
+  await trio.clock.advance(500);
+  assert.deepEqual([late.appliedIndex(), snapshots.length], [leader.appliedIndex(), 0]);
+
+  // A follower has freed its entries, so as the next leader it sends a snapshot.
+  const next = trio.members.find((member) => member !== leader && member !== late) as Member;
+  trio.cutOff.add(late.memberId);
+  await write(trio, leader);
+  trio.cutOff.clear();
+  trio.cutOff.add(leader.memberId);
+  for (let round = 0; round < 100 && snapshots.length === 0; round++) await trio.clock.advance(100);
+  assert.equal(snapshots[0]?.from, next.memberId);
+  assert.ok((snapshots[0]?.snapshot?.metadata?.index ?? 0) > late.appliedIndex());
+  await trio.stop();
+});

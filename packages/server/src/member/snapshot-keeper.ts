@@ -15,6 +15,7 @@ import {
   SNAPSHOT_LOG_FACTOR,
   SNAPSHOT_MIN_INTERVAL_MS,
   SNAPSHOT_NODES_PER_SLICE,
+  TRIM_SHARE,
 } from './limits.ts';
 
 export interface SnapshotKeeperOptions {
@@ -35,7 +36,11 @@ export interface SnapshotKeeperOptions {
   readonly snapshotIndex: number;
   readonly confState: ConfState;
   /** Where a leader's followers are; nobody else has any. */
-  readonly followers: () => readonly { readonly id: bigint; readonly state: ProgressState }[];
+  readonly followers: () => readonly {
+    readonly id: bigint;
+    readonly state: ProgressState;
+    readonly match: number;
+  }[];
   readonly onSaved: (durationMs: number) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -53,6 +58,8 @@ export class SnapshotKeeper {
   readonly #beginning = new Map<bigint, number>();
   /** Memory of the entries applied since the log was compacted. */
   #bytesSinceCompaction = 0;
+  /** The applied index and `#bytesSinceCompaction` when the log was last considered for trimming. */
+  #lastTrim = { index: 0, bytes: 0 };
   #running: Promise<void> | undefined;
   #stopped = false;
 
@@ -106,6 +113,7 @@ export class SnapshotKeeper {
   /** Takes a snapshot of the state as of `index`, which is the present one, if one is due. */
   maybeTake(index: number, term: number): void {
     if (this.#running !== undefined || this.#stopped) return;
+    this.#maybeTrim(index);
     const entries = index - this.#snapshotIndex;
     const dueBytes = Math.max(SNAPSHOT_LOG_BYTES, this.#lastBytes * SNAPSHOT_LOG_FACTOR);
     const isLarge = this.#bytesSince >= Math.min(dueBytes, MAX_SNAPSHOT_LOG_BYTES);
@@ -187,10 +195,9 @@ export class SnapshotKeeper {
   /** The file is durable: from now on a restart begins with it. */
   #record(index: number, term: number, confState: ConfState, sizeBytes: number): void {
     if (this.#stopped) return;
-    const { wal, storage, snapshotter } = this.#options;
+    const { wal, snapshotter } = this.#options;
     wal.saveSnapshot({ index, term, confState });
-    // Raft needs only the position: a follower is sent the state of that moment, not this one.
-    storage.createSnapshot(index, confState, emptyBytes);
+    this.#markSnapshot(index, confState);
     this.#snapshotIndex = index;
     this.#lastBytes = sizeBytes;
     wal.releaseTo(index);
@@ -216,9 +223,32 @@ export class SnapshotKeeper {
     return this.#beginning.size > 0 || followers.some(({ state }) => state === ProgressState.snapshot);
   }
 
+  /** Raft needs only the position: a follower is sent the state of that moment, not this one. */
+  #markSnapshot(index: number, confState: ConfState): void {
+    const { storage } = this.#options;
+    if (index !== storage.snapshot()?.metadata.index) storage.createSnapshot(index, confState, emptyBytes);
+  }
+
+  /** Between snapshots, frees the entries before the catch-up window. A leader keeps those that any member still lacks. */
+  #maybeTrim(index: number): void {
+    const { storage, catchUpEntries, followers } = this.#options;
+    const last = this.#lastTrim;
+    const bytes = this.#bytesSinceCompaction;
+    if (index - last.index <= catchUpEntries * TRIM_SHARE && bytes - last.bytes < CATCH_UP_BYTES * TRIM_SHARE)
+      return;
+    this.#lastTrim = { index, bytes };
+    // Raft does not know yet that the newest entries are applied, so they stay.
+    const matches = followers().map(({ match }) => match);
+    const compactIndex = Math.min(last.index, this.#compactIndex(index, catchUpEntries), ...matches);
+    if (compactIndex < storage.firstIndex()) return;
+    this.#markSnapshot(index, this.#confState);
+    storage.compact(compactIndex);
+  }
+
   #compactLog(index: number): void {
     const { storage, logger, catchUpEntries } = this.#options;
     this.#bytesSinceCompaction = 0;
+    this.#lastTrim.bytes = 0;
     const compactIndex = this.#compactIndex(index, catchUpEntries);
     if (compactIndex < storage.firstIndex()) return;
     storage.compact(compactIndex);

@@ -59,7 +59,7 @@ export const tuningFlags: readonly FlagSpec[] = [
   flag.int(
     'snapshot-catchup-entries',
     5000,
-    'Log entries kept after a snapshot so that slow followers can catch up.',
+    'Log entries kept in memory so that slow followers can catch up.',
     { min: 0, aliases: ['experimental-snapshot-catchup-entries', 'experimental-snapshot-catch-up-entries'] },
   ),
   flag.bool(
