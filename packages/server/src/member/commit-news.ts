@@ -21,6 +21,7 @@ export class CommitNews {
   readonly #clock: Clock;
   readonly #transport: PeerTransport | undefined;
   readonly #hooks: CommitNewsOptions['hooks'];
+  /** When a batch was last sent or committed. The time between those two depends on disk and network, not on the load. */
   #lastBatchMs = Number.NEGATIVE_INFINITY;
   #steady = false;
   /** An entry up to here was proposed through a follower. */
@@ -57,11 +58,12 @@ export class CommitNews {
     const isAwaited = this.#seen < this.#awaitedIndex;
     this.#seen = committed;
     if (!this.#node.hasCommitNews) return;
+    this.#lastBatchMs = this.#clock.nowMs();
     if (isAwaited || !this.#steady) {
       this.#announce();
       return;
     }
-    this.#sinceMs = this.#clock.nowMs();
+    this.#sinceMs = this.#lastBatchMs;
     if (!this.#waiting) this.#wait(COMMIT_NEWS_DELAY_MS);
   }
 
