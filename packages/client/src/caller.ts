@@ -51,6 +51,8 @@ export class Caller {
   readonly connection: Connection;
   readonly defaultTimeoutMs: number | undefined;
   readonly #tokens: TokenSource;
+  /** Frozen and reused, so that the channel encodes it once and HPACK indexes the token. */
+  #usualMetadata: Readonly<Record<string, string>> = Object.freeze({});
   readonly #streams = new WeakMap<ClientStream, Route>();
 
   constructor(connection: Connection, credentials: Credentials, defaultTimeoutMs: number | undefined) {
@@ -234,10 +236,7 @@ export class Caller {
           deadlineMs,
           settings.signal,
         );
-        const metadata: Record<string, string> = { ...settings.metadata };
-        if (settings.requireLeader === true) metadata['hasleader'] = 'true';
-        if (token !== undefined) metadata['token'] = token;
-        return { channel, metadata };
+        return { channel, metadata: this.#metadata(settings, token) };
       } catch (error) {
         // A shared login can run into the deadline of another request.
         const isTransient = hasCode(error, GrpcCode.Unavailable) || hasCode(error, GrpcCode.DeadlineExceeded);
@@ -245,6 +244,14 @@ export class Caller {
       }
       await pause();
     }
+  }
+
+  #metadata(settings: CallSettings, token: string | undefined): Readonly<Record<string, string>> {
+    const credentials = token === undefined ? {} : { token };
+    if (settings.requireLeader === true) return { ...settings.metadata, hasleader: 'true', ...credentials };
+    if (settings.metadata !== undefined) return { ...settings.metadata, ...credentials };
+    if (this.#usualMetadata['token'] !== token) this.#usualMetadata = Object.freeze(credentials);
+    return this.#usualMetadata;
   }
 
   async #login(channel: GrpcChannel, user: AuthenticateRequest, deadlineMs: number): Promise<string> {
