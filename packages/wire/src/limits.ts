@@ -118,6 +118,14 @@ export const DEFAULT_CLIENT_LIMITS: WireLimits = Object.freeze({
   controlsPerSecond: 100_000,
 });
 
+/** Largest head of an HTTP/1.1 response. */
+export const MAX_RESPONSE_HEAD_BYTES = 64 * KIB;
+/** Read buffer of each pooled HTTP/1.1 client connection: one TLS record. */
+export const HTTP1_READ_BUFFER_BYTES = 16 * KIB;
+/** The acknowledgement of a bandwidth probe waits at most this long for other output, */
+export const PROBE_ACK_DELAY_MS = 10;
+/** and only if less than this was sent since the previous ping. Bulk transfers need a true round-trip time. */
+export const PROBE_ACK_MAX_BYTES = 16 * KIB;
 /** Size of the pooled output buffers; bigger turns get a buffer of their own. */
 export const OUTPUT_BUFFER_BYTES = 64 * KIB;
 /** Pooled output buffers kept for reuse over all connections of the process. */

@@ -7,6 +7,7 @@ import { GrpcRouter } from './grpc/router.ts';
 import { PREFACE } from './h2/frame.ts';
 import { HpackDecoder } from './hpack/decoder.ts';
 import type { HeaderField } from './hpack/header-field.ts';
+import { BANDWIDTH_PROBE } from './server/ping-acks.ts';
 import { createServer, type WireServer } from './server.ts';
 import { frame, grpcHeaders, headerBlock, message, RawPeer, uint32 } from './testing/raw-peer.ts';
 import type { UnaryCall } from './types.ts';
@@ -302,6 +303,21 @@ test('early pings are strikes unless answers flow in between', async () => {
     assert.equal(await peer.goAwayCode(), CALM);
     const goAway = await peer.find((f) => f.type === 7);
     assert.equal(goAway?.payload.toString('latin1', 8), 'too_many_pings');
+  });
+});
+
+test('a bandwidth probe is acknowledged after the next response, or alone if none follows', async () => {
+  const probe = frame(PING, 0, 0, BANDWIDTH_PROBE);
+  await withPeer(async (peer) => {
+    peer.send(ping(1));
+    assert.ok(await peer.find((f) => f.type === PING));
+    peer.send(probe);
+    assert.ok(await peer.find((f) => f.type === PING && f.payload.equals(BANDWIDTH_PROBE)));
+  });
+  await withPeer(async (peer) => {
+    peer.send(probe, open(1, '/t.T/Echo'), frame(DATA, END_STREAM, 1, message(Buffer.alloc(1))));
+    assert.equal((await peer.find((f) => f.type === PING || f.type === DATA))?.type, DATA);
+    assert.ok(await peer.find((f) => f.type === PING));
   });
 });
 

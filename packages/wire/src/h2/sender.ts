@@ -37,6 +37,8 @@ export class Sender {
   #tailEnd = 0;
   /** Set with every HEADERS and DATA frame (keepalive enforcement asks for it and clears it). */
   contentSent = false;
+  /** May add frames to the write that follows. */
+  beforeFlush: (() => void) | undefined = undefined;
   /** Called after each flush that left bytes unsent, and when all of them went out. */
   onBacklog: ((bytes: number) => void) | undefined = undefined;
 
@@ -78,6 +80,7 @@ export class Sender {
   }
 
   flush(): void {
+    this.beforeFlush?.();
     this.#flushScheduled = false;
     if (this.out.length === 0) return;
     this.#handOver();

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { verifiedCommonName } from '@quorate/tls';
 import { Http2Connection } from '../h2/connection.ts';
-import { writeGoAway, writePing, writePingAck, writeReset } from '../h2/control-frames.ts';
+import { writeGoAway, writePing, writeReset } from '../h2/control-frames.ts';
 import { ConnectionError, ErrorCode, MAX_STREAM_ID, PREFACE, Setting } from '../h2/frame.ts';
 import { HeaderCache } from '../h2/header-cache.ts';
 import { checkTrailers, parseRequestHead, type RequestHead } from '../h2/heads.ts';
@@ -22,6 +22,7 @@ import type { PeerInfo } from '../types.ts';
 import type { Served, ServerContext } from './context.ts';
 import { HeldRequests } from './held-requests.ts';
 import { HttpExchange } from './http-exchange.ts';
+import { PingAcks } from './ping-acks.ts';
 import { ResponseHeads } from './response-heads.ts';
 import { ServerCall } from './server-call.ts';
 
@@ -56,6 +57,7 @@ export class ServerConnection extends Http2Connection {
   #prefaceBytes = 0;
   #lastStreamId = 0;
   // Keepalive enforcement and keepalive of our own.
+  readonly #pingAcks = new PingAcks(this.sender);
   #pingStrikes = 0;
   #lastPingMs = Number.NEGATIVE_INFINITY;
   #lastHeardMs: number;
@@ -281,7 +283,7 @@ export class ServerConnection extends Http2Connection {
 
   /** Keepalive enforcement as grpc-go's: too early pings, without anything sent in between, are strikes. */
   override onPing(payload: Buffer): void {
-    writePingAck(this.sender, payload);
+    this.#pingAcks.acknowledge(payload);
     const now = this.clock.nowMs();
     if (this.sender.contentSent) {
       this.sender.contentSent = false;
