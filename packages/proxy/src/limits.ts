@@ -23,6 +23,8 @@ export const REQUEST_OVERHEAD_BYTES = 2 * KIB;
 export const MAX_HTTP_BODY_BYTES = 16 * MIB;
 /** Idle HTTP connections kept for each member. */
 export const MAX_IDLE_CONNECTIONS = 256;
+/** They are closed after this time, before a member would close them. */
+export const IDLE_CONNECTION_MS = 30_000;
 
 /** Attempts for a read that fails with UNAVAILABLE. */
 export const READ_ATTEMPTS = 3;

@@ -5,6 +5,13 @@ export { callBack } from './client/callbacks.ts';
 export { ADDRESS_ATTEMPT_MS, connectGrpc, type Target } from './client.ts';
 export { PREFIX_BYTES, packedMessages, writeMessagePrefix } from './grpc/packed-messages.ts';
 export { GrpcRouter, type Route, RouteCounters } from './grpc/router.ts';
+export {
+  type Http1Call,
+  type Http1CallEvents,
+  type Http1ClientRequest,
+  Http1Pool,
+} from './http1/client-pool.ts';
+export { ResponseError, type ResponseEvents, ResponseReader } from './http1/response-reader.ts';
 export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, type WireLimits } from './limits.ts';
 export { peerCommonName } from './peer-common-name.ts';
 export { readBody } from './read-body.ts';

@@ -135,7 +135,6 @@ export class DiscoveryService {
     const { user } = this.#options;
     const headers = {
       'content-type': 'application/x-www-form-urlencoded',
-      'content-length': Buffer.byteLength(body),
       ...(user ? { authorization: `Basic ${Buffer.from(user).toString('base64')}` } : {}),
     };
     return { method, path: REGISTRY + key, headers, body };

@@ -1,10 +1,8 @@
 // Forwards one HTTP request to a member and streams the response back. Another member is tried only if that cannot
 // apply a write twice.
-import type { ClientRequest, IncomingMessage } from 'node:http';
-import type { Socket } from 'node:net';
 import { systemClock, type Timer } from '@quorate/base';
 import type { Endpoint } from '@quorate/client';
-import type { HttpResponse } from '@quorate/wire';
+import type { Http1Call, HttpResponse } from '@quorate/wire';
 import type { EndpointPool } from '../endpoint-pool.ts';
 import { copyResponseHead } from './headers.ts';
 import { respondJson, splitTarget } from './respond.ts';
@@ -40,9 +38,8 @@ class Exchange {
   readonly #onOutcome: ((outcome: Outcome) => void) | undefined;
   #request: MemberRequest;
   #tried: Endpoint[] = [];
-  /** The current attempt. Events of earlier attempts are ignored. */
-  #outgoing: ClientRequest | undefined;
-  #incoming: IncomingMessage | undefined;
+  /** The current attempt. */
+  #call: Http1Call | undefined;
   #timer: Timer | undefined;
   /** The current attempt has a connection, so the member may have received the request. */
   #connected = false;
@@ -61,7 +58,7 @@ class Exchange {
     this.#response = response;
     this.#onOutcome = onOutcome;
     response.on('close', () => this.#abandon());
-    response.on('drain', () => this.#incoming?.resume());
+    response.on('drain', () => this.#call?.socket.resume());
   }
 
   attempt(): void {
@@ -75,74 +72,71 @@ class Exchange {
     }
     this.#tried.push(endpoint);
     this.#connected = false;
-    let outgoing: ClientRequest;
     try {
-      outgoing = this.#route.transport.send(endpoint, this.#request);
+      this.#call = this.#route.transport.send(endpoint, this.#request, {
+        answered: (status, headers, rawHeaders) => {
+          this.#tried = [endpoint];
+          this.#onResponse(status, rawHeaders, 'transfer-encoding' in headers);
+        },
+        received: (bytes) => this.#onData(bytes),
+        ended: () => this.#end(),
+        failed: (error) => this.#onError(endpoint, error),
+      });
     } catch (error) {
       this.#drop(400, 'failed_sending_request', `cannot forward the request: ${(error as Error).message}`);
       return;
     }
-    this.#outgoing = outgoing;
-    const onError = (error: Error): void => {
-      if (this.#outgoing === outgoing) this.#onError(endpoint, error);
-    };
-    outgoing.on('error', onError);
-    outgoing.on('socket', (socket) => this.#onSocket(outgoing, socket));
-    outgoing.on('response', (incoming) => this.#onResponse(endpoint, incoming.on('error', onError)));
-  }
-
-  #onSocket(outgoing: ClientRequest, socket: Socket): void {
-    const { dialTimeoutMs, writeTimeoutMs, readTimeoutMs } = this.#route;
-    const onConnect = (): void => {
-      this.#connected = true;
-      this.#setTimeout(writeTimeoutMs, 'write timeout');
-    };
-    if (outgoing.reusedSocket) onConnect();
+    const { socket, reused } = this.#call;
+    if (reused) this.#onConnect();
     else {
-      this.#setTimeout(dialTimeoutMs, 'dial timeout');
-      socket.once('encrypted' in socket ? 'secureConnect' : 'connect', onConnect);
+      this.#setTimeout(this.#route.dialTimeoutMs, () => socket.destroy(new Error('dial timeout')));
+      socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => this.#onConnect());
     }
-    outgoing.on('finish', () => {
-      if (this.#outgoing === outgoing) this.#timer?.cancel();
-    });
-    if (readTimeoutMs === 0) return;
-    outgoing.setTimeout(readTimeoutMs, () => {
-      if (this.#resumable) {
-        // An idle long poll is not a member failure. v2 clients poll again after an empty body.
-        this.#abandon();
-        this.#response.end();
-      } else outgoing.destroy(new Error('read timeout'));
-    });
   }
 
-  #setTimeout(delayMs: number, reason: string): void {
+  #onConnect(): void {
+    const socket = this.#call?.socket;
+    if (socket === undefined) return;
+    const { writeTimeoutMs, readTimeoutMs } = this.#route;
+    this.#connected = true;
+    this.#setTimeout(socket.writableLength > 0 ? writeTimeoutMs : 0, () => {
+      if (socket.writableLength > 0) socket.destroy(new Error('write timeout'));
+    });
+    if (readTimeoutMs > 0) socket.setTimeout(readTimeoutMs, this.#onReadTimeout);
+  }
+
+  readonly #onReadTimeout = (): void => {
+    // An idle long poll is not a member failure. v2 clients poll again after an empty body.
+    if (this.#resumable) this.#end();
+    else this.#call?.socket.destroy(new Error('read timeout'));
+  };
+
+  #setTimeout(delayMs: number, onTimeout: () => void): void {
     this.#timer?.cancel();
-    if (delayMs > 0)
-      this.#timer = systemClock.setTimer(delayMs, () => this.#outgoing?.destroy(new Error(reason)));
+    if (delayMs > 0) this.#timer = systemClock.setTimer(delayMs, onTimeout);
   }
 
-  #onResponse(endpoint: Endpoint, incoming: IncomingMessage): void {
+  #onResponse(status: number, rawHeaders: readonly string[], isChunked: boolean): void {
     const response = this.#response;
-    this.#incoming = incoming;
-    this.#tried = [endpoint];
     if (!this.#headCopied) {
       this.#headCopied = true;
-      copyResponseHead(incoming, response);
-      this.#onOutcome?.(response.statusCode);
-      if (response.statusCode === 200 && !response.hasHeader('content-length')) this.#prepareLongPoll();
-    } else if (incoming.statusCode !== 200) {
-      this.#abort();
-      return;
-    }
-    incoming.on('data', (chunk: Buffer) => {
-      this.#resumable = false;
-      if (!response.write(chunk)) incoming.pause();
-    });
-    incoming.on('end', () => {
-      if (this.#incoming !== incoming) return;
-      this.#outgoing = undefined;
-      response.end();
-    });
+      copyResponseHead(status, rawHeaders, response);
+      if (isChunked) response.removeHeader('content-length');
+      this.#onOutcome?.(status);
+      if (status === 200 && !response.hasHeader('content-length')) this.#prepareLongPoll();
+    } else if (status !== 200) this.#abort();
+  }
+
+  #onData(bytes: Buffer): void {
+    const response = this.#response;
+    this.#resumable = false;
+    if (!response.write(response.copiesWrites === true ? bytes : Buffer.from(bytes)))
+      this.#call?.socket.pause();
+  }
+
+  #end(): void {
+    this.#abandon();
+    this.#response.end();
   }
 
   /** Pins a long poll to the index at which it started, so that no event is missed on another member. */
@@ -188,10 +182,9 @@ class Exchange {
   }
 
   #abandon(): void {
-    const outgoing = this.#outgoing;
-    this.#outgoing = undefined;
-    this.#incoming = undefined;
     this.#timer?.cancel();
-    outgoing?.destroy();
+    if (this.#route.readTimeoutMs > 0) this.#call?.socket.setTimeout(0, this.#onReadTimeout);
+    this.#call?.cancel();
+    this.#call = undefined;
   }
 }

@@ -1,5 +1,5 @@
 // The headers that cross an HTTP proxy (RFC 9110 §7.6.1).
-import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import type { OutgoingHttpHeaders } from 'node:http';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 
 const HOP_BY_HOP: ReadonlySet<string> = new Set([
@@ -17,13 +17,12 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
 ]);
 
 /** The headers to send to a member for a client's request. */
-export function requestHeaders({ headers, socket }: HttpRequest, bodyBytes: number): OutgoingHttpHeaders {
+export function requestHeaders({ headers, socket }: HttpRequest): OutgoingHttpHeaders {
   const forwarded: OutgoingHttpHeaders = {};
   for (const name in headers) {
-    if (!HOP_BY_HOP.has(name) && !name.startsWith(':')) forwarded[name] = headers[name];
+    if (!HOP_BY_HOP.has(name) && name !== 'content-length' && !name.startsWith(':'))
+      forwarded[name] = headers[name];
   }
-  // node:http would send the body of a GET or DELETE unframed, and the member would parse it as another request.
-  if (bodyBytes > 0) forwarded['content-length'] = bodyBytes;
   if (socket.remoteAddress) {
     const prior = headers['x-forwarded-for'];
     forwarded['x-forwarded-for'] =
@@ -34,7 +33,8 @@ export function requestHeaders({ headers, socket }: HttpRequest, bodyBytes: numb
 
 /** Copies a member's status and headers. CORS headers are left out, because the proxy has its own policy. */
 export function copyResponseHead(
-  { statusCode = 502, rawHeaders }: IncomingMessage,
+  statusCode: number,
+  rawHeaders: readonly string[],
   response: HttpResponse,
 ): void {
   response.statusCode = statusCode;

@@ -1,63 +1,52 @@
 // HTTP/1.1 requests to members over pooled connections.
-import {
-  Agent,
-  type ClientRequest,
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-  request,
-} from 'node:http';
+import { connect, isIP, isIPv6, type OnReadOpts, type Socket } from 'node:net';
 import { ByteCollector } from '@quorate/base';
 import type { Endpoint } from '@quorate/client';
-import { TlsAgent } from '@quorate/tls';
-import type { ClientTlsOptions } from '@quorate/wire';
+import { connectTls } from '@quorate/tls';
+import {
+  type ClientTlsOptions,
+  type Http1Call,
+  type Http1CallEvents,
+  type Http1ClientRequest,
+  Http1Pool,
+} from '@quorate/wire';
 import {
   CONTROL_TIMEOUT_MS,
+  IDLE_CONNECTION_MS,
   MAX_CONTROL_RESPONSE_BYTES,
   MAX_IDLE_CONNECTIONS,
   TCP_KEEPALIVE_MS,
 } from '../limits.ts';
 
-export interface MemberRequest {
-  readonly method: string;
-  /** Path and query. */
-  readonly path: string;
-  readonly headers?: OutgoingHttpHeaders;
-  readonly body?: Uint8Array | string;
-}
+export type MemberRequest = Http1ClientRequest;
 
 export interface MemberResponse {
   readonly status: number;
   readonly text: string;
 }
 
-const AGENT_OPTIONS = {
-  keepAlive: true,
-  keepAliveMsecs: TCP_KEEPALIVE_MS,
-  maxFreeSockets: MAX_IDLE_CONNECTIONS,
-};
-
 export class HttpTransport {
   readonly #tls: ClientTlsOptions | undefined;
-  readonly #plainAgent = new Agent(AGENT_OPTIONS);
-  readonly #tlsAgent = new TlsAgent(AGENT_OPTIONS);
+  readonly #pools = new Map<string, Http1Pool>();
 
   /** @param tls used for `https` endpoints and for endpoints without a scheme */
   constructor(tls: ClientTlsOptions | undefined) {
     this.#tls = tls;
   }
 
-  /** Sends a request. The caller handles its `response` and `error` events. @throws TypeError for an invalid path or header */
-  send(
-    { target, secure = this.#tls !== undefined }: Endpoint,
-    { method, path, headers, body }: MemberRequest,
-  ): ClientRequest {
-    return request({
-      method,
-      path,
-      headers,
-      ...('path' in target ? { socketPath: target.path } : target),
-      ...(secure ? { ...this.#tls, protocol: 'https:', agent: this.#tlsAgent } : { agent: this.#plainAgent }),
-    }).end(body?.length === 0 ? undefined : body);
+  /** @throws TypeError for an invalid path or header */
+  send(endpoint: Endpoint, request: MemberRequest, events: Http1CallEvents): Http1Call {
+    let pool = this.#pools.get(endpoint.text);
+    if (pool === undefined) {
+      pool = new Http1Pool({
+        authority: authorityOf(endpoint),
+        dial: (onread) => this.#dial(endpoint, onread),
+        maxIdle: MAX_IDLE_CONNECTIONS,
+        idleTimeoutMs: IDLE_CONNECTION_MS,
+      });
+      this.#pools.set(endpoint.text, pool);
+    }
+    return pool.send(request, events);
   }
 
   /** Returns the whole response of the first endpoint that responds. Rejects with the error of each endpoint. */
@@ -65,7 +54,7 @@ export class HttpTransport {
     const errors: string[] = [];
     for (const endpoint of endpoints) {
       try {
-        return await readResponse(this.send(endpoint, message));
+        return await this.#fetchFrom(endpoint, message);
       } catch (error) {
         errors.push(`${endpoint.text}: ${(error as Error).message}`);
       }
@@ -74,26 +63,43 @@ export class HttpTransport {
   }
 
   close(): void {
-    this.#plainAgent.destroy();
-    this.#tlsAgent.destroy();
+    for (const pool of this.#pools.values()) pool.close();
+  }
+
+  #dial({ target, host, secure = this.#tls !== undefined }: Endpoint, onread: OnReadOpts): Socket {
+    const options = { ...target, onread };
+    const name = 'path' in target || isIP(host) !== 0 ? {} : { servername: host };
+    const socket = secure ? connectTls({ ...options, ...name, ...this.#tls }) : connect(options);
+    return socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_MS);
+  }
+
+  #fetchFrom(endpoint: Endpoint, request: MemberRequest): Promise<MemberResponse> {
+    let timer: NodeJS.Timeout | undefined;
+    return new Promise<MemberResponse>((resolve, reject) => {
+      const body = new ByteCollector();
+      let status = 0;
+      const abort = (reason: string): void => {
+        call.cancel();
+        reject(new Error(reason));
+      };
+      const call = this.send(endpoint, request, {
+        answered: (code) => {
+          status = code;
+        },
+        received: (bytes) => {
+          body.append(Buffer.from(bytes));
+          if (body.length > MAX_CONTROL_RESPONSE_BYTES)
+            abort(`response is larger than ${MAX_CONTROL_RESPONSE_BYTES} bytes`);
+        },
+        ended: () => resolve({ status, text: body.bytes.toString() }),
+        failed: reject,
+      });
+      timer = setTimeout(abort, CONTROL_TIMEOUT_MS, 'request timed out');
+    }).finally(() => clearTimeout(timer));
   }
 }
 
-async function readResponse(outgoing: ClientRequest): Promise<MemberResponse> {
-  const timer = setTimeout(() => outgoing.destroy(new Error('request timed out')), CONTROL_TIMEOUT_MS);
-  try {
-    const incoming = await new Promise<IncomingMessage>((resolve, reject) => {
-      outgoing.on('response', resolve).on('error', reject);
-    });
-    const body = new ByteCollector();
-    for await (const chunk of incoming) {
-      body.append(chunk as Buffer);
-      if (body.length > MAX_CONTROL_RESPONSE_BYTES) {
-        throw new Error(`response is larger than ${MAX_CONTROL_RESPONSE_BYTES} bytes`);
-      }
-    }
-    return { status: incoming.statusCode ?? 0, text: body.bytes.toString() };
-  } finally {
-    clearTimeout(timer);
-  }
+function authorityOf({ target, host }: Endpoint): string {
+  if ('path' in target) return 'localhost';
+  return `${isIPv6(host) ? `[${host}]` : host}:${target.port}`;
 }

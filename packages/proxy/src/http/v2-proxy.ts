@@ -45,7 +45,7 @@ export class V2Proxy {
       respondJson(response, 200, { endpoints: this.#route.pool.endpoints.map(({ text }) => text) });
     } else {
       this.#readBody(request, response, (body) => {
-        const headers = requestHeaders(request, body.length);
+        const headers = requestHeaders(request);
         forward(this.#route, { method, path: url, headers, body }, response, this.#metrics.begin(method));
       });
     }

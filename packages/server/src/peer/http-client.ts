@@ -1,11 +1,12 @@
 // HTTP/1.1 requests to other members, plain or over TLS. Nothing here throws: where members are is for the log to say, and what
 // cannot be asked for there must not end whoever reads it.
-import { Agent, type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
+import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { EtcdError, GrpcCode } from '@quorate/base';
 import { type ClientTlsOptions, TlsAgent } from '@quorate/tls';
-import { IDLE_CONNECTION_MS, MAX_ANSWER_BYTES } from './limits.ts';
-import { addressOf, tcpTarget } from './peer-address.ts';
+import { type Http1Call, Http1Pool } from '@quorate/wire';
+import { IDLE_CONNECTION_MS, MAX_ANSWER_BYTES, MAX_IDLE_CONNECTIONS } from './limits.ts';
+import { addressOf, dial, tcpTarget } from './peer-address.ts';
 import { StreamCall, type StreamCallEvents, type StreamRequest } from './stream-call.ts';
 
 export interface PeerRequest {
@@ -44,8 +45,7 @@ export interface StreamEvents {
 export class PeerHttpClient {
   readonly #tls: ClientTlsOptions | undefined;
   /** For short requests; idle connections close before the peer closes them. */
-  readonly #agent: Agent;
-  readonly #tlsAgent: TlsAgent;
+  readonly #pools = new Map<string, Http1Pool>();
   readonly #localAddress: string | undefined;
   readonly #route: (url: string) => string;
 
@@ -57,9 +57,6 @@ export class PeerHttpClient {
     this.#localAddress = localAddress;
     this.#route = (url) => routes?.get(url) ?? url;
     this.#tls = tls;
-    const options = { keepAlive: true, timeout: IDLE_CONNECTION_MS, maxFreeSockets: 64 };
-    this.#agent = new Agent(options);
-    this.#tlsAgent = new TlsAgent(options);
   }
 
   /** Sends a request and reads the answer whole. `done` is called once, in a later turn. */
@@ -91,7 +88,7 @@ export class PeerHttpClient {
     request: Omit<PeerRequest, 'body' | 'timeoutMs'> & { readonly timeoutMs?: number },
     events: StreamEvents,
   ): ClientRequest {
-    const call = this.#start(request, false);
+    const call = this.#start(request);
     const timer =
       request.timeoutMs === undefined
         ? undefined
@@ -116,8 +113,7 @@ export class PeerHttpClient {
   }
 
   close(): void {
-    this.#agent.destroy();
-    this.#tlsAgent.destroy();
+    for (const pool of this.#pools.values()) pool.close();
   }
 
   #ask(
@@ -125,75 +121,80 @@ export class PeerHttpClient {
     done: (error: Error | undefined, answer: PeerAnswer | undefined) => void,
     mayRepeat: boolean,
   ): Call {
-    const call = this.#start(request, true);
-    let inner: Call | undefined;
-    let over = false;
-    const finish = (error: Error | undefined, answer: PeerAnswer | undefined): void => {
-      if (over) return;
-      over = true;
+    let call: Http1Call | undefined;
+    let retry: Call | undefined;
+    let head: Omit<PeerAnswer, 'body'> | undefined;
+    const chunks: Buffer[] = [];
+    let length = 0;
+    const cancel = (): void => {
       clearTimeout(timer);
-      done(error, answer);
+      call?.cancel();
+      retry?.cancel();
     };
-    const timer = setTimeout(() => {
-      finish(new Error(`no response within ${request.timeoutMs} ms`), undefined);
-      call.destroy();
-    }, request.timeoutMs);
-    call.on('error', (error: NodeJS.ErrnoException) => {
-      // The peer has probably closed an idle connection just when it was used again; but it may have taken the request, too.
-      const isStale = call.reusedSocket && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
-      if (!isStale || !mayRepeat || over) {
-        finish(error, undefined);
-        return;
-      }
-      over = true;
-      clearTimeout(timer);
-      inner = this.#ask(request, done, false);
-    });
-    call.on('response', (response) => {
-      const chunks: Buffer[] = [];
-      let length = 0;
-      response.on('data', (chunk: Buffer) => {
-        length += chunk.length;
-        chunks.push(chunk);
-        if (length <= (request.maxAnswerBytes ?? MAX_ANSWER_BYTES)) return;
-        finish(new EtcdError(GrpcCode.ResourceExhausted, 'peer response is too large'), undefined);
-        call.destroy();
-      });
-      response.on('error', (error) => finish(error, undefined));
-      response.on('end', () => {
-        finish(undefined, {
-          status: response.statusCode ?? 0,
-          headers: response.headers,
-          body: Buffer.concat(chunks),
-        });
-      });
-      response.on('close', () => finish(new Error('the response was truncated'), undefined));
-    });
-    call.end(request.body);
-    return {
-      cancel: () => {
-        over = true;
-        clearTimeout(timer);
-        call.destroy();
-        inner?.cancel();
-      },
+    const fail = (error: Error): void => {
+      cancel();
+      done(error, undefined);
     };
+    let timer: NodeJS.Timeout;
+    try {
+      call = this.#pool(request.url).send(request, {
+        answered: (status, headers) => {
+          head = { status, headers };
+        },
+        received: (bytes) => {
+          length += bytes.length;
+          if (length <= (request.maxAnswerBytes ?? MAX_ANSWER_BYTES)) chunks.push(Buffer.from(bytes));
+          else fail(new EtcdError(GrpcCode.ResourceExhausted, 'peer response is too large'));
+        },
+        ended: () => {
+          clearTimeout(timer);
+          done(undefined, head && { ...head, body: Buffer.concat(chunks) });
+        },
+        failed: (error: NodeJS.ErrnoException) => {
+          clearTimeout(timer);
+          // The peer probably closed the idle connection just as it was reused, but it may have received the request.
+          const isStale = call?.reused && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
+          if (isStale && mayRepeat && head === undefined) retry = this.#ask(request, done, false);
+          else fail(error);
+        },
+      });
+      timer = setTimeout(
+        () => fail(new Error(`no response within ${request.timeoutMs} ms`)),
+        request.timeoutMs,
+      );
+    } catch (error) {
+      timer = setTimeout(fail, 0, error as Error);
+    }
+    return { cancel };
   }
 
-  #start(request: Omit<PeerRequest, 'body' | 'timeoutMs'> & { readonly body?: Uint8Array }, pooled: boolean) {
-    const { secure, host, port, socketPath } = addressOf(this.#route(request.url));
+  #pool(advertisedUrl: string): Http1Pool {
+    const url = this.#route(advertisedUrl);
+    let pool = this.#pools.get(url);
+    if (pool === undefined) {
+      const address = addressOf(url);
+      pool = new Http1Pool({
+        authority: address.authority,
+        dial: (onread) => dial(address, this.#tls, this.#localAddress, onread),
+        maxIdle: MAX_IDLE_CONNECTIONS,
+        idleTimeoutMs: IDLE_CONNECTION_MS,
+      });
+      this.#pools.set(url, pool);
+    }
+    return pool;
+  }
+
+  #start({ method, url, path, headers }: Omit<PeerRequest, 'body' | 'timeoutMs'>): ClientRequest {
+    const { secure, host, port, socketPath } = addressOf(this.#route(url));
     const options: RequestOptions = {
-      method: request.method,
-      path: request.path,
-      headers: {
-        ...request.headers,
-        ...(request.body === undefined ? {} : { 'Content-Length': request.body.length }),
-      },
+      method,
+      path,
+      headers,
       ...(socketPath === undefined ? tcpTarget(host, port, this.#localAddress) : { host, socketPath }),
-      ...(secure ? { ...this.#tls, agent: pooled ? this.#tlsAgent : new TlsAgent() } : {}),
+      ...(secure ? { ...this.#tls, agent: new TlsAgent() } : {}),
     };
     try {
-      if (!secure) return httpRequest({ ...options, agent: pooled ? this.#agent : false });
+      if (!secure) return httpRequest({ ...options, agent: false });
       return httpsRequest(options);
     } catch (error) {
       return failedRequest(error);

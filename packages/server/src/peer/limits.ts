@@ -40,8 +40,8 @@ export const MAX_MESSAGE_BYTES = 512 * 1024 * 1024;
 export const MAX_SNAPSHOT_MESSAGE_BYTES = 4 * 1024 * 1024 * 1024;
 /** Entries in one append message. */
 export const MAX_MESSAGE_ENTRIES = 1024 * 1024;
-/** Head of an answer to a stream. */
-export const MAX_RESPONSE_HEAD_BYTES = 64 * 1024;
+/** Idle connections kept for each peer URL. */
+export const MAX_IDLE_CONNECTIONS = 64;
 /** Answers that we read whole. */
 export const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 /** The same for the keys of a lease. */

@@ -3,8 +3,8 @@
 import { validateHeaderValue } from 'node:http';
 import { Socket } from 'node:net';
 import type { ClientTlsOptions } from '@quorate/tls';
+import { ResponseError, type ResponseEvents, ResponseReader } from '@quorate/wire';
 import { addressOf, dial } from './peer-address.ts';
-import { ResponseError, type ResponseEvents, ResponseReader } from './response-reader.ts';
 
 const READ_BUFFER_BYTES = 64 * 1024;
 
@@ -32,9 +32,9 @@ export class StreamCall {
   constructor(request: StreamRequest, tls: ClientTlsOptions | undefined, events: StreamCallEvents) {
     this.#events = events;
     const reader = new ResponseReader({
-      answered: (status, headers) => {
+      answered: (...head) => {
         clearTimeout(this.#timer);
-        events.answered(status, headers);
+        events.answered(...head);
       },
       received: (bytes) => {
         if (!this.#over) events.received(bytes);

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { MAX_RESPONSE_HEAD_BYTES } from './limits.ts';
+import { MAX_RESPONSE_HEAD_BYTES } from '../limits.ts';
 import { ResponseError, ResponseReader } from './response-reader.ts';
 
 interface Seen {

@@ -1,18 +1,16 @@
-// An HTTP/1.1 response (RFC 9112), read from the bytes of its connection: the head, then the body as it comes. For answers
-// that go on for as long as the connection lasts, and one response a connection.
-import type { Headers } from './headers.ts';
-import { MAX_RESPONSE_HEAD_BYTES } from './limits.ts';
+// Parses one HTTP/1.1 response (RFC 9112) from the bytes of its connection: the head, then the body as it arrives.
+import { MAX_RESPONSE_HEAD_BYTES } from '../limits.ts';
 
 export interface ResponseEvents {
-  /** The head has come; told once. */
-  answered(status: number, headers: Headers): void;
+  /** Called once. `headers` has lowercase names; `rawHeaders` alternates names and values as they were sent. */
+  answered(status: number, headers: Readonly<Record<string, string>>, rawHeaders: readonly string[]): void;
   /** Bytes of the body. */
   received(bytes: Buffer): void;
   /** The body is complete; told at most once. */
   ended(): void;
 }
 
-/** The bytes are no response. */
+/** The response is malformed. */
 export class ResponseError extends Error {
   override readonly name = 'ResponseError';
 }
@@ -21,7 +19,8 @@ const CR = 13;
 const LF = 10;
 const END_OF_HEAD = Buffer.from('\r\n\r\n', 'latin1');
 const STATUS_LINE = /^HTTP\/1\.[01] ([1-9][0-9]{2})(?: |$)/;
-const HEADER_LINE = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+):[ \t]*(.*?)[ \t]*$/;
+const HEADER_LINE =
+  /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+):[ \t]*(?![ \t])((?:[!-~\x80-\xff](?:[\t -~\x80-\xff]*[!-~\x80-\xff])?)?)[ \t]*$/;
 const MAX_CHUNK_DIGITS = 12;
 
 type State =
@@ -37,17 +36,26 @@ type State =
 
 export class ResponseReader {
   readonly #events: ResponseEvents;
+  readonly #method: string;
   #state: State = 'head';
   /** What has come of the head. */
-  #head: Buffer = Buffer.alloc(0);
+  #head: Buffer | undefined;
   /** Bytes that are left of the body, or of the chunk. */
   #left = 0;
   #digits = 0;
   /** Bytes of the present line of the trailer, without its end. */
   #lineBytes = 0;
+  #keepsAlive = false;
 
-  constructor(events: ResponseEvents) {
+  /** @param method of the request */
+  constructor(events: ResponseEvents, method = 'GET') {
     this.#events = events;
+    this.#method = method;
+  }
+
+  /** Whether the response is complete, nothing followed it, and the server keeps the connection open. */
+  get allowsReuse(): boolean {
+    return this.#state === 'over' && this.#keepsAlive;
   }
 
   /** @throws ResponseError */
@@ -66,6 +74,7 @@ export class ResponseReader {
           at = this.#readBody(bytes, at);
           break;
         case 'over':
+          this.#keepsAlive = false;
           return;
         default:
           this.#readFraming(bytes[at++] as number);
@@ -80,15 +89,15 @@ export class ResponseReader {
 
   /** @returns where what follows the head begins */
   #readHead(bytes: Buffer, at: number): number {
-    const before = this.#head.length;
-    const head = Buffer.concat([this.#head, at === 0 ? bytes : bytes.subarray(at)]);
+    const before = this.#head?.length ?? 0;
+    const rest = at === 0 ? bytes : bytes.subarray(at);
+    const head = this.#head === undefined ? rest : Buffer.concat([this.#head, rest]);
     const stop = head.indexOf(END_OF_HEAD, Math.max(0, before - END_OF_HEAD.length));
     if (stop > MAX_RESPONSE_HEAD_BYTES || (stop === -1 && head.length > MAX_RESPONSE_HEAD_BYTES)) {
       throw new ResponseError('response headers are too large');
     }
-    this.#head = head;
+    this.#head = stop === -1 ? Buffer.from(head) : undefined;
     if (stop === -1) return bytes.length;
-    this.#head = Buffer.alloc(0);
     this.#takeHead(head.toString('latin1', 0, stop));
     return at + stop + END_OF_HEAD.length - before;
   }
@@ -100,23 +109,27 @@ export class ResponseReader {
     // Interim responses come before the one that counts.
     if (status < 200) return;
     const headers: Record<string, string> = Object.create(null) as Record<string, string>;
+    const rawHeaders: string[] = [];
     for (const line of lines) {
       const [, name, value] = HEADER_LINE.exec(line) ?? [];
       if (name === undefined || value === undefined)
         throw new ResponseError('malformed header in a response');
+      rawHeaders.push(name, value);
       const key = name.toLowerCase();
       headers[key] = headers[key] === undefined ? value : `${headers[key]}, ${value}`;
     }
+    this.#keepsAlive = statusLine.startsWith('HTTP/1.1') && !/close/i.test(headers['connection'] ?? '');
     this.#chooseBody(status, headers);
-    this.#events.answered(status, headers);
+    this.#events.answered(status, headers, rawHeaders);
     if (this.#state === 'to-length' && this.#left === 0) this.#end();
   }
 
   #chooseBody(status: number, headers: Readonly<Record<string, string>>): void {
     const { 'transfer-encoding': coding, 'content-length': length } = headers;
-    if (status === 204 || status === 304) this.#state = 'to-length';
+    if (this.#method === 'HEAD' || status === 204 || status === 304) this.#state = 'to-length';
     else if (coding !== undefined) {
       if (coding.toLowerCase() !== 'chunked') throw new ResponseError(`unknown transfer coding ${coding}`);
+      if (length !== undefined) this.#keepsAlive = false;
       this.#state = 'chunk-size';
     } else if (length !== undefined) {
       if (!/^[0-9]{1,15}$/.test(length)) throw new ResponseError('malformed Content-Length');

@@ -1,7 +1,7 @@
 // The responses to our requests for streams: head and body as they come over the connection.
 import assert from 'node:assert/strict';
 import type { Random } from '@quorate/base';
-import { ResponseError, ResponseReader } from '../../../../packages/server/dist/peer/response-reader.js';
+import { ResponseError, ResponseReader } from '@quorate/wire';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
 interface Outcome {
