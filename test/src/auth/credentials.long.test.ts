@@ -144,3 +144,14 @@ test('a snapshot carries users to Go etcd and back', {
     source = target;
   }
 });
+
+test('etcdctl --cluster lists the members with the given user', async (t) => {
+  const cluster = newCluster(t);
+  const member = await cluster.make('ours');
+  await (await start(t, cluster, member)).enableAuth();
+  const flags = [`--endpoints=${member.clientURL}`, `--user=root:${passwordOf('root')}`, '--cluster'];
+  for (const line of ['endpoint health -w json', 'endpoint status', 'endpoint hashkv', 'defrag']) {
+    const output = execFileSync(process.execPath, [command('etcdctl'), ...line.split(' '), ...flags]);
+    assert.ok(output.includes(member.clientURL), line);
+  }
+});

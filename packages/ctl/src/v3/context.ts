@@ -45,11 +45,6 @@ export class CommandContext {
     return client;
   }
 
-  /** A client without credentials. */
-  anonymousClient(endpoints: readonly string[]): EtcdClient {
-    return openClient(endpoints, this.tls(), undefined, this.flags);
-  }
-
   tls(): ClientTlsOptions | undefined {
     return tlsOf(this.flags);
   }

@@ -11,7 +11,7 @@ import type { EndpointHash, EndpointHealth, EndpointStatus } from '../print/prin
 /** The endpoints of --endpoints, or with --cluster those of all members. Throws ExitError. */
 export async function selectedEndpoints(context: CommandContext): Promise<readonly string[]> {
   if (!context.flags.bool('cluster')) return context.endpoints();
-  const client = context.anonymousClient(await context.endpoints());
+  const client = await context.newClient(await context.endpoints());
   try {
     const listing = client.cluster.memberList({}, context.limited);
     const { members } = await context.call(
