@@ -3,9 +3,9 @@
 import { EventEmitter } from 'node:events';
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
-import { isValidValue } from '../hpack/header-field.ts';
 import type { HttpRequest, HttpResponse } from '../types.ts';
 import type { Http1Head } from './head-parser.ts';
+import { type Header, lower, responseHeader } from './response-header.ts';
 
 export interface Exchange {
   readonly socket: Socket;
@@ -137,26 +137,6 @@ function httpDate(): string {
   return dateText;
 }
 
-const NAME = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/;
-/** Header names seen, in lower case; bounded. */
-const lowerNames = new Map<string, string>();
-const REMEMBERED_NAMES = 256;
-
-function lower(name: string): string {
-  const known = lowerNames.get(name);
-  if (known !== undefined) return known;
-  if (!NAME.test(name)) throw new TypeError(`invalid header name ${JSON.stringify(name)}`);
-  const made = name.toLowerCase();
-  if (lowerNames.size < REMEMBERED_NAMES) lowerNames.set(name, made);
-  return made;
-}
-
-interface Header {
-  readonly lower: string;
-  readonly name: string;
-  readonly value: string | number | readonly string[];
-}
-
 export class Http1Response extends EventEmitter implements HttpResponse {
   statusCode = 200;
   statusMessage = '';
@@ -186,14 +166,8 @@ export class Http1Response extends EventEmitter implements HttpResponse {
 
   setHeader(name: string, value: string | number | readonly string[]): this {
     if (this.headersSent) throw new Error(`header ${name} set after the headers were sent`);
-    const key = lower(name);
-    for (const text of typeof value === 'object' ? value : [String(value)]) {
-      if (!isValidValue(text) || /[^\t\x20-\x7e\x80-\xff]/.test(text)) {
-        throw new TypeError(`invalid value of header ${name}`);
-      }
-    }
-    const at = this.#headers.findIndex((header) => header.lower === key);
-    const header = { lower: key, name, value };
+    const header = responseHeader(name, value);
+    const at = this.#headers.findIndex((other) => other.lower === header.lower);
     if (at === -1) this.#headers.push(header);
     else this.#headers[at] = header;
     return this;
@@ -215,8 +189,7 @@ export class Http1Response extends EventEmitter implements HttpResponse {
 
   writeHead(status: number, headers?: Record<string, string | number | string[]>): this {
     this.statusCode = status;
-    if (headers !== undefined)
-      for (const [name, value] of Object.entries(headers)) this.setHeader(name, value);
+    for (const name in headers) this.setHeader(name, headers[name] as Header['value']);
     return this;
   }
 
@@ -299,7 +272,7 @@ export class Http1Response extends EventEmitter implements HttpResponse {
     let text = `HTTP/1.1 ${this.statusCode} ${reason}\r\n`;
     let hasLength = false;
     let hasDate = false;
-    for (const { lower: key, name, value } of this.#headers) {
+    for (const { lower: key, value, lines } of this.#headers) {
       if (key === 'transfer-encoding') continue;
       if (key === 'connection') {
         if (String(value).toLowerCase() === 'close') this.#close = true;
@@ -307,8 +280,7 @@ export class Http1Response extends EventEmitter implements HttpResponse {
       }
       if (key === 'content-length') hasLength = true;
       else if (key === 'date') hasDate = true;
-      if (typeof value === 'object') for (const one of value) text += `${name}: ${one}\r\n`;
-      else text += `${name}: ${value}\r\n`;
+      text += lines;
     }
     if (!hasDate) text += `Date: ${httpDate()}\r\n`;
     if (this.#exchange.closing) this.#close = true;

@@ -111,11 +111,8 @@ export class ResponseReader {
     const headers: Record<string, string> = Object.create(null) as Record<string, string>;
     const rawHeaders: string[] = [];
     for (const line of lines) {
-      const [, name, value] = HEADER_LINE.exec(line) ?? [];
-      if (name === undefined || value === undefined)
-        throw new ResponseError('malformed header in a response');
+      const { name, key, value } = parseField(line, rawHeaders.length / 2);
       rawHeaders.push(name, value);
-      const key = name.toLowerCase();
       headers[key] = headers[key] === undefined ? value : `${headers[key]}, ${value}`;
     }
     this.#keepsAlive = statusLine.startsWith('HTTP/1.1') && !/close/i.test(headers['connection'] ?? '');
@@ -188,6 +185,22 @@ export class ResponseReader {
     this.#state = 'over';
     this.#events.ended();
   }
+}
+
+type Field = Readonly<Record<'line' | 'name' | 'key' | 'value', string>>;
+
+/** The last field at each position of a head. A server repeats most of them in every response. */
+const recentFields: Field[] = [];
+const MAX_RECENT_FIELDS = 32;
+
+function parseField(line: string, position: number): Field {
+  const recent = recentFields[position];
+  if (recent?.line === line) return recent;
+  const [, name, value] = HEADER_LINE.exec(line) ?? [];
+  if (name === undefined || value === undefined) throw new ResponseError('malformed header in a response');
+  const field = { line, name, key: name.toLowerCase(), value };
+  if (position < MAX_RECENT_FIELDS) recentFields[position] = field;
+  return field;
 }
 
 function hexDigit(byte: number): number {
