@@ -6,6 +6,7 @@ import { isolated, noIsolation } from '../harness/isolation.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
 import { isInstalled, runCommand } from './run-command.ts';
+import { mapConcurrently } from './worker-pool.ts';
 
 const GOCODE = '/usr/share/gocode';
 const SUITE = 'go.etcd.io/etcd/tests/e2e';
@@ -85,20 +86,14 @@ export async function etcdE2e(etcdctl: 'go' | 'ours'): Promise<SuiteResult> {
       const left = names.filter((name) => pattern.test(name));
       console.log(`left out, ${reason}: ${left.join(' ')}`);
     }
-    const checks: CheckResult[] = [];
-    const queue = names.filter((name) => leftOut(name) === undefined).values();
-    const work = async (): Promise<void> => {
-      for (const name of queue) {
-        let result = await attempt(name);
-        if (!result.ok) {
-          // The suite has deadlines of its own: a second try tells a slow machine from a fault.
-          console.log(`second try of ${name} after: ${result.detail.replaceAll('\n', ' ').slice(0, 300)}`);
-          result = await attempt(name);
-        }
-        checks.push({ name, ...result });
-      }
-    };
-    await Promise.all(Array.from({ length: JOBS }, work));
+    const selected = names.filter((name) => leftOut(name) === undefined);
+    const checks = await mapConcurrently(selected, JOBS, async (name): Promise<CheckResult> => {
+      const first = await attempt(name);
+      if (first.ok) return { name, ...first };
+      // The suite has deadlines of its own: a second try tells a slow machine from a fault.
+      console.log(`second try of ${name} after: ${first.detail.replaceAll('\n', ' ').slice(0, 300)}`);
+      return { name, ...(await attempt(name)) };
+    });
     return { suite, checks };
   } finally {
     directory.dispose();

@@ -18,10 +18,6 @@ const EXCLUDED: Readonly<Record<string, readonly string[]>> = {
     'e2e/TestV2DeprecationEnforceDefaultValue',
     'e2e/TestV2DeprecationNotYet',
   ],
-  'dials an outside address': [
-    'e2e/TestCtlV3MemberAddAsLearnerWithOneMemberDown',
-    'e2e/TestEtcdPeerLocalAddr',
-  ],
   "reads the debug log of Go's HTTP/2 library": ['common/TestAuthority'],
   'expects a TLS alert that Node.js cannot send': ['e2e/TestEtcdPeerCNAuth', 'e2e/TestEtcdPeerMultiCNAuth'],
 };

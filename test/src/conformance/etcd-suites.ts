@@ -8,6 +8,7 @@ import { command, projectRoot, temporaryDirectory } from '../harness/process.ts'
 import { exclusionOf } from './etcd-suites-excluded.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
 import { isInstalled, runCommand } from './run-command.ts';
+import { mapConcurrently } from './worker-pool.ts';
 
 const MODULE = 'go.etcd.io/etcd/tests/v3';
 const SUITES = ['e2e', 'common'] as const;
@@ -27,6 +28,14 @@ const NEEDS_PREVIOUS_RELEASE =
 const FOLLOWED_BY: Readonly<Record<string, string>> = {
   'e2e/TestEtcdExampleConfig': 'TestEtcdMultiPeer',
   'e2e/TestEtcdUnixPeers': 'TestEtcdTLSVersion',
+};
+
+/** Addresses that a test names besides loopback. They are assigned to the loopback interface of its namespace. */
+const LOCAL_ADDRESSES: Readonly<Record<string, readonly string[]>> = {
+  // The peer URL of a learner that is never started.
+  'e2e/TestCtlV3MemberAddAsLearnerWithOneMemberDown': ['10.0.0.12'],
+  // The test takes the source address of the route to this one as the host's address.
+  'e2e/TestEtcdPeerLocalAddr': ['8.8.8.8'],
 };
 
 export interface EtcdSuiteOptions {
@@ -85,7 +94,8 @@ async function runTest(
   const flags = ['-test.v', `-test.run=^(${pattern})$`, `-test.timeout=${TEST_TIMEOUT_SECONDS}s`];
   if (NEEDS_PREVIOUS_RELEASE.test(name)) flags.push(`-bin-last-release=${PREVIOUS_RELEASE}`);
   const startedMs = performance.now();
-  const { code, stdout, stderr } = await runCommand(...isolated(join(BINARIES, suite), flags), {
+  const testCommand = isolated(join(BINARIES, suite), flags, { localAddresses: LOCAL_ADDRESSES[name] });
+  const { code, stdout, stderr } = await runCommand(...testCommand, {
     cwd,
     env: {
       // The suites start thousands of processes.
@@ -119,18 +129,13 @@ export async function etcdSuites({ only, tools, jobs }: EtcdSuiteOptions): Promi
       return (listed.match(/^Test\w+/gm) ?? []).map((test) => `${suite}/${test}`);
     }).filter((name) => only.test(name));
     if (names.some((name) => NEEDS_PREVIOUS_RELEASE.test(name))) buildPreviousRelease();
-    const queue = names.values();
-    const checks: CheckResult[] = [];
-    const work = async (): Promise<void> => {
-      for (const name of queue) {
-        const reason = exclusionOf(name);
-        if (reason !== undefined) console.log(`excluded ${name}: ${reason}`);
-        const result = reason === undefined ? await runTest(directory.path, name, tools) : undefined;
-        if (result !== undefined) checks.push(result);
-      }
-    };
-    await Promise.all(Array.from({ length: jobs }, work));
-    return { suite: title, checks };
+    const results = await mapConcurrently(names, jobs, async (name) => {
+      const reason = exclusionOf(name);
+      if (reason === undefined) return runTest(directory.path, name, tools);
+      console.log(`excluded ${name}: ${reason}`);
+      return undefined;
+    });
+    return { suite: title, checks: results.filter((result) => result !== undefined) };
   } finally {
     directory.dispose();
   }
