@@ -1,18 +1,22 @@
 // Reads settings from the config file. As in Go etcd, keys match in any case and unknown keys are skipped.
 import { existsSync } from 'node:fs';
-import { FILE_KEYS, type KeyGroup } from './file-keys.ts';
+import { FILE_KEYS, type KeyGroup, TLS_KEYS } from './file-keys.ts';
 import type { FlagSpec } from './flag-spec.ts';
 import { flagByName } from './flag-table.ts';
 import { shownName, shownValue } from './flag-values.ts';
 import { parseGoInt } from './go-values.ts';
 import { nearestName, suggestion } from './nearest-name.ts';
 import { Settings, SettingsError } from './settings.ts';
+import { DEFAULT_INITIAL_CLUSTER } from './url-settings.ts';
 import { parseYaml, Unquoted } from './yaml-file.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
 
 const YAML_TRUE = /^(y|yes|on|true)$/i;
 const YAML_FALSE = /^(n|no|off|false)$/i;
+
+/** Lists of common names and of file paths. */
+const ITEMS_WITH_COMMAS = /-allowed-cn$|^log-outputs$/;
 
 /** The settings that decide where data is stored, with what is appended to make the directory's name. */
 const DIRECTORY_SUFFIXES: ReadonlyMap<string, string> = new Map([
@@ -76,12 +80,22 @@ class FileReader {
           throw new SettingsError(message);
         this.settings.warnings.push(`ignored ${message}`);
       } else if (typeof target === 'object') this.readGroup(value, target, [...parents, name]);
-      else if (target !== '') this.#readValue(flagByName.get(target) as FlagSpec, value, where);
+      else if (target !== '') {
+        this.#readValue(flagByName.get(target) as FlagSpec, value, where);
+        // It may have lost its indentation, and have been meant for the peers.
+        if (parents.length === 0 && TLS_KEYS.includes(name) && sourceOf(value)) {
+          this.settings.warnings.push(
+            `${where} applies to the client listeners; Go etcd reads it only inside client-transport-security or peer-transport-security`,
+          );
+        }
+      }
     }
   }
 
   #readValue(spec: FlagSpec, value: unknown, where: string): void {
     if (value === null || (value === '' && spec.kind.type !== 'string')) return;
+    // Go etcd cannot tell this value in a file from an absent one, so it does not conflict with discovery.
+    if (spec.name === 'initial-cluster' && value === DEFAULT_INITIAL_CLUSTER) return;
     const items = (Array.isArray(value) ? value : [value]).map(sourceOf);
     if (!items.every((item) => item !== undefined)) {
       throw new SettingsError(
@@ -98,11 +112,10 @@ class FileReader {
       where,
     );
     try {
-      // A common name may contain a comma.
       this.settings.set(
         spec,
         text,
-        Array.isArray(value) && spec.name.endsWith('-allowed-cn') ? items : undefined,
+        Array.isArray(value) && ITEMS_WITH_COMMAS.test(spec.name) ? items : undefined,
       );
     } catch (error) {
       throw new SettingsError(
@@ -126,6 +139,8 @@ class FileReader {
       return kind.type === 'int' ? String(number) : `${number}ns`;
     }
     if (name === 'auto-compaction-retention') return parsed;
+    // A tool that rewrites the file as YAML 1.1 turns `off` into `false`.
+    if (name === 'proxy' && YAML_FALSE.test(source)) return 'off';
     // Release 0.1.0 read `name: 01` as 1 and stored the data accordingly.
     const suffix = DIRECTORY_SUFFIXES.get(name);
     if (parsed === source || suffix === undefined || !existsSync(parsed + suffix)) return source;

@@ -10,7 +10,8 @@ function prefixed(prefix: string, keys: readonly string[]): KeyGroup {
   return Object.fromEntries(keys.map((key) => [key, prefix + key]));
 }
 
-const TLS = [
+/** The keys that both `*-transport-security` groups have. */
+export const TLS_KEYS: readonly string[] = [
   'cert-file',
   'key-file',
   'client-cert-file',
@@ -33,12 +34,12 @@ const DISCOVERY_TLS = ['cert', 'key', 'cacert', 'insecure-transport', 'insecure-
 export const FILE_KEYS: KeyGroup = {
   ...prefixed('', [...flagByName.keys()]),
   'client-transport-security': {
-    ...prefixed('', [...TLS, 'client-crl-file']),
+    ...prefixed('', [...TLS_KEYS, 'client-crl-file']),
     ...prefixed('client-cert-', ALLOWED),
     'skip-client-san-verification': '',
   },
   'peer-transport-security': {
-    ...prefixed('peer-', [...TLS, 'skip-client-san-verification']),
+    ...prefixed('peer-', [...TLS_KEYS, 'skip-client-san-verification']),
     ...prefixed('peer-cert-', ALLOWED),
     'peer-crl-file': 'peer-crl-file',
   },

@@ -12,6 +12,8 @@ const MAY_BE_EMPTY: ReadonlySet<string> = new Set([
   'logger',
   'metrics',
 ]);
+/** Flags for which Go treats every unknown value as the default. */
+const ANY_VALUE: ReadonlySet<string> = new Set(['backend-bbolt-freelist-type', 'metrics']);
 const LOG_LEVEL_ALIASES: ReadonlyMap<string, string> = new Map([
   ['warning', 'warn'],
   ['dpanic', 'panic'],
@@ -24,8 +26,18 @@ export function splitList(text: string): string[] {
   return items;
 }
 
+/** Whether the value is none of the flag's choices, and Go etcd would start with the default. */
+export function selectsDefault({ name, kind }: FlagSpec, value: string): boolean {
+  return ANY_VALUE.has(name) && value !== '' && kind.type === 'choice' && !kind.choices.includes(value);
+}
+
+export function expectedChoices({ kind }: FlagSpec): string {
+  return `expected one of ${(kind.type === 'choice' ? kind.choices : []).filter(Boolean).join(', ')}`;
+}
+
 /** The value in its canonical spelling. @throws Error that says which form is expected */
-export function checkedValue({ name, kind, fallback }: FlagSpec, value: string): string {
+export function checkedValue(spec: FlagSpec, value: string): string {
+  const { name, kind, fallback } = spec;
   if (value === '' && MAY_BE_EMPTY.has(name)) return fallback;
   switch (kind.type) {
     case 'bool':
@@ -43,9 +55,7 @@ export function checkedValue({ name, kind, fallback }: FlagSpec, value: string):
     case 'choice': {
       const lower = value.toLowerCase();
       const choice = name === 'log-level' ? (LOG_LEVEL_ALIASES.get(lower) ?? lower) : value;
-      return kind.choices.includes(choice)
-        ? choice
-        : fail(`expected one of ${kind.choices.filter(Boolean).join(', ')}`);
+      return kind.choices.includes(choice) ? choice : fail(expectedChoices(spec));
     }
     case 'urls':
       return splitList(value).map(checkedUrl).join(',');

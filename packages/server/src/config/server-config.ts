@@ -21,6 +21,7 @@ import { requireCertificate, type TlsFiles, tlsFiles } from './tls-settings.ts';
 import {
   advertisedUrls,
   DEFAULT_CLIENT_URL,
+  DEFAULT_INITIAL_CLUSTER,
   DEFAULT_PEER_URL,
   type ListenUrl,
   listenUrls,
@@ -136,9 +137,15 @@ export interface ServerConfig {
 const MIN_PROGRESS_INTERVAL_MS = 100;
 const MOST_STREAMS = 2 ** 32 - 1;
 
+/** Go etcd takes such a duration's nanoseconds for a number of revisions, so it starts and never compacts. */
+export function retainsDurationOfRevisions(settings: Settings): boolean {
+  const retentionMs = parseGoDuration(settings.text('auto-compaction-retention')) ?? 0;
+  return settings.text('auto-compaction-mode') === 'revision' && retentionMs > 0;
+}
+
 function autoCompaction(settings: Settings): AutoCompaction {
   const text = settings.text('auto-compaction-retention') || '0';
-  const isNumber = /^\d+$/.test(text);
+  const isNumber = /^\+?\d+$/.test(text);
   if (settings.text('auto-compaction-mode') === 'space') {
     if (text !== '0')
       throw new SettingsError('--auto-compaction-mode=space takes no --auto-compaction-retention');
@@ -147,6 +154,7 @@ function autoCompaction(settings: Settings): AutoCompaction {
         '--auto-compaction-mode=space needs a quota, but --quota-backend-bytes is negative',
       );
   }
+  if (retainsDurationOfRevisions(settings)) return { mode: 'off' };
   if (settings.text('auto-compaction-mode') === 'revision') {
     if (!isNumber)
       throw new SettingsError(
@@ -228,7 +236,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     initialAdvertisePeerUrls,
     advertiseClientUrls,
     initialCluster:
-      settings.list('initial-cluster').join(',') ||
+      givenInitialCluster(settings) ||
       (discovery.kind === 'none' ? initialAdvertisePeerUrls.map((url) => `${name}=${url}`).join(',') : ''),
     initialClusterState: settings.text('initial-cluster-state') as 'new' | 'existing',
     initialClusterToken: settings.text('initial-cluster-token'),
@@ -272,7 +280,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     hostWhitelist: settings.list('host-whitelist'),
     metrics: settings.text('metrics') as 'basic' | 'extensive',
     logLevel: settings.bool('debug') ? 'debug' : settings.text('log-level'),
-    logOutputs: settings.list('log-outputs'),
+    logOutputs: [...new Set(settings.list('log-outputs'))],
     // A terminal may be a container's, read by a log collector; only a bare `etcd` is taken to be run by hand.
     logFormat: settings.names().length > 0 ? (settings.text('log-format') as 'json' | 'console') : undefined,
     backup: backupSettings(settings),
@@ -290,6 +298,12 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     bootstrapDefragThresholdBytes: settings.int('bootstrap-defrag-threshold-megabytes') * 2 ** 20,
     refillCorruptMember: settings.bool('refill-corrupt-member'),
   };
+}
+
+/** `--initial-cluster`, or empty. As in Go etcd, its default gives way to `--name`. */
+function givenInitialCluster(settings: Settings): string {
+  const given = settings.list('initial-cluster').join(',');
+  return given === DEFAULT_INITIAL_CLUSTER && settings.isChanged('name') ? '' : given;
 }
 
 function clusterVersionLimit(settings: Settings): string {

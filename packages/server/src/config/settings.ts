@@ -2,7 +2,14 @@
 // each value checked against its row of the flag table.
 import type { FlagSpec } from './flag-spec.ts';
 import { flagByName, flagTable } from './flag-table.ts';
-import { checkedValue, shownName, shownValue, splitList } from './flag-values.ts';
+import {
+  checkedValue,
+  expectedChoices,
+  selectsDefault,
+  shownName,
+  shownValue,
+  splitList,
+} from './flag-values.ts';
 import { parseGoBool, parseGoDuration, parseGoInt } from './go-values.ts';
 import { nearestName, suggestion } from './nearest-name.ts';
 
@@ -66,6 +73,13 @@ export class Settings {
   set(spec: FlagSpec, value: string, items?: readonly string[]): void {
     if (spec.status === 'ignored') {
       this.warnings.push(`ignored flag "${spec.name}"`);
+      return;
+    }
+    if (selectsDefault(spec, value)) {
+      this.warnings.push(
+        `unknown value ${shownValue(spec, value)} for --${spec.name} (${expectedChoices(spec)}); using "${spec.fallback}"`,
+      );
+      this.#values.set(spec.name, spec.fallback);
       return;
     }
     this.#values.set(spec.name, checkedValue(spec, value));

@@ -5,6 +5,8 @@ import { type Settings, SettingsError } from './settings.ts';
 
 export const DEFAULT_CLIENT_URL = 'http://localhost:2379';
 export const DEFAULT_PEER_URL = 'http://localhost:2380';
+/** Go etcd's default, which sample configurations spell out. */
+export const DEFAULT_INITIAL_CLUSTER: string = `default=${DEFAULT_PEER_URL}`;
 const LAST_PORT = 65_535;
 
 export const CAN_REUSE_PORT: boolean = (() => {

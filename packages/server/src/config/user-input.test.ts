@@ -213,3 +213,74 @@ test('no warning or error repeats a secret', () => {
     assert.doesNotMatch(message, /hunter2/);
   }
 });
+
+test('comments and nested brackets may appear in an unindented bracketed value', () => {
+  assert.deepEqual(read(`cors: [\n# it's [one]\na#1, # "b\nb\n]\nname: 'n'\n`).cors, ['a#1', 'b']);
+  const { clientTls } = read(
+    'client-transport-security: {allowed-cn: [a,\nb], x: {y: 1},\ntrusted-ca-file: ca}\nname: n\n',
+  );
+  assert.deepEqual([clientTls.allowedCns, clientTls.trustedCaFile], [['a', 'b'], 'ca']);
+});
+
+test('a comment may directly follow a quoted or bracketed value', () => {
+  const { name, cors } = read('name: "n"# one\ncors: [a]# two\n');
+  assert.deepEqual([name, cors], ['n', ['a']]);
+});
+
+test('a parse error names the usual causes', () => {
+  assert.throws(() => read('name: n\ndata-dir:store\n'), /line 2: .*add a space after the colon/);
+  assert.throws(() => read('name:n\n'), /add a space after the colon/);
+  assert.throws(() => read('ETCD_NAME=n\nETCD_DATA_DIR=d\n'), /environment file/);
+  assert.throws(() => read('```yaml\nname: n\n```\n'), /Markdown/);
+  assert.throws(() => read('// member\n{\n"name": "n"\n}\n'), /comments start with #/);
+  assert.throws(() => read('cors: *\n'), /quote/);
+});
+
+test('an item of a YAML list of log files may contain a comma, and repeated outputs count once', () => {
+  assert.deepEqual(read('log-outputs: ["a,b.log", stderr]').logOutputs, ['a,b.log', 'stderr']);
+  assert.deepEqual(load(['--log-outputs=stderr,stderr']).logOutputs, ['stderr']);
+});
+
+test('a TLS key outside its group is reported, because it applies to the client listeners', () => {
+  const { clientTls, warnings } = read('peer-transport-security:\nauto-tls: true\n');
+  assert.equal(clientTls.auto, true);
+  assert.match(warnings, /"auto-tls" .* applies to the client listeners/);
+  assert.doesNotMatch(read('client-transport-security:\n  auto-tls: true\n').warnings, /applies to/);
+});
+
+test("etcd's default initial cluster counts as unset beside a name or discovery", () => {
+  const line = 'initial-cluster: default=http://localhost:2380\n';
+  assert.equal(read(`${line}name: n1`).initialCluster, 'n1=http://localhost:2380');
+  const env = { ETCD_NAME: 'n1', ETCD_INITIAL_CLUSTER: 'default=http://localhost:2380' };
+  assert.equal(load([], env).initialCluster, 'n1=http://localhost:2380');
+  const { initialCluster, discovery } = read(`${line}discovery-srv: example.com`);
+  assert.deepEqual([initialCluster, discovery.kind], ['', 'srv']);
+});
+
+test('a duration as the retention of revision mode disables compaction, with a warning', () => {
+  const { autoCompaction, warnings } = load([
+    '--auto-compaction-mode=revision',
+    '--auto-compaction-retention=1h',
+  ]);
+  assert.deepEqual(autoCompaction, { mode: 'off' });
+  assert.match(warnings, /--auto-compaction-retention=1h .* --auto-compaction-mode=periodic/);
+  assert.throws(
+    () => load(['--auto-compaction-mode=revision', '--auto-compaction-retention=1k']),
+    /invalid number/,
+  );
+  assert.deepEqual(load(['--auto-compaction-retention=+1']).autoCompaction, {
+    mode: 'periodic',
+    retentionMs: 3_600_000,
+  });
+});
+
+test('an unknown value that Go etcd takes for the default selects the default, with a warning', () => {
+  const { metrics, warnings } = load(['--metrics=Extensive', '--backend-bbolt-freelist-type=hashmap']);
+  assert.equal(metrics, 'basic');
+  assert.match(warnings, /"Extensive" for --metrics.*basic, extensive/);
+  assert.match(warnings, /"hashmap" for --backend-bbolt-freelist-type/);
+});
+
+test('"proxy: false", which YAML 1.1 tools make of "proxy: off", starts a member', () => {
+  assert.deepEqual(read('proxy: false').proxy, read("proxy: 'off'").proxy);
+});

@@ -2,7 +2,7 @@
 import { isUsableCipherSuite } from '@quorate/tls';
 import { featureGate, gatesWithoutEffect } from './feature-gates.ts';
 import { flagTable } from './flag-table.ts';
-import type { ServerConfig } from './server-config.ts';
+import { retainsDurationOfRevisions, type ServerConfig } from './server-config.ts';
 import type { Settings } from './settings.ts';
 import { CAN_REUSE_PORT, DEFAULT_CLIENT_URL, isTlsUrl } from './url-settings.ts';
 
@@ -35,6 +35,9 @@ function* ineffective(settings: Settings, config: ServerConfig): Generator<strin
   }
   if (settings.bool('socket-reuse-port') && !CAN_REUSE_PORT) {
     yield '--socket-reuse-port has no effect: it needs Node.js 22.12 or later on Linux';
+  }
+  if (retainsDurationOfRevisions(settings)) {
+    yield `automatic compaction is off: --auto-compaction-retention=${settings.text('auto-compaction-retention')} is not a number of revisions; give a number, or set --auto-compaction-mode=periodic`;
   }
   const progressMs = settings.durationMs('watch-progress-notify-interval');
   if (progressMs > 0 && progressMs < config.watchProgressNotifyIntervalMs) {

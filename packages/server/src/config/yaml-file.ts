@@ -18,16 +18,57 @@ export function decodeText(bytes: Buffer): string {
   return new TextDecoder(encoding ?? 'utf-8').decode(bytes);
 }
 
-const QUOTED = String.raw`'[^']*'|"(?:[^"\\]|\\.)*"`;
-const FLOW = String.raw`\[(?:${QUOTED}|[^\]'"])*\]|\{(?:${QUOTED}|[^}'"])*\}`;
-const DELIMITED_VALUE = new RegExp(String.raw`^( *(?:-|[\w.-]+:)\s+)((?:${QUOTED})+|${FLOW})`, 'gms');
+/** A key or a list dash, followed by a quote or a bracket. */
+const DELIMITED_START = /^ *(?:-|[\w.-]+:)\s+(?=['"[{])/gm;
+/** A quoted scalar, a comment, a bracket or other text. A quote inside a plain scalar is part of it. */
+const FLOW_TOKEN =
+  /(?:'[^']*')+|"(?:[^"\\]|\\.)*"|#[^\n]*|[[\]{},:]|\s+|[^[\]{},\s]+?(?=[[\]{},\s]|:['"]|$)/sy;
+
+/** Where the quoted or bracketed value that begins at `start` ends. */
+function endOfDelimited(text: string, start: number): number {
+  let depth = 0;
+  FLOW_TOKEN.lastIndex = start;
+  for (let token = FLOW_TOKEN.exec(text); token !== null; token = FLOW_TOKEN.exec(text)) {
+    if (token[0] === '[' || token[0] === '{') depth++;
+    else if (token[0] === ']' || token[0] === '}') depth--;
+    if (depth === 0) return FLOW_TOKEN.lastIndex;
+  }
+  return text.length;
+}
 
 /** YAML 1.2 requires the continuation lines of a quoted or bracketed value to be indented. Go does not. */
 function indentContinuations(text: string): string {
-  return text.replace(
-    DELIMITED_VALUE,
-    (_match, key: string, value: string) => key + value.replaceAll('\n', `\n${' '.repeat(key.length)}`),
-  );
+  let result = '';
+  let copied = 0;
+  for (const { 0: key, index } of text.matchAll(DELIMITED_START)) {
+    if (index < copied) continue;
+    const start = index + key.length;
+    const end = endOfDelimited(text, start);
+    result +=
+      text.slice(copied, start) + text.slice(start, end).replaceAll('\n', `\n${' '.repeat(key.length)}`);
+    copied = end;
+  }
+  return result + text.slice(copied);
+}
+
+/** The first error that Go would report too. YAML 1.1 allows a comment directly after a quote or a bracket. */
+function firstError(document: Yaml.Document | undefined): Yaml.YAMLError | undefined {
+  return document?.errors.find(({ message }) => !message.startsWith('Comments must be separated'));
+}
+
+const HINTS: readonly (readonly [symptom: RegExp, advice: string])[] = [
+  [/\u00a0/, 'replace the non-breaking spaces in the file'],
+  [/^```/m, 'remove the Markdown fence'],
+  [/^ *\/\//m, 'comments start with #'],
+  [/^(export +)?ETCD_\w+=/m, 'this looks like an environment file; load it into the environment instead'],
+  [/^ *[a-z][\w-]*:(?!\/\/)\S/m, 'add a space after the colon'],
+  [/: +\* *$/m, "quote a value that starts with *, as in '*'"],
+];
+
+/** Advice to append to the error for a file that cannot be parsed; empty if it shows no common mistake. */
+function parseHint(text: string): string {
+  const advice = HINTS.find(([symptom]) => symptom.test(text))?.[1];
+  return advice === undefined ? '' : `; ${advice}`;
 }
 
 /** The parser appends the offending text after a colon, and that may be a password. */
@@ -43,15 +84,16 @@ export function parseYaml(source: string): { readonly value: unknown; readonly h
   const text = source.replace(/\r\n?|[\u0085\u2028\u2029]/g, '\n');
   const options = { logLevel: 'error', uniqueKeys: false, merge: true, prettyErrors: false } as const;
   let [first, ...others] = yaml.parseAllDocuments(text, options);
-  const error = first?.errors[0];
+  const error = firstError(first);
   if (error !== undefined) {
     [first, ...others] = yaml.parseAllDocuments(indentContinuations(text), options);
-    if (first?.errors.length !== 0) {
-      const hint = text.includes('\u00a0') ? '; replace the non-breaking spaces in the file' : '';
-      throw new Error(
-        `line ${text.slice(0, error.pos[0]).split('\n').length}: ${withoutSource(error)}${hint}`,
-      );
+    if (firstError(first) !== undefined) {
+      const line = text.slice(0, error.pos[0]).split('\n').length;
+      throw new Error(`line ${line}: ${withoutSource(error)}${parseHint(text)}`);
     }
+  }
+  if (yaml.isScalar(first?.contents) && first.contents.value !== null) {
+    throw new Error(`the file must be a mapping of "key: value" lines${parseHint(text)}`);
   }
   yaml.visit(first ?? null, {
     Scalar: (role, node) => {
