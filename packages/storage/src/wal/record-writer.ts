@@ -5,7 +5,7 @@
 // all records since the start of the log, so every record vouches for those before it. Messages are written as
 // Go's proto2 code does: scalars always, zero or not; empty bytes fields not at all.
 import { assert, crc32c } from '@quorate/base';
-import { ConfState, Entry, type HardState, varintSize, writeVarint } from '@quorate/proto';
+import { ConfState, Entry, type HardState, varintSize, writeBigint, writeVarint } from '@quorate/proto';
 import {
   FRAME_ALIGNMENT_BYTES,
   FRAME_HEADER_BYTES,
@@ -71,12 +71,13 @@ export class RecordWriter {
 
   hardState(state: HardState): void {
     assert(isUnsigned(state.term) && isUnsigned(state.commit), 'term and commit are unsigned safe integers');
+    assert(BigInt.asUintN(64, state.vote) === state.vote, 'the vote is an unsigned 64-bit integer');
     const start = this.#begin(3 * (1 + MAX_VARINT_BYTES));
     const buffer = this.buffer;
     buffer[start] = 0x08;
     let at = writeVarint(buffer, start + 1, state.term);
     buffer[at] = 0x10;
-    at = writeVarintBig(buffer, at + 1, state.vote);
+    at = writeBigint(buffer, at + 1, state.vote);
     buffer[at] = 0x18;
     at = writeVarint(buffer, at + 1, state.commit);
     this.#finish(RecordType.state, this.#settle(start, at), at - start);
@@ -172,16 +173,4 @@ export class RecordWriter {
 
 function isUnsigned(value: number): boolean {
   return value >= 0 && value <= Number.MAX_SAFE_INTEGER;
-}
-
-function writeVarintBig(buffer: Buffer, at: number, value: bigint): number {
-  assert(value >= 0n && value < 1n << 64n, `not an unsigned 64-bit integer: ${value}`);
-  let rest = value;
-  let to = at;
-  while (rest >= 0x80n) {
-    buffer[to++] = Number(rest & 0x7fn) | 0x80;
-    rest >>= 7n;
-  }
-  buffer[to++] = Number(rest);
-  return to;
 }
