@@ -21,17 +21,29 @@ import {
 import { maxDepth } from './limits.ts';
 import { nodeOf } from './packer.ts';
 
+/** What a page of the file is used for; 0 if for nothing. */
+export const DATA_PAGE = 1;
+const LIST_PAGE = 2;
+
 const ENTRY_BYTES = 8;
 /** The bits of a tree's flags that select its key order and layout. */
 const LAYOUT_FLAGS = 0x7e;
+
+/**
+ * A page is both part of a tree and listed as free. Either may be wrong: a damaged pointer can lead to an outdated copy
+ * of its page, whose records have valid checksums.
+ */
+export class FreePageInUseError extends PageError {}
 
 export class FreeListChecker {
   readonly #file: number;
   readonly #meta: Meta;
   readonly #used: Uint8Array;
   readonly #records: Buffer[] = [];
+  /** Key of the last record. */
+  #freedBy = 0;
 
-  /** @param used has an element for each page of the file: 1 if it holds data */
+  /** @param used has an element for each page of the file: DATA_PAGE if it holds data */
   constructor(file: number, meta: Meta, used: Uint8Array) {
     this.#file = file;
     this.#meta = meta;
@@ -54,8 +66,15 @@ export class FreeListChecker {
     if (this.#records.length !== tree.records) throw new PageError('free page records are missing');
     const freePages = this.#records.reduce((sum, record) => sum + this.#countFree(record), 0);
     // Free pages at the end may never have been written.
-    if (!(lastPage >= this.#used.lastIndexOf(1) && lastPage < this.#used.length + freePages)) {
+    if (
+      !(lastPage >= this.#used.findLastIndex((use) => use !== 0) && lastPage < this.#used.length + freePages)
+    ) {
       throw new PageError(`page ${lastPage} is not the last one`);
+    }
+    // Commits alternate between the meta pages. Only a fresh copy has no earlier commit.
+    const earlier = readMeta(this.#read((transaction + 1) % 2, 1))?.transaction;
+    if (earlier !== 0 && earlier !== transaction - 1) {
+      throw new PageError(`the meta pages have transactions ${earlier} and ${transaction}`);
     }
   }
 
@@ -63,9 +82,9 @@ export class FreeListChecker {
     const { pageBytes } = this.#meta;
     if (!(first >= 0 && first + pages <= this.#used.length))
       throw new PageError(`the file is truncated before page ${first}`);
-    if (this.#used.subarray(first, first + pages).includes(1))
+    if (this.#used.subarray(first, first + pages).some((use) => use !== 0))
       throw new PageError(`page ${first} is used twice`);
-    this.#used.fill(1, first, first + pages);
+    this.#used.fill(LIST_PAGE, first, first + pages);
     const bytes = Buffer.alloc(pages * pageBytes);
     readSync(this.#file, bytes, 0, bytes.length, first * pageBytes);
     return bytes;
@@ -101,7 +120,9 @@ export class FreeListChecker {
     const flags = page.readUInt16LE(node + 4);
     const start = node + nodeHeadBytes + ENTRY_BYTES;
     const freedBy = readCount(page, node + nodeHeadBytes);
-    if (page.readUInt16LE(node + 6) === ENTRY_BYTES && freedBy > 0 && freedBy <= this.#meta.transaction) {
+    const isInOrder = freedBy > this.#freedBy && freedBy <= this.#meta.transaction;
+    this.#freedBy = freedBy;
+    if (page.readUInt16LE(node + 6) === ENTRY_BYTES && isInOrder && size % ENTRY_BYTES === 0) {
       if (flags === 0 && start + size <= page.length) return page.subarray(start, start + size);
       if (flags === longValue) {
         const pages = longValuePages(size, this.#meta.pageBytes);
@@ -120,9 +141,16 @@ export class FreeListChecker {
       if (entry === 0) continue;
       const first = entry < 0 ? entryAt(++at) : entry;
       const end = first + (entry < 0 ? -entry : 1);
-      if (first < 2 || end > this.#meta.lastPage + 1 || this.#used.subarray(first, end).includes(1)) {
-        throw new PageError(`page ${first} is listed as free but is not`);
+      if (first < 2 || end > this.#meta.lastPage + 1) {
+        throw new PageError(`free page ${first} is outside the file`);
       }
+      const pages = this.#used.subarray(first, end);
+      if (pages.includes(DATA_PAGE)) {
+        throw new FreePageInUseError(
+          `page ${first + pages.indexOf(DATA_PAGE)} holds data but is listed as free`,
+        );
+      }
+      if (pages.includes(LIST_PAGE)) throw new PageError(`page ${first} is listed as free but is not`);
       freePages += end - first;
     }
     return freePages;

@@ -261,7 +261,8 @@ export class PagePacker {
     this.#fill(long.from + long.at, target);
     this.#onUsed?.(long.from + long.at, pages);
     if (long.at === 0) {
-      if (target.readUInt16LE(18) !== longPage || readCount(target, 0) !== long.from) {
+      const isCommitted = readCount(target, 8) <= this.#transaction;
+      if (target.readUInt16LE(18) !== longPage || readCount(target, 0) !== long.from || !isCommitted) {
         throw new PageError(`page ${long.from} is not an overflow page`);
       }
       writeCount(target, 0, this.#next);
@@ -287,8 +288,10 @@ export class PagePacker {
       ahead.pages.copy(page, 0, at, at + pageBytes);
     } else this.#fill(number, page);
     this.#onUsed?.(number, 1);
-    if (readCount(page, 0) !== number || !(readCount(page, 8) <= this.#transaction)) {
+    if (readCount(page, 0) !== number)
       throw new PageError(`page ${number} has page ID ${readCount(page, 0)}`);
+    if (!(readCount(page, 8) <= this.#transaction)) {
+      throw new PageError(`page ${number} is newer than the last commit`);
     }
   }
 

@@ -24,6 +24,8 @@ import {
 } from '../backend/index.ts';
 import { LmdbEnvironment } from '../backend/lmdb-environment.ts';
 import { planStoreFile, rewriteStore, StoreBuilder, StoreView } from '../interchange/index.ts';
+import { headBytes, longPage, nodeHeadBytes, readFreeTree, readMeta, treeRootOffset } from './format.ts';
+import { nodeOf } from './packer.ts';
 import { type StoreScan, scanStoreFile } from './scan.ts';
 
 function open(directory: string, options: Partial<LmdbBackendOptions> = {}): LmdbBackend {
@@ -111,6 +113,53 @@ test('a truncated, zeroed or flipped file is refused by name, or has every recor
     assert.equal((await scan(file)).text, text);
   }
   assert.ok(outcomes.refused > 20 && outcomes.repaired > 0, JSON.stringify(outcomes));
+});
+
+/** Where the newest meta page, its main leaf and the root of its free list begin. */
+function layoutOf(bytes: Buffer): { meta: number; main: number; free: number } {
+  const transactionAt = (at: number): number => readMeta(bytes.subarray(at))?.transaction ?? 0;
+  const meta = transactionAt(4096) > transactionAt(0) ? 4096 : 0;
+  const page = bytes.subarray(meta);
+  return { meta, main: 4096 * (readMeta(page)?.main.root ?? 0), free: 4096 * readFreeTree(page).root };
+}
+
+test("a root that points to an outdated page, or to another bucket's, is damage", async (t) => {
+  const { directory, file } = await createStore(t);
+  const backend = open(directory);
+  backend.put('lease', Buffer.from('id'), Buffer.from('ttl=5'));
+  await backend.close();
+  const sound = readFileSync(file);
+  const rootAt = sound.indexOf('lease\0', layoutOf(sound).main) + 'lease\0'.length + treeRootOffset;
+  for (let page = 2; page < sound.length / 4096; page++) {
+    if (page === sound.readUInt32LE(rootAt)) continue;
+    const copy = Buffer.from(sound);
+    copy.writeUInt32LE(page, rootAt);
+    writeFileSync(file, copy);
+    await assert.rejects(scan(file), StoreDamageError, `page ${page}`);
+  }
+});
+
+test('bookkeeping that would fail a later commit is found by the scan', async (t) => {
+  const { file } = await createStore(t);
+  const sound = readFileSync(file);
+  const { meta, free } = layoutOf(sound);
+  const flipped = (at: number, mask: number): ReturnType<typeof scan> => {
+    const copy = Buffer.from(sound);
+    copy.writeUInt8(copy.readUInt8(at) ^ mask, at);
+    writeFileSync(file, copy);
+    return scan(file);
+  };
+  const record = free + nodeOf(sound.subarray(free), 0);
+  assert.ok((await flipped(record, 2)).freeListDamage, 'the size of a free list record');
+  const swapped = Buffer.from(sound);
+  sound.copy(swapped, free + nodeOf(sound.subarray(free), 1) + nodeHeadBytes, record + 8, record + 16);
+  writeFileSync(file, swapped);
+  assert.ok((await scan(file)).freeListDamage, 'the order of free list records');
+  const olderTransaction = 4096 - meta + headBytes + 128;
+  assert.ok((await flipped(olderTransaction + 6, 1)).freeListDamage, 'the older meta page seems newer');
+  let overflow = 0;
+  while (sound.readUInt16LE(overflow + 18) !== longPage) overflow += 4096;
+  await assert.rejects(flipped(overflow + 10, 1), StoreDamageError, 'the transaction of an overflow page');
 });
 
 test('every way of reading refuses a record that changed after the store was opened', async (t) => {

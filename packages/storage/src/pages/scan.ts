@@ -5,7 +5,7 @@ import { currentStoreFormat, StoreDamageError, type StoreFormat } from '../backe
 import { type CheckerOptions, PageChecker, type RecordVisitor } from './checker.ts';
 import { PageError } from './errors.ts';
 import { type Meta, metaBytes, readMeta } from './format.ts';
-import { FreeListChecker } from './free-list.ts';
+import { DATA_PAGE, FreeListChecker, FreePageInUseError } from './free-list.ts';
 import { pieceBytes } from './limits.ts';
 import { PagePacker, readNewestMeta } from './packer.ts';
 
@@ -17,6 +17,7 @@ export interface StoreScan {
   readonly freeListDamage: string | undefined;
 }
 
+/** `onMismatch` is also told of a page that may be outdated, whose records are visited all the same. */
 export type ScanOptions = Pick<CheckerOptions, 'onMismatch'>;
 
 const emptyStore: StoreScan = { format: currentStoreFormat, bytesInUse: 0, freeListDamage: undefined };
@@ -75,7 +76,11 @@ function* scanSteps(
       file,
       meta,
       () => memory,
-      (first, pages) => used.fill(1, first, first + pages),
+      (first, pages) => {
+        // A record's checksum does not say which bucket it belongs to.
+        if (used[first] === DATA_PAGE) throw new PageError(`page ${first} is used twice`);
+        used.fill(DATA_PAGE, first, first + pages);
+      },
     );
     const checker = new PageChecker(visit, { ...options, name: path });
     for (let piece = packer.next(); piece !== undefined; piece = packer.next()) {
@@ -86,7 +91,7 @@ function* scanSteps(
     return {
       format: checker.format,
       bytesInUse: packer.sizeBytes,
-      freeListDamage: freeListDamage(file, meta, used),
+      freeListDamage: freeListDamage(file, meta, used, options),
     };
   } catch (error) {
     throw isDamage(error) ? new StoreDamageError(path, error.message) : error;
@@ -95,12 +100,22 @@ function* scanSteps(
   }
 }
 
-function freeListDamage(file: number, meta: Meta, used: Uint8Array): string | undefined {
+function freeListDamage(
+  file: number,
+  meta: Meta,
+  used: Uint8Array,
+  { onMismatch }: ScanOptions,
+): string | undefined {
   try {
     new FreeListChecker(file, meta, used).check();
     return undefined;
   } catch (error) {
     if (!isDamage(error)) throw error;
+    if (error instanceof FreePageInUseError) {
+      if (onMismatch === undefined) throw error;
+      onMismatch(error.message);
+      return undefined;
+    }
     return `its list of free pages is invalid (${error.message}), which "etcdutl convert" or the next start repairs without loss`;
   }
 }
