@@ -69,6 +69,11 @@ test('one member, from its first start to a restore from its damaged store file'
 
   await t.test('the tools name damage; a restore salvages the rest and keeps the mount points', async () => {
     const file = storeFile(dataDir);
+    await utl('export', '--data-dir', dataDir, ...wal, `${dataDir}.db`);
+    assert.equal(await utl('hashkv', file), await utl('hashkv', `${dataDir}.db`));
+    for (const path of [file, `${file}.missing`]) {
+      await assert.rejects(utl('snapshot', 'status', path), { stderr: /^Error: .*\n$/ });
+    }
     overwrite(file, 'balance=1000', 'balance=9000');
     await assert.rejects(
       utl('verify', '--data-dir', dataDir, ...wal),

@@ -65,7 +65,7 @@ export const etcdutl: Command = {
     {
       name: 'hashkv',
       synopsis: '<filename>',
-      summary: 'Print the hash of the key history in a snapshot.',
+      summary: 'Print the hash of the key history in a snapshot or store file.',
       flags: [flag('rev', 'int', 'Hash up to this revision; 0 means the latest.')],
       load: async () => (await import('./hashkv.ts')).hashKv,
     },

@@ -3,7 +3,16 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeDisk, systemClock, systemRandom } from '@quorate/base';
-import { LmdbBackend, MvccError, openMvccStore, type RevisionHash, readEtcdSnapshot } from '@quorate/storage';
+import {
+  copyStoreFile,
+  isStoreFile,
+  LmdbBackend,
+  MvccError,
+  openMvccStore,
+  type RevisionHash,
+  readEtcdSnapshot,
+  StoreBuilder,
+} from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { loadStore } from './load.ts';
@@ -35,12 +44,7 @@ export async function hashKv({ args, flags }: Invocation): Promise<void> {
 }
 
 async function hashFile(path: string, directory: string, asked: number): Promise<RevisionHash> {
-  const snapshot = readEtcdSnapshot(nodeDisk, path);
-  try {
-    await loadStore(snapshot, directory);
-  } finally {
-    snapshot.close();
-  }
+  await (isStoreFile(path) ? copyStore(path, directory) : loadSnapshot(path, directory));
   const failures: Error[] = [];
   const onError = (error: Error): void => void failures.push(error);
   const backend = new LmdbBackend({ directory, clock: systemClock, onError });
@@ -62,6 +66,27 @@ async function hashFile(path: string, directory: string, asked: number): Promise
     throw failures[0] ?? error;
   } finally {
     await backend.close();
+  }
+}
+
+async function loadSnapshot(path: string, directory: string): Promise<void> {
+  const snapshot = readEtcdSnapshot(nodeDisk, path);
+  try {
+    await loadStore(snapshot, directory);
+  } finally {
+    snapshot.close();
+  }
+}
+
+/** Opening a store writes to it, so the original is only read. */
+async function copyStore(path: string, directory: string): Promise<void> {
+  const builder = new StoreBuilder(directory);
+  try {
+    await copyStoreFile(path, builder);
+    await builder.finish();
+  } catch (error) {
+    await builder.abandon();
+    throw error;
   }
 }
 

@@ -1,4 +1,6 @@
 /** What `snapshot restore` reads: a snapshot file, or a store file copied from a member's data directory. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { nodeDisk } from '@quorate/base';
 import {
   BboltError,
@@ -12,6 +14,7 @@ import {
   readEtcdSnapshot,
   readV2Backup,
   StoreBuilder,
+  StoreDamageError,
   storeFilePath,
   termKey,
 } from '@quorate/storage';
@@ -37,7 +40,7 @@ export interface RestoreSource {
 
 /** @throws ExitError, BboltError */
 export function openRestoreSource(given: string, flags: Flags): RestoreSource {
-  const path = nodeDisk.stat(given)?.isDirectory === true ? storeFilePath(given) : given;
+  const path = nodeDisk.stat(given)?.isDirectory === true ? storeFileIn(given) : given;
   if (isStoreFile(path)) return storeFileSource(path, flags);
   const snapshot = openSnapshot(path, flags.bool('skip-hash-check'));
   return {
@@ -52,11 +55,27 @@ export function openRestoreSource(given: string, flags: Flags): RestoreSource {
   };
 }
 
+/** The store file of a data directory, or of a copied `db.lmdb`. @throws ExitError */
+function storeFileIn(directory: string): string {
+  const file = [directory, join(directory, 'member', 'snap', 'db.lmdb')].map(storeFilePath).find(existsSync);
+  if (file !== undefined) return file;
+  throw new ExitError(
+    ExitCode.Error,
+    `${directory} is a directory without a store file: name a snapshot file`,
+  );
+}
+
 function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
   try {
     return readEtcdSnapshot(nodeDisk, path, skipHash ? { skipHash } : { requireHash: true });
   } catch (error) {
-    if (!(error instanceof BboltError) || error.code !== 'HASH_MISMATCH') throw error;
+    if (!(error instanceof BboltError)) throw error;
+    if (error.code !== 'HASH_MISMATCH') {
+      throw new ExitError(
+        ExitCode.Error,
+        `${path} is damaged, or is not a snapshot or store file: ${error.message}`,
+      );
+    }
     const hasHash = (nodeDisk.stat(path)?.size ?? 0) % 512 !== 0;
     throw new ExitError(
       ExitCode.Error,
@@ -71,7 +90,7 @@ function storeFileSource(path: string, flags: Flags): RestoreSource {
     'a store file lacks the v2 keys and the last writes before a crash; if the whole data directory is intact, "etcd --force-new-cluster" keeps both',
   );
   const onMismatch = flags.bool('skip-damaged-revisions')
-    ? (damage: string) => logWarning('skipped a damaged revision', { damage })
+    ? (damage: string) => logWarning('restoring despite damage', { damage })
     : undefined;
   return {
     v2: () => undefined,
@@ -90,7 +109,12 @@ function storeFileSource(path: string, flags: Flags): RestoreSource {
         return loaded;
       } catch (error) {
         await builder.abandon();
-        throw error;
+        if (!(error instanceof StoreDamageError)) throw error;
+        const salvage = onMismatch === undefined ? ', or try --skip-damaged-revisions' : '';
+        throw new ExitError(
+          ExitCode.Error,
+          `${path} is damaged: ${error.detail}. Restore another copy${salvage}`,
+        );
       }
     },
     close: () => {},

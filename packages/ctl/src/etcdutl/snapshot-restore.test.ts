@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -8,7 +8,9 @@ import {
   type EtcdBucket,
   encodeKeyValue,
   encodeRevisionKey,
+  StoreBuilder,
   StoreView,
+  storeFilePath,
   writeEtcdSnapshot,
 } from '@quorate/storage';
 import { Flags } from '../cli/flag-set.ts';
@@ -41,5 +43,34 @@ test('a restored cluster has the keys of the old one, not its members nor their 
     await view.close();
   } finally {
     rmSync(directory, { recursive: true });
+  }
+});
+
+test('a restore fills the empty mount points inside the data directory, and a failed one keeps them', async (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'quorate-restore-'));
+  t.after(() => rmSync(root, { recursive: true }));
+  const restore = (...words: string[]): Promise<void> => {
+    const flags = new Flags(restoreFlags);
+    const { positional } = flags.parse([...words, '--skip-hash-check']);
+    return snapshotRestore({ args: positional, dashAt: -1, flags });
+  };
+  const source = join(root, 'source');
+  const damaged = join(root, 'damaged');
+  mkdirSync(join(source, 'member', 'snap'), { recursive: true });
+  for (const store of [join(source, 'member', 'snap', 'db.lmdb'), damaged]) {
+    await new StoreBuilder(store).finish();
+  }
+  truncateSync(storeFilePath(damaged), 8192);
+  for (const wal of ['member/wal', 'disks/fast/wal']) {
+    const dataDir = mkdtempSync(join(root, 'data-'));
+    const walDir = join(dataDir, wal);
+    mkdirSync(join(walDir, 'lost+found'), { recursive: true });
+    const place = ['--data-dir', dataDir, ...(wal === 'member/wal' ? [] : ['--wal-dir', walDir])];
+    const before = { names: readdirSync(dataDir, { recursive: true }), inode: statSync(walDir).ino };
+    await assert.rejects(restore(damaged, ...place), /damaged.*another copy/);
+    assert.deepEqual(readdirSync(dataDir, { recursive: true }), before.names);
+    await restore(source, ...place);
+    assert.equal(statSync(walDir).ino, before.inode);
+    await assert.rejects(restore(source, ...place), /not empty/);
   }
 });

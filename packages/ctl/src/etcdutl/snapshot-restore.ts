@@ -1,7 +1,7 @@
 /** snapshot restore: the data directory of a member of a new cluster, which begins with what a snapshot holds. */
-import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { hex64, makeDirectoryDurable, nodeDisk, systemClock } from '@quorate/base';
+import { renameSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { hex64, nodeDisk, systemClock } from '@quorate/base';
 import { ConfChange, ConfChangeType, ConfState, type Entry, EntryType, WalMetadata } from '@quorate/proto';
 import {
   encodeRevisionKey,
@@ -12,11 +12,12 @@ import {
   Wal,
 } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
-import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
+import { badArgs } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { logInfo, logWarning } from './log.ts';
 import { encodeMember, type FoundingCluster, foundCluster, memberKey } from './members.ts';
 import { openRestoreSource, type RestoreSource } from './restore-source.ts';
+import { fillRestoreTarget, findRestoreTarget } from './restore-target.ts';
 import { encodeV2Store } from './v2-tree.ts';
 
 /** Term of the entries that found the cluster. */
@@ -35,22 +36,14 @@ export async function snapshotRestore({ args, flags }: Invocation): Promise<void
     name,
     flags.string('initial-advertise-peer-urls').split(','),
   );
-  const dataDir = flags.string('data-dir') || `${name}.etcd`;
-  const givenWalDir = flags.string('wal-dir');
-  if (contentsOf(dataDir).some((entry) => givenWalDir === '' || entry !== resolve(givenWalDir))) {
-    throw new ExitError(ExitCode.Error, `data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
-  }
-  if (givenWalDir !== '' && contentsOf(givenWalDir).length > 0) {
-    throw new ExitError(ExitCode.Error, `wal-dir ${JSON.stringify(givenWalDir)} exists and is not empty`);
-  }
-  const walDir = givenWalDir || join(dataDir, 'member', 'wal');
-  const snapDir = join(dataDir, 'member', 'snap');
+  const target = findRestoreTarget(flags.string('data-dir') || `${name}.etcd`, flags.string('wal-dir'));
+  const { dataDir, snapDir, walDir } = target;
   const fields = { path, 'wal-dir': walDir, 'data-dir': dataDir, 'snap-dir': snapDir };
   logInfo('restoring snapshot', fields);
   const source = openRestoreSource(path, flags);
   try {
     const v2 = encodeV2Store(cluster.members, source.v2());
-    await fillDirectories(dataDir, walDir, async () => {
+    await fillRestoreTarget(target, async () => {
       await makeStore(source, join(snapDir, 'db.lmdb'), cluster, bump);
       makeLog(walDir, snapDir, cluster, v2);
     });
@@ -63,28 +56,6 @@ export async function snapshotRestore({ args, flags }: Invocation): Promise<void
     );
   }
   logInfo('restored snapshot', fields);
-}
-
-/** The paths in a directory. A freshly formatted disk counts as empty. */
-function contentsOf(directory: string): string[] {
-  const names = existsSync(directory) ? readdirSync(directory) : [];
-  return names.filter((name) => name !== 'lost+found').map((name) => resolve(directory, name));
-}
-
-/** Runs `fill` under the data directory's lock. A failure removes what it made: half a member would pass for a whole one. */
-async function fillDirectories(dataDir: string, walDir: string, fill: () => Promise<void>): Promise<void> {
-  const snapDir = join(dataDir, 'member', 'snap');
-  makeDirectoryDurable(nodeDisk, snapDir);
-  const lock = nodeDisk.lockDirectory(snapDir);
-  try {
-    await fill();
-  } catch (error) {
-    rmSync(join(dataDir, 'member'), { recursive: true, force: true });
-    for (const file of contentsOf(walDir)) if (/\.(wal|tmp)$/.test(file)) rmSync(file);
-    throw error;
-  } finally {
-    lock.release();
-  }
 }
 
 function bumpOf(flags: Flags): number {

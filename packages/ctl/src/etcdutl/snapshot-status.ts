@@ -10,7 +10,7 @@ import {
   storageVersionKey,
 } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
-import { badArgs } from '../cli/exit.ts';
+import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { humanBytes } from '../go/bytes-size.ts';
 import { type Column, checkFormat, printRecord } from './print.ts';
 import { reportV2 } from './v2-contents.ts';
@@ -30,9 +30,10 @@ export function snapshotStatus({ args, flags }: Invocation): void {
 /** Checks a snapshot file and sums it up. Throws what reading it throws. */
 export function readSnapshotStatus(path: string): { status: EtcdSnapshotStatus; version: string } {
   // In etcdctl's words, which scripts may look for.
-  if (!existsSync(path)) throw new Error(`stat ${path}: no such file or directory`);
+  if (!existsSync(path)) throw new ExitError(ExitCode.Error, `stat ${path}: no such file or directory`);
   if (isStoreFile(path)) {
-    throw new Error(
+    throw new ExitError(
+      ExitCode.Error,
       `${path} is a store file, not a snapshot; "etcdutl snapshot restore --skip-hash-check" verifies and restores it`,
     );
   }

@@ -1,6 +1,6 @@
 /** A member that is not running: its store, held so that nobody starts it meanwhile. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { DiskError, type DiskLock, nodeDisk } from '@quorate/base';
 import type { Invocation } from '../cli/command.ts';
@@ -23,6 +23,15 @@ export function holdMember({ flags }: Invocation): StoppedMember {
   const snapDir = join(dataDir, 'member', 'snap');
   const storeDirectory = join(snapDir, 'db.lmdb');
   if (!existsSync(storeDirectory)) {
+    if (
+      existsSync(snapDir) &&
+      readdirSync(snapDir).some((name) => /^db\.lmdb\.(defrag|replaced)$/.test(name))
+    ) {
+      throw new ExitError(
+        ExitCode.Error,
+        `a defragmentation or replacement of ${storeDirectory} is unfinished: start the member once to finish it`,
+      );
+    }
     throw new ExitError(
       ExitCode.Error,
       existsSync(join(snapDir, 'db'))

@@ -64,7 +64,7 @@ async function verifyStore(file: string, problems: string[]): Promise<StoreSumma
     if (bytesInUse === 0) problems.push(`${file} is missing or empty`);
     if (freeListDamage !== undefined) problems.push(`${file}: ${freeListDamage}`);
     if (mismatches > 0)
-      throw new StoreDamageError(file, `the checksum fails for ${mismatches} of its revisions`);
+      throw new StoreDamageError(file, `verification fails for ${mismatches} of its revisions or pages`);
     return { format, revisions: records.revisions, appliedIndex: records.finish().index };
   } catch (error) {
     problems.push((error as Error).message);

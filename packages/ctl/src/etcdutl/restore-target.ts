@@ -1,0 +1,67 @@
+/** The directories that `snapshot restore` fills. Any that exist may be mount points or symbolic links, and are kept. */
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { dirname, join, resolve, sep } from 'node:path';
+import { makeDirectoryDurable, nodeDisk } from '@quorate/base';
+import { ExitCode, ExitError } from '../cli/exit.ts';
+
+export interface RestoreTarget {
+  readonly dataDir: string;
+  readonly snapDir: string;
+  readonly walDir: string;
+}
+
+/** @param givenWalDir empty for the default @throws ExitError unless the directories are missing or hold no data */
+export function findRestoreTarget(dataDir: string, givenWalDir: string): RestoreTarget {
+  const snapDir = join(dataDir, 'member', 'snap');
+  const walDir = givenWalDir || join(dataDir, 'member', 'wal');
+  if (!holdsOnlyPathsTo(dataDir, [snapDir, walDir])) {
+    throw new ExitError(ExitCode.Error, `data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
+  }
+  if (!holdsOnlyPathsTo(walDir, [snapDir])) {
+    throw new ExitError(ExitCode.Error, `wal-dir ${JSON.stringify(walDir)} exists and is not empty`);
+  }
+  return { dataDir, snapDir, walDir };
+}
+
+/** Runs `fill` under the data directory's lock. A failure removes what it made: half a member would pass for a whole one. */
+export async function fillRestoreTarget(
+  { snapDir, walDir }: RestoreTarget,
+  fill: () => Promise<void>,
+): Promise<void> {
+  const missing = [snapDir, dirname(snapDir)].filter((directory) => !existsSync(directory));
+  makeDirectoryDurable(nodeDisk, snapDir);
+  const lock = nodeDisk.lockDirectory(snapDir);
+  try {
+    await fill();
+  } catch (error) {
+    const made = [
+      ...contentsOf(walDir).filter((path) => /\.(wal|tmp)$/.test(path)),
+      ...contentsOf(snapDir).filter((path) => !leadsTo(path, walDir)),
+      ...missing,
+    ];
+    for (const path of made) rmSync(path, { recursive: true, force: true });
+    throw error;
+  } finally {
+    lock.release();
+  }
+}
+
+/** Whether a directory is empty except for directories on the way to `targets`. */
+function holdsOnlyPathsTo(directory: string, targets: readonly string[]): boolean {
+  return contentsOf(directory).every(
+    (path) =>
+      targets.some((target) => leadsTo(path, target)) &&
+      statSync(path).isDirectory() &&
+      holdsOnlyPathsTo(path, targets),
+  );
+}
+
+function leadsTo(path: string, target: string): boolean {
+  return (resolve(target) + sep).startsWith(path + sep);
+}
+
+/** The absolute paths in a directory. A freshly formatted disk counts as empty. */
+function contentsOf(directory: string): string[] {
+  const names = existsSync(directory) ? readdirSync(directory) : [];
+  return names.filter((name) => name !== 'lost+found').map((name) => resolve(directory, name));
+}
