@@ -1,6 +1,7 @@
 // A damaged store is never served: a member of a cluster resyncs, a single member refuses.
 import assert from 'node:assert/strict';
-import { truncateSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { overwrite, storeFile } from './store-file.ts';
@@ -68,4 +69,59 @@ test('a single member raises CORRUPT, reports unhealthy, and does not start agai
       /data\.mdb is damaged: checksum mismatch in revision 2\.0.*snapshot restore/.test(member.log) ||
       undefined,
   );
+});
+
+/** Writes until the member has a snapshot file. @returns the names of those files */
+function snapshotted(member: TestMember): Promise<string[]> {
+  return eventually('a snapshot', PATIENCE_MS, async () => {
+    await member.put('account', 'balance=1000');
+    const names = snapFiles(member);
+    return names.length > 0 ? names : undefined;
+  });
+}
+
+function snapFiles(member: TestMember): string[] {
+  return readdirSync(join(member.dataDir, 'member', 'snap')).filter((name) => name.endsWith('.snap'));
+}
+
+async function refusal(cluster: TestCluster, member: TestMember, reason: RegExp): Promise<void> {
+  const from = member.log.length;
+  cluster.startMember(member, 'new');
+  await member.ended();
+  await eventually(`${reason}`, 5000, async () => {
+    assert.match(member.log.slice(from), reason);
+    return true;
+  });
+}
+
+test('a member whose store is gone resyncs', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'], args: ['--snapshot-count=5'] });
+  t.after(() => cluster.dispose());
+  const member = await cluster.leader();
+  await snapshotted(member);
+  await member.end('SIGTERM');
+  rmSync(dirname(storeFile(member.dataDir)), { recursive: true });
+  cluster.startMember(member, 'new');
+  await resynced(member, 1);
+  assert.equal(await member.get('account'), 'balance=1000');
+});
+
+test('starts without the WAL disk, or with a truncated WAL, leave the data directory as it was', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours'], args: ['--snapshot-count=5'] });
+  t.after(() => cluster.dispose());
+  const member = await cluster.leader();
+  await snapshotted(member);
+  await member.end('SIGTERM');
+  const before = snapFiles(member);
+  const wal = join(member.dataDir, 'member', 'wal');
+  renameSync(wal, `${wal}-unmounted`);
+  for (let start = 0; start < 2; start++) await refusal(cluster, member, /there is no WAL in .*--wal-dir/);
+  assert.equal(existsSync(wal), false);
+  assert.deepEqual(snapFiles(member), before);
+
+  renameSync(`${wal}-unmounted`, wal);
+  const segment = readdirSync(wal).find((name) => name.endsWith('.wal')) as string;
+  truncateSync(join(wal, segment), 300);
+  await refusal(cluster, member, /the log has lost entries.*snapshot restore/);
+  assert.deepEqual(snapFiles(member), before);
 });

@@ -23,6 +23,7 @@ import { Applier, alarmName } from '../apply/applier.ts';
 import { MAX_RECOMMENDED_QUOTA_BYTES } from '../apply/limits.ts';
 import { Quota } from '../apply/quota.ts';
 import type { PeerTransport } from '../contracts/transport.ts';
+import { LOST_WAL_ADVICE } from '../datadir/check-store-position.ts';
 import { type DataPaths, dataPaths, makeDataDirs } from '../datadir/data-dir.ts';
 import { type LeaseBucket, Lessor } from '../lease/lessor.ts';
 import {
@@ -126,7 +127,7 @@ async function assemble(
   lessor.restore();
   const kv = await openKv(options, backend, lessor, (error) => report(error));
   cleanups.push(() => kv.close());
-  checkBackend(log, backend, kv);
+  checkBackend(log, paths, backend, kv);
 
   const cluster = new Cluster({
     localId: log.memberId,
@@ -360,7 +361,7 @@ async function openKv(
 }
 
 /** Refuses a backend that is not the one of this log. @throws FatalError */
-function checkBackend(log: OpenedLog, backend: Backend, kv: MvccStore): void {
+function checkBackend(log: OpenedLog, paths: DataPaths, backend: Backend, kv: MvccStore): void {
   const applied = kv.consistentIndex;
   const snapshotIndex = log.snapshot?.metadata.index ?? 0;
   if (applied < snapshotIndex) {
@@ -375,7 +376,8 @@ function checkBackend(log: OpenedLog, backend: Backend, kv: MvccStore): void {
     entries.length === 0 ? snapshotIndex : (entries[entries.length - 1] as { index: number }).index;
   if (applied > lastIndex) {
     throw new FatalError(
-      `the key-value store has applied index ${applied}, but the log ends at ${lastIndex}: the log has lost entries or belongs to another store`,
+      `the key-value store has applied index ${applied}, but the log ends at ${lastIndex}: the log has lost entries or belongs to another store. ` +
+        `Check that ${paths.walDir} is this member's WAL. ${LOST_WAL_ADVICE}`,
     );
   }
   const own = Buffer.from(hex64(log.memberId), 'latin1');
@@ -384,7 +386,7 @@ function checkBackend(log: OpenedLog, backend: Backend, kv: MvccStore): void {
   const hasMembers = backend.range('members', Buffer.alloc(1), undefined, 1).length > 0;
   if (hasMembers && !isKnown && wasAddedBy(log, applied)) {
     throw new FatalError(
-      `the key-value store and the WAL are from different clusters: the store has no member ${hex64(log.memberId)}`,
+      `the key-value store and the WAL are from different clusters: the store has no member ${hex64(log.memberId)}. Check that ${paths.walDir} is this member's WAL`,
     );
   }
 }

@@ -1,11 +1,12 @@
 // Opens a member's log: the one that is there, or a new one for a cluster that is being founded.
-import { FatalError, hex64 } from '@quorate/base';
+import { type Disk, FatalError, hex64, joinPath } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import type { Snapshot } from '@quorate/raft';
 import { type Snapshotter, Wal, type WalContents, WalError, type WalOptions } from '@quorate/storage';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
+import { LOST_WAL_ADVICE } from '../datadir/check-store-position.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
-import { readLog } from '../datadir/read-log.ts';
+import { isAboutPosition, readLog } from '../datadir/read-log.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../membership/urls.ts';
 import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
@@ -58,7 +59,9 @@ export async function openLog(
     wal,
     contents: found,
     snapshot,
-  } = readOrAdvise(() => readLog(disk, paths.walDir, snapshotter, walOptions));
+  } = readOrAdvise(disk, paths, () =>
+    readLog(disk, paths.walDir, snapshotter, walOptions, options.stagedIndex?.position.index),
+  );
   // Entries come in a term: without one on record the first write was torn, and nobody was promised anything.
   const contents = found.hardState.term === 0 ? { ...found, entries: [] } : found;
   try {
@@ -87,11 +90,19 @@ export async function openLog(
 }
 
 /** A log that is damaged cannot be made good out of itself: says what can be done. @throws FatalError */
-function readOrAdvise<T>(read: () => T): T {
+function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof WalError) || error.code === 'DISK' || error.code === 'POISONED') throw error;
+    if (isAboutPosition(error)) {
+      const broken = disk.list(paths.snapDir).findLast((name) => name.endsWith('.snap.broken'));
+      const reason =
+        broken === undefined
+          ? `A WAL segment, or the snapshot file in ${paths.snapDir} that the WAL continues from, is missing`
+          : `The WAL cannot be replayed without the damaged snapshot file ${joinPath(paths.snapDir, broken)}`;
+      throw new FatalError(`${error.message}. ${reason}. ${LOST_WAL_ADVICE}`, { cause: error });
+    }
     throw new FatalError(
       `${error.message}. The WAL is damaged, so this member cannot start safely. ` +
         'If the other members have a quorum, replace this one: "etcdctl member remove" it, remove its data directory, ' +

@@ -1,6 +1,7 @@
 // Everything that a start does to the store before it is opened: verify it, resync it if it is damaged, finish an
 // interrupted install or import, and upgrade its format.
 import { StoreDamageError } from '@quorate/storage';
+import { checkStoreCoversSnapshot, checkWalExists } from '../datadir/check-store-position.ts';
 import { type DataPaths, dataPaths } from '../datadir/data-dir.ts';
 import { rewriteIfNeeded, type VerifiedStore, verifyStore } from '../datadir/verify-store.ts';
 import { prepareStore, type StagedIndex } from '../snapshot/index.ts';
@@ -33,22 +34,32 @@ export async function readyStore(
   }
   if (needsPreparation(paths)) {
     // The preparation opens the present store, and may replace it.
-    await verifyOrResync(options, paths);
+    await verifyOrResync(options, paths, () => {});
     await prepareStore(options);
   }
-  const store = await verifyOrResync(options, paths);
+  const store = await verifyOrResync(options, paths, (appliedIndex) =>
+    checkStoreCoversSnapshot(options.disk, paths, appliedIndex),
+  );
   await rewriteIfNeeded(paths.backendDir, store, options.defragThresholdBytes, options.logger);
   return store;
 }
 
-async function verifyOrResync(options: ReadyStoreOptions, paths: DataPaths): Promise<VerifiedStore> {
+/** @param checkPosition may throw StoreDamageError */
+async function verifyOrResync(
+  options: ReadyStoreOptions,
+  paths: DataPaths,
+  checkPosition: (appliedIndex: number) => void,
+): Promise<VerifiedStore> {
   const { disk, clock, logger } = options;
   const onProgress = (revisions: number): void => {
     logger.info('restoring key index', { revisions });
     options.onProgress(revisions);
   };
   try {
-    return await verifyStore(paths, onProgress);
+    const store = await verifyStore(paths, onProgress);
+    checkWalExists(disk, paths, store.position.index);
+    checkPosition(store.position.index);
+    return store;
   } catch (error) {
     if (!(error instanceof StoreDamageError)) throw error;
     logger.error('the store is CORRUPT', { path: error.file, damage: error.detail });

@@ -12,13 +12,16 @@ export interface ReadLog {
 
 /**
  * The newest snapshot file is nearly always recorded in the log: it is tried first, and only the segments from it on are
- * read. Else the whole log is read for the snapshots it knows. @throws WalError
+ * read. Else the whole log is read for the snapshots it knows.
+ * @param appliedIndex of the store, if known
+ * @throws WalError
  */
 export function readLog(
   disk: Disk,
   directory: string,
   snapshotter: Snapshotter,
   options: WalOptions,
+  appliedIndex = 0,
 ): ReadLog {
   const newest = snapshotter.loadNewest();
   if (newest === undefined) return readFrom(disk, directory, undefined, options);
@@ -33,7 +36,9 @@ export function readLog(
   const marks = Wal.validSnapshotEntries(disk, directory);
   const known = snapshotter.loadNewest(marks);
   const read = readFrom(disk, directory, known, options);
-  snapshotter.setAsideAfter(known?.metadata.index ?? 0);
+  const knownIndex = known?.metadata.index ?? 0;
+  // A log that ends before the store is truncated or another member's. The start fails, and the right log needs these files.
+  if (knownIndex + read.contents.entries.length >= appliedIndex) snapshotter.setAsideAfter(knownIndex);
   return read;
 }
 
@@ -48,7 +53,7 @@ function readFrom(
 }
 
 /** Whether the log is well but does not hold the position asked for. */
-function isAboutPosition({ code }: WalError): boolean {
+export function isAboutPosition({ code }: WalError): boolean {
   return (
     code === 'SNAPSHOT_NOT_FOUND' ||
     code === 'SNAPSHOT_MISMATCH' ||

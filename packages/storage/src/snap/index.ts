@@ -6,5 +6,6 @@ export {
   type SnapshotterOptions,
   type SnapWarn,
   snapDatabaseName,
+  snapFileIndex,
   snapFileName,
 } from './snapshotter.ts';

@@ -49,7 +49,7 @@ export function snapDatabaseName(index: number): string {
 }
 
 /** Index in a name made by `snapFileName`; 0 for others. */
-function indexOfSnapFile(name: string): number {
+export function snapFileIndex(name: string): number {
   const match = /^[0-9a-f]{16}-([0-9a-f]{16})\.snap$/.exec(name);
   return match === null ? 0 : Number.parseInt(match[1] as string, 16);
 }
@@ -204,7 +204,7 @@ export class Snapshotter {
   setAsideAfter(index: number): void {
     guard('cannot rename a damaged snapshot file', () => {
       this.#removeLeftovers();
-      const names = this.#disk.list(this.directory).filter((name) => indexOfSnapFile(name) > index);
+      const names = this.#disk.list(this.directory).filter((name) => snapFileIndex(name) > index);
       for (const name of names) this.#setAside(joinPath(this.directory, name));
       if (names.length > 0) this.#disk.syncDirectory(this.directory);
     });
