@@ -153,6 +153,6 @@ function endpointsOf(options: Partial<ClientOptions>): readonly string[] {
     Array.isArray(options) ||
     options.endpoints !== undefined ||
     ['endpoint', 'host', 'hosts', 'port', 'url'].some((name) => name in options);
-  if (hasAddress) throw new TypeError("give the cluster's addresses as { endpoints: ['host:2379'] }");
+  if (hasAddress) throw new TypeError("pass the cluster's addresses as { endpoints: ['host:2379'] }");
   return [DEFAULT_ENDPOINT];
 }

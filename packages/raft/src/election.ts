@@ -83,7 +83,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   const granted = free && upToDate;
   raft.logger?.info(
     `raft node ${hex64(raft.id)} at term ${raft.term} ${granted ? 'grants' : 'rejects'} the ${preVote ? 'pre-vote' : 'vote'} ` +
-      `of ${message.from} for term ${message.term} with last entry ${message.logTerm}/${message.index} ` +
+      `request from ${hex64(message.from)} for term ${message.term} with last entry ${message.logTerm}/${message.index} ` +
       `(own ${raft.log.lastTerm()}/${raft.log.lastIndex()}, vote ${raft.vote})`,
   );
   const response = raft.message(voteResponseType(message.type), message.from);

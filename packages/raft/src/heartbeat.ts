@@ -38,8 +38,8 @@ export function handleHeartbeat(raft: Raft, message: Message): void {
     // A leader tells a node of no more than the node has promised to hold. One that has lost it must not go on as if
     // nothing were: it promises nothing more, and the leader takes it for dead.
     raft.logger?.error(
-      `raft node ${hex64(raft.id)} is told by ${hex64(message.from)} that entry ${message.commit} is committed, but its log ends ` +
-        `at ${raft.log.lastIndex()}: log lost?`,
+      `raft node ${hex64(raft.id)} received commit index ${message.commit} from ${hex64(message.from)}, but its log ends ` +
+        `at ${raft.log.lastIndex()}; the log was truncated or lost`,
     );
     return;
   }

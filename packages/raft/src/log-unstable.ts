@@ -75,7 +75,7 @@ export class UnstableLog {
   stableTo(index: number, term: number): void {
     const known = this.term(index);
     if (known === NO_TERM) {
-      this.#debug(`log entry ${index} is stable but no longer unstable here; nothing to do`);
+      this.#debug(`log entry ${index} is not in the unstable log; ignoring its acknowledgement`);
       return;
     }
     if (index < this.offset) {

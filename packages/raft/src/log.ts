@@ -176,7 +176,7 @@ export class RaftLog {
     if (index <= this.committed) return;
     assert(
       index <= this.lastIndex(),
-      `commit index ${index} is beyond the last entry ${this.lastIndex()}: log lost?`,
+      `commit index ${index} is beyond the last entry ${this.lastIndex()}; the log was truncated or lost`,
     );
     this.committed = index;
   }

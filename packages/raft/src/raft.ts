@@ -337,8 +337,8 @@ export class Raft {
       // Heard of a leader within the minimum election time-out: ignore (Raft paper, 6; thesis, 4.2.3).
       if (hasLease(this) && !isTransferCampaign(message)) {
         this.logger?.info(
-          `raft node ${hex64(this.id)} ignores a vote request of ${hex64(message.from)} at term ${message.term}: leader ` +
-            `${this.leader} was heard ${this.electionElapsed} ticks ago (term ${this.term}, vote ${this.vote})`,
+          `raft node ${hex64(this.id)} ignores a vote request from ${hex64(message.from)} at term ${message.term}: leader ` +
+            `${hex64(this.leader)} was active ${this.electionElapsed} ticks ago (term ${this.term}, vote ${this.vote})`,
         );
         return false;
       }
@@ -479,7 +479,7 @@ export class Raft {
   #forgetLeader(): void {
     if (this.config.readOnlyOption === ReadOnlyOption.leaseBased) {
       this.logger?.error(
-        `raft node ${hex64(this.id)} does not forget its leader: lease-based reads count on its lease`,
+        `raft node ${hex64(this.id)} does not forget its leader: lease-based reads depend on its lease`,
       );
       return;
     }

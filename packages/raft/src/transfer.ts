@@ -23,7 +23,7 @@ export function handleTransferAsLeader(raft: Raft, progress: Progress): void {
   if (raft.transferTarget !== NO_NODE) {
     if (raft.transferTarget === target) return;
     raft.logger?.info(
-      `raft node ${hex64(raft.id)} aborts the leadership transfer to ${raft.transferTarget} for ${hex64(target)}`,
+      `raft node ${hex64(raft.id)} aborts the leadership transfer to ${hex64(raft.transferTarget)} in favour of ${hex64(target)}`,
     );
     abortTransfer(raft);
   }

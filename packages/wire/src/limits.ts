@@ -178,14 +178,16 @@ export function resolveLimits(base: WireLimits, overrides: Partial<WireLimits> |
   const limits = { ...base, ...overrides };
   for (const [name, value] of Object.entries(limits)) {
     if (typeof value !== 'number' || Number.isNaN(value) || value < 0) {
-      throw new RangeError(`wire limit ${name} must be a number ≥ 0, got ${String(value)}`);
+      throw new RangeError(`wire limit ${name} must be a non-negative number, got ${String(value)}`);
     }
   }
   if (limits.streamWindowBytes > 0x7fffffff || limits.connectionWindowBytes > 0x7fffffff) {
     throw new RangeError('wire limits: flow-control windows are at most 2^31-1 bytes (RFC 9113 §6.9.1)');
   }
   if (limits.streamWindowBytes < 1 || limits.connectionWindowBytes < 65_535) {
-    throw new RangeError('wire limits: stream window ≥ 1 byte, connection window ≥ 65535 bytes');
+    throw new RangeError(
+      'wire limits: streamWindowBytes must be at least 1, and connectionWindowBytes at least 65535',
+    );
   }
   if (limits.headerTableBytes > limits.maxHeaderListBytes) {
     throw new RangeError('wire limits: headerTableBytes must not exceed maxHeaderListBytes');

@@ -114,7 +114,7 @@ export class Keyspace<T, Input = T> {
     const bytes = await codec.encode(value, stored);
     let { lease } = options;
     if (options.ttlSeconds !== undefined) {
-      if (lease !== undefined) throw new TypeError('give either lease or ttlSeconds, not both');
+      if (lease !== undefined) throw new TypeError('set either lease or ttlSeconds, not both');
       lease = (await client.lease.grant(positiveInteger('ttlSeconds', options.ttlSeconds), 0n, options)).ID;
     }
     return revisionOf(await client.kv.put(stored, bytes, { lease }, options));

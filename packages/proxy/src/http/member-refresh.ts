@@ -73,7 +73,7 @@ async function readCluster(transport: HttpTransport, peerUrls: readonly string[]
         .filter((member) => member['isLearner'] !== true)
         .map((member) => urlList(member['clientURLs']));
       const clientUrls = voters.flat().sort();
-      if (clientUrls.length === 0) throw new Error(`${url} knows no client URLs yet`);
+      if (clientUrls.length === 0) throw new Error(`${url}/members lists no client URLs yet`);
       return {
         peerUrls: members.flatMap((member) => urlList(member['peerURLs'])).sort(),
         clientUrls,

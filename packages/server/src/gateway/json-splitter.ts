@@ -41,7 +41,8 @@ export class JsonSplitter {
       this.#pending.append(bytes.subarray(start));
     }
     this.#scanned = this.#pending.length;
-    if (this.#scanned > this.#maxBytes) throw new RangeError('JSON value too long');
+    if (this.#scanned > this.#maxBytes)
+      throw new RangeError(`JSON value too long: the limit is ${this.#maxBytes} bytes`);
     return values;
   }
 

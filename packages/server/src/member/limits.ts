@@ -140,9 +140,9 @@ export const STOP_POLL_MS = 1;
 /** Messages of peers that are refused are told so often. */
 export const REFUSAL_REPORT_INTERVAL_MS = 30_000;
 
-assert(HAND_OVER_AFTER_SHARE < STEP_DOWN_AFTER_SHARE, 'handing over is tried first');
+assert(HAND_OVER_AFTER_SHARE < STEP_DOWN_AFTER_SHARE, 'a leadership transfer precedes stepping down');
 assert(STEP_DOWN_AFTER_SHARE < 2, 'a leader that cannot write leads for less than two election timeouts');
-assert(APPLY_SLICE_MS < 20, 'no stretch of work holds the loop for 20 ms');
+assert(APPLY_SLICE_MS < 20, 'an apply slice blocks the event loop for less than 20 ms');
 assert(MAX_PENDING_PROPOSALS > MAX_APPLY_LAG_ENTRIES + MAX_BATCH_ENTRIES, 'pending requests fit a batch');
 
 /** How long a commit index waits for a batch that takes it into the log along. */

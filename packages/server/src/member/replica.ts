@@ -470,7 +470,7 @@ export class Replica {
     if (this.lifecycle.isReady) return;
     this.#quotaAlarm.caughtUp();
     const id = hex64(this.#parts.cluster.localId);
-    this.#parts.logger.debug('the member serves requests', { 'local-member-id': id });
+    this.#parts.logger.debug('member is ready to serve requests', { 'local-member-id': id });
     this.lifecycle.ready();
   }
 

@@ -1,7 +1,7 @@
 // Turns one committed entry into changes of the replicated state and into the answer of the request that made it.
 // Entries at or below the backend's applied index are replayed for the v2 store and the membership only.
 
-import { EtcdError, emptyBytes, errors, FatalError, GrpcCode, utf8Text } from '@quorate/base';
+import { EtcdError, emptyBytes, errors, FatalError, GrpcCode, hex64, utf8Text } from '@quorate/base';
 import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import type { Backend, MvccStore } from '@quorate/storage';
@@ -207,7 +207,8 @@ export class StateMachine {
 
   #followCompaction(physical: boolean, sink: ResultSink | undefined, result: ApplyResult | undefined): void {
     const compaction = this.#applier.takeCompaction();
-    if (compaction === undefined) throw new FatalError('a compaction was applied without being begun');
+    if (compaction === undefined)
+      throw new FatalError('a compaction entry was applied, but no compaction started');
     const finished = physical
       ? compaction.finished.then(() => this.#backend.forceCommit())
       : compaction.finished;
@@ -316,7 +317,10 @@ function decodeConfChange(entry: Entry): ConfChange {
 }
 
 function expectSameId(inChange: bigint, inContext: bigint): void {
-  if (inChange !== inContext) throw new FatalError('a membership change names two different members');
+  if (inChange !== inContext)
+    throw new FatalError(
+      `membership change for member ${hex64(inChange)} carries the attributes of member ${hex64(inContext)}`,
+    );
 }
 
 function membershipKind(kind: string): MembershipResult['kind'] {
@@ -327,7 +331,7 @@ function membershipKind(kind: string): MembershipResult['kind'] {
     case 'memberPromote':
       return kind;
     default:
-      throw new FatalError(`a membership change was proposed as ${kind}`);
+      throw new FatalError(`a membership change entry does not match its proposal (${kind})`);
   }
 }
 

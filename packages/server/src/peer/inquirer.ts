@@ -26,7 +26,8 @@ async function askVersions(client: PeerHttpClient, url: string): Promise<RemoteV
   });
   const value = JSON.parse(answer.body.toString('utf8')) as Record<string, unknown>;
   const { etcdserver: server, etcdcluster: cluster } = value;
-  if (typeof server !== 'string' || typeof cluster !== 'string') throw new Error('not a version');
+  if (typeof server !== 'string' || typeof cluster !== 'string')
+    throw new Error('the /version response lacks etcdserver or etcdcluster');
   return { server, cluster };
 }
 

@@ -89,10 +89,13 @@ export const QUORUM_WAIT_MS = 500;
 assert(
   STREAM_QUEUE_MESSAGES >= 2 * RAFT_LIMITS.maxInflightMessages &&
     STREAM_QUEUE_BYTES >= 2 * RAFT_LIMITS.maxInflightBytes,
-  'what raft has in flight may wait: it would send again what was dropped, behind all that still waits',
+  'the stream queue holds twice the messages that Raft may have in flight',
 );
-assert(LINK_HEARTBEAT_MS + SWEEP_MS < STREAM_TIMEOUT_MS, 'an idle link is heard of in time');
-assert(PROBE_INTERVAL_MS < STREAM_TIMEOUT_MS, 'a peer that is away is noticed');
+assert(
+  LINK_HEARTBEAT_MS + SWEEP_MS < STREAM_TIMEOUT_MS,
+  'an idle stream sends a heartbeat before it times out',
+);
+assert(PROBE_INTERVAL_MS < STREAM_TIMEOUT_MS, 'probes are more frequent than the stream timeout');
 assert(PROBE_INTERVAL_MS + SWEEP_MS < IDLE_CONNECTION_MS, 'probes keep a connection open');
 
 /** A member that does not say its version in this time does not serve yet, and is not asked for its hash. */

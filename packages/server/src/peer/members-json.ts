@@ -11,7 +11,7 @@ export function membersBody(members: readonly ClusterMember[]): string {
 export function parseMembers(text: string): ClusterMember[] {
   const value: unknown = JSON.parse(text);
   if (value === null) return [];
-  if (!Array.isArray(value)) throw new SyntaxError('not a list of members');
+  if (!Array.isArray(value)) throw new SyntaxError('the /members response is not a JSON array');
   return cutObjects(text).map((item) => parseMemberContext(item).member);
 }
 

@@ -17,8 +17,7 @@ export interface MessageEncoder {
 /** A length or count; anything beyond `limit` is refused. @throws RangeError */
 export function readLength(bytes: Buffer, at: number, limit: number): number {
   const value = bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
-  if (value > limit)
-    throw new RangeError(`length ${value} in a peer's message is over the limit of ${limit}`);
+  if (value > limit) throw new RangeError(`length ${value} in a peer message exceeds the limit of ${limit}`);
   return value;
 }
 

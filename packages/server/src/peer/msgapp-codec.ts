@@ -99,7 +99,7 @@ export class AppendReader implements FrameReader {
       const rest = (count - number) * LENGTH_BYTES + LENGTH_BYTES;
       if (available < used + rest) return -(used + rest);
       used += LENGTH_BYTES + readLength(bytes, at + used, MAX_MESSAGE_BYTES);
-      if (used > MAX_MESSAGE_BYTES) throw new RangeError('an append message is over the limit');
+      if (used > MAX_MESSAGE_BYTES) throw new RangeError(`append message exceeds ${MAX_MESSAGE_BYTES} bytes`);
     }
     const total = used + LENGTH_BYTES;
     if (available < total) return -total;

@@ -100,7 +100,9 @@ export class SnapshotSender {
     const { logger, clock, openState, receiver } = this.#options;
     const { software } = peer.status;
     if (software !== undefined && hasNoV2(software) && hasV2Data(receiver.appliedState().v2)) {
-      throw new Error(`there are v2 keys, users or roles, which Go etcd ${software.version} cannot keep`);
+      throw new Error(
+        `Go etcd ${software.version} cannot store v2 data; delete all v2 keys, users and roles, or remove that member`,
+      );
     }
     const startedMs = clock.nowMs();
     const { snapshot, store, isPages } = await openState(this.#takesPages(peer));

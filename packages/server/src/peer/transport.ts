@@ -194,7 +194,7 @@ export class EtcdTransport implements PeerTransport {
       clock,
       succeeded: () => {},
       failed: (_message, reason) => {
-        logger.debug('failed to send to a remote that is not a known peer', {
+        logger.debug('failed to send a message to an unknown peer', {
           'remote-peer-id': hex64(id),
           error: reason,
         });
