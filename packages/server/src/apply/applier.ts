@@ -91,7 +91,7 @@ export class Applier {
 
   /**
    * Applies one request. With `wantResult` false nobody waits for the result and reads may be skipped; the result is
-   * then undefined or incomplete. A large delete is only checked here: see `takeSteps`.
+   * then undefined or incomplete. A large request is only begun here: see `takeSteps`.
    * @throws EtcdError the request's failure, without effect; FatalError
    */
   apply(op: LogOp, index: number, wantResult: boolean): ApplyResult | undefined {
@@ -178,7 +178,10 @@ export class Applier {
     }
   }
 
-  /** If the last request was a large delete: the steps that apply it. They must finish before the next request. */
+  /**
+   * If the last request covers many keys: the steps that apply it. They must finish before the next request, and may throw
+   * an EtcdError, without effect.
+   */
   takeSteps(): Steps<ApplyResult> | undefined {
     const steps = this.#steps;
     this.#steps = undefined;

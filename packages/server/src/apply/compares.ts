@@ -2,6 +2,7 @@
 import { compareBytes, emptyBytes } from '@quorate/base';
 import { type Compare, CompareResult, CompareTarget, KeyValue } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
+import type { Steps } from './large-deletes.ts';
 import { COMPARE_SCAN_BYTES, COMPARE_SCAN_KEYS } from './limits.ts';
 
 const NO_KEY_VALUE: KeyValue = KeyValue.create();
@@ -10,6 +11,22 @@ const NO_KEY_VALUE: KeyValue = KeyValue.create();
 export function comparesHold(store: MvccStore, compares: readonly Compare[]): boolean {
   for (let at = 0; at < compares.length; at++) {
     if (!compareHolds(store, compares[at] as Compare)) return false;
+  }
+  return true;
+}
+
+/** Like `comparesHold`, looking at `stepKeys` keys of a range in each step. */
+export function* comparesHoldInSteps(
+  store: MvccStore,
+  compares: readonly Compare[],
+  stepKeys: number,
+): Steps<boolean> {
+  for (const compare of compares) {
+    const holds =
+      compare.rangeEnd.length > 0
+        ? yield* rangeCompareSteps(store, compare, stepKeys)
+        : compareHolds(store, compare);
+    if (!holds) return false;
   }
   return true;
 }
@@ -26,15 +43,23 @@ function missingHolds(compare: Compare): boolean {
 }
 
 function rangeCompareHolds(store: MvccStore, compare: Compare): boolean {
+  const steps = rangeCompareSteps(store, compare, COMPARE_SCAN_KEYS);
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  return step.value;
+}
+
+function* rangeCompareSteps(store: MvccStore, compare: Compare, stepKeys: number): Steps<boolean> {
   // Records of keys alone hold neither the value nor the lease.
   const keysOnly = compare.target !== CompareTarget.VALUE && compare.target !== CompareTarget.LEASE;
   const scan = store.openScan(compare.key, compare.rangeEnd, 0, 0, keysOnly);
   try {
     if (scan.count === 0) return missingHolds(compare);
     while (!scan.done) {
-      for (const kv of scan.next(COMPARE_SCAN_KEYS, COMPARE_SCAN_BYTES)) {
+      for (const kv of scan.next(stepKeys, COMPARE_SCAN_BYTES)) {
         if (!keyValueHolds(compare, KeyValue.decode(kv))) return false;
       }
+      yield;
     }
     return true;
   } finally {

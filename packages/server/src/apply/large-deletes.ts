@@ -6,6 +6,7 @@ import { type MvccStore, repeatedField, type SlicedWriteTxn } from '@quorate/sto
 import type { DeleteRangeResult } from '../contracts/member-api.ts';
 import type { Lease } from '../lease/lease.ts';
 import { SlicedSort } from './sliced-sort.ts';
+import { isSteppedRange } from './txn-range-steps.ts';
 
 /** Work that yields wherever the event loop may turn. */
 export type Steps<Result = void> = Generator<void, Result>;
@@ -21,23 +22,23 @@ const TAG_PREV_KVS = 0x1a;
 
 export class LargeDeletes {
   readonly #kv: MvccStore;
-  readonly #stepKeys: number;
+  readonly stepKeys: number;
 
   constructor(kv: MvccStore, stepKeys: number) {
     this.#kv = kv;
-    this.#stepKeys = kv.beginSlicedWrite === undefined ? Number.POSITIVE_INFINITY : stepKeys;
+    this.stepKeys = kv.beginSlicedWrite === undefined ? Number.POSITIVE_INFINITY : stepKeys;
   }
 
   isLargeRange(request: DeleteRangeRequest): boolean {
-    return this.#keysInRange(request) > this.#stepKeys;
+    return this.#keysInRange(request) > this.stepKeys;
   }
 
   isLargeTxn(txn: TxnRequest): boolean {
-    return this.#keysInTxn(txn) > this.#stepKeys;
+    return this.#keysInTxn(txn) > this.stepKeys;
   }
 
   isLargeLease(lease: Lease): boolean {
-    return lease.keyCount > this.#stepKeys;
+    return lease.keyCount > this.stepKeys;
   }
 
   beginWrite(): SlicedWriteTxn {
@@ -77,7 +78,7 @@ export class LargeDeletes {
     let deleted = 0;
     for (let { key } = request; ; ) {
       const wantPrev = request.prevKv && room >= 0;
-      const step = write.deleteFirst(key, request.rangeEnd, this.#stepKeys, { wantPrev });
+      const step = write.deleteFirst(key, request.rangeEnd, this.stepKeys, { wantPrev });
       deleted += step.deleted;
       if (wantPrev && step.deleted > 0) {
         const encoded = repeatedField(TAG_PREV_KVS, step.prevKvs ?? []);
@@ -93,33 +94,38 @@ export class LargeDeletes {
   /** Deletes the keys of a lease in byte order, as every other member does. */
   *deleteKeysOf(lease: Lease): Steps {
     const keys: string[] = [];
-    for (const key of lease.keys()) if (keys.push(key) % this.#stepKeys === 0) yield;
+    for (const key of lease.keys()) if (keys.push(key) % this.stepKeys === 0) yield;
     const order = new SlicedSort(keys.length, (a, b) => ((keys[a] as string) < (keys[b] as string) ? -1 : 1));
     while (order.step()) yield;
     const write = this.beginWrite();
     let deleted = 0;
     for (const at of order.sorted) {
       write.deleteRange(keyFromLatin1(keys[at] as string), emptyBytes, false);
-      if (++deleted % this.#stepKeys === 0) yield;
+      if (++deleted % this.stepKeys === 0) yield;
     }
     write.end();
   }
 
   /** Single keys do not count: the request size bounds them. */
-  #keysInRange({ key, rangeEnd }: DeleteRangeRequest): number {
+  #keysInRange({ key, rangeEnd }: Pick<DeleteRangeRequest, 'key' | 'rangeEnd'>): number {
     return rangeEnd.length === 0 ? 0 : this.#kv.count(key, rangeEnd);
   }
 
-  /** An upper bound: both branches count. */
-  #keysInTxn({ success, failure }: TxnRequest): number {
-    return this.#keysInOps(success) + this.#keysInOps(failure);
+  /** Keys that a txn may delete, compare or read in steps. An upper bound: both branches count. */
+  #keysInTxn({ compare, success, failure }: TxnRequest): number {
+    let keys = this.#keysInOps(success) + this.#keysInOps(failure);
+    for (const one of compare) keys += this.#keysInRange(one);
+    return keys;
   }
 
   #keysInOps(ops: TxnRequest['success']): number {
     let keys = 0;
-    for (const { requestDeleteRange, requestTxn } of ops) {
+    for (const { requestDeleteRange, requestRange, requestTxn } of ops) {
       if (requestDeleteRange !== undefined) keys += this.#keysInRange(requestDeleteRange);
       else if (requestTxn !== undefined) keys += this.#keysInTxn(requestTxn);
+      else if (requestRange !== undefined && isSteppedRange(requestRange, this.stepKeys)) {
+        keys += this.#keysInRange(requestRange);
+      }
     }
     return keys;
   }

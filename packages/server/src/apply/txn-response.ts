@@ -7,6 +7,8 @@ export interface RangeOpResult {
   readonly kind: 'range';
   readonly revision: number;
   readonly kvs: readonly Uint8Array[];
+  /** In place of `kvs`: `kvs` fields that are already encoded. */
+  readonly kvFields?: readonly Uint8Array[];
   readonly more: boolean;
   readonly count: number;
 }
@@ -63,6 +65,10 @@ function delimitedAll(parts: readonly Uint8Array[]): number {
   return size;
 }
 
+function totalLength(parts: readonly Uint8Array[] | undefined): number {
+  return parts?.reduce((size, { length }) => size + length, 0) ?? 0;
+}
+
 function headerSize(revision: number): number {
   return delimited(revision === 0 ? 0 : 1 + int64Size(revision));
 }
@@ -112,6 +118,7 @@ class ResponseEncoder {
         return (
           headerSize(result.revision) +
           delimitedAll(result.kvs) +
+          totalLength(result.kvFields) +
           (result.more ? 2 : 0) +
           (result.count === 0 ? 0 : 1 + int64Size(result.count))
         );
@@ -124,7 +131,7 @@ class ResponseEncoder {
           headerSize(result.revision) +
           (result.deleted === 0 ? 0 : 1 + int64Size(result.deleted)) +
           delimitedAll(result.prevKvs) +
-          (result.prevKvFields?.reduce((size, { length }) => size + length, 0) ?? 0)
+          totalLength(result.prevKvFields)
         );
       case 'txn':
         return headerSize(0) + (result.succeeded ? 2 : 0) + this.#sizeOfAll(result.responses);
@@ -148,6 +155,7 @@ class ResponseEncoder {
         this.#tagAndLength(TAG_RANGE, inner);
         this.#header(result.revision);
         this.#parts(TAG_KVS, result.kvs);
+        for (const fields of result.kvFields ?? []) this.#raw(fields);
         if (result.more) this.#int64(TAG_MORE, 1);
         if (result.count !== 0) this.#int64(TAG_COUNT, result.count);
         return;

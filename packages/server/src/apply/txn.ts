@@ -19,10 +19,11 @@ import {
   type WriteTxn,
 } from '@quorate/storage';
 import type { TxnResult } from '../contracts/member-api.ts';
-import { comparesHold } from './compares.ts';
+import { comparesHold, comparesHoldInSteps } from './compares.ts';
 import { coversKey } from './key-range.ts';
 import type { LargeDeletes, Steps } from './large-deletes.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';
+import { isSteppedRange, readRangeInSteps } from './txn-range-steps.ts';
 import { EMPTY_OP_RESULT, encodeResponses, type OpResult } from './txn-response.ts';
 
 /** What checks need beside the store. */
@@ -65,6 +66,19 @@ function decideBranches(store: MvccStore, txn: TxnRequest, path: BranchPath): vo
   for (let at = 0; at < ops.length; at++) {
     const nested = (ops[at] as RequestOp).requestTxn;
     if (nested !== undefined) decideBranches(store, nested, path);
+  }
+}
+
+function* decideBranchesInSteps(
+  store: MvccStore,
+  txn: TxnRequest,
+  path: BranchPath,
+  stepKeys: number,
+): Steps {
+  const succeeded = yield* comparesHoldInSteps(store, txn.compare, stepKeys);
+  path.add(succeeded);
+  for (const { requestTxn } of succeeded ? txn.success : txn.failure) {
+    if (requestTxn !== undefined) yield* decideBranchesInSteps(store, requestTxn, path, stepKeys);
   }
 }
 
@@ -229,24 +243,26 @@ export function runWriteTxn(
   return { kind: 'txn', revision, succeeded, responses: answer.encode(responses) };
 }
 
-/** Like runWriteTxn, for a txn that deletes many keys. It is checked at once and runs when the steps are taken. */
-export function runLargeTxn(
+/** Like runWriteTxn, for a txn that covers many keys. A step throws its errors, before anything has happened. */
+export function* runLargeTxn(
   store: MvccStore,
   leases: LeaseLookup,
   txn: TxnRequest,
   deletes: LargeDeletes,
   maxAnswerBytes: number,
 ): Steps<TxnResult> {
-  const path = planWriteTxn(store, leases, txn);
-  function* steps(): Steps<TxnResult> {
-    const write = deletes.beginWrite();
-    const answer = new TxnAnswer(maxAnswerBytes);
-    const { succeeded, responses } = yield* new TxnRunner(write, answer).runInSteps(txn, path, deletes);
-    const encoded = answer.encode(responses);
-    yield;
-    return { kind: 'txn', revision: write.end(), succeeded, responses: encoded };
-  }
-  return steps();
+  const path = new BranchPath();
+  yield* decideBranchesInSteps(store, txn, path, deletes.stepKeys);
+  // Other reads are served between the steps, so `countReads` would count them.
+  if (txn.compare.length > 1) store.counters.txns++;
+  new TxnChecker(store, leases).check(txn, path);
+  path.rewind();
+  const write = deletes.beginWrite();
+  const answer = new TxnAnswer(maxAnswerBytes);
+  const { succeeded, responses } = yield* new TxnRunner(write, answer).runInSteps(txn, path, deletes);
+  const encoded = answer.encode(responses);
+  yield;
+  return { kind: 'txn', revision: write.end(), succeeded, responses: encoded };
 }
 
 /** Decides the branches and checks that they cannot fail. */
@@ -296,6 +312,19 @@ class TxnRunner<Write extends WriteTxn> {
         responses.push(
           fits
             ? { kind: 'delete', revision: this.#revision(), deleted, prevKvs: [], prevKvFields }
+            : EMPTY_OP_RESULT,
+        );
+      } else if (op.requestRange !== undefined && isSteppedRange(op.requestRange, deletes.stepKeys)) {
+        const { kvFields, count, more } = yield* readRangeInSteps(
+          this.#write,
+          op.requestRange,
+          deletes.stepKeys,
+          this.#answer.room,
+        );
+        const fits = this.#answer.takes(kvFields);
+        responses.push(
+          fits
+            ? { kind: 'range', revision: this.#revision(), kvs: [], kvFields, count, more }
             : EMPTY_OP_RESULT,
         );
       } else if (op.requestTxn !== undefined) {

@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { errors } from '@quorate/base';
-import { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '@quorate/proto';
+import {
+  Compare,
+  CompareResult,
+  CompareTarget,
+  DeleteRangeRequest,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+} from '@quorate/proto';
 import type { ApplyResult, RaftOp } from '../contracts/member-api.ts';
 import { APPLY_SLICE_MS } from './limits.ts';
 import type { Member } from './member.ts';
@@ -97,3 +105,36 @@ for (const [name, op] of Object.entries(requests)) {
     assert.deepEqual(found, [revision + 1, 0]);
   });
 }
+
+const allExist = Compare.create({ ...range, target: CompareTarget.VERSION, result: CompareResult.GREATER });
+const readOp = (more: object): RequestOp =>
+  RequestOp.create({ requestRange: rangeOf('k', { rangeEnd: range.rangeEnd, ...more }) });
+const putInRange = RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from('k5x') }) });
+
+test('the compares and ranges of a txn that writes take steps too, and end as they do in one go', async (t) => {
+  const { member: reference } = await filledMember(t, Number.POSITIVE_INFINITY);
+  const { clock, member } = await filledMember(t, 10);
+  for (const txn of [
+    { compare: [allExist], success: [putInRange] },
+    { success: [readOp({}), putInRange, readOp({ limit: 25 }), readOp({ keysOnly: true, limit: 1000 })] },
+  ]) {
+    const revision = member.revision();
+    const result = request(member, txnOp(txn));
+    let turns = 0;
+    for (; member.revision() === revision; turns++) await clock.turns(1);
+    assert.ok(turns > 30, `the loop turned ${turns} times`);
+    assert.deepEqual(await result, await request(reference, txnOp(txn)));
+  }
+});
+
+test('a large txn that fails its check has no effect, and counts as applied', async (t) => {
+  const { member } = await filledMember(t, 10);
+  const leased = RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from('a'), lease: 8n }) });
+  await assert.rejects(
+    request(member, txnOp({ compare: [allExist], success: [deletion, leased] })),
+    errors.leaseNotFound,
+  );
+  assert.equal(count(member), KEYS);
+  await readPoint(member);
+  assert.equal(member.kv.consistentIndex, member.appliedIndex());
+});

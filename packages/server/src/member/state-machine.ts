@@ -191,6 +191,11 @@ export class StateMachine {
       this.#kv.setConsistentIndex(entry.index, entry.term);
       isApplied = true;
       this.#respond(op, sink, result);
+    } catch (error) {
+      if (isApplied || !(error instanceof EtcdError)) throw error;
+      this.#kv.setConsistentIndex(entry.index, entry.term);
+      isApplied = true;
+      fail(sink, error);
     } finally {
       if (!isApplied) fail(sink, errors.stopped);
     }

@@ -152,6 +152,13 @@ export interface SlicedWriteTxn extends WriteTxn {
     limit: number,
     options: { readonly wantPrev: boolean },
   ): DeleteResult & { readonly nextKey: Uint8Array | undefined };
+  /** The first `limit` key-values of a range as this txn has left it. Does not count as an operation. */
+  readFirst(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    limit: number,
+    options: { readonly keysOnly: boolean },
+  ): Uint8Array[];
 }
 
 /** What the store needs of the lessor. */

@@ -153,6 +153,16 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     return { ...result, nextKey: undefined };
   }
 
+  readFirst(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    limit: number,
+    { keysOnly }: { readonly keysOnly: boolean },
+  ): Uint8Array[] {
+    assert(this.open, 'the txn is open');
+    return this.parts.ranges.page(key, rangeEnd, 0, limit, keysOnly);
+  }
+
   private deleteKeys(
     key: Uint8Array,
     rangeEnd: Uint8Array,
