@@ -27,10 +27,10 @@ export class CommitScheduler {
     this.commit = options.commit;
   }
 
-  /** A record was written. */
-  noteWrite(): void {
-    this.waiting++;
-    if (this.waiting === 1) {
+  /** Records were written. */
+  noteWrite(records = 1): void {
+    this.waiting += records;
+    if (this.waiting === records) {
       this.retry();
     } else if (this.waiting >= this.records && !this.deferred && !this.stopped) {
       this.deferred = true;

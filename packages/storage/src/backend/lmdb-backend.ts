@@ -5,7 +5,7 @@
 import { renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { assert, type Clock, compareBytes, keyFromLatin1, latin1Key, nodeDisk } from '@quorate/base';
+import { assert, type Clock, nodeDisk } from '@quorate/base';
 import { checkStoreFile } from '../pages/scan.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import type { IndexPortion } from './index-portion.ts';
@@ -16,19 +16,11 @@ import {
   defragmentPollMs,
   indexPortionsAhead,
   maxKeyBytes,
-  readChunkRecords,
 } from './limits.ts';
 import { LmdbEnvironment } from './lmdb-environment.ts';
 import type { WriterSettings } from './lmdb-protocol.ts';
-import {
-  encodeRevisionKey,
-  isTombstoneKey,
-  mainOf,
-  revisionKeyBytes,
-  subOf,
-  tombstoneKeyBytes,
-  writeRevisionKey,
-} from './revision-key.ts';
+import type { PendingRevisions } from './pending-revisions.ts';
+import { isTombstoneKey, mainOf, revisionKeyText, subOf } from './revision-key.ts';
 import {
   COPY_SUFFIX,
   checkRoomForCopy,
@@ -37,6 +29,7 @@ import {
   storeFilePath,
 } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
+import { StoreLayers } from './store-layers.ts';
 import {
   abandonedText,
   type Backend,
@@ -75,10 +68,7 @@ export class LmdbBackend implements Backend {
   private readonly scheduler: CommitScheduler;
   private readonly writer: WriterThread;
   private readonly settings: WriterSettings;
-  private environment: LmdbEnvironment;
-  private current = new Batch();
-  /** Cut and not yet reported, oldest first. */
-  private inFlight: Batch[] = [];
+  private readonly layers: StoreLayers;
   private spare: Batch | undefined;
   private beforeCommit: () => void = () => {};
   private failure: Error | undefined;
@@ -92,8 +82,6 @@ export class LmdbBackend implements Backend {
   private closed = false;
   private lastMain = -1;
   private lastSub = -1;
-  private readonly longKey = Buffer.alloc(tombstoneKeyBytes);
-  private readonly shortKey = this.longKey.subarray(0, revisionKeyBytes);
 
   /** @throws StoreDamageError, StoreFormatError, and what LMDB says when the directory holds no usable environment */
   constructor(options: LmdbBackendOptions) {
@@ -106,11 +94,11 @@ export class LmdbBackend implements Backend {
     };
     clearDefragmentation(options.directory);
     if (options.isVerified !== true) checkStoreFile(storeFilePath(options.directory));
-    this.environment = this.openEnvironment();
+    this.layers = new StoreLayers(this.openEnvironment());
     // Names that were given just now, or by a process that was killed before it came to this.
     nodeDisk.syncDirectory(this.directory);
     nodeDisk.syncDirectory(dirname(this.directory));
-    this.lastSize = this.environment.size();
+    this.lastSize = this.layers.environment.size();
     this.findLastRevision();
     this.scheduler = new CommitScheduler({
       clock: options.clock,
@@ -135,13 +123,7 @@ export class LmdbBackend implements Backend {
   }
 
   get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
-    if (bucket === 'key') return this.getRevision(mainOf(key), subOf(key), isTombstoneKey(key));
-    const text = latin1Key(key);
-    for (const batch of this.batchesNewestFirst()) {
-      const changes = batch.changes.get(bucket);
-      if (changes?.has(text)) return changes.get(text);
-    }
-    return this.environment.get(bucket, key);
+    return this.layers.get(bucket, key);
   }
 
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void {
@@ -157,30 +139,7 @@ export class LmdbBackend implements Backend {
   }
 
   range(bucket: BucketName, start: Uint8Array, end: Uint8Array | undefined, limit: number): BackendEntry[] {
-    if (bucket === 'key') return this.rangeRevisions(start, end, limit);
-    const overlay = new Map<string, Uint8Array | undefined>();
-    for (const batch of [...this.inFlight, this.current]) {
-      const changes = batch.changes.get(bucket);
-      if (changes === undefined) continue;
-      for (const [key, value] of changes) overlay.set(key, value);
-    }
-    // Every record of the overlay may hide one, so that many more are read.
-    const wanted = limit === 0 ? 0 : limit + overlay.size;
-    const stored = this.environment.read(bucket, start, end, wanted, Number.POSITIVE_INFINITY);
-    if (overlay.size === 0) return stored;
-    const startText = latin1Key(start);
-    const endText = end === undefined ? undefined : latin1Key(end);
-    const entries = stored.filter(({ key }) => !overlay.has(latin1Key(key)));
-    const last = stored.length === wanted ? stored[stored.length - 1] : undefined;
-    const lastText = last === undefined ? undefined : latin1Key(last.key);
-    for (const [key, value] of overlay) {
-      if (value === undefined || key < startText || (endText !== undefined && key >= endText)) continue;
-      // Behind the last record read there may be others in front of this one.
-      if (lastText !== undefined && limit > 0 && key > lastText) continue;
-      entries.push({ key: keyFromLatin1(key), value });
-    }
-    entries.sort((a, b) => compareBytes(a.key, b.key));
-    return limit > 0 ? entries.slice(0, limit) : entries;
+    return this.layers.range(bucket, start, end, limit);
   }
 
   appendRevision(
@@ -198,31 +157,39 @@ export class LmdbBackend implements Backend {
     );
     this.lastMain = main;
     this.lastSub = sub;
-    this.current.revisions.add(main, (sub << 1) | (tombstone ? 1 : 0), bytes, start, end);
-    this.current.records++;
-    this.current.bytes += end - start;
+    this.layers.current.revisions.add(main, (sub << 1) | (tombstone ? 1 : 0), bytes, start, end);
+    this.layers.current.records++;
+    this.layers.current.bytes += end - start;
     this.scheduler.noteWrite();
+  }
+
+  appendRevisions(revisions: PendingRevisions): void {
+    assert(!this.closed, 'the backend is closed');
+    const { count, bytes } = revisions;
+    if (count === 0) return;
+    assert(revisions.main(0) > this.lastMain, 'revisions are appended in order');
+    this.lastMain = revisions.main(count - 1);
+    this.lastSub = revisions.subMark(count - 1) >> 1;
+    const { current } = this.layers;
+    current.revisions.takeAll(revisions);
+    current.records += count;
+    current.bytes += bytes;
+    this.scheduler.noteWrite(count);
   }
 
   deleteRevision(main: number, sub: number, tombstone: boolean): void {
     assert(!this.closed, 'the backend is closed');
-    this.current.removed.add(this.revisionText(main, sub, tombstone));
-    this.current.records++;
+    this.layers.current.removed.add(revisionKeyText(main, sub, tombstone));
+    this.layers.current.records++;
     this.scheduler.noteWrite();
   }
 
   getRevision(main: number, sub: number, tombstone: boolean): Uint8Array | undefined {
-    const subMark = (sub << 1) | (tombstone ? 1 : 0);
-    if (this.isRemoved(main, sub, tombstone)) return undefined;
-    let at = this.current.revisions.find(main, subMark);
-    if (at >= 0) return this.current.revisions.view(at);
-    for (const batch of this.inFlight) {
-      at = batch.revisions.find(main, subMark);
-      if (at >= 0) return batch.revisions.view(at);
-    }
-    const key = tombstone ? this.longKey : this.shortKey;
-    writeRevisionKey(this.longKey, main, sub, tombstone);
-    return this.environment.get('key', key);
+    return this.layers.getRevision(main, sub, tombstone);
+  }
+
+  getPuts(revisions: readonly number[]): (Uint8Array | undefined)[] {
+    return this.layers.getPuts(revisions);
   }
 
   readRevisions(
@@ -232,45 +199,7 @@ export class LmdbBackend implements Backend {
     maxRecords: number,
     maxBytes: number,
   ): RevisionEntry[] {
-    const entries: RevisionEntry[] = [];
-    let bytes = 0;
-    const add = (entry: RevisionEntry): boolean => {
-      if (this.isRemoved(entry.main, entry.sub, entry.tombstone)) return true;
-      entries.push(entry);
-      bytes += entry.value.length;
-      return entries.length < maxRecords && bytes < maxBytes;
-    };
-    const endKey = encodeRevisionKey(endMain, 0, false);
-    let start = encodeRevisionKey(main, sub, false);
-    for (;;) {
-      const limit = Math.min(readChunkRecords, maxRecords - entries.length);
-      const stored = this.environment.read('key', start, endKey, limit, maxBytes - bytes);
-      for (const { key, value } of stored) {
-        if (!add({ main: mainOf(key), sub: subOf(key), tombstone: isTombstoneKey(key), value }))
-          return entries;
-      }
-      const last = stored[stored.length - 1];
-      if (last === undefined || (stored.length < limit && !Number.isFinite(maxBytes))) break;
-      start = Buffer.concat([last.key, Buffer.alloc(1)]);
-    }
-    // What is pending comes after everything stored, unless it has been committed but not yet reported.
-    const lastRead = entries[entries.length - 1];
-    for (const batch of [...this.inFlight, this.current]) {
-      const { revisions } = batch;
-      let at = revisions.lowerBound(main, sub);
-      if (lastRead !== undefined) at = Math.max(at, revisions.lowerBound(lastRead.main, lastRead.sub + 1));
-      for (; at < revisions.count && revisions.main(at) < endMain; at++) {
-        const subMark = revisions.subMark(at);
-        const entry = {
-          main: revisions.main(at),
-          sub: subMark >> 1,
-          tombstone: (subMark & 1) === 1,
-          value: revisions.view(at),
-        };
-        if (!add(entry)) return entries;
-      }
-    }
-    return entries;
+    return this.layers.readRevisions(main, sub, endMain, maxRecords, maxBytes);
   }
 
   async readIndex(visit: (portion: IndexPortion) => void): Promise<void> {
@@ -295,14 +224,14 @@ export class LmdbBackend implements Backend {
 
   forceCommit(): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.current.waiters.push({ resolve, reject });
+      this.layers.current.waiters.push({ resolve, reject });
       this.cut('flush');
     });
   }
 
   get pendingBytes(): number {
-    let { bytes } = this.current;
-    for (const batch of this.inFlight) bytes += batch.bytes;
+    let { bytes } = this.layers.current;
+    for (const batch of this.layers.inFlight) bytes += batch.bytes;
     return bytes;
   }
 
@@ -353,7 +282,7 @@ export class LmdbBackend implements Backend {
       this.openSnapshots--;
       throw error;
     }
-    const { environment } = this;
+    const { environment } = this.layers;
     environment.refresh();
     const transaction = environment.root.useReadTransaction();
     const openedMs = this.clock.nowMs();
@@ -380,9 +309,9 @@ export class LmdbBackend implements Backend {
     try {
       await this.writer.ask({ kind: 'release' });
       // In one go, so that reads notice nothing. Nothing is written through this side, so closing needs no waiting.
-      void this.environment.close();
-      assert(!this.environment.isOpen, 'the environment is closed at once');
-      this.environment = this.openEnvironment();
+      void this.layers.environment.close();
+      assert(!this.layers.environment.isOpen, 'the environment is closed at once');
+      this.layers.environment = this.openEnvironment();
       await this.writer.ask({ kind: 'reopen' });
     } catch (error) {
       this.fail(error as Error);
@@ -406,7 +335,7 @@ export class LmdbBackend implements Backend {
       this.scheduler.stop();
       this.closed = true;
       await this.writer.close();
-      await this.environment.close();
+      await this.layers.environment.close();
     }
   }
 
@@ -417,7 +346,7 @@ export class LmdbBackend implements Backend {
   }
 
   private findLastRevision(): void {
-    for (const key of this.environment.bucket('key').getKeys({ reverse: true, limit: 1 })) {
+    for (const key of this.layers.environment.bucket('key').getKeys({ reverse: true, limit: 1 })) {
       this.lastMain = mainOf(key);
       this.lastSub = subOf(key);
     }
@@ -425,40 +354,8 @@ export class LmdbBackend implements Backend {
 
   private change(bucket: BucketName, key: Uint8Array, value: Uint8Array | undefined): void {
     assert(!this.closed, 'the backend is closed');
-    this.current.change(bucket, key, value);
+    this.layers.current.change(bucket, key, value);
     this.scheduler.noteWrite();
-  }
-
-  private revisionText(main: number, sub: number, tombstone: boolean): string {
-    const length = writeRevisionKey(this.longKey, main, sub, tombstone);
-    return this.longKey.toString('latin1', 0, length);
-  }
-
-  private isRemoved(main: number, sub: number, tombstone: boolean): boolean {
-    if (this.current.removed.size === 0 && !this.inFlight.some((batch) => batch.removed.size > 0))
-      return false;
-    const text = this.revisionText(main, sub, tombstone);
-    return this.current.removed.has(text) || this.inFlight.some((batch) => batch.removed.has(text));
-  }
-
-  private *batchesNewestFirst(): Generator<Batch> {
-    yield this.current;
-    for (let at = this.inFlight.length - 1; at >= 0; at--) yield this.inFlight[at] as Batch;
-  }
-
-  private rangeRevisions(start: Uint8Array, end: Uint8Array | undefined, limit: number): BackendEntry[] {
-    const whole = start.length >= revisionKeyBytes;
-    const main = whole ? mainOf(start.subarray(0, revisionKeyBytes)) : 0;
-    const found: BackendEntry[] = [];
-    const all = Number.POSITIVE_INFINITY;
-    for (const entry of this.readRevisions(main, 0, Number.MAX_SAFE_INTEGER, all, all)) {
-      const key = encodeRevisionKey(entry.main, entry.sub, entry.tombstone);
-      if (compareBytes(key, start) < 0) continue;
-      if (end !== undefined && compareBytes(key, end) >= 0) break;
-      found.push({ key, value: entry.value });
-      if (limit > 0 && found.length === limit) break;
-    }
-    return found;
   }
 
   /**
@@ -468,20 +365,20 @@ export class LmdbBackend implements Backend {
   private cut(mode: 'due' | 'now' | 'flush'): void {
     if (this.closed) return;
     if (this.failure !== undefined) {
-      for (const waiter of this.current.waiters.splice(0)) waiter.reject(this.failure);
+      for (const waiter of this.layers.current.waiters.splice(0)) waiter.reject(this.failure);
       return;
     }
     // A writer that is behind gets fewer and larger commits.
-    if (mode === 'due' && this.inFlight.length > 1) {
+    if (mode === 'due' && this.layers.inFlight.length > 1) {
       this.scheduler.retry();
       return;
     }
     this.beforeCommit();
     this.scheduler.noteCut();
-    const batch = this.current;
-    this.current = this.spare ?? new Batch();
+    const batch = this.layers.current;
+    this.layers.current = this.spare ?? new Batch();
     this.spare = undefined;
-    this.inFlight.push(batch);
+    this.layers.inFlight.push(batch);
     this.send(batch, mode === 'flush');
   }
 
@@ -496,15 +393,15 @@ export class LmdbBackend implements Backend {
 
   private committed(batch: Batch, reply: WriterDone): void {
     if (this.failure !== undefined) return;
-    assert(this.inFlight[0] === batch, 'commits are reported in order');
-    this.inFlight.shift();
+    assert(this.layers.inFlight[0] === batch, 'commits are reported in order');
+    this.layers.inFlight.shift();
     this.counters.commits++;
     this.counters.recordsCommitted += batch.records;
     this.counters.lastCommitDurationMs = reply.durationMs;
     this.observer?.committed(reply.durationMs);
     if (reply.size !== undefined) this.lastSize = reply.size;
     // From here on these records are read from LMDB, by a read transaction that sees the commit.
-    this.environment.refresh();
+    this.layers.environment.refresh();
     for (const waiter of batch.waiters) waiter.resolve();
     batch.clear();
     this.spare = batch;
@@ -521,7 +418,7 @@ export class LmdbBackend implements Backend {
   private refuse(error: Error): void {
     this.failure = error;
     this.scheduler.stop();
-    for (const batch of [...this.inFlight, this.current]) {
+    for (const batch of [...this.layers.inFlight, this.layers.current]) {
       for (const waiter of batch.waiters.splice(0)) waiter.reject(error);
     }
   }
@@ -562,8 +459,8 @@ export class LmdbBackend implements Backend {
   /** Both threads go over to the copy: first the readers here, at once; then the writer, with what waits there. */
   private async takeOver(copy: string, old: string): Promise<void> {
     try {
-      const before = this.environment;
-      this.environment = this.openEnvironment(copy);
+      const before = this.layers.environment;
+      this.layers.environment = this.openEnvironment(copy);
       void before.close();
       renameSync(this.directory, old);
       renameSync(copy, this.directory);

@@ -8,8 +8,9 @@ import { crc32c } from '@quorate/base';
 import type { EntryRun } from '../entry-run.ts';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
+import type { ChecksumChain } from './checksum-chain.ts';
 import { EntryRunReader } from './entry-runs.ts';
-import { mapHeadroomBytes, maxLmdbDatabases, maxLmdbReaders } from './limits.ts';
+import { mapHeadroomBytes, maxChainedRecordBytes, maxLmdbDatabases, maxLmdbReaders } from './limits.ts';
 import {
   type LmdbDatabase,
   type LmdbRangeOptions,
@@ -259,11 +260,25 @@ export class LmdbEnvironment {
   /** The value under a key, as a copy: a cheaper getBinary. */
   get(name: BucketName, key: Uint8Array): Uint8Array | undefined {
     const shared = this.databases[name].getBinaryFast(key);
-    if (shared === undefined) return undefined;
+    return shared === undefined ? undefined : this.verifiedCopy(name, key, shared);
+  }
+
+  private verifiedCopy(name: BucketName, key: Uint8Array, shared: Uint8Array): Uint8Array {
     const length = this.verify(name, key, shared);
     const copy = Buffer.allocUnsafe(length);
     copy.set(new Uint8Array(shared.buffer, shared.byteOffset, length));
     return copy;
+  }
+
+  /** Like `get`, but may leave the verification to `chain`. */
+  getChained(name: BucketName, key: Uint8Array, chain: ChecksumChain): Uint8Array | undefined {
+    const shared = this.databases[name].getBinaryFast(key);
+    if (shared === undefined) return undefined;
+    const { length } = shared;
+    if (this.format === 1 || length < checksumBytes || length > maxChainedRecordBytes) {
+      return this.verifiedCopy(name, key, shared);
+    }
+    return chain.add(key, new Uint8Array(shared.buffer, shared.byteOffset, length));
   }
 
   /** Inside a transaction: adds the greatest key of a bucket. @returns false when it is not the greatest */

@@ -4,20 +4,45 @@ import type { Backend } from './types.ts';
 
 export class PendingRevisions {
   count = 0;
+  /** Of the records. */
+  bytes = 0;
   private mains = new Float64Array(1024);
   private subMarks = new Int32Array(1024);
   private starts = new Int32Array(1024);
   private ends = new Int32Array(1024);
-  private readonly buffers: (Uint8Array | undefined)[] = [];
+  private buffers: (Uint8Array | undefined)[] = [];
 
   add(main: number, subMark: number, buffer: Uint8Array, start: number, end: number): void {
     const at = this.count++;
-    if (at === this.mains.length) this.grow();
+    if (at === this.mains.length) this.grow(2 * at);
     this.mains[at] = main;
     this.subMarks[at] = subMark;
     this.starts[at] = start;
     this.ends[at] = end;
     this.buffers[at] = buffer;
+    this.bytes += end - start;
+  }
+
+  /** Moves later revisions here, column by column. */
+  takeAll(later: PendingRevisions): void {
+    const { count } = this;
+    if (count === 0) {
+      [this.mains, later.mains] = [later.mains, this.mains];
+      [this.subMarks, later.subMarks] = [later.subMarks, this.subMarks];
+      [this.starts, later.starts] = [later.starts, this.starts];
+      [this.ends, later.ends] = [later.ends, this.ends];
+      [this.buffers, later.buffers] = [later.buffers, this.buffers];
+    } else {
+      if (count + later.count > this.mains.length) this.grow(count + later.count);
+      this.mains.set(later.mains.subarray(0, later.count), count);
+      this.subMarks.set(later.subMarks.subarray(0, later.count), count);
+      this.starts.set(later.starts.subarray(0, later.count), count);
+      this.ends.set(later.ends.subarray(0, later.count), count);
+      this.buffers = this.buffers.concat(later.buffers);
+    }
+    this.count += later.count;
+    this.bytes += later.bytes;
+    later.clear();
   }
 
   main(at: number): number {
@@ -92,7 +117,11 @@ export class PendingRevisions {
   }
 
   /** Appends all records to a backend, without copying them. */
-  appendTo(backend: Pick<Backend, 'appendRevision'>): void {
+  appendTo(backend: Pick<Backend, 'appendRevision' | 'appendRevisions'>): void {
+    if (backend.appendRevisions !== undefined) {
+      backend.appendRevisions(this);
+      return;
+    }
     for (let at = 0; at < this.count; at++) {
       const subMark = this.subMark(at);
       const bytes = this.buffers[at] as Uint8Array;
@@ -109,11 +138,11 @@ export class PendingRevisions {
 
   clear(): void {
     this.count = 0;
+    this.bytes = 0;
     this.buffers.length = 0;
   }
 
-  private grow(): void {
-    const size = this.mains.length * 2;
+  private grow(size: number): void {
     const enlarge = <T extends Float64Array | Int32Array>(from: T, to: T): T => {
       to.set(from);
       return to;

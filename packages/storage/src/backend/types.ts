@@ -2,6 +2,7 @@
 // batches that are committed as one transaction, readable at once.
 
 import type { IndexPortion } from './index-portion.ts';
+import type { PendingRevisions } from './pending-revisions.ts';
 import type { StoreDamageError } from './store-format.ts';
 
 /** Buckets as etcd names them, in the order of their bytes (the order in which Maintenance.Hash walks them). */
@@ -112,10 +113,14 @@ export interface Backend {
     start: number,
     end: number,
   ): void;
+  /** Like `appendRevision` for each, without work per record. They begin a new main revision, and are moved out of `revisions`. */
+  appendRevisions?(revisions: PendingRevisions): void;
   /** Removes a revision (compaction). */
   deleteRevision(main: number, sub: number, tombstone: boolean): void;
   /** The encoded KeyValue of a revision, or undefined. */
   getRevision(main: number, sub: number, tombstone: boolean): Uint8Array | undefined;
+  /** Like `getRevision` for each pair (main, sub) of `revisions`, none a tombstone. Verifying them together is cheaper. */
+  getPuts?(revisions: readonly number[]): (Uint8Array | undefined)[];
   /**
    * Revisions from (main, sub) on, ascending, below `endMain`, until `maxRecords` or about `maxBytes` of values are
    * gathered (at least one if there is one).

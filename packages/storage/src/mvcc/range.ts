@@ -128,21 +128,21 @@ export class RangeReader {
     }
     if (revision === 0) {
       index.rangeLive(key, end, limit, slots);
-      for (let at = 0; at < slots.length; at++) {
-        const slot = slots.values[at] as number;
-        out.push(keysOnly ? this.keyRecord(slot) : records.current(slot, false));
-      }
+      if (!keysOnly) return records.currentAll(slots.values, slots.length);
+      for (let at = 0; at < slots.length; at++) out.push(this.keyRecord(slots.values[at] as number));
       return out;
     }
-    let from = key;
-    for (;;) {
+    const found: number[] = [];
+    for (let from = key; ; ) {
       index.rangeAll(from, end, limit, slots);
-      for (let at = 0; at < slots.length && out.length < limit; at++) {
-        if (!index.locate(slots.values[at] as number, revision)) continue;
-        const record = records.stored(index.foundMain, index.foundSubMark >> 1);
-        out.push(keysOnly ? this.withoutValue(record, false) : record);
+      for (let at = 0; at < slots.length && found.length < 2 * limit; at++) {
+        if (index.locate(slots.values[at] as number, revision))
+          found.push(index.foundMain, index.foundSubMark >> 1);
       }
-      if (out.length === limit || slots.length < limit) return out;
+      if (found.length === 2 * limit || slots.length < limit) {
+        const stored = records.storedAll(found);
+        return keysOnly ? stored.map((record) => this.withoutValue(record, false)) : stored;
+      }
       const last = index.keyOf(slots.values[slots.length - 1] as number);
       from = Buffer.concat([last, Buffer.alloc(1)]);
     }

@@ -29,6 +29,32 @@ export class RecordReader {
     return record;
   }
 
+  /** The newest records of the first `count` live keys in `slots`. They are not kept in memory. */
+  currentAll(slots: ArrayLike<number>, count: number): Uint8Array[] {
+    const table = this.index.slots;
+    const held: (Uint8Array | undefined)[] = [];
+    const missing: number[] = [];
+    for (let at = 0; at < count; at++) {
+      const slot = slots[at] as number;
+      const record = this.arena.view(slot);
+      held.push(record);
+      if (record === undefined) missing.push(table.modMain(slot), table.subMark(slot) >> 1);
+    }
+    if (missing.length === 0) return held as Uint8Array[];
+    const stored = this.storedAll(missing);
+    let next = 0;
+    return held.map((record) => record ?? (stored[next++] as Uint8Array));
+  }
+
+  /** Like `stored` for each pair (main, sub) of `revisions`. */
+  storedAll(revisions: readonly number[]): Uint8Array[] {
+    const records = this.backend.getPuts?.(revisions) ?? [];
+    for (let at = 0; at < revisions.length / 2; at++) {
+      records[at] ??= this.stored(revisions[2 * at] as number, revisions[2 * at + 1] as number);
+    }
+    return records as Uint8Array[];
+  }
+
   /** The record of a put that the index says exists. */
   stored(main: number, sub: number): Uint8Array {
     if (this.staged !== undefined) {

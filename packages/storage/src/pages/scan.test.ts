@@ -170,6 +170,11 @@ test('every way of reading refuses a record that changed after the store was ope
   overwrite(file, 'balance=10;', 'balance=90;');
   overwrite(file, 'ttl=1000', 'ttl=9000');
   assert.throws(() => backend.getRevision(10, 0, false), StoreDamageError);
+  assert.throws(() => backend.getPuts([9, 0, 10, 0, 40, 0]), /revision 10\.0/);
+  assert.deepEqual(
+    backend.getPuts([11, 0, 1, 0, 40, 0]).map((record) => record?.length),
+    [100, undefined, 9000],
+  );
   assert.throws(() => backend.readRevisions(0, 0, 100, 100, 1e6), StoreDamageError);
   assert.throws(() => backend.get('lease', Buffer.from('id')), StoreDamageError);
   assert.throws(() => backend.range('lease', Buffer.alloc(1), undefined, 0), StoreDamageError);

@@ -1,0 +1,64 @@
+// Verifies many small records with one CRC-32C over all of them. That one is long enough for the processor's CRC
+// instruction, whereas a single record is too short to pay for the call.
+//
+// Records are copied side by side as key, value and checksum XOR `RESET`. Those last four bytes return the CRC to its
+// initial value, zero, exactly if the record is intact. A difference is carried through all later records.
+import { assert, crc32c } from '@quorate/base';
+import { checksumChainBytes } from './limits.ts';
+import { checksumBytes } from './store-format.ts';
+
+/** The little-endian word whose CRC-32C is zero. */
+const RESET = 0x9be09bab;
+
+assert(crc32c(new Uint8Array(Uint32Array.of(RESET).buffer)) === 0, 'RESET returns the CRC to zero');
+
+export class ChecksumChain {
+  /** Never overwritten, since callers keep views of it. */
+  #bytes: Buffer = Buffer.alloc(0);
+  #end = 0;
+  /** The CRC of this chain up to `#summed`. */
+  #crc = 0;
+  #summed = 0;
+
+  /** Starts a new chain. */
+  begin(): void {
+    this.#crc = 0;
+    this.#summed = this.#end;
+  }
+
+  /**
+   * Adds a record. `stored` is its value and checksum.
+   * @returns a copy of the value, which must not be used unless `isIntact` then says so
+   */
+  add(key: Uint8Array, stored: Uint8Array): Uint8Array {
+    const { length } = stored;
+    assert(length >= checksumBytes, 'the record has a checksum');
+    if (this.#end + key.length + length > this.#bytes.length) this.#renew(key.length + length);
+    const bytes = this.#bytes;
+    let start = this.#end;
+    for (let at = 0; at < key.length; at++) bytes[start++] = key[at] as number;
+    bytes.set(stored, start);
+    const end = start + length - checksumBytes;
+    bytes.writeInt32LE(bytes.readInt32LE(end) ^ RESET, end);
+    this.#end = end + checksumBytes;
+    return bytes.subarray(start, end);
+  }
+
+  /** Whether every record added since `begin` matches its checksum. */
+  isIntact(): boolean {
+    this.#sum();
+    return this.#crc === 0;
+  }
+
+  #sum(): void {
+    this.#crc = crc32c(this.#bytes, this.#crc, this.#summed, this.#end);
+    this.#summed = this.#end;
+  }
+
+  #renew(neededBytes: number): void {
+    this.#sum();
+    this.#bytes = Buffer.allocUnsafeSlow(Math.max(checksumChainBytes, neededBytes));
+    this.#end = 0;
+    this.#summed = 0;
+  }
+}
