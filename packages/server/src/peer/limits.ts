@@ -71,6 +71,10 @@ export const MAX_REMOTES = 32;
 export const CLUSTER_QUESTION_TIMEOUT_MS = 10_000;
 /** Sending a snapshot: time without progress after which it is given up. */
 export const SNAPSHOT_STALL_MS = 30_000;
+/** A failed snapshot transfer is retried at once this often, then after a pause that doubles within these bounds. */
+export const SNAPSHOT_PROMPT_RETRIES = 3;
+export const SNAPSHOT_RETRY_MIN_MS = 500;
+export const SNAPSHOT_RETRY_MAX_MS = 30_000;
 /** The receiver stores and checks a whole snapshot before it answers: it has this time, */
 export const SNAPSHOT_ANSWER_TIMEOUT_MS = 60_000;
 /** … and what its disk takes when it is no faster than this. */

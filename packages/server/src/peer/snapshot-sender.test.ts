@@ -105,3 +105,30 @@ test('what was being made ready when the member stopped is not sent', async (t) 
   });
   assert.ok(!isRead);
 });
+
+test('a transfer that keeps failing is retried after growing pauses', async () => {
+  const pausesMs: number[] = [];
+  let reported = (): void => {};
+  const sender = new SnapshotSender({
+    ...shared,
+    clock: {
+      ...systemClock,
+      setTimer: (delayMs: number, fire: () => void) => {
+        pausesMs.push(delayMs);
+        setImmediate(fire);
+        return { cancel() {} };
+      },
+    },
+    client: { fetch: () => Promise.resolve({ status: 405 }) } as unknown as PeerHttpClient,
+    receiver: { reportUnreachable() {}, reportSnapshot: () => reported() } as unknown as PeerReceiver,
+    openState: () => Promise.reject(new Error('no space left on device')),
+  });
+  const peer = peerAt('http://127.0.0.1:31999');
+  for (let attempt = 0; attempt < 11; attempt++) {
+    await new Promise<void>((resolve) => {
+      reported = resolve;
+      sender.send(peer, newMessage(MessageType.MsgSnap, 2n));
+    });
+  }
+  assert.deepEqual(pausesMs, [500, 1000, 2000, 4000, 8000, 16_000, 30_000, 30_000]);
+});

@@ -14,6 +14,9 @@ import {
   SNAPSHOT_ANSWER_TIMEOUT_MS,
   SNAPSHOT_CHUNK_BYTES,
   SNAPSHOT_KEEP_ALIVE_MS,
+  SNAPSHOT_PROMPT_RETRIES,
+  SNAPSHOT_RETRY_MAX_MS,
+  SNAPSHOT_RETRY_MIN_MS,
   SNAPSHOT_STALL_MS,
   SNAPSHOT_STORED_PER_MS,
 } from './limits.ts';
@@ -52,6 +55,8 @@ export class SnapshotSender {
   readonly #sending = new Map<bigint, ClientRequest | undefined>();
   /** Peers whose last transfer of pages failed. Making a bbolt file verifies every record, so it finds damage on this side. */
   readonly #fallsBack = new WeakSet<Peer>();
+  /** Failed transfers since the last successful one. */
+  readonly #failures = new WeakMap<Peer, number>();
   #stopped = false;
 
   constructor(options: SnapshotSenderOptions) {
@@ -75,6 +80,7 @@ export class SnapshotSender {
         counters.snapshotsSending--;
         counters.snapshotsSent++;
         counters.snapshotSends.observeMs(this.#options.clock.nowMs() - startedMs);
+        this.#failures.delete(peer);
         peer.status.activate();
         receiver.reportSnapshot(peer.id, true);
       },
@@ -86,7 +92,7 @@ export class SnapshotSender {
         const reason = error instanceof Error ? error.message : String(error);
         logger.warn('failed to send database snapshot', { 'remote-peer-id': hex64(peer.id), error: reason });
         receiver.reportUnreachable(peer.id);
-        receiver.reportSnapshot(peer.id, false);
+        this.#reportFailure(peer);
       },
     );
   }
@@ -94,6 +100,24 @@ export class SnapshotSender {
   stop(): void {
     this.#stopped = true;
     for (const call of this.#sending.values()) call?.destroy();
+  }
+
+  /** Raft retries as soon as it hears of a failure. A lasting one, such as a full disk, is therefore reported late. */
+  #reportFailure(peer: Peer): void {
+    const { clock, receiver } = this.#options;
+    const retries = this.#failures.get(peer) ?? 0;
+    this.#failures.set(peer, retries + 1);
+    if (retries < SNAPSHOT_PROMPT_RETRIES) {
+      receiver.reportSnapshot(peer.id, false);
+      return;
+    }
+    const delayMs = Math.min(
+      SNAPSHOT_RETRY_MIN_MS * 2 ** (retries - SNAPSHOT_PROMPT_RETRIES),
+      SNAPSHOT_RETRY_MAX_MS,
+    );
+    clock.setTimer(delayMs, () => {
+      if (!this.#stopped) receiver.reportSnapshot(peer.id, false);
+    });
   }
 
   async #send(peer: Peer, message: Message): Promise<void> {

@@ -1,6 +1,6 @@
 // The directory of a store, and the copies that are made beside it.
 import { existsSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { nodeDisk } from '@quorate/base';
 import { defragmentSpareBytes, defragmentSpareShare } from './limits.ts';
 import { dataFileName } from './lmdb-environment.ts';
@@ -35,6 +35,6 @@ export function checkRoomForCopy(
   const { freeBytes } = nodeDisk.space(directory);
   if (freeBytes >= neededBytes) return;
   throw new Error(
-    `not enough disk space to ${purpose}: ${neededBytes} bytes are needed, ${freeBytes} are free`,
+    `not enough disk space to ${purpose}: ${neededBytes} bytes are needed, ${freeBytes} are free in ${dirname(directory)}`,
   );
 }

@@ -4,6 +4,7 @@ import { closeSync, fdatasync, fsyncSync, mkdirSync, openSync, writeSync } from 
 import { dirname, join } from 'node:path';
 import type { IndexPortion } from '../backend/index-portion.ts';
 import { dataFileName } from '../backend/lmdb-environment.ts';
+import { checkRoomForCopy } from '../backend/store-directory.ts';
 import type { StorePosition } from '../interchange/position.ts';
 import { PageChecker } from './checker.ts';
 import { syncEveryBytes } from './limits.ts';
@@ -36,7 +37,12 @@ export class PagedStore {
 
   /** Takes whole pages. @throws PageError when they are not a store's, and what the file system says */
   take(pages: Buffer): void {
+    const wasSized = this.#checker.sizeBytes !== undefined;
     this.#checker.take(pages);
+    const { sizeBytes } = this.#checker;
+    // Filling the disk first would make the member's own commits fail.
+    if (!wasSized && sizeBytes !== undefined)
+      checkRoomForCopy('receive a snapshot', this.#directory, sizeBytes, 0);
     for (let at = 0; at < pages.length; ) at += writeSync(this.#file, pages, at, pages.length - at);
     this.#unsynced += pages.length;
     if (this.#unsynced < syncEveryBytes) return;

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { seededRandom, systemClock } from '@quorate/base';
+import { nodeDisk, seededRandom, systemClock } from '@quorate/base';
 import { type BucketName, bucketNames, encodeRevisionKey, LmdbBackend } from '../backend/index.ts';
 import { dataFileName } from '../backend/lmdb-environment.ts';
 import { encodePositionNumber, StoreBuilder, StoreView } from '../interchange/index.ts';
@@ -291,4 +291,14 @@ test('a reader may stop anywhere', async () => {
   store.take(file.subarray(0, 8192));
   await store.abandon();
   assert.deepEqual(readdirSync(path), [dataFileName]);
+});
+
+test('a store that does not fit the disk is refused before it is written', async (t) => {
+  const file = await pack(await makeStore(oneLeaf));
+  t.mock.method(nodeDisk, 'space', () => ({ freeBytes: file.length - 1 }));
+  const path = freshPath();
+  const store = new PagedStore(path, () => {});
+  assert.throws(() => store.take(file), /not enough disk space to receive a snapshot/);
+  await store.abandon();
+  assert.equal(readFileSync(join(path, dataFileName)).length, 0);
 });
