@@ -18,6 +18,8 @@ import {
 
 /** Parsed users, and parsed roles, kept in memory. A full cache is emptied. */
 const MAX_CACHED_RECORDS = 10_000;
+/** The same for their text. The cache outlives deleted records, which the v2 quota no longer counts. */
+const MAX_CACHED_CHARACTERS = 4 * 2 ** 20;
 
 const rootRole: Role = { role: ROOT, permissions: ALL_KEYS };
 const guestRoles = [GUEST];
@@ -38,6 +40,7 @@ export class Records<T> {
   readonly #tree: Tree;
   readonly #parse: (text: string) => T | undefined;
   readonly #cache = new Map<string, Stored<T>>();
+  #cachedCharacters = 0;
 
   constructor(tree: Tree, directory: string, parse: (text: string) => T | undefined) {
     this.directory = directory;
@@ -62,7 +65,11 @@ export class Records<T> {
     const text = this.#tree.valueAt(path);
     const record = text === undefined ? undefined : this.#parse(text);
     if (text === undefined || record === undefined) return undefined;
-    if (this.#cache.size >= MAX_CACHED_RECORDS) this.#cache.clear();
+    if (this.#cache.size >= MAX_CACHED_RECORDS || this.#cachedCharacters >= MAX_CACHED_CHARACTERS) {
+      this.#cache.clear();
+      this.#cachedCharacters = 0;
+    }
+    this.#cachedCharacters += path.length + text.length;
     const stored = { path, text, record, index };
     this.#cache.set(name, stored);
     return stored;
