@@ -6,7 +6,13 @@ import type { ClusterInquirer, RemoteCluster } from '../contracts/remote-cluster
 import type { MemberOptions } from '../member/options.ts';
 import { replacementAdvice } from '../membership/replacement.ts';
 import { type InitialCluster, parseInitialCluster } from '../membership/urls.ts';
-import { compareVersions, parseVersion, SERVER_VERSION, type Version } from '../membership/version.ts';
+import {
+  clusterVersionText,
+  compareVersions,
+  parseVersion,
+  SERVER_VERSION,
+  type Version,
+} from '../membership/version.ts';
 import type { FoundedCluster } from './new-cluster.ts';
 import { sameAddresses } from './resolve.ts';
 
@@ -130,7 +136,7 @@ export async function joinedMembers(
   if (cluster === undefined) return [];
   if (cluster.clusterId === clusterId) return cluster.members;
   throw new FatalError(
-    `the WAL belongs to cluster ${hex64(clusterId)}, but the initial cluster is ${hex64(cluster.clusterId)}`,
+    `the WAL belongs to cluster ${hex64(clusterId)}, but the initial cluster is ${hex64(cluster.clusterId)}: check --initial-cluster and --data-dir`,
   );
 }
 
@@ -186,7 +192,12 @@ async function checkVersions(
     if (compareVersions(version, lowest) < 0 || compareVersions(version, highest) > 0) known = false;
     if (!known) break;
   }
-  if (!known) throw new FatalError('incompatible with current running cluster');
+  if (!known) {
+    const reported = answers.map((answer) => answer?.cluster ?? 'no response').join(', ');
+    throw new FatalError(
+      `incompatible with current running cluster: its members report cluster versions [${reported}], and this member needs ${MIN_CLUSTER_VERSION} to ${clusterVersionText(highest)}`,
+    );
+  }
 }
 
 /** Refuses to found a cluster that is running with this member in it: its data has been lost. @throws FatalError (rejects) */

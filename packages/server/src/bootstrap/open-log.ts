@@ -104,10 +104,7 @@ function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
       throw new FatalError(`${error.message}. ${reason}. ${LOST_WAL_ADVICE}`, { cause: error });
     }
     throw new FatalError(
-      `${error.message}. The WAL is damaged, so this member cannot start safely. ` +
-        'If the other members have a quorum, replace this one: "etcdctl member remove" it, remove its data directory, ' +
-        '"etcdctl member add" it again, and start it with --initial-cluster-state existing; ' +
-        'it then gets its data from the leader. Without other members, restore a snapshot ("etcdutl snapshot restore")',
+      `${error.message}. The WAL is damaged, so this member cannot start safely. ${LOST_WAL_ADVICE}`,
       { cause: error },
     );
   }

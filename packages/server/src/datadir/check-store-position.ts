@@ -13,7 +13,8 @@ import type { DataPaths } from './data-dir.ts';
 /** What to do about a member that has lost its WAL, or a part of it. */
 export const LOST_WAL_ADVICE: string =
   'If other members have a quorum, replace this one: "etcdctl member remove", move its data directory away, ' +
-  '"etcdctl member add". Otherwise run "etcdutl snapshot restore" on a backup, or with --skip-hash-check on the store file';
+  '"etcdctl member add", and start it with --initial-cluster-state existing. ' +
+  'Otherwise run "etcdutl snapshot restore" on a backup, or with --skip-hash-check on the store file';
 
 /** A start would create a new WAL, and hide the real one if its disk is only unmounted. @throws FatalError */
 export function checkWalExists(disk: Disk, paths: DataPaths, appliedIndex: number): void {
