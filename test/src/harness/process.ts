@@ -1,7 +1,9 @@
 // Starts the real commands as processes of their own, on loopback ports that nobody uses.
 import { type ChildProcess, spawn } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -16,27 +18,40 @@ export function command(name: 'etcd' | 'etcdctl' | 'etcdutl'): string {
 
 /** Below the ports that outgoing connections are given, any of which may take one between the look and its use. */
 const FIRST_PORT = 11_000;
-const LAST_PORT = 31_999;
-const given = new Set<number>();
+const PORT_BLOCKS = 420;
+const PORTS_PER_BLOCK = 50;
+const ports = freePorts();
 
-/** A TCP port of 127.0.0.1 that was free a moment ago; never the same twice. */
+/** A TCP port of 127.0.0.1 that was free a moment ago. No test process that runs meanwhile gets the same one. */
 export async function freePort(): Promise<number> {
+  return (await ports.next()).value;
+}
+
+/** A process reserves a block of ports by listening on the first, so a member's ports stay free while it is stopped. */
+async function* freePorts(): AsyncGenerator<number, never> {
   for (;;) {
-    const port = FIRST_PORT + Math.floor(Math.random() * (LAST_PORT - FIRST_PORT + 1));
-    if (given.has(port) || !(await isFree(port))) continue;
-    given.add(port);
-    return port;
+    const first = FIRST_PORT + PORTS_PER_BLOCK * randomInt(PORT_BLOCKS);
+    const reservation = await tryListen(first);
+    if (reservation === undefined) continue;
+    reservation.unref();
+    for (let port = first + 1; port < first + PORTS_PER_BLOCK; port++) {
+      const probe = await tryListen(port);
+      if (probe === undefined) continue;
+      await once(probe.close(), 'close');
+      yield port;
+    }
   }
 }
 
-function isFree(port: number): Promise<boolean> {
+/** @returns undefined if the port is in use */
+function tryListen(port: number): Promise<Server | undefined> {
   return new Promise((resolve, reject) => {
-    const server = createServer();
+    const server = createServer((socket) => socket.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') resolve(false);
+      if (error.code === 'EADDRINUSE') resolve(undefined);
       else reject(error);
     });
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+    server.listen(port, '127.0.0.1', () => resolve(server));
   });
 }
 
