@@ -38,4 +38,6 @@ process.env.TEST_TIMEOUT_SECONDS ??= '600';
 // The guard's timer cannot fire in a blocked event loop; the runner's own, slightly later, can.
 const timeoutMs = (Number(process.env.TEST_TIMEOUT_SECONDS) + 10) * 1000;
 const guard = `--require=${join(root, 'scripts', 'test-guard.cjs')}`;
-step([guard, '--test', '--test-concurrency=2', `--test-timeout=${timeoutMs}`, ...files]);
+// A file waits about half of its time, for timers and the disk. Long tests run several members each, so fewer fit.
+const jobs = files.some((file) => file.endsWith('.long.test.js')) ? 3 : 4;
+step([guard, '--test', `--test-concurrency=${jobs}`, `--test-timeout=${timeoutMs}`, ...files]);

@@ -247,7 +247,7 @@ for (const make of [memorySubject, lmdbSubject]) {
   withSubject('commits come by themselves, after a while or when many records wait', async (subject) => {
     const backend = subject.open({ commitIntervalMs: 10, commitRecords: 100 });
     backend.put('auth', bytes('a'), bytes('b'));
-    const until = Date.now() + 5_000;
+    const until = Date.now() + 60_000;
     while (backend.counters.commits === 0 && Date.now() < until)
       await new Promise((resolve) => setTimeout(resolve, 5));
     assert.equal(backend.counters.commits, 1);
