@@ -1,6 +1,7 @@
 # Runs CI steps and counts their results.
 results=$(mktemp -d)
 trap 'rm -rf "$results"' EXIT
+declare -A running=()
 
 # Runs a step, which stops at its first failing command. A step that prints no counts counts as one check.
 step() {
@@ -16,16 +17,31 @@ step() {
       if (passed + failed == 0) passed = 1
       print name, passed + 0, failed + 0
     }' "$results/$1.log" >>"$results/counts"
+  printf '== %s ended (%s s)\n' "$1" "$SECONDS"
 }
 
-# Starts a step whose output is printed by `summary`.
+# Starts a step whose output is printed by `await_step` or `summary`.
 background_step() {
   step "$1" >"$results/$1.background" &
+  running[$1]=$!
+}
+
+await_step() {
+  wait "${running[$1]}"
+  unset "running[$1]"
+  cat "$results/$1.background"
+}
+
+# Runs steps at the same time, and waits for all of them.
+together() {
+  local name
+  for name in "$@"; do background_step "$name"; done
+  for name in "$@"; do await_step "$name"; done
 }
 
 summary() {
-  wait
-  find "$results" -name '*.background' -exec cat {} +
+  local name
+  for name in "${!running[@]}"; do await_step "$name"; done
   printf '\n== done (%s s)\n' "$SECONDS"
   awk '{ passed += $2; failed += $3 } $3 > 0 { print "failed step: " $1 }
     END { print passed " passed, " failed " failed"; exit failed > 0 }' "$results/counts"

@@ -2,6 +2,7 @@
 tools=$PWD/.cache/tools
 export H2SPEC=$tools/h2spec
 export QUORATE_NEWER_GO_ETCD=${QUORATE_NEWER_GO_ETCD:-$tools/etcd-newest}
+export E2E_TEST=$tools/etcd-3.4-e2e
 export PATH=$PATH:/usr/local/go/bin
 
 # For runs that need no registry: Node.js would parse the extra CAs in each of their many processes.
@@ -20,6 +21,8 @@ system_packages() {
 }
 
 go_tools() {
+  # system_packages may be installing the C compiler right now.
+  dpkg -s gcc libc6-dev >/dev/null 2>&1 || export CGO_ENABLED=0
   export GOBIN=$tools GOTOOLCHAIN=local GOFLAGS='-modcacherw -buildvcs=false'
   local h2spec=github.com/summerwind/h2spec/cmd/h2spec
   go install $h2spec@v2.6.0+incompatible || go install $h2spec@latest
@@ -35,6 +38,8 @@ conda_tools() {
     echo 'skipped: micromamba is needed to install Kubernetes, docker-compose and etcd 3.3'
   fi
 }
+
+build() { npm run --silent prepare; }
 
 quick_tests() { npm test; }
 
@@ -73,6 +78,11 @@ transcripts() {
   else
     echo 'skipped: set RAFT_TRANSCRIPTS to a checkout of etcd-io/raft'
   fi
+}
+
+# Builds etcd's test suites ahead of the steps that run them, by selecting no test.
+suite_binaries() {
+  GOCACHE=$(go env GOCACHE) nice -n 19 npm run --silent conformance -- e2e etcd37 --only '^$'
 }
 
 conformance() {

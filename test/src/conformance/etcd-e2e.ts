@@ -43,8 +43,8 @@ interface Attempt {
   readonly detail: string;
 }
 
-/** Runs every test of the suite that applies, each in a private network, with `etcdctl` being Go's or ours. */
-export async function etcdE2e(etcdctl: 'go' | 'ours'): Promise<SuiteResult> {
+/** Runs the tests that match `only` and apply, each in a private network, with `etcdctl` being Go's or ours. */
+export async function etcdE2e(etcdctl: 'go' | 'ours', only: RegExp): Promise<SuiteResult> {
   const suite = `etcd's e2e suite, ${etcdctl === 'go' ? "Go's" : 'our'} etcdctl`;
   const reason = missing();
   if (reason !== undefined) return { suite, checks: [], skipped: reason };
@@ -52,7 +52,7 @@ export async function etcdE2e(etcdctl: 'go' | 'ours'): Promise<SuiteResult> {
   try {
     const binary = process.env['E2E_TEST'] ?? join(directory.path, 'e2e.test');
     if (!existsSync(binary)) {
-      const built = spawnSync(GO, ['test', '-c', '-o', binary, SUITE], {
+      const built = spawnSync(GO, ['test', '-c', '-vet=off', '-o', binary, SUITE], {
         env: {
           ...process.env,
           GO111MODULE: 'off',
@@ -81,10 +81,10 @@ export async function etcdE2e(etcdctl: 'go' | 'ours'): Promise<SuiteResult> {
       return { ok: code === 0, detail: (stdout + stderr).slice(0, 600) };
     };
     const { stdout } = await runCommand(binary, ['-test.list', '.*']);
-    const names = stdout.split('\n').filter((line) => line.startsWith('Test'));
+    const names = stdout.split('\n').filter((line) => line.startsWith('Test') && only.test(line));
     for (const [pattern, reason] of waiting) {
       const left = names.filter((name) => pattern.test(name));
-      console.log(`left out, ${reason}: ${left.join(' ')}`);
+      if (left.length > 0) console.log(`left out, ${reason}: ${left.join(' ')}`);
     }
     const selected = names.filter((name) => leftOut(name) === undefined);
     const checks = await mapConcurrently(selected, JOBS, async (name): Promise<CheckResult> => {

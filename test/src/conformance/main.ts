@@ -2,6 +2,7 @@
 // `node test/dist/conformance/main.js [SUITE …]` with suites out of: etcdctl random clients http h2spec e2e.
 // The random requests are the same in every run, but for `random --seed S --requests N --rounds R`: N for each API, in R
 // rounds with a seed each, S being the first.
+// `e2e [--only REGEXP]` runs etcd 3.4's suite.
 // `etcd37 [--only REGEXP] [--tools go|quorate] [--jobs N]` runs etcd 3.7's suites; it is long and runs only when named.
 // So do `deploy`, `kubernetes`, `patroni` and `etcd33`: see scenarios/suites.ts.
 import { existsSync } from 'node:fs';
@@ -92,7 +93,7 @@ if (wants('h2spec')) {
   // One of its cases opens one stream more than the limit allows: without a limit it would never end.
   record(await withMember(({ clientPort }) => h2spec(clientPort), ['--max-concurrent-streams', '100']));
 }
-if (wants('e2e')) record(await etcdE2e('go'));
+if (wants('e2e')) record(await etcdE2e('go', new RegExp(options.only)));
 if (wanted.includes('etcd37')) {
   const tools = options.tools === 'go' ? 'go' : 'quorate';
   record(await etcdSuites({ only: new RegExp(options.only), tools, jobs: Number(options.jobs) }));
