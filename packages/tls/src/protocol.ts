@@ -1,5 +1,5 @@
 // TLS versions and cipher suites, as etcd's flags name them.
-import type { SecureContextOptions, SecureVersion } from 'node:tls';
+import tls, { type SecureContextOptions, type SecureVersion } from 'node:tls';
 import { TlsError } from './errors.ts';
 
 export interface ProtocolSettings {
@@ -36,6 +36,13 @@ const CIPHERS: Readonly<Record<string, string>> = {
   TLS_CHACHA20_POLY1305_SHA256: 'TLS_CHACHA20_POLY1305_SHA256',
 };
 
+/** Node.js's default suites, with Go's first choice for TLS 1.3 in front. AES-256 takes more CPU time on both ends. */
+function defaultCiphers(): string {
+  const preferred = 'TLS_AES_128_GCM_SHA256';
+  const all = tls.DEFAULT_CIPHERS.split(':');
+  return [...all.filter((name) => name === preferred), ...all.filter((name) => name !== preferred)].join(':');
+}
+
 /** False for unknown names, and for the RC4 and 3DES suites that Go still knows. */
 export function isUsableCipherSuite(name: string): boolean {
   return Object.hasOwn(CIPHERS, name);
@@ -57,7 +64,7 @@ export function protocolOptions(settings: ProtocolSettings): SecureContextOption
     );
   }
   const { cipherSuites = [] } = settings;
-  if (cipherSuites.length === 0) return { minVersion, maxVersion };
+  if (cipherSuites.length === 0) return { minVersion, maxVersion, ciphers: defaultCiphers() };
   const ciphers = cipherSuites.filter(isUsableCipherSuite).map((name) => CIPHERS[name]);
   if (ciphers.length === 0) {
     throw new TlsError(
