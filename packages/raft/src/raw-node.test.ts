@@ -427,6 +427,22 @@ describe('commit news, deferred', () => {
     assert.equal(follower.committed, start + 2);
   });
 
+  test('can be sent to one follower, which is then not told again', () => {
+    const cluster = led();
+    const leader = cluster.raw(1);
+    cluster.propose(1, 'a');
+    leader.announceCommitTo(2n);
+    cluster.settle();
+    assert.equal(cluster.raw(2).committed, leader.committed);
+    assert.equal(cluster.raw(3).committed, leader.committed - 1);
+    assert.equal(leader.hasCommitNews, true);
+    leader.announceCommit();
+    assert.deepEqual(
+      leader.takeUrgent()?.messages.map(({ to }) => to),
+      [3n],
+    );
+  });
+
   test('goes along with a heartbeat', () => {
     const cluster = led();
     cluster.propose(1, 'a');

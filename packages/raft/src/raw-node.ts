@@ -24,7 +24,7 @@ import {
   needsAppendResponse,
 } from './ready.ts';
 import { INVALID_MESSAGE, LOCAL_MESSAGE, type Refusal, UNKNOWN_PEER } from './refusal.ts';
-import { announceCommit } from './replication.ts';
+import { sendCommit } from './replication.ts';
 import { type BasicStatus, basicStatus, type Status, status } from './status.ts';
 import type { ConfState, Entry, HardState, Message, Ready, SoftState } from './types.ts';
 import { ConfChangeType, EntryType, MessageType, NO_NODE, Role } from './types.ts';
@@ -264,9 +264,17 @@ export class RawNode {
     );
   }
 
-  /** Tells the followers what is committed, now; without effect unless this node leads. */
+  /** Sends the commit index to the followers that lack it. Has no effect unless this node leads. */
   announceCommit(): void {
-    if (this.#raft.isLeader()) announceCommit(this.#raft);
+    const raft = this.#raft;
+    if (!raft.isLeader()) return;
+    raft.announcedCommit = raft.log.committed;
+    for (const { id } of raft.tracker.members) sendCommit(raft, id);
+  }
+
+  /** Like `announceCommit`, for one follower. */
+  announceCommitTo(id: bigint): void {
+    if (this.#raft.isLeader()) sendCommit(this.#raft, id);
   }
 
   /** Whether `ready()` would say anything. */

@@ -50,6 +50,13 @@ export function announceCommit(raft: Raft): void {
   broadcastAppend(raft);
 }
 
+/** Sends the commit index to one follower, unless it has been sent already. */
+export function sendCommit(raft: Raft, id: bigint): void {
+  const progress = raft.tracker.get(id);
+  if (id !== raft.id && progress?.commitIsNews(raft.log.committed))
+    sendAppend(raft, progress, 'even-if-empty');
+}
+
 /** Advances the commit index to what a quorum has, if that is of this term; returns whether it moved. */
 export function maybeCommit(raft: Raft): boolean {
   return raft.log.maybeCommit(raft.tracker.committedIndex(), raft.term);

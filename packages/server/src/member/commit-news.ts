@@ -24,8 +24,8 @@ export class CommitNews {
   /** When a batch was last sent or committed. The time between those two depends on disk and network, not on the load. */
   #lastBatchMs = Number.NEGATIVE_INFINITY;
   #steady = false;
-  /** An entry up to here was proposed through a follower. */
-  #awaitedIndex = 0;
+  /** For each follower with a forwarded proposal, the last index that it waits for. */
+  readonly #awaited = new Map<bigint, number>();
   /** Commit index at the last look, and since when there has been news. */
   #seen = 0;
   #sinceMs = 0;
@@ -47,24 +47,26 @@ export class CommitNews {
   }
 
   /** Entries up to `index` are awaited by a follower. */
-  followerAwaits(index: number): void {
-    this.#awaitedIndex = index;
+  followerAwaits(id: bigint, index: number): void {
+    this.#awaited.set(id, index);
   }
 
   /** Raft has nothing more to do: what of its news is left? */
   pumped(): void {
     const { committed } = this.#node;
     if (committed === this.#seen) return;
-    const isAwaited = this.#seen < this.#awaitedIndex;
     this.#seen = committed;
-    if (!this.#node.hasCommitNews) return;
-    this.#lastBatchMs = this.#clock.nowMs();
-    if (isAwaited || !this.#steady) {
-      this.#announce();
-      return;
+    const hasNews = this.#node.hasCommitNews;
+    for (const [id, index] of this.#awaited) {
+      this.#node.announceCommitTo(id);
+      if (index <= committed) this.#awaited.delete(id);
     }
+    if (!hasNews) return;
+    this.#lastBatchMs = this.#clock.nowMs();
     this.#sinceMs = this.#lastBatchMs;
-    if (!this.#waiting) this.#wait(COMMIT_NEWS_DELAY_MS);
+    if (!this.#steady) this.#node.announceCommit();
+    else if (!this.#waiting && this.#node.hasCommitNews) this.#wait(COMMIT_NEWS_DELAY_MS);
+    this.#send();
   }
 
   stop(): void {
@@ -79,12 +81,14 @@ export class CommitNews {
       // The next batch has taken along what this timer was set for, and has itself been committed since.
       const restMs = this.#sinceMs + COMMIT_NEWS_DELAY_MS - this.#clock.nowMs();
       if (restMs > 0) this.#wait(restMs);
-      else this.#announce();
+      else {
+        this.#node.announceCommit();
+        this.#send();
+      }
     });
   }
 
-  #announce(): void {
-    this.#node.announceCommit();
+  #send(): void {
     const urgent = this.#node.takeUrgent();
     if (urgent === undefined) return;
     this.#transport?.send(urgent.messages, 'after-answers');

@@ -83,8 +83,8 @@ export class LogDriver {
   }
 
   /** A follower waits for entries up to `index` to be committed: it is told of that without delay. */
-  followerAwaits(index: number): void {
-    this.#commitNews.followerAwaits(index);
+  followerAwaits(id: bigint, index: number): void {
+    this.#commitNews.followerAwaits(id, index);
   }
 
   /** Whether a sync is under way: proposals wait, so that they make one batch. */

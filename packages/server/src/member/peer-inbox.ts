@@ -51,10 +51,12 @@ export class PeerInbox implements PeerReceiver {
     }
     // As if they were lost on the way: the log would go on at the pace of the others and fill the memory. A leader sends them again.
     if (bringsEntries(message) && loop.waitingBytes > MAX_UNAPPLIED_BYTES) return;
+    const lastIndex = this.#node.lastIndex;
     this.#messages.step(message);
     if (message.type === MessageType.MsgHeartbeat) this.#checkLog(message);
     // A client of that follower waits.
-    if (message.type === MessageType.MsgProp) driver.followerAwaits(this.#node.lastIndex);
+    if (message.type === MessageType.MsgProp && this.#node.lastIndex > lastIndex)
+      driver.followerAwaits(message.from, this.#node.lastIndex);
     requests.scheduleFlush();
   }
 
