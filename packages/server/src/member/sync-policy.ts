@@ -4,14 +4,14 @@
 import { INLINE_SYNC_BELOW_MS, SLOW_DISK_SYNC_MS, SYNC_AVERAGE_WEIGHT, SYNCS_REMEMBERED } from './limits.ts';
 
 export class SyncPolicy {
-  readonly #recentMs = new Float64Array(SYNCS_REMEMBERED);
-  #next = 0;
-  #inline = true;
+  /** Syncs since the last fast one, and since the last slow one. */
+  #sinceFast = 0;
+  #sinceSlow = SYNCS_REMEMBERED;
   #averageMs = 0;
 
   /** Whether the next sync should be done on the loop. */
   get inline(): boolean {
-    return this.#inline;
+    return this.#sinceFast < SYNCS_REMEMBERED && this.#sinceSlow >= SYNCS_REMEMBERED;
   }
 
   get averageMs(): number {
@@ -21,9 +21,7 @@ export class SyncPolicy {
   /** Takes the duration of a sync into account. */
   observe(durationMs: number): void {
     this.#averageMs += (durationMs - this.#averageMs) * SYNC_AVERAGE_WEIGHT;
-    this.#recentMs[this.#next] = durationMs;
-    this.#next = (this.#next + 1) % SYNCS_REMEMBERED;
-    this.#inline =
-      Math.min(...this.#recentMs) < INLINE_SYNC_BELOW_MS && Math.max(...this.#recentMs) < SLOW_DISK_SYNC_MS;
+    this.#sinceFast = durationMs < INLINE_SYNC_BELOW_MS ? 0 : this.#sinceFast + 1;
+    this.#sinceSlow = durationMs < SLOW_DISK_SYNC_MS ? this.#sinceSlow + 1 : 0;
   }
 }
