@@ -3,6 +3,8 @@ import { assert } from '@quorate/base';
 
 /** Recently used records kept in memory. */
 export const recordCacheBytes = 64 * 2 ** 20;
+/** The cache starts with this limit, and grows toward the one above as reads miss it. */
+export const initialRecordCacheBytes = 4 * 2 ** 20;
 /** Records are kept in pieces of this size. */
 export const recordSegmentBytes = 2 ** 20;
 /** Keys are kept in pieces of this size (longer keys get one of their own). */

@@ -3,7 +3,7 @@
 // again, so views handed out stay good as long as anybody holds them.
 //
 // Each record has a header of 8 bytes in front: its slot and its length.
-import { recordSegmentBytes } from './limits.ts';
+import { initialRecordCacheBytes, recordSegmentBytes } from './limits.ts';
 import { none, type SlotTable } from './slot-table.ts';
 
 const HEADER_BYTES = 8;
@@ -20,10 +20,13 @@ export class RecordArena {
   private readonly segmentEnds: number[] = [];
   private firstSegment = 0;
   private bytes = 0;
+  /** Grows with cache misses, so records that are written and never read take little memory. */
+  private budgetBytes: number;
 
   constructor(slots: SlotTable, maxBytes: number) {
     this.slots = slots;
     this.maxBytes = maxBytes;
+    this.budgetBytes = Math.min(maxBytes, initialRecordCacheBytes);
     this.buffer = Buffer.alloc(0);
     this.words = new Int32Array(0);
     this.addSegment(0);
@@ -48,6 +51,7 @@ export class RecordArena {
 
   /** A copy of a record read from elsewhere becomes the slot's newest record. */
   add(slot: number, record: Uint8Array): void {
+    this.budgetBytes = Math.min(this.maxBytes, this.budgetBytes + HEADER_BYTES + record.length);
     const start = this.begin(record.length);
     this.buffer.set(record, start);
     this.finish(start, start + record.length, slot);
@@ -76,7 +80,7 @@ export class RecordArena {
     this.segmentWords.push(this.words);
     this.segmentEnds.push(0);
     this.bytes += this.buffer.length;
-    while (this.bytes > this.maxBytes && this.segments.length > 1) this.dropOldest();
+    while (this.bytes > this.budgetBytes && this.segments.length > 1) this.dropOldest();
   }
 
   private dropOldest(): void {
