@@ -9,22 +9,28 @@ const INTERRUPT_BUDGET_BYTES = 20_000;
 const INLINING_BUDGET_BYTES = 200;
 
 const SMALL_HEAP_BYTES = 128 * 2 ** 20;
-const SMALL_HEAP_GROWTH_PERCENT = 400;
+const MAX_GROWTH_FACTOR = 4;
 /** With a lower heap limit, as in a small container, memory matters more than collections. */
 const MIN_HEAP_LIMIT_BYTES = 2 ** 30;
 const HEAP_CHECK_MS = 1000;
 
 /**
  * V8 counts new buffers against the growth that it allows the heap. The v3 store is outside the heap, so that allowance is
- * a few megabytes and large values cause constant full collections. A large heap, such as a v2 tree, keeps V8's own policy.
+ * a few megabytes and large values cause constant full collections. The allowance therefore follows the size of the
+ * buffers. A large heap, such as a v2 tree, keeps V8's own policy, which is 0 here.
  */
-function relaxSmallHeap(): void {
-  let wasSmall = false;
+function growthPercent(): number {
+  const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+  if (heapBytes >= SMALL_HEAP_BYTES) return 0;
+  return 100 * Math.min(MAX_GROWTH_FACTOR, Math.max(1, Math.floor(bufferBytes / heapBytes)));
+}
+
+function adaptHeapGrowth(): void {
+  let current = 0;
   setInterval(() => {
-    const isSmall = getHeapStatistics().used_heap_size < SMALL_HEAP_BYTES;
-    if (isSmall !== wasSmall)
-      setFlagsFromString(`--heap-growing-percent=${isSmall ? SMALL_HEAP_GROWTH_PERCENT : 0}`);
-    wasSmall = isSmall;
+    const percent = growthPercent();
+    if (percent !== current) setFlagsFromString(`--heap-growing-percent=${percent}`);
+    current = percent;
   }, HEAP_CHECK_MS).unref();
 }
 
@@ -33,5 +39,5 @@ export function tuneV8(): void {
   if (Number.parseInt(process.versions.v8, 10) >= FIRST_UNTUNED_V8) return;
   setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET_BYTES}`);
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${INLINING_BUDGET_BYTES}`);
-  if (getHeapStatistics().heap_size_limit >= MIN_HEAP_LIMIT_BYTES) relaxSmallHeap();
+  if (getHeapStatistics().heap_size_limit >= MIN_HEAP_LIMIT_BYTES) adaptHeapGrowth();
 }
