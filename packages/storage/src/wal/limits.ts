@@ -25,6 +25,10 @@ export const ZERO_CHUNK_BYTES = 1024 * 1024;
 export const ZERO_SYNC_BYTES = 8 * 1024 * 1024;
 /** The next segment is prepared when the current one is this full. */
 export const PREPARE_AT_FRACTION = 0.5;
+/** With saves of this average size, writing zeros first costs more than the metadata updates that it avoids. */
+export const LARGE_SAVE_BYTES = 128 * 1024;
+/** Weight of the newest save in that average. */
+export const SAVE_AVERAGE_WEIGHT = 1 / 16;
 /** What the log could do without is written only where the disk has room for so many: one that is full, if only for a moment, ends the member. */
 export const SPARE_ROOM_SEGMENTS = 2;
 /** A sync longer than this is worth a warning (etcd's figure). */

@@ -59,3 +59,19 @@ test('a segment is only prepared where it leaves room, and not again and again w
   assert.equal(opened, 2);
   allocator.close();
 });
+
+test('no segment is filled with zeros while saves are large', (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-segments-'));
+  const allocator = new SegmentAllocator(nodeDisk, directory, 64_000, () => {});
+  t.after(() => {
+    allocator.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const filesAfterSaves = (bytes: number) => {
+    for (let save = 0; save < 50; save++) allocator.noteSave(bytes);
+    allocator.prepare();
+    return nodeDisk.list(directory).length;
+  };
+  assert.equal(filesAfterSaves(512 * 1024), 0);
+  assert.equal(filesAfterSaves(300), 1);
+});

@@ -2,7 +2,13 @@
 // temporary name (`0.tmp`, `1.tmp` in turn, as etcd's) until a cut takes it. Node cannot fallocate; zeros really
 // reserve the space, and later appends then change no metadata of the file.
 import { type Disk, type DiskError, type DiskFile, joinPath } from '@quorate/base';
-import { INITIAL_ZERO_BYTES, ZERO_CHUNK_BYTES, ZERO_SYNC_BYTES } from './limits.ts';
+import {
+  INITIAL_ZERO_BYTES,
+  LARGE_SAVE_BYTES,
+  SAVE_AVERAGE_WEIGHT,
+  ZERO_CHUNK_BYTES,
+  ZERO_SYNC_BYTES,
+} from './limits.ts';
 import { checkRoom } from './read.ts';
 import type { WalWarn } from './types.ts';
 
@@ -43,6 +49,7 @@ export class SegmentAllocator {
   /** Preparing failed: the next cut makes its own segment. Trying again and again would keep a disk full. */
   #gaveUp = false;
   #closed = false;
+  #averageSaveBytes = 0;
 
   constructor(disk: Disk, directory: string, segmentBytes: number, warn: WalWarn) {
     this.#disk = disk;
@@ -51,8 +58,13 @@ export class SegmentAllocator {
     this.#warn = warn;
   }
 
+  noteSave(bytes: number): void {
+    this.#averageSaveBytes += (bytes - this.#averageSaveBytes) * SAVE_AVERAGE_WEIGHT;
+  }
+
   /** Starts preparing a segment, unless one is ready or on its way. Failing is not fatal: a cut makes its own. */
   prepare(): void {
+    if (this.#averageSaveBytes >= LARGE_SAVE_BYTES) return;
     if (this.#closed || this.#gaveUp || this.#filling !== undefined || this.#ready !== undefined) return;
     try {
       checkRoom(this.#disk, this.#directory, this.#segmentBytes);

@@ -238,6 +238,7 @@ export class Wal {
     const tail = this.#writable();
     assertAppendable(entries, this.#lastIndex);
     const writer = this.#writer;
+    const startOffset = tail.offset;
     for (let at = 0; at < entries.length; at++) {
       const entry = entries[at] as Entry;
       writer.entry(entry);
@@ -249,6 +250,7 @@ export class Wal {
       this.#hardState = hardState;
     }
     this.#write(tail);
+    this.#allocator.noteSave(tail.offset - startOffset);
     if (tail.offset >= this.#prepareAt) this.#allocator.prepare();
   }
 
