@@ -21,11 +21,6 @@ export type JobResult = Readonly<
   Record<'perSecond' | 'p50Ms' | 'p99Ms' | 'serverCpuUs' | 'generatorCpuUs', number>
 >;
 
-/** Undefined if Go is not installed. */
-export function loadGenerator(): string | undefined {
-  return buildGo('bench/loadgen', 'loadgen');
-}
-
 export async function goLoad(
   cluster: RunningCluster,
   job: Job,
@@ -37,6 +32,6 @@ export async function goLoad(
   const endpoints = members.map(({ url }) => url);
   const serverPids = members.map((member) => member.pid());
   const argument = JSON.stringify({ ...job, ...length, endpoints, serverPids, tls: tlsFiles });
-  const { stdout } = await promisify(execFile)(loadGenerator() as string, [argument]);
+  const { stdout } = await promisify(execFile)(buildGo('bench/loadgen', 'loadgen') as string, [argument]);
   return JSON.parse(stdout) as JobResult;
 }

@@ -5,7 +5,6 @@ import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { QUORATE_VERSION } from '@quorate/base';
-import { loadGenerator } from './go-load.ts';
 import { renderPage } from './page.ts';
 import { type Contender, goVersionOf, root } from './programs.ts';
 import { readResults, type Series, saveResult } from './results.ts';
@@ -94,9 +93,9 @@ function writePage(): void {
 }
 
 async function runSection(section: Section): Promise<void> {
-  const { id, title, baseline, workloads } = section;
-  if (section.needsGo === true && loadGenerator() === undefined) {
-    console.error(`${id}: skipped, because its load generator needs Go`);
+  const { id, title, baseline, needs, workloads } = section;
+  if (needs !== undefined && spawnSync(needs, ['--help']).error !== undefined) {
+    console.error(`${id}: skipped, because ${needs} is not on the PATH`);
     return;
   }
   const goVersion = baseline && goVersionOf(baseline);

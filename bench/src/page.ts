@@ -18,7 +18,8 @@ const METHOD = `## Method
   changes every round. Figures are medians. A failed request aborts the run.
 - Load is closed-loop: a client sends its next request when it has a response. Timed runs follow a warm-up.
 - \`production\` and \`watchers\` use \`bench/loadgen\`, built on \`go.etcd.io/etcd/client/v3\`. The generator column shows
-  the cores that it took from the servers. The other sections use Quorate's own client.
+  the cores that it took from the servers. \`kubernetes\` needs \`kube-apiserver\` on the PATH. The other sections use
+  Quorate's own client.
 - CPU time and resident memory (RSS) come from \`/proc\`, so the benchmarks need Linux. RSS includes mapped files.
 
 \`npm run bench -- SECTION...\` measures the named sections and keeps the results of the others.

@@ -4,6 +4,7 @@ import type { ClusterWorkload, Workload } from './workload.ts';
 import { authV2, authV3 } from './workloads/auth.ts';
 import { clusterIdle, failover } from './workloads/cluster.ts';
 import { get, put, putOneClient, range, txn } from './workloads/key-value.ts';
+import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
 import { production, watchers } from './workloads/production.ts';
 import { proxyWorkloads, v2ProxyGet } from './workloads/proxies.ts';
@@ -20,7 +21,8 @@ export interface Section {
   readonly note?: string;
   /** What Quorate is compared with. */
   readonly baseline?: Contender;
-  readonly needsGo?: boolean;
+  /** A program on the PATH without which the section is skipped. */
+  readonly needs?: string;
   /** Runs only when named. */
   readonly onDemand?: boolean;
   readonly workloads: readonly (Workload | ClusterWorkload)[];
@@ -33,10 +35,17 @@ export const sections: readonly Section[] = [
     id: 'production',
     title: 'Three members with mutual TLS',
     baseline,
-    needsGo: true,
+    needs: 'go',
     workloads: [production],
   },
-  { id: 'watchers', title: 'Watch latency', baseline, needsGo: true, workloads: [watchers] },
+  { id: 'watchers', title: 'Watch latency', baseline, needs: 'go', workloads: [watchers] },
+  {
+    id: 'kubernetes',
+    title: 'Under kube-apiserver',
+    baseline,
+    needs: 'kube-apiserver',
+    workloads: [kubernetes],
+  },
   {
     id: 'large-store',
     title: 'Large stores',

@@ -29,8 +29,8 @@ export interface RunningServer {
   readonly url: string;
   readonly dataDir: string;
   pid(): number;
-  /** Resident memory in MiB. `RssAnon` excludes mapped files. */
-  rssMb(field?: 'VmRSS' | 'RssAnon'): number;
+  /** Resident memory in MiB. `RssAnon` excludes mapped files, and `VmHWM` is the peak. */
+  rssMb(field?: 'VmRSS' | 'RssAnon' | 'VmHWM'): number;
   cpuSeconds(): number;
   /** Sends SIGKILL and waits. The data stays. */
   kill(): Promise<void>;
