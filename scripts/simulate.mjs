@@ -1,10 +1,10 @@
-// `npm run simulate`: whole clusters under one seed each, in virtual time.
-//   --seeds N      how many seeds (default 100)          --seed S     the first one (default 1)
-//   --minutes M    as many as there is time for          --trace      the timeline of every run, as it happens
-//   --settings J   JSON in place of what the seed draws  --no-shrink  report a failure as it is
-//   --keep-going   do not stop at the first failure      --mutations [NAME]  prove that mistakes are caught
-//   --quiet        no progress line                      --json       one line of JSON at the end
-//   --jobs N       processes (default: one a core)
+// `npm run simulate`: runs one whole cluster per seed, in virtual time.
+//   --seeds N      number of seeds (default 100)         --seed S     the first seed (default 1)
+//   --minutes M    a time limit instead                  --trace      print each timeline as it runs
+//   --settings J   JSON that overrides drawn settings    --no-shrink  do not minimize a failure
+//   --keep-going   do not stop at the first failure      --mutations [NAME]  check that injected bugs are caught
+//   --quiet        no progress line                      --json       print the result as one line of JSON
+//   --jobs N       processes (default: one per core)
 import { fork, spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -135,7 +135,7 @@ function inAProcess() {
           });
         }
         const ended = (code, signal) => {
-          const violation = { checker: 'process', message: `the process ended: ${signal ?? code}`, atMs: 0 };
+          const violation = { checker: 'process', message: `the process exited: ${signal ?? code}`, atMs: 0 };
           resolve({ seed, violation, virtualMs: 0, events: 0, counts: [], timeline: [] });
         };
         child.once('exit', ended);
@@ -176,9 +176,10 @@ function runMutations(names) {
     (mutation) => names.length === 0 || names.some((name) => mutation.name.includes(name)),
   );
   const scratch = scratchCopy();
+  const soundRuns = new Set();
   let missed = 0;
   try {
-    for (const mutation of chosen) if (!runMutation(scratch, mutation)) missed++;
+    for (const mutation of chosen) if (!runMutation(scratch, mutation, soundRuns)) missed++;
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
@@ -210,26 +211,19 @@ function scratchCopy() {
   return scratch;
 }
 
-function runMutation(scratch, mutation) {
+function runMutation(scratch, mutation, soundRuns) {
   const file = join(scratch, 'packages', mutation.file);
   const text = readFileSync(file, 'utf8');
   if (text.split(mutation.find).length !== 2) {
-    console.log(`STALE   ${mutation.name}: its place in ${mutation.file} is not found, or not once`);
+    console.log(`STALE   ${mutation.name}: its target text must occur exactly once in ${mutation.file}`);
     return false;
   }
   writeFileSync(
     file,
     text.replace(mutation.find, () => mutation.replace),
   );
-  const args = [join(scratch, 'scripts', 'simulate.mjs'), '--no-build', '--quiet', '--json', '--no-shrink'];
-  args.push('--seeds', String(mutation.seeds), '--settings', JSON.stringify(mutation.settings ?? {}));
-  // Most mutations are caught by the first seed, so more processes would only add start-up time.
-  args.push('--jobs', '1');
   const started = performance.now();
-  const child = spawnSync(process.execPath, [...SIMULATION_NODE_OPTIONS, ...args], {
-    encoding: 'utf8',
-    maxBuffer: 1 << 28,
-  });
+  const child = simulateIn(scratch, mutation, ['--seeds', String(mutation.seeds)]);
   writeFileSync(file, text);
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
   let outcome;
@@ -244,29 +238,29 @@ function runMutation(scratch, mutation) {
     console.log(`MISSED  ${mutation.name}: ${outcome.seeds} seeds in ${seconds} s`);
     return false;
   }
-  // The failure must be the mistake's: without it the same seed is fine.
-  const again = [
-    '--no-build',
-    '--quiet',
-    '--json',
-    '--no-shrink',
-    '--seed',
-    String(failure.seed),
-    '--seeds',
-    '1',
-  ];
-  again.push('--settings', JSON.stringify(mutation.settings ?? {}));
-  const sound = spawnSync(process.execPath, [join(scratch, 'scripts', 'simulate.mjs'), ...again], {
-    encoding: 'utf8',
-  });
-  if (sound.status !== 0) {
+  // The same run must pass without the mutation. Mutations often share a run, which is then checked once.
+  const run = JSON.stringify([failure.seed, mutation.settings]);
+  const control = ['--seed', String(failure.seed), '--seeds', '1'];
+  if (!soundRuns.has(run) && simulateIn(scratch, mutation, control).status !== 0) {
     console.log(
       `UNSOUND ${mutation.name}: seed ${failure.seed} (${failure.checker}) fails without it as well`,
     );
     return false;
   }
+  soundRuns.add(run);
   console.log(
     `caught  ${mutation.name}: ${failure.checker} at seed ${failure.seed} of ${mutation.seeds} (${seconds} s)`,
   );
   return true;
+}
+
+/** Runs the simulator of the scratch copy with a mutation's settings. */
+function simulateIn(scratch, mutation, seedFlags) {
+  const args = [join(scratch, 'scripts', 'simulate.mjs'), '--no-build', '--quiet', '--json', '--no-shrink'];
+  // Most mutations are caught by the first seed, so more processes would only add start-up time.
+  args.push('--jobs', '1', '--settings', JSON.stringify(mutation.settings ?? {}), ...seedFlags);
+  return spawnSync(process.execPath, [...SIMULATION_NODE_OPTIONS, ...args], {
+    encoding: 'utf8',
+    maxBuffer: 1 << 28,
+  });
 }
