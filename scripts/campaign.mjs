@@ -1,8 +1,8 @@
-// `npm run campaign`: what the code that is checked out has been through, of what it shall have been before it is trusted:
-// seeds of the simulator, kills, inputs for each reader. Counts add up in .cache/campaigns.jsonl for as long as that code stays.
-//   NAMES         only these: seeds, kills, fuzz, fuzz-hpack, …
-//   --minutes M   goes on for so long with what is missing (default 0)
-//   --jobs J      so many portions at a time (default: one a core)
+// `npm run campaign`: runs simulator seeds, kills and fuzzing in resumable portions, and prints the progress.
+// Counts add up in .cache/campaigns.jsonl until the code changes.
+//   NAMES         only these campaigns: seeds, kills, fuzz, fuzz-hpack, …
+//   --minutes M   how long to run (default 0, which only prints the progress)
+//   --jobs J      concurrent portions (default: one per core)
 import { setUp } from './setup.mjs';
 
 setUp();

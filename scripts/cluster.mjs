@@ -21,7 +21,7 @@ if (values.help) {
   process.stdout.write(
     'npm run cluster -- [--members 3] [--base-port 2379] [--data-dir DIR] [--go N]\n' +
       '  client ports base, base+10, …; peer ports base+1, base+11, …\n' +
-      '  --data-dir keeps the data; without it, it is removed at the end\n' +
+      '  --data-dir keeps the data, which is otherwise deleted on exit\n' +
       '  --go N runs the last N members with /usr/bin/etcd\n',
   );
   process.exit(0);
@@ -31,7 +31,7 @@ const count = Number(values.members);
 const goMembers = Number(values.go);
 const basePort = Number(values['base-port']);
 if (!(count >= 1 && count <= 9) || !(basePort > 0)) {
-  process.stderr.write('between 1 and 9 members, and a port\n');
+  process.stderr.write('--members must be from 1 to 9, and --base-port a port number\n');
   process.exit(2);
 }
 const dataDir = values['data-dir'] ?? mkdtempSync(join(tmpdir(), 'quorate-cluster-'));
@@ -63,7 +63,7 @@ const children = members.map(({ name, client, peer }, at) => {
   prefixed(name, COLOURS[at % COLOURS.length], child.stdout);
   prefixed(name, COLOURS[at % COLOURS.length], child.stderr);
   child.on('exit', (code, signal) => {
-    process.stdout.write(`${name} │ ended (${signal ?? code})\n`);
+    process.stdout.write(`${name} │ exited (${signal ?? code})\n`);
     if (children.every((other) => other.exitCode !== null || other.signalCode !== null)) finish();
   });
   return child;

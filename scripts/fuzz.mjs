@@ -1,9 +1,9 @@
-// `npm run fuzz -- [TARGETS]`: feeds readers of bytes from outside with inputs that grow out of test/fuzz/corpus.
-//   --inputs N    so many for each target (default 100000)    --minutes M   or as many as there is time for
-//   --jobs J      so many targets at a time (default 1)       --seed S      what random numbers begin with
-//   --save        keep what was found in the corpus           --failures D  where failing inputs go (fuzz-failures)
-//   --list        only name the targets                       --no-build
-// `npm run campaign` gives each reader its ten million inputs.
+// `npm run fuzz -- [TARGETS]`: fuzzes the parsers of untrusted input, starting from test/fuzz/corpus.
+//   --inputs N    inputs per target (default 100000)     --minutes M   a time limit instead
+//   --jobs J      concurrent targets (default 1)         --seed S      the random seed
+//   --save        add new inputs to the corpus           --failures D  directory for failing inputs (fuzz-failures)
+//   --list        print the targets                      --no-build    skip the build
+// `npm run campaign` runs ten million inputs per target.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from './setup.mjs';

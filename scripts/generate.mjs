@@ -1,4 +1,4 @@
-// Writes every committed generated file anew: the message codecs and the page of settings.
+// Regenerates the committed generated files: the message codecs and docs/SETTINGS.md.
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,8 +1,5 @@
-// `npm run robustness`: clusters of real member processes under real faults, judged by the simulator's checkers.
-//   --minutes M   how long (default 1)             --members N    how many members (default 3)
-//   --seed S      repeats faults and operations    --mixed, --go N  with members of Go etcd
-//   --faults a,b  only these                       --network W    namespaces or loopback
-//   --trace       the timeline as it happens       --help         all of it
+// `npm run robustness`: runs member processes under real faults, and judges them with the simulator's checkers.
+// `--help` lists the options.
 import { setUp } from './setup.mjs';
 
 setUp();

@@ -29,7 +29,7 @@ const files = projects
   .filter((file) => patterns.length === 0 || patterns.some((pattern) => file.includes(pattern)))
   .sort();
 if (files.length === 0) {
-  console.error('no test file matches');
+  console.error(`no test file has a path that contains ${patterns.join(' or ')}`);
   process.exit(1);
 }
 // The tests bring their own CAs, and Node.js would parse these in each of the many processes that they start.

@@ -7,13 +7,17 @@ import { type RunResult, runRobustness } from './run.ts';
 const TIMELINE_LINES = 60;
 
 const HELP = `npm run robustness -- [options]
-  --minutes M     how long (default 1)            --members N   how many (default 3)
-  --seed S        repeats faults and operations   --go N        as many of them are Go etcd
-  --mixed         one member in three is Go etcd  --faults a,b  only these: ${FAULT_KINDS.join(' ')}
-  --network W     namespaces or loopback; else namespaces where the machine allows them
-  --first-port P  of the members on loopback      --trace       the timeline as it happens
-  --newer-go      those are of the Go etcd that QUORATE_NEWER_GO_ETCD names; without API 2
-  --keep          timeline, logs and data of a run that passed, too
+  --minutes M     duration (default 1)
+  --members N     cluster size (default 3)
+  --seed S        seed of the faults and operations
+  --go N          run N of the members with Go etcd
+  --mixed         run one member in three with Go etcd
+  --newer-go      use the Go etcd named by QUORATE_NEWER_GO_ETCD, and skip the v2 API
+  --faults a,b    inject only these: ${FAULT_KINDS.join(' ')}
+  --network W     namespaces or loopback (default: namespaces where the machine allows them)
+  --first-port P  first member port on loopback
+  --trace         print the timeline as it runs
+  --keep          keep the timeline, logs and data of a passed run too
 `;
 
 const { values } = parseArgs({
@@ -51,8 +55,9 @@ const goCount = values.go !== undefined ? Number(values.go) : values.mixed ? Mat
 const seed = values.seed !== undefined ? Number(values.seed) : Math.floor(Math.random() * 1e9);
 const faults = values.faults?.split(',') ?? FAULT_KINDS;
 const { network } = values;
-if (!(count >= 1 && count <= 9) || !(goCount >= 0 && goCount <= count)) fail('between 1 and 9 members');
-if (!Number.isSafeInteger(seed)) fail('the seed is a whole number');
+if (!(count >= 1 && count <= 9) || !(goCount >= 0 && goCount <= count))
+  fail('--members must be from 1 to 9, and --go at most that');
+if (!Number.isSafeInteger(seed)) fail('--seed must be an integer');
 if (!faults.every(isFault)) fail(`unknown fault in ${faults.join()}`);
 if (network !== 'auto' && network !== 'namespaces' && network !== 'loopback')
   fail(`unknown network ${network}`);
