@@ -98,7 +98,7 @@ async function measureMember(): Promise<Record<Workload, number>> {
       for (const request of queue) {
         await new Promise<void>((resolve, reject) =>
           channel?.call(`/etcdserverpb.KV/${method}`, request, (error) =>
-            error === undefined ? resolve() : reject(error),
+            error === null ? resolve() : reject(error),
           ),
         );
       }
