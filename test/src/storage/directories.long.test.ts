@@ -1,7 +1,8 @@
 // Data directories as operators lay them out, and the tools that work on them.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, statSync, truncateSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { GO_ETCD, hasGoEtcd, NEWER_GO_ETCD, programOf, TestCluster } from '../harness/cluster.ts';
 import { freePort, startMember } from '../harness/process.ts';
@@ -92,4 +93,29 @@ test('one member, from its first start to a restore from its damaged store file'
       /data\.mdb is damaged.*truncated/,
     );
   });
+});
+
+const canMount = spawnSync('unshare', ['-rm', 'true']).status === 0;
+
+test('a store directory that is a mount point refuses defragmentation, and the member keeps serving', {
+  skip: !canMount && 'needs a mount namespace',
+}, async (t) => {
+  const cluster = new TestCluster([]);
+  t.after(() => cluster.dispose());
+  const member = await cluster.make('ours');
+  const mount = 'mkdir -p "$0" && mount -t tmpfs none "$0" && exec "$@"';
+  member.program = [
+    'unshare',
+    '-rm',
+    'sh',
+    '-c',
+    mount,
+    dirname(storeFile(member.dataDir)),
+    ...programOf('ours'),
+  ];
+  cluster.startMember(member, 'new', [member]);
+  await cluster.healthy([member]);
+  await assert.rejects(member.call('maintenance/defragment', {}), /is a mount point/);
+  await member.put('account', 'kept');
+  assert.match(member.log, /the store directory is a mount point/);
 });

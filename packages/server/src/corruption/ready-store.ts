@@ -1,6 +1,6 @@
 // Everything that a start does to the store before it is opened: verify it, resync it if it is damaged, finish an
 // interrupted install or import, and upgrade its format.
-import { StoreDamageError } from '@quorate/storage';
+import { StoreDamageError, storePlacement } from '@quorate/storage';
 import { checkStoreCoversSnapshot, checkWalExists } from '../datadir/check-store-position.ts';
 import { type DataPaths, dataPaths } from '../datadir/data-dir.ts';
 import { rewriteIfNeeded, type VerifiedStore, verifyStore } from '../datadir/verify-store.ts';
@@ -27,6 +27,13 @@ export async function readyStore(
   received: StagedIndex | undefined,
 ): Promise<StagedIndex> {
   const paths = dataPaths(options.dataDir, options.walDir);
+  const placement = storePlacement(paths.backendDir);
+  if (placement !== 'directory') {
+    options.logger.warn(
+      `the store directory is a ${placement}, but defragmentation and snapshots must replace it; link or mount its parent directory instead`,
+      { path: paths.backendDir },
+    );
+  }
   const isRefilled = await refillIfOrdered(options);
   if (received !== undefined && !isRefilled) {
     await prepareStore(options);

@@ -27,6 +27,7 @@ import {
   clearDefragmentation,
   OLD_SUFFIX,
   storeFilePath,
+  storePlacement,
 } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
 import { StoreLayers } from './store-layers.ts';
@@ -425,6 +426,11 @@ export class LmdbBackend implements Backend {
 
   private async rewrite(): Promise<void> {
     while (this.exchange !== undefined) await this.exchange;
+    if (storePlacement(this.directory) === 'mount point') {
+      throw new Error(
+        `cannot defragment ${this.directory}: it is a mount point; mount its parent directory instead`,
+      );
+    }
     const copy = this.directory + COPY_SUFFIX;
     const old = this.directory + OLD_SUFFIX;
     rmSync(copy, { recursive: true, force: true });

@@ -1,5 +1,5 @@
 // The directory of a store, and the copies that are made beside it.
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { nodeDisk } from '@quorate/base';
 import { defragmentSpareBytes, defragmentSpareShare } from './limits.ts';
@@ -22,6 +22,14 @@ export function clearDefragmentation(directory: string): void {
   if (!existsSync(directory) && existsSync(copy)) renameSync(copy, directory);
   rmSync(copy, { recursive: true, force: true });
   rmSync(directory + OLD_SUFFIX, { recursive: true, force: true });
+}
+
+/** Whether the operator has put the store directory itself elsewhere. Replacing the store renames that directory. */
+export function storePlacement(directory: string): 'directory' | 'symbolic link' | 'mount point' {
+  const own = lstatSync(directory, { throwIfNoEntry: false });
+  if (own === undefined) return 'directory';
+  if (own.isSymbolicLink()) return 'symbolic link';
+  return own.dev === statSync(dirname(directory)).dev ? 'directory' : 'mount point';
 }
 
 /** @throws Error when a copy of the data would leave less than `spareBytes` of the disk */
