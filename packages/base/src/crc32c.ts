@@ -1,6 +1,7 @@
 // CRC-32C (Castagnoli polynomial, reflected 0x82f63b78), slicing by sixteen. Long inputs go to the processor's CRC
 // instruction through `@node-rs/crc32`, where that is installed.
 import { createRequire } from 'node:module';
+import { withSmallArenas } from './address-space.ts';
 
 type NativeCrc = (bytes: Uint8Array, initial: number) => number;
 
@@ -17,7 +18,9 @@ function nativeFor(length: number): NativeCrc | undefined {
   bytesUntilLoad -= length;
   if (bytesUntilLoad > 0) return undefined;
   try {
-    native = (createRequire(import.meta.url)('@node-rs/crc32') as { crc32c: NativeCrc }).crc32c;
+    native = withSmallArenas(
+      () => createRequire(import.meta.url)('@node-rs/crc32') as { crc32c: NativeCrc },
+    ).crc32c;
   } catch {
     // There is no build for this platform; the tables give the same result.
   }

@@ -1,3 +1,4 @@
+export * from './address-space.ts';
 export * from './assert.ts';
 export * from './byte-collector.ts';
 export * from './bytes.ts';

@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import type * as Bcrypt from '@node-rs/bcrypt';
-import { BoundedQueue, EtcdError, errors, GrpcCode } from '@quorate/base';
+import { BoundedQueue, EtcdError, errors, GrpcCode, withSmallArenas } from '@quorate/base';
 import { DEFAULT_BCRYPT_COST, MAX_PASSWORD_BYTES, MAX_RUNNING_HASHES, MAX_WAITING_HASHES } from './limits.ts';
 
 export const passwordTooLong = new EtcdError(
@@ -23,7 +23,7 @@ let loaded: typeof Bcrypt | undefined;
 
 /** A member without users never loads the addon. */
 function bcrypt(): typeof Bcrypt {
-  loaded ??= createRequire(import.meta.url)('@node-rs/bcrypt') as typeof Bcrypt;
+  loaded ??= withSmallArenas(() => createRequire(import.meta.url)('@node-rs/bcrypt') as typeof Bcrypt);
   return loaded;
 }
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdir, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk, WORKER_CODE_RANGE_MB } from '@quorate/base';
 import type { StoreFile } from '../snapshot/store-source.ts';
 import { workerUrl } from '../snapshot/worker-url.ts';
 import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
@@ -108,6 +108,7 @@ async function verify(path: string, signal: AbortSignal): Promise<void> {
     workerData: path,
     name: 'backup',
     execArgv: [],
+    resourceLimits: { codeRangeSizeMb: WORKER_CODE_RANGE_MB },
   });
   worker.on('error', () => {}); // after an abort, nobody else listens
   try {

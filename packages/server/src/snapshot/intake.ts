@@ -13,7 +13,7 @@ import {
 } from '@quorate/storage';
 import { intakePath, placeTakenIn } from './install.ts';
 import type { IntakeOrder, IntakeReply } from './intake-protocol.ts';
-import { ORDERING_SLICE_MS, PIECES_RESUME, PIECES_TAKEN_IN, WORKER_YOUNG_GENERATION_MB } from './limits.ts';
+import { ORDERING_SLICE_MS, PIECES_RESUME, PIECES_TAKEN_IN, WORKER_LIMITS } from './limits.ts';
 import { workerUrl } from './worker-url.ts';
 
 /** The index of a store that waits, so that opening it need not read it. */
@@ -48,7 +48,7 @@ export class IntakeThread {
     this.worker = new Worker(workerUrl('snapshot-intake-worker'), {
       name: 'snapshot-intake',
       execArgv: [],
-      resourceLimits: { maxYoungGenerationSizeMb: WORKER_YOUNG_GENERATION_MB },
+      resourceLimits: WORKER_LIMITS,
     });
     this.worker.unref();
     const gone = (): void => {

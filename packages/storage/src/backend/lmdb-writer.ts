@@ -2,7 +2,7 @@
 
 import { closeSync, fdatasyncSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, crc32c, latin1Key, nodeDisk } from '@quorate/base';
+import { assert, crc32c, FatalError, latin1Key, nodeDisk } from '@quorate/base';
 import { includeInHashAll, RevisionHasher } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter, memoryOfPortion } from './index-portion.ts';
 import { hashSliceBytes, hashSliceRecords, indexPortionRecords } from './limits.ts';
@@ -156,7 +156,9 @@ export class LmdbWriter {
     } catch (error) {
       this.failure = `commit failed: ${error instanceof Error ? error.message : String(error)}`;
       // LMDB calls it an input/output error, too, when a full disk takes only a part of a write.
-      this.failure += ` (${nodeDisk.space(this.settings.directory).freeBytes} bytes are free on the disk)`;
+      if (!(error instanceof FatalError)) {
+        this.failure += ` (${nodeDisk.space(this.settings.directory).freeBytes} bytes are free on the disk)`;
+      }
       throw new Error(this.failure);
     }
     this.copy?.note(request);

@@ -1,7 +1,9 @@
 // The main thread's end of the writer thread: requests with their answers, and its life.
+
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
+import { WORKER_CODE_RANGE_MB } from '@quorate/base';
 import type { WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { closedText } from './types.ts';
 
@@ -19,7 +21,7 @@ interface Waiting {
 }
 
 /** The thread keeps few objects. A small young generation also frees committed batches sooner. */
-const resourceLimits = { maxYoungGenerationSizeMb: 3 };
+const resourceLimits = { maxYoungGenerationSizeMb: 3, codeRangeSizeMb: WORKER_CODE_RANGE_MB };
 
 function workerUrl(): URL {
   // Beside this module in a plain build; beside the commands, one level up, when bundled into chunks.
