@@ -84,3 +84,23 @@ test('a file expires with the first of its certificates', () => {
   assert.equal(earliestExpiry(file('bundle', one.cert + other.cert))?.getTime(), 1_000_000_000_000);
   assert.equal(earliestExpiry(keyFile), undefined);
 });
+
+test('blank lines and indentation inside PEM blocks are ignored', () => {
+  for (const reformat of [
+    (pem: string) => pem.replaceAll('\n', '\r\n\r\n'),
+    (pem: string) => pem.replace(/^/gm, '  '),
+  ]) {
+    const files = {
+      certFile: file('spaced.crt', reformat(one.cert)),
+      keyFile: file('spaced.key', reformat(one.key)),
+    };
+    const { cert } = serverTls({ ...files, caFile: files.certFile });
+    assert.deepEqual(new X509Certificate(cert as string).raw, new X509Certificate(one.cert).raw);
+    assert.deepEqual(earliestExpiry(files.certFile), earliestExpiry(certFile));
+  }
+});
+
+test('a certificate in DER is named as such', () => {
+  const der = file('der.crt', new X509Certificate(one.cert).raw);
+  assert.throws(() => serverTls({ certFile: der, keyFile }), /der.crt.*convert it from DER/);
+});

@@ -2,8 +2,9 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
+import { SEQUENCE } from './der.ts';
 import { describeTlsError, TlsError, type TlsLogger } from './errors.ts';
-import { pemBlocks } from './pem.ts';
+import { pemBlocks, withoutBlanks } from './pem.ts';
 
 /** Paths of PEM files. An empty path is the same as none. */
 export interface FileSettings {
@@ -34,15 +35,19 @@ export function readTlsFile(what: string, path: string): Buffer {
   }
 }
 
+/** What a file without PEM certificates seems to hold. */
+function hintFor(bytes: Buffer): string {
+  if (bytes.includes('PRIVATE KEY-----')) return ' but a private key; check whether the files are swapped';
+  if (bytes.includes('CERTIFICATE REQUEST-----')) return ' but a signing request; have a CA sign it';
+  return bytes[0] === SEQUENCE ? '; convert it from DER or PKCS #12 with openssl' : '';
+}
+
 function readCertificates(what: string, path: string): string {
-  const text = readTlsFile(what, path).toString();
+  const bytes = readTlsFile(what, path);
+  const text = withoutBlanks(bytes.toString());
   const blocks = [...pemBlocks(text, 'CERTIFICATE'), ...pemBlocks(text, 'TRUSTED CERTIFICATE')];
-  if (blocks.length === 0) {
-    const hint = text.includes('PRIVATE KEY-----')
-      ? ' but a private key; check whether the files are swapped'
-      : '';
-    throw new TlsError(`the ${what} ${path} contains no PEM certificate${hint}`);
-  }
+  if (blocks.length === 0)
+    throw new TlsError(`the ${what} ${path} contains no PEM certificate${hintFor(bytes)}`);
   for (const [index, block] of blocks.entries()) {
     try {
       new X509Certificate(block);
@@ -70,7 +75,7 @@ export function readKeyPair(certFile: string, keyFile: string): KeyPair {
     throw new TlsError(`KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`);
   }
   const cert = readCertificates('certificate file', certFile);
-  const key = readTlsFile('key file', keyFile).toString();
+  const key = withoutBlanks(readTlsFile('key file', keyFile).toString());
   const privateKey = parseKey(key, keyFile);
   try {
     // OpenSSL compares the two only if they are of the same type.
@@ -98,7 +103,8 @@ export function earliestExpiry(path: string): Date | undefined {
 
 function readExpiry(path: string): Date | undefined {
   try {
-    const blocks = statSync(path).isFile() ? pemBlocks(readFileSync(path, 'latin1'), 'CERTIFICATE') : [];
+    const text = statSync(path).isFile() ? withoutBlanks(readFileSync(path, 'latin1')) : '';
+    const blocks = pemBlocks(text, 'CERTIFICATE');
     const times = blocks.map((block) => Date.parse(new X509Certificate(block).validTo));
     return times.length === 0 ? undefined : new Date(Math.min(...times));
   } catch {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { pemBlocks } from './pem.ts';
+import { pemBlocks, withoutBlanks } from './pem.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -40,7 +40,7 @@ export function systemRoots(env: Environment = process.env): string[] {
     ),
   ]);
   const found = [...paths].flatMap((path) =>
-    orNone(() => pemBlocks(readFileSync(path, 'latin1'), 'CERTIFICATE')),
+    orNone(() => pemBlocks(withoutBlanks(readFileSync(path, 'latin1')), 'CERTIFICATE')),
   );
   // The sources overlap almost entirely, and parsing a certificate is the expensive part.
   return [...new Map([...rootCertificates, ...found].map((pem) => [pem.replace(/\s/g, ''), pem])).values()];

@@ -1,10 +1,14 @@
 // Path validation by Go's rules (RFC 5280 §6), for the chains that OpenSSL refuses.
 //
 // OpenSSL takes a leaf that has its CA's subject and no key identifier for self-signed, does not honour
-// anyExtendedKeyUsage, and cannot pin a leaf. It reports only the last of a chain's errors, so none may be waived: the
-// whole path is validated again here, and any constraint that this file does not implement refuses the chain.
+// anyExtendedKeyUsage, applies name constraints to a client's common name, and cannot pin a leaf. It reports only the last
+// of a chain's errors, so none may be waived: the whole path is validated again here, and any constraint that is not
+// implemented refuses the chain.
 import type { X509Certificate } from 'node:crypto';
+import { type Element, INTEGER, signedFields } from './der.ts';
 import { MIN_RSA_BITS } from './limits.ts';
+import { dnsName, generalNames, permitsNames } from './name-constraints.ts';
+import { alternativeNames } from './names.ts';
 import { x509 } from './x509-module.ts';
 
 /** The role in which a certificate is presented. */
@@ -13,10 +17,18 @@ export type Purpose = 'serverAuth' | 'clientAuth';
 const PURPOSE_OIDS = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const;
 const ANY_PURPOSE_OID = '2.5.29.37.0';
 
-/** Key usage, alternative names, basic constraints, extended key usage. */
-const HANDLED_EXTENSIONS: ReadonlySet<string> = new Set(['2.5.29.15', '2.5.29.17', '2.5.29.19', '2.5.29.37']);
-/** Name and policy constraints, which bind even when they are not marked critical. */
-const CONSTRAINT_EXTENSIONS: ReadonlySet<string> = new Set(['2.5.29.30', '2.5.29.36']);
+const ALTERNATIVE_NAMES_OID = '2.5.29.17';
+const NAME_CONSTRAINTS_OID = '2.5.29.30';
+/** Policy constraints bind even when they are not marked critical. Without them, certificate policies restrict nothing. */
+const POLICY_CONSTRAINTS_OID = '2.5.29.36';
+const HANDLED_EXTENSIONS: ReadonlySet<string> = new Set([
+  '2.5.29.15', // key usage
+  ALTERNATIVE_NAMES_OID,
+  '2.5.29.19', // basic constraints
+  NAME_CONSTRAINTS_OID,
+  '2.5.29.32', // certificate policies
+  '2.5.29.37', // extended key usage
+]);
 const SECURE_SIGNATURES: ReadonlySet<string> = new Set(['SHA-256', 'SHA-384', 'SHA-512', 'Ed25519']);
 const SECURE_CURVES: ReadonlySet<string> = new Set(['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1']);
 
@@ -69,7 +81,9 @@ function* pathsToAnchors(
 function pathProblem(path: readonly X509Certificate[], purpose: Purpose): string | undefined {
   for (const [depth, certificate] of path.entries()) {
     const problem =
-      usageProblem(certificate, purpose) ?? constraintProblem(certificate, depth, path.length - 1);
+      usageProblem(certificate, purpose) ??
+      constraintProblem(certificate, depth, path.length - 1) ??
+      nameProblem(certificate, path.slice(0, depth), purpose);
     if (problem !== undefined) return `${problem} (subject ${quoted(certificate.subject)})`;
   }
   return undefined;
@@ -106,16 +120,57 @@ function constraintProblem(
     return 'certificate contains duplicate extensions';
   }
   for (const { type, critical } of extensions) {
-    if (CONSTRAINT_EXTENSIONS.has(type)) return 'certificate is not valid under the constraints of its CA';
+    if (type === POLICY_CONSTRAINTS_OID) return 'certificate is not valid under the constraints of its CA';
     if (critical && !HANDLED_EXTENSIONS.has(type)) return `unhandled critical extension ${type}`;
   }
   if (depth === 0) return undefined;
+  // A version 1 root has no extensions that could mark it as a CA.
+  if (depth === anchorDepth && isVersion1(certificate) && isSignedBy(certificate, certificate))
+    return undefined;
   // `ca` requires both the basic constraint and, if key usages are listed, keyCertSign.
   if (!certificate.ca) return 'certificate is not authorized to sign other certificates';
   const limit = parsed.getExtension(library.BasicConstraintsExtension)?.pathLength;
   return limit !== undefined && depth - 1 > limit
     ? 'too many intermediates for path length constraint'
     : undefined;
+}
+
+function isVersion1({ raw }: X509Certificate): boolean {
+  // The version is left out, so the serial number comes first.
+  return signedFields(raw)[0]?.tag === INTEGER;
+}
+
+/** @param issued the certificates below `issuer`, from the leaf on */
+function nameProblem(
+  issuer: X509Certificate,
+  issued: readonly X509Certificate[],
+  purpose: Purpose,
+): string | undefined {
+  const [leaf] = issued;
+  const constraints = extensionValue(issuer, NAME_CONSTRAINTS_OID);
+  if (leaf === undefined || constraints === undefined) return undefined;
+  try {
+    const names = issued.flatMap((certificate) => {
+      const extension = extensionValue(certificate, ALTERNATIVE_NAMES_OID);
+      return extension === undefined ? [] : generalNames(extension);
+    });
+    if (purpose === 'serverAuth') names.push(...commonNamesAsHosts(leaf));
+    if (permitsNames(constraints, names)) return undefined;
+  } catch {
+    return 'certificate has malformed or unsupported name constraints';
+  }
+  return 'a root or intermediate certificate is not authorized to sign for this name';
+}
+
+/** A server's certificate without DNS names may be matched by its common names, so the constraints must bind those. */
+function commonNamesAsHosts(leaf: X509Certificate): Element[] {
+  if (alternativeNames(leaf).hosts.length > 0) return [];
+  return [leaf.toLegacyObject().subject?.CN ?? []].flat().map(dnsName);
+}
+
+function extensionValue(certificate: X509Certificate, oid: string): Buffer | undefined {
+  const extension = new (x509().X509Certificate)(certificate.toString()).getExtension(oid);
+  return extension === null ? undefined : Buffer.from(extension.value);
 }
 
 function quoted(name: string | undefined): string {

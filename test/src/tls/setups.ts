@@ -36,6 +36,14 @@ type Row = readonly [name: string, accepted: Accepted, leaf: Profile | Identity,
 
 /** The name constraint that permits only `example.com`. */
 const ONLY_EXAMPLE_COM = { '2.5.29.30': `3011a00f300d820b${Buffer.from('example.com').toString('hex')}` };
+/** Excludes `bad.example.com`, and permits only addresses in 127.0.0.0/8. */
+const LOOPBACK_NOT_BAD = {
+  '2.5.29.30': `3023a00c300a87087f000000ff000000a1133011820f${Buffer.from('bad.example.com').toString('hex')}`,
+};
+/** Permits only the directory name `O=a`. */
+const ONLY_DIRECTORY = { '2.5.29.30': '3014a0123010a40e300c310a3008060355040a0c0161' };
+/** The certificate policy 1.2.3.4. */
+const POLICY = { '2.5.29.32': '3007300506032a0304' };
 const EXPIRED: Profile = { notAfterMs: Date.now() - DAY_MS };
 
 const ca = (name: string, profile: Profile = {}): Promise<Identity> =>
@@ -50,6 +58,10 @@ const expiredMiddle = await ca('expired middle', { issuer: root, ...EXPIRED });
 const lastCa = await ca('last', { issuer: root, pathLength: 0 });
 const tooDeep = await ca('too deep', { issuer: lastCa });
 const constrained = await ca('constrained', { issuer: root, critical: ONLY_EXAMPLE_COM });
+const excluding = await ca('excluding', { issuer: root, critical: LOOPBACK_NOT_BAD });
+const belowConstrained = await ca('below constrained', { issuer: constrained });
+const directoryBound = await ca('directory', { issuer: root, critical: ONLY_DIRECTORY });
+const anyUsageMiddle = await ca('any usage', { issuer: root, usages: ['any'] });
 const notCa = await issue({ subject: 'CN=not a CA', issuer: root });
 const revokedMiddle = await ca('revoked middle', { issuer: root });
 const revokedLeaf = await issue({ issuer: root, serial: '0080ff' });
@@ -81,6 +93,34 @@ const faults: readonly Row[] = [
   ['anchor for servers only', 'server', { issuer: serverAnchor }],
 ];
 
+/** With anyExtendedKeyUsage, which OpenSSL refuses, so that Quorate's own validation decides. */
+const named = (issuer: Identity, ...hosts: string[]): Profile => ({
+  issuer,
+  hosts: ['127.0.0.1', ...hosts],
+  usages: ['any'],
+});
+
+const constraints: readonly Row[] = [
+  ['a permitted name', 'both', named(constrained, 'A.example.com', 'example.com'), constrained],
+  ['a permitted wildcard', 'both', named(constrained, '*.example.com'), constrained],
+  ['a name that only ends like a permitted one', 'none', named(constrained, 'notexample.com'), constrained],
+  ['one name of two not permitted', 'none', named(constrained, 'a.example.com', 'a.test'), constrained],
+  ['not permitted by a higher CA', 'none', named(belowConstrained, 'a.test'), belowConstrained, constrained],
+  ['a name that is not excluded', 'both', named(excluding, 'good.example.com'), excluding],
+  ['an excluded name', 'none', named(excluding, 'a.BAD.example.com'), excluding],
+  ['a wildcard that covers an excluded name', 'none', named(excluding, '*.example.com'), excluding],
+  ['an address that is not permitted', 'none', named(excluding, '10.0.0.1'), excluding],
+  ['an address of another family', 'none', named(excluding, '::1'), excluding],
+  ['a directory name constraint', 'none', named(directoryBound), directoryBound],
+  [
+    'a client whose common name resembles a host outside the constraints',
+    'client',
+    { issuer: constrained, subject: 'CN=john.doe', hosts: [] },
+    constrained,
+  ],
+  ['a critical certificate policy', 'both', { ...named(root), critical: POLICY }],
+];
+
 const chains: readonly Row[] = [
   ['ordinary', 'both', { usages: ['server', 'client'] }],
   ['no extended key usage', 'both', {}],
@@ -88,6 +128,7 @@ const chains: readonly Row[] = [
   ['clientAuth only', 'client', { usages: ['client'] }],
   ['anyExtendedKeyUsage', 'both', { usages: ['any'] }],
   ['anyExtendedKeyUsage below an intermediate', 'both', { usages: ['any'], issuer: middle }, middle],
+  ['anyExtendedKeyUsage in an intermediate', 'both', { issuer: anyUsageMiddle }, anyUsageMiddle],
   ['intermediates out of order', 'both', { issuer: lower }, middle, lower],
   ['intermediate as anchor', 'both', { issuer: anchor }],
   ['intermediate as anchor, whole chain sent', 'both', { issuer: anchor }, anchor, stranger],
@@ -112,6 +153,7 @@ const chains: readonly Row[] = [
     { issuer: revokedMiddle, usages: ['any'] },
     revokedMiddle,
   ],
+  ...constraints,
   ...faults,
 ];
 

@@ -1,7 +1,9 @@
 // Certificates and revocation lists for tests, including the odd and the invalid.
-import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Extension } from '@peculiar/x509';
+import { type Element, SEQUENCE, signedFields } from '../der.ts';
+import { toPem } from '../pem.ts';
 import { x509 } from '../x509-module.ts';
 
 /** A certificate and its key, in PEM. */
@@ -79,6 +81,22 @@ export async function issue(profile: Profile = {}): Promise<Identity> {
     extensions: extensionsOf(profile),
   });
   return { cert: `${certificate.toString('pem')}\n`, key };
+}
+
+function encode({ tag, content }: Element): Buffer {
+  const { length } = content;
+  const lengthBytes =
+    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length];
+  return Buffer.concat([Buffer.from([tag, ...lengthBytes]), content]);
+}
+
+/** The same certificate without its version and extensions, as `openssl x509 -req` issues it without options. */
+export function asVersion1({ cert, key }: Identity, issuer: Identity): Identity {
+  const sequence = (...parts: Buffer[]): Buffer => encode({ tag: SEQUENCE, content: Buffer.concat(parts) });
+  const fields = signedFields(new X509Certificate(cert).raw).slice(1, -1).map(encode);
+  const signed = sequence(...fields);
+  const bitString = { tag: 0x03, content: Buffer.concat([Buffer.of(0), sign('sha256', signed, issuer.key)]) };
+  return { key, cert: toPem('CERTIFICATE', sequence(signed, fields[1] as Buffer, encode(bitString))) };
 }
 
 /** A list in DER whose next update is overdue. */
