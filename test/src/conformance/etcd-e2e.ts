@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
+import { mapConcurrently } from '../harness/worker-pool.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
 import { isInstalled, runCommand } from './run-command.ts';
-import { mapConcurrently } from './worker-pool.ts';
 
 const GOCODE = '/usr/share/gocode';
 const SUITE = 'go.etcd.io/etcd/tests/e2e';

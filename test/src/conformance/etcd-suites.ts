@@ -5,10 +5,10 @@ import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { command, projectRoot, temporaryDirectory } from '../harness/process.ts';
+import { mapConcurrently } from '../harness/worker-pool.ts';
 import { exclusionOf } from './etcd-suites-excluded.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
 import { isInstalled, runCommand } from './run-command.ts';
-import { mapConcurrently } from './worker-pool.ts';
 
 const MODULE = 'go.etcd.io/etcd/tests/v3';
 const SUITES = ['e2e', 'common'] as const;
@@ -22,12 +22,13 @@ const NEEDS_PREVIOUS_RELEASE =
   /^e2e\/Test(Downgrade|MixVersions|ReleaseUpgrade|ClusterUpgrade|V2Deprecation)/;
 
 /**
- * These tests return before their member has exited. Run alone, they fail the suite's final check for leaked goroutines,
+ * These tests return before their process has exited. Run alone, they can fail the suite's final check for leaked goroutines,
  * also with Go etcd, so each runs together with a later test.
  */
 const FOLLOWED_BY: Readonly<Record<string, string>> = {
   'e2e/TestEtcdExampleConfig': 'TestEtcdMultiPeer',
   'e2e/TestEtcdUnixPeers': 'TestEtcdTLSVersion',
+  'e2e/TestGrpcproxyAndListenCipherSuite': 'TestBootstrapDefragFlag',
 };
 
 /** Addresses that a test names besides loopback. They are assigned to the loopback interface of its namespace. */

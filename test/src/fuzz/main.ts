@@ -1,6 +1,7 @@
 // `npm run fuzz -- [TARGETS]`: see scripts/fuzz.mjs.
 import { fork } from 'node:child_process';
 import { parseArgs } from 'node:util';
+import { mapConcurrently } from '../harness/worker-pool.ts';
 import { writeFailure } from './corpus.ts';
 import type { FuzzFigures, FuzzOrder, FuzzOutcome } from './protocol.ts';
 import { targetNames } from './targets/index.ts';
@@ -38,13 +39,7 @@ console.log(
   `${'target'.padEnd(24)}${'inputs'.padStart(12)}${'inputs/s'.padStart(10)}${'/CPU s'.padStart(9)}${'corpus'.padStart(8)}${'blocks'.padStart(8)}` +
     `${'worst ms'.padStart(10)}${'worst MiB'.padStart(11)}${'peak MiB'.padStart(10)}`,
 );
-const waiting = [...targets];
-await Promise.all(
-  Array.from({ length: Number(options.jobs) }, async () => {
-    for (let target = waiting.shift(); target !== undefined; target = waiting.shift())
-      tell(target, await runApart(target));
-  }),
-);
+await mapConcurrently(targets, Number(options.jobs), async (target) => tell(target, await runApart(target)));
 
 function runApart(target: string): Promise<FuzzOutcome> {
   const child = fork(new URL('./job.js', import.meta.url), { serialization: 'advanced' });
