@@ -9,13 +9,13 @@ const letters = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/
 
 /** The closest name that differs by a few typos, by case and separators, or by a prefix such as `peer-`. */
 export function nearestName(given: string, names: Iterable<string>): string | undefined {
+  const wanted = letters(given);
+  const differsByPrefix = (name: string): boolean => given.endsWith(`-${name}`) || name.endsWith(`-${given}`);
   return [...names]
     .filter((name) => name.length >= MIN_NAME_LENGTH)
-    .map((name) => ({ name, distance: editDistance(letters(given), letters(name)) }))
-    .filter(
-      ({ name, distance }) =>
-        distance <= MAX_TYPOS || given.endsWith(`-${name}`) || name.endsWith(`-${given}`),
-    )
+    .filter((name) => differsByPrefix(name) || Math.abs(letters(name).length - wanted.length) <= MAX_TYPOS)
+    .map((name) => ({ name, distance: editDistance(wanted, letters(name)) }))
+    .filter(({ name, distance }) => distance <= MAX_TYPOS || differsByPrefix(name))
     .sort((a, b) => a.distance - b.distance)[0]?.name;
 }
 

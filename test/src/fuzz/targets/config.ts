@@ -16,6 +16,7 @@ import {
   SettingsError,
 } from '../../../../packages/server/dist/config/settings.js';
 import { configWarnings } from '../../../../packages/server/dist/config/warnings.js';
+import { decodeText } from '../../../../packages/server/dist/config/yaml-file.js';
 import {
   initialClusterText,
   parseInitialCluster,
@@ -58,7 +59,7 @@ function readVariables(input: Buffer): void {
 
 function readFile(input: Buffer): void {
   let settings = new Settings();
-  if (!accepts(() => (settings = readConfigFile('f', input.toString('utf8'))), SettingsError)) return;
+  if (!accepts(() => (settings = readConfigFile('f', decodeText(input))), SettingsError)) return;
   configure(settings);
 }
 
@@ -117,6 +118,10 @@ export const targets: readonly FuzzTarget[] = [
       text(
         '--auto-compaction-mode=revision\n--auto-compaction-retention=5\n--snapshot-count=0x10\n--pre-vote=false',
       ),
+      text('--auth-token=jwt,sign-method=ES256,pub-key=a,priv-key=b,ttl=5m\n--feature-gates=AllAlpha=true'),
+      text(
+        '--enable-distributed-tracing\n--distributed-tracing-address=[::1]:4317\n--join=http://a:1\n--join-user=a:b',
+      ),
       text('--discovery-token=t\n--discovery-endpoints=http://a:1,b:2\n--discovery-user=a:b\n--debug'),
       text(
         '--enable-log-rotation\n--log-outputs=/tmp/x\n--log-rotation-config-json={"maxsize":1}\n--auto-compaction-retention=1.5h',
@@ -149,6 +154,10 @@ export const targets: readonly FuzzTarget[] = [
       text(
         '{"name":"a","snapshot-count":10,"auto-compaction-retention":"1","cors":["a","b"],"backend-batch-interval":1000}',
       ),
+      text(
+        `cors: [\n# it's\n'a',\n"b"]# c\nclient-transport-security: {allowed-cn: [a,\nb]}\nname: 'a\nb'\n`,
+      ),
+      Buffer.from('\ufeffname: 01\r\ndiscovery-config:\r\n  client:\r\n    endpoints: [a]\r\n', 'utf16le'),
       text('a: &a [x, x]\nb: &b [*a, *a]\nname: *b\n---\nname: |\n  text\n  more\n# end\n? key\n: "v\\n"\n'),
     ],
     words: [
