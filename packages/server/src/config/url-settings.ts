@@ -56,6 +56,12 @@ function canonicalHost(host: string): string {
   return isIP(host) === 6 && !host.includes('%') ? new URL(`http://[${host}]`).hostname : host;
 }
 
+/** Whether a client that dials `DEFAULT_CLIENT_URL` reaches this listener. */
+export function servesDefaultClientUrl({ scheme, host, port }: ListenUrl): boolean {
+  const isLocal = ['', '0.0.0.0', '127.0.0.1', '[::]', '[::1]'].includes(canonicalHost(host));
+  return scheme === 'http' && port === parseListenUrl(DEFAULT_CLIENT_URL).port && isLocal;
+}
+
 /** A repeated URL counts once: templates repeat the loopback address. */
 export function urlsOf(settings: Settings, name: string): string[] {
   return [...new Set(settings.list(name))];

@@ -284,3 +284,12 @@ test('an unknown value that Go etcd takes for the default selects the default, w
 test('"proxy: false", which YAML 1.1 tools make of "proxy: off", starts a member', () => {
   assert.deepEqual(read('proxy: false').proxy, read("proxy: 'off'").proxy);
 });
+
+test('the default client URL may be advertised by a member that listens on it under another spelling', () => {
+  const warnings = (url: string): string =>
+    load([`--listen-client-urls=${url}`, '--advertise-client-urls=http://localhost:2379']).warnings;
+  for (const host of ['0.0.0.0', '127.0.0.1', '[::]', '[::1]', ''])
+    assert.doesNotMatch(warnings(`http://${host}:2379`), /is advertised but/);
+  for (const url of ['http://127.0.0.1:4001', 'http://127.0.0.2:2379'])
+    assert.match(warnings(url), /is advertised but/);
+});

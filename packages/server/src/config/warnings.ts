@@ -4,7 +4,7 @@ import { featureGate, gatesWithoutEffect } from './feature-gates.ts';
 import { flagTable } from './flag-table.ts';
 import { retainsDurationOfRevisions, type ServerConfig } from './server-config.ts';
 import type { Settings } from './settings.ts';
-import { CAN_REUSE_PORT, DEFAULT_CLIENT_URL, isTlsUrl } from './url-settings.ts';
+import { CAN_REUSE_PORT, DEFAULT_CLIENT_URL, isTlsUrl, servesDefaultClientUrl } from './url-settings.ts';
 
 /** Go etcd's notices, which matter to a configuration that is shared with Go members. */
 const DEPRECATED_IN_GO = {
@@ -52,7 +52,7 @@ function* risky(settings: Settings, config: ServerConfig): Generator<string> {
   if (config.maxRequestBytes > 10 * 1024 ** 2) yield '--max-request-bytes exceeds the recommended 10 MiB';
   if (config.quotaBackendBytes > 8 * 1024 ** 3) yield '--quota-backend-bytes exceeds the recommended 8 GiB';
   if (config.unsafeNoFsync) yield '--unsafe-no-fsync is set: a machine crash loses acknowledged writes';
-  const listensOnDefault = config.listenClientUrls.some(({ url }) => url === DEFAULT_CLIENT_URL);
+  const listensOnDefault = config.listenClientUrls.some(servesDefaultClientUrl);
   if (
     !listensOnDefault &&
     config.advertiseClientUrls.includes(DEFAULT_CLIENT_URL) &&
