@@ -8,23 +8,24 @@ import { defaultApi } from './default-api.ts';
 
 /** Runs etcdctl with these arguments; resolves with the exit code. */
 export async function runEtcdctl(args: readonly string[]): Promise<number> {
+  const apiIsSet = Boolean(process.env['ETCDCTL_API']);
   const api = process.env['ETCDCTL_API'] || (await defaultApi(args));
   // Commands started by etcdctl decide for themselves.
   delete process.env['ETCDCTL_API'];
   if (api === '3') {
     const { etcdctl } = await import('./v3/command-tree.ts');
-    return runTree(etcdctl, args);
+    return runTree(etcdctl, args, { apiIsSet });
   }
   if (api === '2') {
     const { runEtcdctlV2 } = await import('./v2/main.ts');
     return runEtcdctlV2(args);
   }
-  stderr.write(`unsupported API version ${api}\n`);
+  stderr.write(`unsupported API version ${api}; set ETCDCTL_API to 2 or 3\n`);
   return ExitCode.Error;
 }
 
 /** Runs the command that the arguments name. */
-async function runTree(root: Command, args: readonly string[]): Promise<number> {
+async function runTree(root: Command, args: readonly string[], api: { apiIsSet: boolean }): Promise<number> {
   let path: readonly Command[] = [root];
   try {
     const found = findCommand(root, args);
@@ -38,7 +39,18 @@ async function runTree(root: Command, args: readonly string[]): Promise<number> 
     return ExitCode.Success;
   } catch (error) {
     if (error instanceof HelpRequested) return help(path);
-    return report(error, path);
+    const code = report(error, path);
+    if (error instanceof FlagError) {
+      const { flagHint } = await import('./v3/flag-hints.ts');
+      stderr.write(
+        flagHint(
+          error.message,
+          path.slice(1).map(({ name }) => name),
+          api,
+        ),
+      );
+    }
+    return code;
   }
 }
 

@@ -12,6 +12,9 @@ export interface TlsLogger {
 const NOT_TLS =
   'tls: first record does not look like a TLS handshake (one side uses http:// and the other https://)';
 
+/** Node.js's message for a server that closes the connection instead of answering the first handshake message. */
+const CLOSED_IN_HANDSHAKE = 'Client network socket disconnected before secure TLS connection was established';
+
 /** Go's wording, which operators search for, by OpenSSL's reason. */
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['wrong version number', NOT_TLS],
@@ -22,8 +25,11 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['unsupported protocol', 'tls: no protocol version supported by both client and server'],
 ]);
 
-/** One readable line for an error of a TLS socket. Errors that are not OpenSSL's keep their message. */
+/** One readable line for an error of a TLS socket. Errors that are not about TLS keep their message. */
 export function describeTlsError(error: Error): string {
+  if (error.message === CLOSED_IN_HANDSHAKE) {
+    return 'connection closed during the handshake (if the server does not serve TLS, use http://)';
+  }
   const reason = /:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1];
   if (reason === undefined) return error.message;
   const alert = / alert (.+)/.exec(reason)?.[1];

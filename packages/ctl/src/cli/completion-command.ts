@@ -1,5 +1,6 @@
 /** The `completion` command of etcdctl and etcdutl. */
 import type { Command } from './command.ts';
+import { badArgs } from './exit.ts';
 import { stdout } from './output.ts';
 
 /** @param root returns the tree that the command is part of */
@@ -8,6 +9,14 @@ export function completionCommand(program: string, root: () => Command): Command
     name: 'completion',
     synopsis: '<shell>',
     summary: 'Print a shell completion script.',
+    // Help in place of a script would be run by the shell that asked for one.
+    load:
+      async () =>
+      ({ args }) => {
+        if (args.length > 0)
+          throw badArgs(`cannot complete for ${JSON.stringify(args[0])}; choose bash or zsh`);
+        stdout.write(`Usage: ${program} completion bash|zsh\n`);
+      },
     commands: (['bash', 'zsh'] as const).map((shell) => ({
       name: shell,
       summary: `Print the ${shell} completion script.`,

@@ -1,11 +1,11 @@
 /** What a v3 command works with: its flags, a client, a printer. */
-import { type CallSettings, describeError, type EtcdClient } from '@quorate/client';
+import type { CallSettings, EtcdClient } from '@quorate/client';
 import type { ClientTlsOptions } from '@quorate/wire';
 import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
-import { stderr } from '../cli/output.ts';
 import { credentialsOf, endpointsOf, openClient, tlsOf, type UserAndPassword } from './client-factory.ts';
+import { explainError } from './explain-error.ts';
 import { applyEnvironment, globalFlags } from './global-flags.ts';
 import { createPrinter } from './print/create.ts';
 import type { Printer } from './print/printer.ts';
@@ -75,15 +75,8 @@ export class CommandContext {
       return await promise;
     } catch (error) {
       if (error instanceof ExitError) throw error;
-      this.explainConnection(error);
-      throw new ExitError(code, wrap(describeError(error)));
+      throw new ExitError(code, wrap(explainError(error)));
     }
-  }
-
-  /** Tells on standard error why there is no connection, if that is what a failed call suffered from. */
-  explainConnection(error: unknown): void {
-    const message = (error as Error).message;
-    if (message.startsWith('no connection: ')) stderr.write(`warning: ${message}\n`);
   }
 
   /** Ends the client. */

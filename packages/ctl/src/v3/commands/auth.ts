@@ -1,10 +1,11 @@
 /** auth enable, disable, status. */
 import { errors } from '@quorate/base';
-import { describeError, hasMessage } from '@quorate/client';
+import { hasMessage } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stdout } from '../../cli/output.ts';
 import { CommandContext } from '../context.ts';
+import { explainError } from '../explain-error.ts';
 
 export async function authEnable(invocation: Invocation): Promise<void> {
   if (invocation.args.length > 0) throw badArgs('auth enable command does not accept any arguments');
@@ -14,8 +15,7 @@ export async function authEnable(invocation: Invocation): Promise<void> {
     await auth.enable(context.limited);
   } catch (error) {
     if (!hasMessage(error, errors.rootRoleNotExist)) {
-      context.explainConnection(error);
-      throw new ExitError(ExitCode.Error, describeError(error));
+      throw new ExitError(ExitCode.Error, explainError(error));
     }
     // The user root needs the role of the same name.
     await context.call(auth.roleAdd('root', context.limited));

@@ -1,11 +1,12 @@
 /** endpoint health, status, hashkv; defrag. */
 import { errors } from '@quorate/base';
-import { describeError, type EtcdClient, hasMessage } from '@quorate/client';
+import { type EtcdClient, hasMessage } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { formatDuration } from '../../go/duration.ts';
 import { CommandContext } from '../context.ts';
+import { explainError } from '../explain-error.ts';
 import type { EndpointHash, EndpointHealth, EndpointStatus } from '../print/printer.ts';
 
 /** The endpoints of --endpoints, or with --cluster those of all members. Throws ExitError. */
@@ -40,14 +41,14 @@ async function checkHealth(context: CommandContext, endpoint: string): Promise<E
   try {
     client = await context.newClient([endpoint]);
   } catch (error) {
-    return { endpoint, health: false, took: '', error: describeError(error) };
+    return { endpoint, health: false, took: '', error: explainError(error) };
   }
   const started = process.hrtime.bigint();
   let failure = '';
   try {
     await client.kv.get('health', context.limited);
   } catch (error) {
-    if (!hasMessage(error, errors.permissionDenied)) failure = describeError(error);
+    if (!hasMessage(error, errors.permissionDenied)) failure = explainError(error);
   }
   const took = formatDuration(process.hrtime.bigint() - started);
   client.close();
@@ -64,7 +65,7 @@ export async function endpointStatus(invocation: Invocation): Promise<void> {
       list.push({ endpoint, response: await client.maintenance.status(endpoint, context.limited) });
     } catch (error) {
       failed = true;
-      stderr.write(`Failed to get the status of endpoint ${endpoint} (${describeError(error)})\n`);
+      stderr.write(`Failed to get the status of endpoint ${endpoint} (${explainError(error)})\n`);
     }
   }
   context.printer.endpointStatus(list);
@@ -81,7 +82,7 @@ export async function endpointHashKv(invocation: Invocation): Promise<void> {
     try {
       list.push({ endpoint, response: await client.maintenance.hashKv(endpoint, revision, context.limited) });
     } catch (error) {
-      failure = describeError(error);
+      failure = explainError(error);
       stderr.write(`Failed to get the hash of endpoint ${endpoint} (${failure})\n`);
     }
   }
@@ -90,6 +91,15 @@ export async function endpointHashKv(invocation: Invocation): Promise<void> {
 }
 
 export async function defrag(invocation: Invocation): Promise<void> {
+  if (invocation.flags.string('data-dir') !== '') {
+    const { runEtcdutl } = await import('../../etcdutl/run.ts');
+    const code = await runEtcdutl([
+      'defrag',
+      ...['data-dir', 'wal-dir'].map((name) => `--${name}=${invocation.flags.string(name)}`),
+    ]);
+    if (code !== ExitCode.Success) throw new ExitError(ExitCode.Error);
+    return;
+  }
   const context = new CommandContext(invocation);
   const client = await context.client();
   let failed = false;
@@ -99,7 +109,7 @@ export async function defrag(invocation: Invocation): Promise<void> {
       stdout.write(`Finished defragmenting etcd member[${endpoint}]\n`);
     } catch (error) {
       failed = true;
-      stderr.write(`Failed to defragment etcd member[${endpoint}] (${describeError(error)})\n`);
+      stderr.write(`Failed to defragment etcd member[${endpoint}] (${explainError(error)})\n`);
     }
   }
   if (failed) throw new ExitError(ExitCode.Error);

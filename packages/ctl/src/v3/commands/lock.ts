@@ -1,18 +1,19 @@
 /** lock and elect: hold a lock or lead an election until interrupted, or while a command runs. */
 import { spawn } from 'node:child_process';
-import { describeError, Election, type EtcdClient, Mutex, Session } from '@quorate/client';
+import { Election, type EtcdClient, Mutex, Session } from '@quorate/client';
 import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { deafToHangups } from '../../cli/hangup.ts';
 import { fired, interruption } from '../../cli/interruption.ts';
 import { CommandContext } from '../context.ts';
+import { explainError } from '../explain-error.ts';
 
 async function failing<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    throw error instanceof ExitError ? error : new ExitError(ExitCode.Error, describeError(error));
+    throw error instanceof ExitError ? error : new ExitError(ExitCode.Error, explainError(error));
   }
 }
 

@@ -1,6 +1,6 @@
 /** make-mirror: copies keys to another cluster, then follows their changes. */
 import { GrpcCode } from '@quorate/base';
-import { describeError, type EtcdClient, hasCode, prefixRange, WatchReader } from '@quorate/client';
+import { type EtcdClient, hasCode, prefixRange, WatchReader } from '@quorate/client';
 import {
   DeleteRangeRequest,
   type Event,
@@ -19,6 +19,7 @@ import { askSecret } from '../../cli/stdin.ts';
 import { MIRROR_BATCH, MIRROR_REPORT_MS, MIRROR_RETRY_MS, MIRROR_WAITING_BYTES } from '../../limits.ts';
 import { loadTls, openClient, splitCredentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
+import { explainError } from '../explain-error.ts';
 import { mirrorBatches } from '../mirror-batches.ts';
 
 export async function makeMirror(invocation: Invocation): Promise<void> {
@@ -37,7 +38,7 @@ export async function makeMirror(invocation: Invocation): Promise<void> {
   try {
     await mirror.run();
   } catch (error) {
-    throw new ExitError(ExitCode.Error, describeError(error));
+    throw new ExitError(ExitCode.Error, explainError(error));
   } finally {
     clearInterval(report);
     target.close();

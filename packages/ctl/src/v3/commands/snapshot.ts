@@ -2,7 +2,6 @@
 
 import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
-import { describeError } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
@@ -12,6 +11,7 @@ import { missingV2Text, v2BackupOf } from '../../etcdutl/v2-contents.ts';
 import { humanBytes } from '../../go/bytes-size.ts';
 import { splitCredentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
+import { explainError } from '../explain-error.ts';
 
 const HASH_BYTES = 32;
 const PRIVATE_FILE_MODE = 0o600;
@@ -30,7 +30,7 @@ export async function snapshotSave(invocation: Invocation): Promise<void> {
     await save(context, path);
     if (v2BackupOf(path) === 'withheld') stderr.write(`Warning: ${missingV2Text.withheld}\n`);
   } catch (error) {
-    throw new ExitError(ExitCode.Interrupted, describeError(error));
+    throw new ExitError(ExitCode.Interrupted, explainError(error));
   }
   stdout.write(`Snapshot saved at ${path}\n`);
 }

@@ -1,0 +1,44 @@
+/** Commands that etcd's etcdctl does not have. */
+import type { Command } from '../../cli/command.ts';
+
+export const toolCommands: readonly Command[] = [
+  {
+    name: 'ui',
+    synopsis: '[options]',
+    summary: 'Serve the web console on this machine.',
+    flags: [{ name: 'port', kind: 'int', usage: 'Port on 127.0.0.1; 0 picks a free one.' }],
+    load: async () => (await import('../commands/ui.ts')).ui,
+  },
+  {
+    name: 'migrate',
+    synopsis: '<subcommand>',
+    summary: 'Copy data between the APIs.',
+    commands: [
+      {
+        name: 'v2-to-v3',
+        synopsis: '[options] [path...]',
+        summary: 'Copy v2 keys to v3 while the cluster runs. Run it again to resume.',
+        flags: [
+          { name: 'dry-run', kind: 'bool', usage: 'List the changes without writing anything.' },
+          { name: 'dest-prefix', kind: 'string', usage: 'Prefix to put before each v2 path.' },
+          { name: 'overwrite', kind: 'bool', usage: 'Replace v3 keys that the migration did not write.' },
+          { name: 'prune', kind: 'bool', usage: 'Delete earlier copies of keys that no longer exist in v2.' },
+          { name: 'finish', kind: 'bool', usage: 'Delete the journal if the final comparison succeeds.' },
+          { name: 'v2-endpoints', kind: 'list', usage: 'Read the v2 keys from another cluster.' },
+          {
+            name: 'v2-user',
+            kind: 'string',
+            usage: 'User for the v2 API, as name[:password], if it differs from --user.',
+          },
+          {
+            name: 'max-txn-ops',
+            kind: 'int',
+            usage: 'Maximum operations per transaction.',
+            defaultText: '128',
+          },
+        ],
+        load: async () => (await import('../commands/migrate.ts')).migrateV2ToV3,
+      },
+    ],
+  },
+];
