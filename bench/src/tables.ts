@@ -58,11 +58,18 @@ export function chart(series: readonly Series[]): string {
   return ['```text', bar('throughput of Go etcd', 1, '░'), ...bars, '```'].join('\n');
 }
 
-/** A list item for each workload with a figure in which Go etcd is better. */
+/** A list item for each workload with a figure in which Go etcd is better. Several losses in RSS share one item. */
 export function losses(series: readonly Series[]): string[] {
-  const lost = series.filter((one) => one.name !== 'generator' && isLoss(one));
-  return [...new Set(lost.map(({ row }) => row))].map((row) => {
+  const all = series.filter((one) => one.name !== 'generator' && isLoss(one));
+  const rss = all.filter(({ name }) => name === 'RSS').map(ratioOf);
+  const lost = rss.length > 1 ? all.filter(({ name }) => name !== 'RSS') : all;
+  const items = [...new Set(lost.map(({ row }) => row))].map((row) => {
     const figures = lost.filter((one) => one.row === row);
     return `- ${row}: ${figures.map((one) => `${one.name} ${ratioOf(one).toFixed(2)}×`).join(', ')}`;
   });
+  if (rss.length <= 1) return items;
+  return [
+    `- RSS in ${rss.length} rows: ${Math.min(...rss).toFixed(2)}–${Math.max(...rss).toFixed(2)}×`,
+    ...items,
+  ];
 }

@@ -60,10 +60,11 @@ export const production: ClusterWorkload = {
 export const watchers: ClusterWorkload = {
   name: '10 000 watchers',
   what:
-    'three members, mutual TLS, 10 Go client connections, 100 watchers on each of 100 keys. One client puts 256 B; ' +
-    'latency runs from sending the put until the last watcher of its key has the event',
+    'three members, mutual TLS, 10 Go client connections, 100 watchers on each of 100 keys. After a warm-up of small ' +
+    'puts, one client puts 256 B; latency runs from sending the put until the last watcher of its key has the event',
   mutualTls: true,
   runCluster: async (cluster, seconds) => {
+    await goLoad(cluster, { ...put, ...manyClients }, { requests: SMALL_PUTS });
     const job: Job = { operation: 'watch', connections: 10, clients: 1, keys: 100, valueBytes: 256 };
     const { p50Ms, p99Ms, serverCpuUs } = await goLoad(cluster, job, { seconds });
     return [
