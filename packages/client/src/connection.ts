@@ -265,16 +265,18 @@ export class Connection {
     let pause = RECONNECT_MIN_MS;
     const patience = deadlineMs === Number.POSITIVE_INFINITY ? NO_DEADLINE_CONNECT_MS : 0;
     const giveUpMs = patience > 0 ? performance.now() + patience : deadlineMs;
-    for (;;) {
+    for (let attempt = 0; ; attempt++) {
       if (this.#closed) throw closedError();
       const channel = this.#openTo(parsed, giveUpMs - performance.now());
       try {
         await channel.ready();
         return channel;
       } catch (error) {
-        this.#lastError = `${parsed.text}: ${describeError(error)}`;
-        if (this.#closed) continue;
         const left = giveUpMs - performance.now();
+        // An attempt that the deadline cut short would hide why the earlier ones failed.
+        if (attempt === 0 || left > RECONNECT_MIN_MS)
+          this.#lastError = `${parsed.text}: ${describeError(error)}`;
+        if (this.#closed) continue;
         if (left <= 0) throw this.#waitingFailed(patience > 0);
         await sleep(Math.min(pause, left));
         pause = Math.min(pause * 2, RECONNECT_MAX_MS);
