@@ -44,6 +44,9 @@ const firstKey = Buffer.from([0]);
 
 const FILE_MODE = 0o600;
 
+const MDB_PAGE_NOTFOUND = -30797;
+const MDB_CORRUPTED = -30796;
+
 /** LMDB (of lmdb 3.5.6) crashes on a file without meta pages. @returns the file's size @throws StoreDamageError */
 function checkDataFile(path: string): number {
   if (!existsSync(path)) return 0;
@@ -259,8 +262,21 @@ export class LmdbEnvironment {
 
   /** The value under a key, as a copy: a cheaper getBinary. */
   get(name: BucketName, key: Uint8Array): Uint8Array | undefined {
-    const shared = this.databases[name].getBinaryFast(key);
+    const shared = this.lookUp(name, key);
     return shared === undefined ? undefined : this.verifiedCopy(name, key, shared);
+  }
+
+  /** The stored value, valid until the next read. @throws StoreDamageError */
+  private lookUp(name: BucketName, key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.databases[name].getBinaryFast(key);
+    } catch (error) {
+      const { code, message } = error as { code?: unknown; message: string };
+      if (code !== MDB_PAGE_NOTFOUND && code !== MDB_CORRUPTED) throw error;
+      // LMDB refuses every later read of this transaction.
+      this.refresh();
+      throw this.damaged(`${message}, in bucket ${name}`);
+    }
   }
 
   private verifiedCopy(name: BucketName, key: Uint8Array, shared: Uint8Array): Uint8Array {
@@ -272,7 +288,7 @@ export class LmdbEnvironment {
 
   /** Like `get`, but may leave the verification to `chain`. */
   getChained(name: BucketName, key: Uint8Array, chain: ChecksumChain): Uint8Array | undefined {
-    const shared = this.databases[name].getBinaryFast(key);
+    const shared = this.lookUp(name, key);
     if (shared === undefined) return undefined;
     const { length } = shared;
     if (this.format === 1 || length < checksumBytes || length > maxChainedRecordBytes) {

@@ -3,6 +3,8 @@
 import { closeSync, fdatasyncSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, crc32c, FatalError, latin1Key, nodeDisk } from '@quorate/base';
+import { readNewestMeta } from '../pages/packer.ts';
+import { checkPinnedPages } from '../pages/scan.ts';
 import { includeInHashAll, RevisionHasher } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter, memoryOfPortion } from './index-portion.ts';
 import { hashSliceBytes, hashSliceRecords, indexPortionRecords } from './limits.ts';
@@ -83,7 +85,7 @@ export class LmdbWriter {
           break;
         case 'defragment':
           this.copy = new LmdbCopy(this.environment, request.directory, this.settings.mapSizeBytes);
-          this.copy.run().then(
+          this.makeCopy(this.copy).then(
             () => done(),
             (error: unknown) => {
               this.copy = undefined;
@@ -225,6 +227,7 @@ export class LmdbWriter {
     environment.refresh();
     const transaction = environment.root.useReadTransaction();
     try {
+      await this.checkPages();
       while (more) {
         let last = 0;
         let bytes = 0;
@@ -251,6 +254,7 @@ export class LmdbWriter {
     // One snapshot for all buckets.
     const transaction = environment.root.useReadTransaction();
     try {
+      await this.checkPages();
       for (const name of bucketNames) {
         hash = crc32c(Buffer.from(name), hash);
         let start: Uint8Array | undefined;
@@ -276,6 +280,29 @@ export class LmdbWriter {
       transaction.done();
     }
     return hash;
+  }
+
+  private async makeCopy(copy: LmdbCopy): Promise<void> {
+    this.environment.refresh();
+    const transaction = this.environment.root.useReadTransaction();
+    try {
+      await this.checkPages();
+    } finally {
+      transaction.done();
+    }
+    await copy.run();
+  }
+
+  /** Of the last commit, which the caller must have pinned in this turn. @throws StoreDamageError (rejects) */
+  private async checkPages(): Promise<void> {
+    const path = join(this.settings.directory, dataFileName);
+    // A descriptor of its own, since a defragmentation may replace the file meanwhile.
+    const file = openSync(path, 'r');
+    try {
+      for (const _ of checkPinnedPages(path, file, () => readNewestMeta(file))) await this.nextTurn();
+    } finally {
+      closeSync(file);
+    }
   }
 
   private async finishCopy(): Promise<void> {

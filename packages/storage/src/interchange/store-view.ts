@@ -10,6 +10,7 @@ import type { BucketName } from '../backend/types.ts';
 import type { LayoutPass } from '../bbolt/index.ts';
 import type { EntryRun } from '../entry-run.ts';
 import { PagePacker, type PinnedState, pinState } from '../pages/packer.ts';
+import { checkPinnedPages } from '../pages/scan.ts';
 import { readPosition, type StorePosition } from './position.ts';
 
 const firstKey = Buffer.from([0]);
@@ -20,6 +21,7 @@ const firstKey = Buffer.from([0]);
  */
 export class StoreView {
   readonly #environment: LmdbEnvironment;
+  readonly #path: string;
   readonly #file: number;
   #transaction: LmdbTransaction | undefined;
   #state: PinnedState | undefined;
@@ -27,7 +29,8 @@ export class StoreView {
   /** @throws what LMDB says when the directory holds no store */
   constructor(directory: string, mapSizeBytes = defaultMapSizeBytes) {
     this.#environment = new LmdbEnvironment(directory, mapSizeBytes);
-    this.#file = openSync(join(directory, dataFileName), 'r');
+    this.#path = join(directory, dataFileName);
+    this.#file = openSync(this.#path, 'r');
   }
 
   /** From now on the view shows what is committed at this moment. @returns where in the log that is */
@@ -47,6 +50,13 @@ export class StoreView {
   pages(makePiece?: () => Buffer): PagePacker {
     assert(this.#state !== undefined, 'the view is pinned before it is read');
     return new PagePacker(this.#file, this.#state, makePiece);
+  }
+
+  /** For a store that has been open for long: finds damage that would crash a read of all records. @throws StoreDamageError */
+  checkPages(): void {
+    const state = this.#state;
+    assert(state !== undefined, 'the view is pinned before it is read');
+    for (const _ of checkPinnedPages(this.#path, this.#file, () => state));
   }
 
   /** The value under `key`, or undefined. */

@@ -193,6 +193,31 @@ test('every way of reading refuses a record that changed after the store was ope
   await backend.close();
 });
 
+test('a page that is zeroed after the store was opened fails lookups, hashes and copies as damage', async (t) => {
+  const { directory, file } = await createStore(t);
+  const backend = open(directory);
+  const view = new StoreView(directory);
+  const bytes = readFileSync(file);
+  const descriptor = openSync(file, 'r+');
+  for (let at = bytes.indexOf('balance=50;'); at >= 0; at = bytes.indexOf('balance=50;', at + 1)) {
+    writeSync(descriptor, Buffer.alloc(4096), 0, 4096, at - (at % 4096));
+  }
+  closeSync(descriptor);
+  assert.throws(() => backend.getRevision(50, 0, false), StoreDamageError);
+  assert.throws(() => backend.getPuts([2, 0, 50, 0]), StoreDamageError);
+  assert.equal(backend.getRevision(2, 0, false)?.length, 100);
+  await assert.rejects(backend.hashAll(), StoreDamageError);
+  await assert.rejects(
+    backend.hashRevisions({ revision: 99, compactRevision: 0, skip: new Float64Array() }),
+    StoreDamageError,
+  );
+  view.pin();
+  assert.throws(() => view.checkPages(), StoreDamageError);
+  await view.close();
+  await assert.rejects(backend.defragment(), StoreDamageError);
+  await backend.close();
+});
+
 test('a rewrite changes the format in either direction, and no hash', async (t) => {
   const { directory, file, hash } = await createStore(t, 1);
   assert.equal((await scan(file)).format, 1);

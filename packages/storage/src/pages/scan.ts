@@ -7,7 +7,7 @@ import { PageError } from './errors.ts';
 import { type Meta, metaBytes, readMeta } from './format.ts';
 import { DATA_PAGE, FreeListChecker, FreePageInUseError } from './free-list.ts';
 import { pieceBytes } from './limits.ts';
-import { PagePacker, readNewestMeta } from './packer.ts';
+import { PagePacker, type PinnedState, readNewestMeta } from './packer.ts';
 
 export interface StoreScan {
   readonly format: StoreFormat;
@@ -58,6 +58,25 @@ export function checkStoreFile(path: string): void {
   while (step.done !== true) step = steps.next();
   const { freeListDamage } = step.value;
   if (freeListDamage !== undefined) throw new StoreDamageError(path, freeListDamage);
+}
+
+/**
+ * Checks the page headers of a state that a reader holds, while others may write. LMDB aborts the process when its
+ * cursor meets a zeroed page, and the kernel does when the file is truncated, so this comes before a pass over everything.
+ * @throws StoreDamageError
+ */
+export function* checkPinnedPages(
+  path: string,
+  file: number,
+  state: () => PinnedState,
+): Generator<void, void, void> {
+  try {
+    const memory = Buffer.allocUnsafeSlow(pieceBytes);
+    const packer = new PagePacker(file, state(), () => memory);
+    while (packer.next() !== undefined) yield;
+  } catch (error) {
+    throw isDamage(error) ? new StoreDamageError(path, error.message) : error;
+  }
 }
 
 function* scanSteps(
