@@ -88,7 +88,7 @@ export const etcdutl: Command = {
       name: 'convert',
       synopsis: '--data-dir <directory> [--store-format <number>]',
       summary: 'Rewrite the store of a stopped member in another format.',
-      flags: [...dataDirFlags, flag('store-format', 'int', '1 for Quorate 0.1; 2 has checksums', '2')],
+      flags: [...dataDirFlags, flag('store-format', 'int', 'Format to write: 1 for Quorate 0.1, or 2.', '2')],
       load: async () => (await import('./convert.ts')).convert,
     },
     {

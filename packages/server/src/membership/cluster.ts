@@ -335,7 +335,7 @@ export class Cluster {
 
   #adoptVersion(text: string): void {
     const version = parseVersion(text);
-    if (version === undefined) throw new FatalError(`cluster version "${text}" is not a version`);
+    if (version === undefined) throw new FatalError(`invalid cluster version "${text}"`);
     if (compareVersions(version, SERVER_VERSION) > 0) {
       throw new FatalError(
         `invalid downgrade; server version is lower than determined cluster version (server ${clusterVersionText(SERVER_VERSION)}, cluster ${text})`,
