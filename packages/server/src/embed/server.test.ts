@@ -127,7 +127,7 @@ test('a server whose member has ended to begin anew says so until the next one i
   const snapshot = { data: new V2Store().save(), metadata: { index: 100, term: 9, confState } };
   const to = member.memberId;
   member.receiver.step(RaftMessage.create({ type: MessageType.MsgSnap, from: 1n, to, term: 9, snapshot }));
-  assert.match((await failed).message, /the key-value store/);
+  assert.match((await failed).message, /but the WAL continues from the snapshot at index 100/);
   assert.equal(server.isBetweenMembers, true);
 });
 
