@@ -90,6 +90,11 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     return this.#connection.endpoints;
   }
 
+  /** Why there is no connection; undefined while there is one, and before the first attempt has failed. */
+  get connectionError(): string | undefined {
+    return this.#connection.current === undefined ? this.#connection.lastError : undefined;
+  }
+
   /** Throws EndpointError. */
   setEndpoints(endpoints: readonly string[]): void {
     this.#connection.setEndpoints(endpoints);

@@ -38,3 +38,6 @@ export const IMPORT_MIN_TTL_SECONDS = 300;
 export const PROGRESS_INTERVAL_MS = 200;
 /** Time to interrupt `del key range_end` on a terminal. */
 export const RANGE_DELETE_DELAY_MS = 2_000;
+
+/** How long after the dial timeout a watch or keep-alive reports that it has no connection. */
+export const CONNECTION_WARNING_DELAY_MS = 500;

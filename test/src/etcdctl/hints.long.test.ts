@@ -1,10 +1,14 @@
 // What etcdctl says when it is run the way another release or another kind of endpoint would need.
 import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { createServer } from '@quorate/wire';
 import { issue } from '../../../packages/tls/dist/testing/pki.js';
 import { type CommandResult, runCommand } from '../conformance/run-command.ts';
+import { launch } from '../harness/launch.ts';
 import { command, freePort, startMember, temporaryDirectory } from '../harness/process.ts';
 
 const directory = temporaryDirectory();
@@ -49,6 +53,33 @@ test('every command names the cause when https is used on an endpoint without TL
       assert.notEqual(code, 0);
       assert.match(stderr, /does not serve TLS, use http:/, `${args.join(' ')}: ${stderr}`);
     }),
+  );
+});
+
+test('commands that wait for a connection say why there is none', async (t) => {
+  const flags = [`--endpoints=https://127.0.0.1:${member.clientPort}`, `--cacert=${caFile}`];
+  const waiting = [
+    ['watch', 'a'],
+    ['lease', 'keep-alive', '1'],
+  ].map((args) => launch(t, command('etcdctl'), [...flags, ...args]));
+  await Promise.all(waiting.map((one) => one.prints('warning: no connection: ')));
+});
+
+test('a v2 command names the cause when http is used on a TLS endpoint, and so does the listener', async (t) => {
+  const { cert, key } = await issue();
+  const rejections = new EventEmitter();
+  const server = createServer({ onConnectionError: ({ message }) => rejections.emit('cause', message) });
+  t.after(() => server.destroy());
+  const { port } = await server.listen({ host: '127.0.0.1', port: 0, tls: { cert, key } });
+  const rejected = once(rejections, 'cause', { signal: AbortSignal.timeout(30_000) });
+  // The start of a TLS record.
+  connect(port, '127.0.0.1')
+    .end(Buffer.of(0x16, 3, 1))
+    .resume();
+  assert.match(String(await rejected), /^EOF .*during the handshake/);
+  assert.match(
+    (await etcdctl([`--endpoints=http://127.0.0.1:${port}`, 'ls'])).stderr,
+    /serves TLS, use https:/,
   );
 });
 

@@ -231,7 +231,10 @@ function describe(error: NodeJS.ErrnoException, endpoint: URL): string {
     const reason = ERRNO_TEXTS[error.code ?? ''] ?? error.message;
     return `dial tcp ${endpoint.host}: connect: ${reason}`;
   }
-  return error.message;
+  const isPlainHangUp = endpoint.protocol === 'http:' && error.message === 'socket hang up';
+  return isPlainHangUp
+    ? `${endpoint.host} closed the connection (if it serves TLS, use https://)`
+    : error.message;
 }
 
 function serverFailure(endpoint: string, status: number): string {

@@ -4,6 +4,8 @@ import type { ClientTlsOptions } from '@quorate/wire';
 import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
+import { stderr } from '../cli/output.ts';
+import { CONNECTION_WARNING_DELAY_MS } from '../limits.ts';
 import { credentialsOf, endpointsOf, openClient, tlsOf, type UserAndPassword } from './client-factory.ts';
 import { explainError } from './explain-error.ts';
 import { applyEnvironment, globalFlags } from './global-flags.ts';
@@ -32,6 +34,17 @@ export class CommandContext {
   async client(): Promise<EtcdClient> {
     this.#client ??= await this.newClient(await endpointsOf(this.flags));
     return this.#client;
+  }
+
+  /** The client of a command that retries silently. If the first connection fails, the cause goes to standard error. */
+  async retryingClient(): Promise<EtcdClient> {
+    const client = await this.client();
+    const warn = (): void => {
+      if (client.connectionError !== undefined)
+        stderr.write(`warning: no connection: ${client.connectionError}\n`);
+    };
+    setTimeout(warn, this.flags.durationMs('dial-timeout') + CONNECTION_WARNING_DELAY_MS).unref();
+    return client;
   }
 
   /** Another client, of other endpoints; with credentials, it has them checked. Throws ExitError. */

@@ -51,9 +51,13 @@ export function createTlsListener(options: TlsListenerOptions): TlsServer {
       server.setSecureContext(present);
     });
   }
-  server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
+  server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) => {
+    const cause =
+      error.code === 'ECONNRESET'
+        ? "EOF (the client closed the connection during the handshake; it may not trust this server's certificate)"
+        : describeTlsError(error);
     reportError(
-      new RejectedHandshake(describeTlsError(error), { cause: error }),
+      new RejectedHandshake(cause, { cause: error }),
       socket.remoteAddress ?? addresses.get(socket) ?? '',
     );
     socket.destroy();

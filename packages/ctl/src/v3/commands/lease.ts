@@ -71,11 +71,12 @@ export async function leaseList(invocation: Invocation): Promise<void> {
 export async function leaseKeepAlive(invocation: Invocation): Promise<void> {
   const id = leaseArgument(onlyArgument(invocation, 'lease keep-alive command needs lease ID as argument'));
   const context = new CommandContext(invocation);
-  const client = await context.client();
   if (invocation.flags.bool('once')) {
+    const client = await context.client();
     context.printer.keepAlive(await context.call(client.lease.keepAliveOnce(id), ExitCode.BadConnection));
     return;
   }
+  const client = await context.retryingClient();
   await new Promise<void>((resolve) => {
     client.lease.keepAlive(id, {
       onRenewed: (response) => context.printer.keepAlive(response),

@@ -41,7 +41,7 @@ export async function watch(invocation: Invocation): Promise<void> {
   }
   const parsed = watchArguments(invocation, environment);
   const context = new CommandContext(invocation);
-  const client = await context.client();
+  const client = await context.retryingClient();
   await follow(context, client, parsed);
   throw new ExitError(ExitCode.Interrupted, 'watch is canceled by the server');
 }
@@ -141,7 +141,7 @@ function execute(command: readonly string[], event: Event, response: WatchRespon
 
 async function watchInteractively(invocation: Invocation, environment: EnvironmentKey): Promise<void> {
   const context = new CommandContext(invocation);
-  const client = await context.client();
+  const client = await context.retryingClient();
   const reader = new LineReader();
   const failed = new Promise<never>((_, reject) => {
     void readCommands(context, client, reader, environment, reject);
