@@ -79,7 +79,8 @@ async function measureStore(directory: string, format: StoreFormat): Promise<Rec
       while (!scan.done) scan.next(PAGE_KEYS, Number.POSITIVE_INFINITY);
     };
     readAll(); // maps the pages; a range does not fill the cache
-    micros['uncached range'] = await microsPerKey(readAll);
+    const passes = [await microsPerKey(readAll), await microsPerKey(readAll), await microsPerKey(readAll)];
+    micros['uncached range'] = median(passes);
     micros['uncached get'] = await microsPerKey(() => {
       for (const key of scattered) store.get(key);
     });

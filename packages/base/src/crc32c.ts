@@ -6,7 +6,7 @@ import { withSmallArenas } from './address-space.ts';
 type NativeCrc = (bytes: Uint8Array, initial: number) => number;
 
 /** Below this, calling the addon costs more than it saves. */
-const NATIVE_FROM_BYTES = 1024;
+const NATIVE_FROM_BYTES = 512;
 /** Loading the addon takes as long as the tables take for several MB, so it waits until this much has come. */
 const LOAD_AFTER_BYTES = 2 ** 20;
 

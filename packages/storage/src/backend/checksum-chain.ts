@@ -35,11 +35,12 @@ export class ChecksumChain {
     assert(length >= checksumBytes, 'the record has a checksum');
     if (this.#end + key.length + length > this.#bytes.length) this.#renew(key.length + length);
     const bytes = this.#bytes;
-    let start = this.#end;
-    for (let at = 0; at < key.length; at++) bytes[start++] = key[at] as number;
+    bytes.set(key, this.#end);
+    const start = this.#end + key.length;
     bytes.set(stored, start);
     const end = start + length - checksumBytes;
-    bytes.writeInt32LE(bytes.readInt32LE(end) ^ RESET, end);
+    for (let at = 0; at < checksumBytes; at++)
+      bytes[end + at] = (bytes[end + at] as number) ^ (RESET >>> (8 * at));
     this.#end = end + checksumBytes;
     return bytes.subarray(start, end);
   }

@@ -41,6 +41,6 @@ export const entryRunRecords = 4_096;
 /** or so many bytes of them. */
 export const entryRunBytes = 128 * 1024;
 /** Records that are verified together are copied into buffers of this size, */
-export const checksumChainBytes = 128 * 1024;
+export const checksumChainBytes = 32 * 1024;
 /** unless they are longer than this. */
-export const maxChainedRecordBytes = checksumChainBytes / 8;
+export const maxChainedRecordBytes = checksumChainBytes / 4;
