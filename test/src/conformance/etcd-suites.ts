@@ -28,6 +28,7 @@ const NEEDS_PREVIOUS_RELEASE =
 const FOLLOWED_BY: Readonly<Record<string, string>> = {
   'e2e/TestEtcdExampleConfig': 'TestEtcdMultiPeer',
   'e2e/TestEtcdUnixPeers': 'TestEtcdTLSVersion',
+  'e2e/TestGrpcproxyAndCommonName': 'TestBootstrapDefragFlag',
   'e2e/TestGrpcproxyAndListenCipherSuite': 'TestBootstrapDefragFlag',
 };
 
