@@ -253,7 +253,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     quotaV2Bytes: settings.int('quota-v2-bytes'),
     quotaBackendBytes: settings.int('quota-backend-bytes'),
     backendBatchIntervalMs: settings.durationMs('backend-batch-interval') || 100,
-    backendBatchLimit: settings.int('backend-batch-limit') || 10_000,
+    backendBatchLimit: Math.max(0, settings.int('backend-batch-limit')) || 10_000,
     maxTxnOps: settings.int('max-txn-ops'),
     maxRequestBytes: settings.int('max-request-bytes'),
     maxConcurrentStreams: settings.int('max-concurrent-streams') || MOST_STREAMS,

@@ -293,3 +293,7 @@ test('the default client URL may be advertised by a member that listens on it un
   for (const url of ['http://127.0.0.1:4001', 'http://127.0.0.2:2379'])
     assert.match(warnings(url), /is advertised but/);
 });
+
+test('a negative batch limit, with which Go etcd starts, selects the default', () => {
+  assert.equal(read('backend-batch-limit: -1').backendBatchLimit, 10_000);
+});

@@ -33,7 +33,7 @@ export const memberFlags: readonly FlagSpec[] = [
     'Size of the v2 tree above which writes are refused; 0 means an eighth of the memory, and a negative value disables the quota.',
   ),
   flag.duration('backend-batch-interval', '100ms', 'Maximum time between database commits; 0 means 100ms.'),
-  flag.int('backend-batch-limit', 10000, 'Maximum records per database commit; 0 means 10000.', { min: 0 }),
+  flag.int('backend-batch-limit', 10000, 'Maximum records per database commit; 0 or less means 10000.'),
   flag.choice('backend-bbolt-freelist-type', ['array', 'map'], 'map', 'Quorate does not use bbolt.', {
     ...noop,
     aliases: ['experimental-backend-bbolt-freelist-type'],
