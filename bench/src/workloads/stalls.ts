@@ -71,6 +71,9 @@ async function loopReport(server: RunningServer): Promise<LoopReport | undefined
   return JSON.parse(readFileSync(path, 'utf8')) as LoopReport;
 }
 
+/** These repeat their request for a given time. */
+const FIXED_LENGTH_PHASES = ['quiet', 'ranges', 'sorted ranges', 'HashKV', 'Hash', 'HashKV when compacted'];
+
 /** Whether a phase was asked for: all are, unless BENCH_PHASES names some. */
 function isWanted(phase: string): boolean {
   const names = process.env['BENCH_PHASES'];
@@ -86,7 +89,6 @@ async function run(server: RunningServer, seconds: number): Promise<Figure[]> {
   const probe = new GetProbe(port, keyOf(KEYS / 2));
   const clients = new HeavyClients(port);
   const figures: Figure[] = [];
-  let quiet = Number.NaN;
   const phase = async (name: string, work: () => Promise<void>): Promise<void> => {
     if (!isWanted(name)) return;
     await probe.take();
@@ -97,10 +99,9 @@ async function run(server: RunningServer, seconds: number): Promise<Figure[]> {
     const cpuMs = (server.cpuSeconds() - cpuBegun) * 1000;
     const [p50, p99, longest] = await probe.take();
     const loop = await loopReport(server);
-    if (Number.isNaN(quiet)) quiet = p99;
-    figures.push({ name: `${name}, get p99 ÷ quiet`, unit: '', value: p99 / quiet });
-    figures.push({ name: `${name}, get p99`, unit: 'ms', value: p99 });
-    figures.push({ name: `${name}, took`, unit: 'ms', value: tookMs });
+    figures.push({ row: name, name: 'get p99', unit: 'ms', value: p99 });
+    if (!FIXED_LENGTH_PHASES.includes(name))
+      figures.push({ row: name, name: 'duration', unit: 'ms', value: tookMs });
     const gets =
       `${name}: ${tookMs.toFixed(0)} ms, ${cpuMs.toFixed(0)} ms of CPU; ` +
       `gets p50 ${p50.toFixed(2)} ms, p99 ${p99.toFixed(2)} ms, longest ${longest.toFixed(1)} ms`;
@@ -108,7 +109,6 @@ async function run(server: RunningServer, seconds: number): Promise<Figure[]> {
       console.log(gets);
       return;
     }
-    figures.push({ name: `${name}, longest stall`, unit: 'ms', value: loop.ranMs });
     console.log(
       `${gets}; longest gap ` +
         `${loop.gapMs.toFixed(1)} ms (ran ${loop.gapRanMs.toFixed(1)}, waited for a core ${loop.gapWaitedMs.toFixed(1)}), ` +
@@ -149,9 +149,8 @@ async function run(server: RunningServer, seconds: number): Promise<Figure[]> {
 export const stalls: Workload = {
   name: 'stalls',
   what:
-    `${KEYS} keys with ${REVISIONS} revisions; while each kind of long work runs, a process of high priority gets a key every 2 ms ` +
-    'and the clients that ask for the work run at the lowest. ' +
-    'A stall is the time on a core between two looks of a 2 ms timer in the server',
+    `one plaintext member with ${KEYS} keys and ${REVISIONS} revisions. During each operation, a high-priority client gets ` +
+    "a key every 2 ms. The command also prints the longest stall of Quorate's event loop",
   once: true,
   nodeFlags: ['--import', new URL('../probes/loop-probe.js', import.meta.url).href],
   run,
