@@ -59,7 +59,7 @@ long_tests() {
 
 kills() { KILL_CYCLES=100 TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
 
-simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 100; }
+simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 300; }
 
 mutations() { offline nice -n 19 npm run --silent simulate -- --mutations; }
 
