@@ -36,6 +36,7 @@ import { clientPages } from './client-pages.ts';
 import { createClientServer } from './client-server.ts';
 import { PEER_CONNECTIONS } from './connection-limits.ts';
 import { clientUrlsOf } from './console-pages.ts';
+import { ensureAuth, readRootPassword } from './initial-auth.ts';
 import { connectionErrorLog, listenAll } from './listeners.ts';
 import { memberOptions } from './member-options.ts';
 import { warnAboutOpenApi } from './open-api-warning.ts';
@@ -85,6 +86,7 @@ export async function startInstance(
   const { logger, tls, metrics, snapshots, resyncs, stopping, onFatal } = shared;
   /** How long a member may take to return its hash, not counting the hashing. */
   const hashTimeoutMs = requestTimeoutMs(config.electionTimeoutMs);
+  const rootPassword = readRootPassword(config.rootPasswordFile);
   const network = new PeerNetwork(config, tls.toPeers, systemClock, logger);
   // A member without data that joins gets all of it from the leader, and there is nothing else to do while it starts.
   const { walDir } = dataPaths(config.dataDir, config.walDir);
@@ -329,7 +331,11 @@ export async function startInstance(
   }
 
   async function openListeners(): Promise<void> {
-    const ready = new Promise<boolean>((resolve) => member.onReady(() => resolve(true)));
+    const ready = new Promise<void>((resolve) => member.onReady(resolve)).then(async () => {
+      if (rootPassword === undefined) return true;
+      await ensureAuth(member, rootPassword, logger.named('server/auth'));
+      return member.auth.enabled;
+    });
     const isReady = (await Promise.race([ready, replaced, stopping, failed])) === true;
     network.expectNoStore();
     if (member.failure !== undefined) throw member.failure;
