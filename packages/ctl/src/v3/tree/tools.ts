@@ -23,6 +23,28 @@ With -w json, it prints the findings for scripts.
     load: async () => (await import('../commands/ui.ts')).ui,
   },
   {
+    name: 'kubernetes',
+    synopsis: '<subcommand>',
+    summary: 'Change a StatefulSet of members without losing the quorum. The Helm chart runs these in pods.',
+    commands: [
+      {
+        name: 'roll',
+        synopsis: '<statefulset>',
+        summary: 'Keep replacing outdated pods, one at a time and only while the other members are ready.',
+        load: async () => (await import('../commands/kubernetes.ts')).roll,
+      },
+      {
+        name: 'shrink',
+        synopsis: '[options] <statefulset> <replicas>',
+        summary: 'Remove the members whose pods a scale-down will delete. --endpoints names those that stay.',
+        flags: [
+          { name: 'timeout', kind: 'duration', defaultText: '2m0s', usage: 'Time after which to give up.' },
+        ],
+        load: async () => (await import('../commands/kubernetes.ts')).shrink,
+      },
+    ],
+  },
+  {
     name: 'migrate',
     synopsis: '<subcommand>',
     summary: 'Copy data between the APIs.',
