@@ -7,7 +7,7 @@ import { archiveSupport } from '@quorate/server';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 import { CREDENTIALS, type Fault, hasWeed, type S3Server, startS3 } from './s3-server.ts';
 import { checkStore } from './store-suite.ts';
-import { archived, metric, restored, scratch } from './tools.ts';
+import { archived, metric, restored, run, scratch } from './tools.ts';
 
 const { archiveHoldsData, openObjectStore } = archiveSupport;
 
@@ -86,6 +86,7 @@ describe('S3', { skip: !hasWeed && 'needs SeaweedFS: weed on the PATH, or QUORAT
     const hash = await last.hashKv(0);
     await Promise.all(cluster.members.map((member) => member.end('SIGKILL')));
 
+    assert.match(await run('etcdutl', ['archive', 'verify', url]), /verified from/);
     s3.fault = flaky;
     const member = await restored(t, [s3.url('cluster', 'proxy'), '--bump-revision=0']);
     assert.equal(await member.hashKv(0), hash);

@@ -29,6 +29,8 @@ export const BASES_PER_RETENTION = 4;
 export const MAX_BASE_INTERVAL_MS = 6 * 3_600_000;
 /** It is also due when the log after it is larger than the base and than this. */
 export const MIN_LOG_BYTES_PER_BASE = 256 * MIB;
+/** Another member's unfinished base is kept this long after the retention, unless a later base is complete. */
+export const ABANDONED_BASE_MS = 24 * 3_600_000;
 export const MAX_UPKEEP_INTERVAL_MS = 3_600_000;
 export const MAX_UPKEEP_RETRY_MS = 600_000;
 /** A larger step of a clock, or difference between clocks, counts as a wrong clock. */

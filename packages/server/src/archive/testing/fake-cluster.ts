@@ -25,6 +25,8 @@ export class FakeCluster {
   readonly objects = new Map<string, Uint8Array>();
   readonly operations: string[] = [];
   readonly #random = seededRandom(1);
+  /** Stalls a member's base upload after its first part. */
+  readonly readsWaitFor = new Map<bigint, Promise<void>>();
   members: FakeMember[] = [];
   /** Entry n has the text `texts[n - 1]` and leads to revision n. */
   texts: string[] = [];
@@ -65,7 +67,10 @@ export class FakeCluster {
           const file = Buffer.from('store');
           const store = {
             sizeBytes: file.length,
-            read: async () => file,
+            read: async () => {
+              await this.readsWaitFor.get(memberId);
+              return file;
+            },
             digest: async () => file,
             close() {},
           };

@@ -11,7 +11,7 @@ import {
   OBJECT_BYTES,
   RETRY_MS,
 } from '../limits.ts';
-import { expiredObjects } from './retention.ts';
+import { expiredObjects, isOvertaken, retentionCutoffMs } from './retention.ts';
 import type { UploadContext } from './upload-context.ts';
 import { writeBase } from './write-base.ts';
 
@@ -87,21 +87,31 @@ export class Upkeep {
     const { spans } = await readCatalog(store);
     const live = spans.find((span) => span.folder === folder);
     if (live === undefined) throw new Error(`span ${folder} is missing from the archive's listing`);
-    const expired = expiredObjects(spans, { cutoffMs: this.#cutoffMs(), live, memberId: member.memberId });
+    const cutoffMs = this.#cutoffMs(spans.filter(({ clusterId }) => clusterId === live.clusterId));
+    const expired = expiredObjects(spans, { cutoffMs, live, memberId: member.memberId });
     const need = this.#needForBase(live, archivedIndex);
     if (need === 'urgent') this.unrestorableSinceMs ??= clock.nowMs();
     try {
-      if (need !== 'none') {
-        signal.throwIfAborted();
-        const { point, storeBytes } = await writeBase(this.#context, folder, signal);
-        logger.info('archived a base', { span: live.id, index: point.index, 'size-bytes': storeBytes });
-      }
+      if (need !== 'none') await this.#takeBase(live);
       this.unrestorableSinceMs = undefined;
     } finally {
       // Also after a failure, which may be for lack of space.
       for (const name of expired) if (!signal.aborted) await store.delete(name);
     }
     if (expired.length > 0) logger.info('deleted expired archive objects', { count: expired.length });
+  }
+
+  async #takeBase({ folder, id }: Span): Promise<void> {
+    const { store, clock, retentionMs, logger } = this.#context;
+    const { signal } = this.#stopping;
+    signal.throwIfAborted();
+    const base = await writeBase(this.#context, folder, signal, async (stem, parts) => {
+      if (retentionMs === 0) return false;
+      const span = (await readCatalog(store)).spans.find((candidate) => candidate.folder === folder);
+      // Half of the retention is the margin for writing the manifest.
+      return isOvertaken(span, stem, parts, clock.wallMs() - retentionMs / 2);
+    });
+    logger.info('archived a base', { span: id, index: base.point.index, 'size-bytes': base.storeBytes });
   }
 
   #needForBase(span: Span, archivedIndex: number): 'none' | 'due' | 'urgent' {
@@ -119,12 +129,13 @@ export class Upkeep {
   }
 
   /** A clock that jumps ahead makes everything look expired, so nothing expires for one retention period after that. */
-  #cutoffMs(): number {
+  #cutoffMs(spans: readonly Span[]): number {
     const { clock, retentionMs } = this.#context;
     const offsetMs = clock.wallMs() - clock.nowMs();
     if (offsetMs - this.#clockOffsetMs > CLOCK_TOLERANCE_MS)
       this.#deletesFromMs = clock.nowMs() + retentionMs;
     this.#clockOffsetMs = offsetMs;
-    return retentionMs === 0 || clock.nowMs() < this.#deletesFromMs ? -1 : clock.wallMs() - retentionMs;
+    if (retentionMs === 0 || clock.nowMs() < this.#deletesFromMs) return -1;
+    return retentionCutoffMs(spans, { nowMs: clock.wallMs(), retentionMs, maxGapMs: this.#baseIntervalMs });
   }
 }

@@ -5,11 +5,15 @@ import type { Point } from '../format/records.ts';
 import { OBJECT_BYTES } from '../limits.ts';
 import type { UploadContext } from './upload-context.ts';
 
-/** @throws Error (rejects), leaving parts for retention to remove */
+/**
+ * @param isOvertaken asked before the manifest is written
+ * @throws Error (rejects), leaving parts for retention to remove
+ */
 export async function writeBase(
   context: UploadContext,
   folder: string,
   signal: AbortSignal,
+  isOvertaken: (stem: string, parts: number) => Promise<boolean>,
 ): Promise<Manifest> {
   const { member, buffer, random, write } = context;
   let point = undefined as Point | undefined;
@@ -38,6 +42,8 @@ export async function writeBase(
       }
       await writePart([body]);
     }
+    if (await isOvertaken(stem, parts))
+      throw new Error('the base expired during its upload; raise --archive-retention');
     if (member.isSuspect()) throw new Error('a CORRUPT alarm is active for this member');
     const manifest: Manifest = {
       point,
