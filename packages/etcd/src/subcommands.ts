@@ -9,7 +9,7 @@ import {
   secretFlag,
 } from '@quorate/ctl';
 import { createLogger, type Logger } from '@quorate/server';
-import { type OnFatal, runService, type Service } from './service.ts';
+import { logEarlyFailure, type OnFatal, runService, type Service } from './service.ts';
 
 const NO_EFFECT = 'Accepted for compatibility; has no effect.';
 
@@ -166,5 +166,5 @@ const etcd: Command = {
 
 /** Resolves with 0 once the service is running or its help is printed, and otherwise with the exit code. */
 export function runSubcommand(args: readonly string[]): Promise<number> {
-  return runCommandTree(etcd, args);
+  return runCommandTree(etcd, args, (message) => logEarlyFailure(new FatalError(message)));
 }

@@ -66,6 +66,8 @@ describe('on Linux', { skip: process.platform !== 'linux' }, async () => {
     for (const [line, reason] of [
       ['--heartbeat-interval=900', /election-timeout/],
       [`--log-outputs=${directory.path}/no/log`, /cannot open log output/],
+      ['grpc-proxy start --bogus', /unknown flag/],
+      ['gateway strat', /unknown command/],
       ['gateway start --retry-delay=-1s', /must not be negative/],
       [`grpc-proxy start ${endpoints} --resolver-ttl=1`, /requires --resolver-prefix/],
     ] as const) {

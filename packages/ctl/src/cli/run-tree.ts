@@ -6,8 +6,15 @@ import { FlagError, Flags, HelpRequested } from './flag-set.ts';
 import { helpText } from './help.ts';
 import { stderr, stdout } from './output.ts';
 
-/** Resolves with the exit code. Rejects with any error other than ExitError and usage errors. */
-export async function runCommandTree(root: Command, args: readonly string[]): Promise<number> {
+/**
+ * Resolves with the exit code. Rejects with any error other than ExitError and usage errors.
+ * @param onRefused called before one of those two is printed
+ */
+export async function runCommandTree(
+  root: Command,
+  args: readonly string[],
+  onRefused?: (message: string) => void,
+): Promise<number> {
   let path: readonly Command[] = [root];
   const help = (): number => {
     stdout.write(helpText(path, { tool: API_LEVEL, api: API_VERSION }));
@@ -27,10 +34,12 @@ export async function runCommandTree(root: Command, args: readonly string[]): Pr
   } catch (error) {
     if (error instanceof HelpRequested) return help();
     if (error instanceof ExitError) {
+      onRefused?.(error.message);
       stderr.write(`Error: ${error.message}\n`);
       return error.code;
     }
     if (!(error instanceof FlagError || error instanceof UnknownCommandError)) throw error;
+    onRefused?.(error.message);
     const names = path.map((command) => command.name).join(' ');
     stderr.write(`Error: ${error.message}\nRun '${names} --help' for usage.\n`);
     return ExitCode.Error;
