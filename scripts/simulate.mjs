@@ -100,7 +100,7 @@ async function runSeeds() {
     if (result.violation !== undefined) {
       failures.push(result);
       // What it was is told at the end.
-      if (!options.quiet) process.stderr.write(`seed ${result.seed} failed: ${result.violation.checker}\n`);
+      if (!options.json) process.stderr.write(`seed ${result.seed} failed: ${result.violation.checker}\n`);
     }
     if (options.quiet || performance.now() - toldMs < (process.stderr.isTTY ? 1000 : 30_000)) return;
     toldMs = performance.now();
