@@ -50,7 +50,7 @@ const serverLayers = [
   ['gateway', 'ops'],
   ['api'],
   ['dispatch'],
-  ['corruption', 'compactor', 'backup', 'archive', 'tls'],
+  ['corruption', 'compactor', 'backup', 'archive', 'heal', 'tls'],
   ['peer', 'snapshot', 'discovery'],
   ['member'],
   ['apply', 'datadir'],

@@ -51,6 +51,8 @@ describe('etcd --join', { concurrency: 2 }, () => {
       [flag, `--initial-advertise-peer-urls=${first.peerURL}`],
       'already has this --initial-advertise-peer-urls',
     );
+    await run(joiner, [`--join=${first.peerURL}`], 'is a peer URL, but a client URL is needed');
+    await run(joiner, [`--join=${joiner.clientURL}`], 'check that a member serves clients there');
     await run(joiner, [flag, `--listen-client-urls=${first.clientURL}`], 'The learner was removed again');
     const mistyped = `http://127.0.0.1:${await freePort()}`;
     await run(
@@ -120,6 +122,7 @@ describe('etcd --join', { concurrency: 2 }, () => {
     const root = await session.enableAuth();
     for (let index = 0; index < 50; index++) await root.put(`key${index}`);
     const args = [...tls, `--join=${secure}`, `--join-cert=${cert}`, `--join-key=${key}`];
+    await run(joiner, [...tls, `--join=${secure}`], 'set --join-cert and --join-key');
     await run(joiner, args, 'set --join-user');
     await run(joiner, [...args, ROOT], JOINED);
     assert.ok(!joiner.log.includes(passwordOf('root')));

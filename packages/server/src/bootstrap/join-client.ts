@@ -1,15 +1,18 @@
-// The membership calls that --join makes to the running cluster.
+// The membership calls that --join and --self-heal make to the running cluster.
 import { errors, systemClock } from '@quorate/base';
 import { type Member, type MessageType, services } from '@quorate/proto';
 import { type ClientTlsOptions, clientTls } from '@quorate/tls';
-import type { JoinSettings } from '../config/join-settings.ts';
+import type { JoinCredentials } from '../config/join-settings.ts';
 import { RegistryUnavailable } from '../discovery/failures.ts';
 import { V3Client } from '../discovery/v3-client.ts';
+import { diagnose } from './join-diagnosis.ts';
 
 export interface Roster {
   readonly clusterId: bigint;
   readonly members: readonly Member[];
 }
+
+type JoinTarget = JoinCredentials & { readonly endpoints: readonly string[] };
 
 /** A failure that may pass if the step is repeated. */
 export class NotYet extends Error {}
@@ -31,11 +34,11 @@ const TEMPORARY = [
 ].map(({ message }) => message);
 
 export class JoinClient {
-  readonly #settings: JoinSettings;
+  readonly #settings: JoinTarget;
   readonly #tls: ClientTlsOptions;
   #endpoints: readonly string[];
 
-  constructor(settings: JoinSettings) {
+  constructor(settings: JoinTarget) {
     this.#settings = settings;
     this.#endpoints = settings.endpoints;
     this.#tls = clientTls(settings);
@@ -70,6 +73,16 @@ export class JoinClient {
     await this.#call(services.Cluster.MemberRemove, { ID: id });
   }
 
+  /** Returns if some endpoint is a working client port, whose own response is then the best explanation. */
+  async #explain(): Promise<void> {
+    const found = await Promise.all(
+      this.#settings.endpoints.map((url) => diagnose(url, this.#tls, this.#settings)),
+    );
+    if (found.includes(undefined)) return;
+    const message = found.map((one) => one!.message).join('; ');
+    throw found.every((one) => one!.isPermanent) ? new Error(message) : new NotYet(message);
+  }
+
   async #call<Q, A>(
     method: { readonly path: string; readonly request: MessageType<Q>; readonly response: MessageType<A> },
     request: Partial<Q>,
@@ -101,6 +114,7 @@ export class JoinClient {
           `${message}; set --join-user and --join-password, or --join-cert, to a user with the root role`,
         );
       }
+      if (method.path === services.Cluster.MemberList.path) await this.#explain();
       throw error instanceof RegistryUnavailable || TEMPORARY.includes(message)
         ? new NotYet(message)
         : new Error(message);

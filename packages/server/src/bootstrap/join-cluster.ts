@@ -4,6 +4,7 @@ import { FatalError, hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
 import type { FoundedCluster } from '@quorate/storage';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { ClusterInquirer, RemoteCluster } from '../contracts/remote-cluster.ts';
+import { retryWhileUnresolved } from '../discovery/unresolved.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { replacementAdvice } from '../membership/replacement.ts';
 import { type InitialCluster, parseInitialCluster } from '../membership/urls.ts';
@@ -14,7 +15,7 @@ import {
   SERVER_VERSION,
   type Version,
 } from '../membership/version.ts';
-import { sameAddresses } from './resolve.ts';
+import { sameAddresses, unresolvedNames } from './resolve.ts';
 
 /** Timeouts for querying a cluster that must exist, and one that may not. */
 const JOIN_TIMEOUT_MS = 10_000;
@@ -71,7 +72,7 @@ async function queryMember(
 ): Promise<MemberListing> {
   const cluster = await inquirer.members(urls, JOIN_TIMEOUT_MS);
   if (cluster === undefined) throw new NoResponse();
-  const members = await matchMembers(initial, cluster.members);
+  const members = await matchOnceResolved(options, initial, cluster.members);
   const local = members.get(options.name);
   if (local === undefined) throw refusal(cluster.members, `no member has the peer URLs of "${options.name}"`);
   return { cluster, local, isVoter: members.get(other)?.isLearner === false };
@@ -145,12 +146,26 @@ function refusal(members: readonly ClusterMember[], reason: string): FatalError 
   return new FatalError(`error validating peerURLs {${described}}: ${reason}`);
 }
 
+async function matchOnceResolved(
+  options: MemberOptions,
+  initial: InitialCluster,
+  members: readonly ClusterMember[],
+): Promise<Map<string, ClusterMember>> {
+  if (members.length !== initial.size) throw refusal(members, 'member count is unequal');
+  const [listed, actual] = [[...initial.values()].flat(), members.flatMap(({ peerURLs }) => peerURLs)];
+  const differing = [...listed, ...actual].filter((url) => listed.includes(url) !== actual.includes(url));
+  await retryWhileUnresolved(options, async () => ({
+    result: undefined,
+    unresolved: await unresolvedNames(differing),
+  }));
+  return matchMembers(initial, members);
+}
+
 /** Every member of the list must be one of the cluster, and the other way round. @returns them by their names in the list */
 async function matchMembers(
   initial: InitialCluster,
   members: readonly ClusterMember[],
 ): Promise<Map<string, ClusterMember>> {
-  if (members.length !== initial.size) throw refusal(members, 'member count is unequal');
   const unmatched = new Map(initial);
   const matched = new Map<string, ClusterMember>();
   for (const member of members) {

@@ -12,13 +12,14 @@ import {
   type WalOptions,
 } from '@quorate/storage';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
+import { type MemberOrigin, type NewIdentity, UnusableData } from '../contracts/healing.ts';
 import { LOST_WAL_ADVICE } from '../datadir/check-store-position.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
 import { isAboutPosition, readLog } from '../datadir/read-log.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../membership/urls.ts';
 import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
-import { sameAddresses } from './resolve.ts';
+import { sameOnceResolved } from './resolve.ts';
 import type { Startup } from './startup.ts';
 
 /** The WAL and its contents. */
@@ -31,14 +32,6 @@ export interface OpenedLog {
   /** Set when the WAL is empty and the cluster is new: Raft must be bootstrapped. */
   readonly founding: FoundedCluster | undefined;
   /** Members of the running cluster that this one joins; empty when it does not. */
-  readonly remotes: readonly ClusterMember[];
-}
-
-/** The identity of a member whose WAL has no entries yet. */
-interface Identity {
-  readonly memberId: bigint;
-  readonly clusterId: bigint;
-  readonly founding: FoundedCluster | undefined;
   readonly remotes: readonly ClusterMember[];
 }
 
@@ -118,7 +111,8 @@ function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
 }
 
 /** @param resuming whether an empty WAL exists */
-async function findIdentity(given: MemberOptions, resuming: boolean): Promise<Identity> {
+async function findIdentity(given: MemberOptions, resuming: boolean): Promise<NewIdentity> {
+  if (given.origin !== undefined) return decidedIdentity(given, given.origin);
   const options = given.discover === undefined ? given : { ...given, ...(await given.discover(resuming)) };
   const { name, peerURLs } = options;
   const initial = parseInitialCluster(options.initialCluster);
@@ -130,11 +124,22 @@ async function findIdentity(given: MemberOptions, resuming: boolean): Promise<Id
   }
   const listed = initial.get(name);
   // The same addresses under other names are fine: localhost here, 127.0.0.1 there.
-  const isSame = listed !== undefined && (await sameAddresses(parseMemberUrls(peerURLs), listed));
+  const isSame = listed !== undefined && (await sameOnceResolved(parseMemberUrls(peerURLs), listed, options));
   verifyInitialCluster(initial, name, isSame ? listed : peerURLs);
   const founding = foundCluster(initial, options.initialClusterToken, name);
   await checkNotBootstrapped(options, initial, founding);
   return { memberId: founding.local.id, clusterId: founding.clusterId, founding, remotes: [] };
+}
+
+/** @throws UnusableData if --self-heal expected a WAL with entries */
+function decidedIdentity({ stagedIndex, dataDir }: MemberOptions, { identity }: MemberOrigin): NewIdentity {
+  if (identity !== undefined) return identity;
+  if ((stagedIndex?.position.index ?? 0) === 0)
+    throw new UnusableData('blank', `${dataDir} holds no log entries`);
+  throw new UnusableData(
+    'damaged log',
+    `the store in ${dataDir} holds data, but the WAL is empty. ${LOST_WAL_ADVICE}`,
+  );
 }
 
 async function resumeAs(
@@ -142,8 +147,8 @@ async function resumeAs(
   paths: DataPaths,
   memberId: bigint,
   clusterId: bigint,
-): Promise<Identity> {
-  if (options.initialClusterState === 'existing' && options.discover === undefined) {
+): Promise<NewIdentity> {
+  if (options.initialClusterState === 'existing' && (options.discover ?? options.origin) === undefined) {
     // Membership was verified when the WAL was created. --initial-cluster may be out of date by now, and so may the member list
     // of a peer that has just restarted.
     const remotes = await joinedMembers(options, clusterId);

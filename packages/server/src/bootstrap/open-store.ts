@@ -9,6 +9,7 @@ import {
   openMvccStore,
   readPosition,
 } from '@quorate/storage';
+import { UnusableData } from '../contracts/healing.ts';
 import { LOST_WAL_ADVICE } from '../datadir/check-store-position.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
 import type { Lessor } from '../lease/lessor.ts';
@@ -97,7 +98,8 @@ export function checkBackend(log: OpenedLog, paths: DataPaths, backend: Backend,
   const lastIndex =
     entries.length === 0 ? snapshotIndex : (entries[entries.length - 1] as { index: number }).index;
   if (applied > lastIndex) {
-    throw new FatalError(
+    throw new UnusableData(
+      'damaged log',
       `the key-value store has applied index ${applied}, but the log ends at ${lastIndex}: the log has lost entries or belongs to another store. ` +
         `Check that ${paths.walDir} is this member's WAL. ${LOST_WAL_ADVICE}`,
     );

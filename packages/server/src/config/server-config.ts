@@ -1,6 +1,7 @@
 // The checked configuration of a member, made from raw settings.
 
 import type { AuthSettings } from '../contracts/auth-settings.ts';
+import type { MemberOrigin } from '../contracts/healing.ts';
 import type { RotationSettings } from '../log/log-rotation.ts';
 import { type ArchiveSettings, archiveSettings } from './archive-settings.ts';
 import { authSettings } from './auth-settings.ts';
@@ -9,7 +10,7 @@ import { type DiscoverySettings, discoverySettings } from './discovery-settings.
 import { featureGate, leaseCheckpoints } from './feature-gates.ts';
 import { type FlagFields, flagFields } from './flag-fields.ts';
 import { parseGoDuration } from './go-values.ts';
-import { type JoinSettings, joinSettings } from './join-settings.ts';
+import { type JoinSettings, joinSettings, type SelfHealSettings, selfHealSettings } from './join-settings.ts';
 import { logRotation } from './log-rotation.ts';
 import {
   type AuditSettings,
@@ -74,6 +75,9 @@ export interface ServerConfig extends Partial<FlagFields> {
   readonly initialClusterToken: string;
   readonly discovery: DiscoverySettings;
   readonly join?: JoinSettings | undefined;
+  readonly selfHeal?: SelfHealSettings | undefined;
+  /** What --self-heal has decided for one start. */
+  readonly origin?: MemberOrigin | undefined;
   /** Used by the `etcd` command; `startServer` starts only members. */
   readonly proxy?: ProxySettings;
   readonly strictReconfigCheck: boolean;
@@ -241,6 +245,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     initialClusterState: settings.text('initial-cluster-state') as 'new' | 'existing',
     discovery,
     join: joinSettings(settings),
+    selfHeal: selfHealSettings(settings),
     proxy: proxySettings(settings),
     clusterVersionLimit: clusterVersionLimit(settings),
     autoCompaction: autoCompaction(settings),

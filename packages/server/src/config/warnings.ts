@@ -33,6 +33,9 @@ function* ineffective(settings: Settings, config: ServerConfig): Generator<strin
   if (featureGate(settings, 'SetMemberLocalAddr') && config.memberLocalAddress === undefined) {
     yield 'the feature gate SetMemberLocalAddr has no effect: --initial-advertise-peer-urls has no non-loopback IP address';
   }
+  if (settings.bool('self-heal') && config.selfHeal === undefined) {
+    yield '--self-heal has no effect with --join, --discovery or --discovery-endpoints';
+  }
   if (settings.bool('socket-reuse-port') && !CAN_REUSE_PORT) {
     yield '--socket-reuse-port has no effect: it needs Node.js 22.12 or later on Linux';
   }

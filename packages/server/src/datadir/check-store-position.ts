@@ -1,5 +1,5 @@
 // Whether a verified store and the WAL beside it belong together, as far as a start must know before it changes either.
-import { type Disk, FatalError } from '@quorate/base';
+import type { Disk } from '@quorate/base';
 import {
   findNewestSnapshot,
   StoreDamageError,
@@ -8,6 +8,7 @@ import {
   Wal,
   WalError,
 } from '@quorate/storage';
+import { UnusableData } from '../contracts/healing.ts';
 import type { DataPaths } from './data-dir.ts';
 
 /** What to do about a member that has lost its WAL, or a part of it. */
@@ -19,7 +20,8 @@ export const LOST_WAL_ADVICE: string =
 /** A start would create a new WAL, and hide the real one if its disk is only unmounted. @throws FatalError */
 export function checkWalExists(disk: Disk, paths: DataPaths, appliedIndex: number): void {
   if (appliedIndex === 0 || Wal.exists(disk, paths.walDir)) return;
-  throw new FatalError(
+  throw new UnusableData(
+    'damaged log',
     `${storeFilePath(paths.backendDir)} holds data, but there is no WAL in ${paths.walDir}. ` +
       `Check --wal-dir, and that its disk is mounted. If the WAL is lost, this member cannot start. ${LOST_WAL_ADVICE}`,
   );

@@ -6,9 +6,10 @@ import type { Logger } from '../contracts/logger.ts';
 import type { Discover, DiscoveredCluster } from '../contracts/startup.ts';
 import { newMember } from '../membership/cluster-member.ts';
 import { initialClusterText, parseMemberUrls } from '../membership/urls.ts';
-import { type DnsResolver, dnsResolver, srvCluster } from './dns-srv.ts';
+import { type DnsResolver, dnsResolver, srvMembers, usableCluster } from './dns-srv.ts';
 import { DiscoveryFailure, reasons } from './failures.ts';
 import { joinRegistry, type Registry } from './join-registry.ts';
+import { retryWhileUnresolved } from './unresolved.ts';
 import { V2Registry } from './v2-registry.ts';
 import { V3Registry } from './v3-registry.ts';
 
@@ -47,7 +48,11 @@ async function discoverBySrv(member: DiscoveringMember, parts: DiscoveryParts): 
   const { domain, serviceName } = discovery;
   const { logger, resolver = dnsResolver() } = parts;
   try {
-    const initialCluster = await srvCluster({ domain, serviceName, name, peerURLs, resolver, logger });
+    const members = await retryWhileUnresolved(parts, async () => {
+      const result = await srvMembers({ domain, serviceName, name, peerURLs, resolver, logger });
+      return { result, unresolved: result.unknownHosts };
+    });
+    const initialCluster = usableCluster(members);
     logger.info('got bootstrap from DNS for etcd-server', { 'initial-cluster': initialCluster });
     return { initialCluster, initialClusterToken };
   } catch (error) {

@@ -4,7 +4,16 @@ import { createSocket } from 'node:dgram';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { silentLogger } from '../contracts/logger.ts';
-import { type DnsResolver, dnsResolver, type SrvRecord, srvCluster } from './dns-srv.ts';
+import {
+  type DnsResolver,
+  dnsResolver,
+  type SrvOptions,
+  type SrvRecord,
+  srvMembers,
+  usableCluster,
+} from './dns-srv.ts';
+
+const srvCluster = (options: SrvOptions): Promise<string> => srvMembers(options).then(usableCluster);
 
 /** Records by service name; hosts are found by a table, and IP addresses are themselves. */
 function table(

@@ -50,14 +50,35 @@ interface OwnUrl {
   readonly scheme: string;
 }
 
+export interface SrvMembers {
+  /** Those whose records and addresses were found. */
+  readonly initialCluster: string;
+  /** The look-ups that failed and may hide a member. */
+  readonly unresolved: readonly string[];
+  /** The hosts without an address, this member's included. */
+  readonly unknownHosts: readonly string[];
+  /** Why the list is of no use for founding or joining, in etcd's words. */
+  readonly failure: string | undefined;
+}
+
+/** @throws DiscoveryFailure */
+export function usableCluster({ initialCluster, failure }: SrvMembers): string {
+  if (failure !== undefined) throw new DiscoveryFailure(failure);
+  return initialCluster;
+}
+
 /**
  * Looks the members up. Records that resolve to one of our peer URLs are this member; the others get numbers for names,
- * which they replace when they publish themselves. @throws DiscoveryFailure (rejects)
+ * which they replace when they publish themselves.
  */
-export async function srvCluster(options: SrvOptions): Promise<string> {
+export async function srvMembers(options: SrvOptions): Promise<SrvMembers> {
   const { name, domain, logger } = options;
   const suffix = options.serviceName === '' ? '' : `-${options.serviceName}`;
   const own = await ownAddresses(options);
+  if ('host' in own)
+    return { initialCluster: '', unresolved: [own.reason], unknownHosts: [own.host], failure: own.reason };
+  const unresolved: string[] = [];
+  const unknownHosts: string[] = [];
   const found: string[] = [];
   const problems: string[] = [];
   let unnamed = 0;
@@ -72,6 +93,7 @@ export async function srvCluster(options: SrvOptions): Promise<string> {
       const url = `${scheme}://${withPort(host, record.port)}`;
       const address = await options.resolver.address(host).catch((error: Error) => {
         failures.push(reasonOf(error, host));
+        unknownHosts.push(host);
         return undefined;
       });
       if (address === undefined) continue;
@@ -84,6 +106,8 @@ export async function srvCluster(options: SrvOptions): Promise<string> {
         );
       }
     }
+    // A domain usually has only one of the two services.
+    unresolved.push(...failures.filter((text) => text !== `lookup _${service}._tcp.${domain}: no such host`));
     const problem = `error querying DNS SRV records for _${service} ${failures.join(', ')}`;
     if (members.length === 0) problems.push(problem);
     logger.info(`get cluster for ${service.replace(suffix, '')} SRV`, {
@@ -97,11 +121,15 @@ export async function srvCluster(options: SrvOptions): Promise<string> {
     });
     found.push(...members);
   }
-  if (found.length === 0) throw new DiscoveryFailure(problems.join('; '));
-  if (!found.some((pair) => pair.startsWith(`${name}=`))) {
-    throw new DiscoveryFailure(`cannot find local etcd member "${name}" in SRV records`);
-  }
-  return found.join(',');
+  const isListed = found.some((pair) => pair.startsWith(`${name}=`));
+  const missing =
+    found.length === 0 ? problems.join('; ') : `cannot find local etcd member "${name}" in SRV records`;
+  return {
+    initialCluster: found.join(','),
+    unresolved,
+    unknownHosts,
+    failure: isListed ? undefined : missing,
+  };
 }
 
 async function records(
@@ -127,7 +155,10 @@ function reasonOf(error: NodeJS.ErrnoException, name: string): string {
   return `lookup ${name}: ${isMissing ? 'no such host' : error.message}`;
 }
 
-async function ownAddresses({ peerURLs, resolver }: SrvOptions): Promise<ReadonlyMap<string, OwnUrl>> {
+async function ownAddresses({
+  peerURLs,
+  resolver,
+}: SrvOptions): Promise<ReadonlyMap<string, OwnUrl> | { host: string; reason: string }> {
   const own = new Map<string, OwnUrl>();
   for (const url of peerURLs) {
     const match = /^(https?):\/\/(\[[^\]]*\]|[^:/]*):(\d+)\/?$/.exec(url);
@@ -138,7 +169,7 @@ async function ownAddresses({ peerURLs, resolver }: SrvOptions): Promise<Readonl
     try {
       address = await resolver.address(bare);
     } catch (error) {
-      throw new DiscoveryFailure(reasonOf(error as Error, bare));
+      return { host: bare, reason: reasonOf(error as Error, bare) };
     }
     own.set(withPort(address, Number(port)), { url, scheme });
   }

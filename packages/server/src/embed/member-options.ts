@@ -17,6 +17,7 @@ export function memberOptions(
     initialCluster: config.initialCluster,
     initialClusterToken: config.initialClusterToken,
     initialClusterState: config.initialClusterState,
+    origin: config.origin,
     compactsForSpace: config.compactsForSpace === true,
     leaseCheckpoints: config.leaseCheckpoints !== false,
     // Always, as in Go etcd: HashKV at a compacted revision responds with this hash.

@@ -31,6 +31,8 @@ export interface StartOptions {
   /** The peer URL of every member by name, including this one. Default: a single-member cluster. */
   readonly initialCluster?: Readonly<Record<string, string>> | undefined;
   readonly initialClusterState?: 'new' | 'existing' | undefined;
+  /** Found, join or rejoin the cluster as the data directory and the peers require, like `--self-heal`. */
+  readonly selfHeal?: boolean | undefined;
   readonly heartbeatIntervalMs?: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
   readonly quotaBackendBytes?: number | undefined;
@@ -94,6 +96,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     peerPort = listedPeerPort(options) ?? (clientPort === 0 ? 0 : 2380),
     initialCluster,
     initialClusterState,
+    selfHeal,
     heartbeatIntervalMs,
     electionTimeoutMs,
     quotaBackendBytes,
@@ -122,6 +125,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     'listen-peer-urls': url(peerTls, peerPort),
     'initial-cluster': initialCluster && Object.entries(initialCluster).map((member) => member.join('=')),
     'initial-cluster-state': initialClusterState,
+    'self-heal': selfHeal,
     'heartbeat-interval': heartbeatIntervalMs,
     'election-timeout': electionTimeoutMs,
     'quota-backend-bytes': quotaBackendBytes,

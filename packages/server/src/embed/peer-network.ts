@@ -3,8 +3,7 @@ import { API_LEVEL, type Clock, systemRandom } from '@quorate/base';
 import type { Message } from '@quorate/raft';
 import type { ClientTlsOptions } from '@quorate/tls';
 import type { HttpHandler } from '@quorate/wire';
-import type { ServerConfig } from '../config/index.ts';
-import type { MemberApi } from '../contracts/member-api.ts';
+import { isTlsUrl, type ServerConfig } from '../config/index.ts';
 import type { PeerReceiver, TransportCluster } from '../contracts/transport.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import type { Logger } from '../log/logger.ts';
@@ -15,6 +14,7 @@ import type { Identity } from '../peer/http/headers.ts';
 import { PeerPort } from '../peer/peer-port.ts';
 import { createInquirer } from '../peer/requests/cluster-inquirer.ts';
 import { type AskHash, createHashAsker } from '../peer/requests/hash.ts';
+import type { HealingService } from '../peer/requests/healing-service.ts';
 import type { SinkEvents, StoreSink } from '../peer/snapshot/body.ts';
 import { SnapshotGiver } from '../peer/snapshot/download.ts';
 import { fetchSnapshot } from '../peer/snapshot/fetch.ts';
@@ -96,11 +96,14 @@ export class PeerNetwork {
   }
 
   /** The member is there: peers are served. */
-  open(member: MemberApi, counters: SnapshotReceiveCounters): void {
+  open(member: HealingService['member'], counters: SnapshotReceiveCounters): void {
     if (this.#transport === undefined) return;
     const paths = dataPaths(this.#config.dataDir, this.#config.walDir);
+    const { origin, peerTls, listenPeerUrls } = this.#config;
+    const acceptsChanges = peerTls.trustedCaFile !== '' && listenPeerUrls.every(isTlsUrl);
     this.#port.open({
       member,
+      healing: { member, acceptsChanges, foundedWith: origin?.foundedWith ?? [] },
       transport: this.#transport,
       snapshots: new SnapshotReceiver({
         directory: paths.snapDir,

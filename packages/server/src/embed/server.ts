@@ -12,6 +12,7 @@ import { memberTls } from '../tls/tls.ts';
 import { type Instance, type Shared, startInstance } from './instance.ts';
 import { type StartOptions, startOrJoin } from './join.ts';
 import { startRequestObservers } from './request-observers.ts';
+import { startHealing } from './self-heal.ts';
 
 /**
  * How long open calls may take to end when the member begins anew with a snapshot: its own have been answered, and as long as
@@ -50,14 +51,16 @@ export async function startServer(
         '(esbuild: --external:quorate; webpack: externals; Next.js: serverExternalPackages)',
     );
   }
-  return startOrJoin({ config, logger, onFatal, signal }, startInstances);
+  if ((config.proxy?.mode ?? 'off') !== 'off') {
+    throw new FatalError('an embedded server cannot be a v2 proxy; remove --proxy or run the etcd command');
+  }
+  const options = { config, logger, onFatal, signal };
+  if (config.selfHeal === undefined) return startOrJoin(options, startInstances);
+  return startHealing(options, config.selfHeal, startInstances);
 }
 
 async function startInstances(options: StartOptions): Promise<EmbeddedServer> {
   const { config, logger, onFatal, signal, onPeerStream } = options;
-  if ((config.proxy?.mode ?? 'off') !== 'off') {
-    throw new FatalError('an embedded server cannot be a v2 proxy; remove --proxy or run the etcd command');
-  }
   logStart(config, logger);
   const tls = await memberTls(config, logger);
   signal?.throwIfAborted();

@@ -57,7 +57,9 @@ async function run(
   const ending = new Promise<Error | undefined>((resolve) => {
     end = resolve;
   });
-  const server = await startServer({ ...config, showBanner: false }, logger, end, options.signal);
+  // `stopped` reports a removal, and no supervisor undoes it.
+  const selfHeal = config.selfHeal && { ...config.selfHeal, whenRemoved: 'fail' as const };
+  const server = await startServer({ ...config, selfHeal, showBanner: false }, logger, end, options.signal);
   let isRunning = true;
   let client: EtcdClient | undefined;
   const closed = ending.then(() => {

@@ -120,6 +120,12 @@ export class Member implements MemberApi {
     return this.#parts.cluster.isLocalLearner();
   }
 
+  /** Whether it holds only the founding entries, and has not seen an election. A restored member starts from a snapshot. */
+  isPristine(): boolean {
+    const { node, snapshotIndex } = this.#parts;
+    return node.term === 1 && snapshotIndex === 0 && node.lastIndex === this.membership.members().length;
+  }
+
   isStopping(): boolean {
     return !this.#replica.lifecycle.isRunning;
   }

@@ -5,6 +5,7 @@ import type { Backend, BackendOptions, IndexBuilder, StorePosition } from '@quor
 import type { AuthApplier } from '../apply/applier.ts';
 import type { MemberFields } from '../config/flag-fields.ts';
 import type { AuthSettings } from '../contracts/auth-settings.ts';
+import type { MemberOrigin } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
 import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
@@ -54,6 +55,8 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly initialClusterState: 'new' | 'existing';
   /** Discovers the initial cluster and its token when there is no WAL, overriding the fields above. */
   readonly discover?: Discover;
+  /** From --self-heal. It overrides the initial cluster and `discover`. */
+  readonly origin?: MemberOrigin | undefined;
 
   /** `--cluster-version-limit`: `3.4` keeps the cluster at a version that Go etcd 3.4 can still run. */
   readonly clusterVersionLimit?: string;

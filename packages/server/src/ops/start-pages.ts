@@ -10,9 +10,11 @@ type Pages = (request: HttpRequest, response: HttpResponse) => boolean;
 
 export class StartPages {
   readonly #metrics: Metrics;
+  readonly #phase: 'restore' | 'self-heal';
   #pages: Pages | undefined;
 
-  constructor(metrics: Metrics) {
+  constructor(metrics: Metrics, phase: 'restore' | 'self-heal' = 'restore') {
+    this.#phase = phase;
     this.#metrics = metrics;
   }
 
@@ -29,13 +31,16 @@ export class StartPages {
 
   readonly #starting: Pages = (request, response) => {
     const path = (request.url ?? '/').split('?', 1)[0] as string;
-    const progress = `${this.#metrics.revisionsRestored} revisions read`;
+    const progress =
+      this.#phase === 'restore'
+        ? `${this.#metrics.revisionsRestored} revisions read`
+        : 'not a member of a cluster; see the log';
     switch (path) {
       case '/livez':
         respond(response, 200, TEXT, 'ok\n');
         return true;
       case '/readyz':
-        respond(response, 503, TEXT, `[-]restore failed: ${progress}\n`);
+        respond(response, 503, TEXT, `[-]${this.#phase} failed: ${progress}\n`);
         return true;
       case '/health':
         respond(

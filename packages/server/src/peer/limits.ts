@@ -89,6 +89,8 @@ export const SNAPSHOT_CHUNK_BYTES = 256 * 1024;
 
 /** How long `/downgrade/enabled` waits for a read index before it responds from local state. */
 export const QUORUM_WAIT_MS = 500;
+/** A peer that takes longer to report its standing counts as silent in that survey. */
+export const STANDING_TIMEOUT_MS = 2000;
 
 assert(
   STREAM_QUEUE_MESSAGES >= 2 * RAFT_LIMITS.maxInflightMessages &&

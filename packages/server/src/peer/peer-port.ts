@@ -3,6 +3,7 @@ import type { HttpHandler, HttpRequest, HttpResponse } from '@quorate/wire';
 import {
   DOWNGRADE_PATH,
   HASH_PATH,
+  HEAL_PATH,
   LEASES_BATCH_PATH,
   LEASES_INTERNAL_PATH,
   LEASES_PATH,
@@ -24,6 +25,7 @@ import {
   servePromote,
   serveVersion,
 } from './requests/cluster-handlers.ts';
+import { serveHealing } from './requests/healing.ts';
 import { serveLease } from './requests/lease-handlers.ts';
 import { serveSnapshot } from './snapshot/handlers.ts';
 
@@ -39,6 +41,7 @@ const EXACT_ROUTES = new Map<string, Route>([
   [VERSION_PATH, serveVersion],
   [DOWNGRADE_PATH, serveDowngradeEnabled],
   [HASH_PATH, serveHash],
+  [HEAL_PATH, serveHealing],
   [LEASES_PATH, serveLease],
   [LEASES_BATCH_PATH, serveLease],
   [LEASES_INTERNAL_PATH, serveLease],

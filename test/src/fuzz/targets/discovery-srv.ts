@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict';
 import { FatalError } from '@quorate/base';
 import { silentLogger } from '../../../../packages/server/dist/contracts/logger.js';
-import { type SrvRecord, srvCluster } from '../../../../packages/server/dist/discovery/dns-srv.js';
+import {
+  type SrvRecord,
+  srvMembers,
+  usableCluster,
+} from '../../../../packages/server/dist/discovery/dns-srv.js';
 import { DiscoveryFailure } from '../../../../packages/server/dist/discovery/failures.js';
 import {
   parseInitialCluster,
@@ -51,7 +55,7 @@ async function lookUp(input: Buffer): Promise<void> {
   };
   let found = '';
   try {
-    found = await srvCluster(options);
+    found = usableCluster(await srvMembers(options));
   } catch (error) {
     if (!(error instanceof DiscoveryFailure)) throw error;
     assert.ok(error.message.length > 0, 'a failure says why');

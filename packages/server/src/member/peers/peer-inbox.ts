@@ -1,6 +1,7 @@
 // Receives Raft messages and the transport's reports about peers.
-import { FatalError, hex64 } from '@quorate/base';
+import { hex64 } from '@quorate/base';
 import { type Message, MessageType, type RawNode } from '@quorate/raft';
+import { UnusableData } from '../../contracts/healing.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
 import { replacementAdvice } from '../../membership/replacement.ts';
 import { v2MustWait, v2Rejection } from '../features/v2-support.ts';
@@ -99,7 +100,8 @@ export class PeerInbox implements PeerReceiver {
     this.#logLostSinceMs ??= clock.nowMs();
     if (clock.nowMs() - this.#logLostSinceMs < settings.electionTimeoutMs) return;
     this.reportFailure(
-      new FatalError(
+      new UnusableData(
+        'damaged log',
         `the log has lost entries: member ${hex64(node.id)} acknowledged index ${commit}, but its log ends at ${node.lastIndex}. ` +
           `Its data was wiped or rolled back. ${replacementAdvice(node.id)}`,
       ),

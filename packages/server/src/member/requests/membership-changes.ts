@@ -83,7 +83,8 @@ export class MembershipChanges {
         });
       }
       case 'memberPromote':
-        this.#mayPromote(op.request.id);
+        if (!('isCaughtUp' in op.request)) this.#checkProgress(op.request.id);
+        if (this.#strict && !this.#cluster.isReadyToPromote()) throw errors.memberNotEnoughStarted;
         return ConfChange.create({
           ID: requestId,
           type: ConfChangeType.ConfChangeAddNode,
@@ -110,7 +111,7 @@ export class MembershipChanges {
     if (this.#connectedVoters() - 1 < 1 + Math.floor((voters - 1) / 2)) throw errors.unhealthy;
   }
 
-  #mayPromote(id: bigint): void {
+  #checkProgress(id: bigint): void {
     const { progress } = this.#node.status();
     if (progress.length === 0) throw errors.notLeader;
     const learner = progress.find((member) => member.id === id);
@@ -118,7 +119,6 @@ export class MembershipChanges {
     if (learner !== undefined && leader !== undefined && learner.match < leader.match * LEARNER_READY_SHARE) {
       throw errors.learnerNotReady;
     }
-    if (this.#strict && !this.#cluster.isReadyToPromote()) throw errors.memberNotEnoughStarted;
   }
 
   /** Voters connected for long enough, this member included. */

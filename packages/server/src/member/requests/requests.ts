@@ -57,7 +57,12 @@ export class Requests {
 
   /** A client's write. */
   propose(op: RaftOp, sink: ResultSink): void {
-    if (op.kind === 'memberPromote' && this.#forwardPromotion(op.request, sink)) return;
+    if (
+      op.kind === 'memberPromote' &&
+      !('isCaughtUp' in op.request) &&
+      this.#forwardPromotion(op.request, sink)
+    )
+      return;
     if (op.kind === 'memberUpdate') this.#proposeUpToDate(op, sink);
     else if (op.kind === 'v2') this.#proposeV2(op, sink);
     else this.#propose(op, sink);

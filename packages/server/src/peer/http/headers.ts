@@ -11,6 +11,7 @@ export type StreamKind = keyof typeof STREAM_PATHS;
 export const MEMBERS_PATH = '/members';
 export const PROMOTE_PATH = '/members/promote/';
 export const HASH_PATH = '/members/hashkv';
+export const HEAL_PATH = '/self-heal';
 export const LEASES_PATH = '/leases';
 export const LEASES_INTERNAL_PATH = '/leases/internal';
 export const LEASES_BATCH_PATH = '/leases/batch';

@@ -7,7 +7,11 @@ import { headerText, MEMBERS_PATH, parseId, VERSION_PATH } from '../http/headers
 import { CLUSTER_QUESTION_TIMEOUT_MS } from '../limits.ts';
 import { parseMembers } from './members-json.ts';
 
-async function fetchMembers(client: PeerHttpClient, url: string, timeoutMs: number): Promise<RemoteCluster> {
+export async function fetchMembers(
+  client: PeerHttpClient,
+  url: string,
+  timeoutMs: number,
+): Promise<RemoteCluster> {
   const response = await client.fetch({ method: 'GET', url, path: MEMBERS_PATH, timeoutMs });
   if (response.status !== 200) throw new Error(`unexpected http status ${response.status}`);
   const members = parseMembers(response.body.toString('utf8'));

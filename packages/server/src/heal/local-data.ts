@@ -1,0 +1,54 @@
+// What a member finds on its own disk, and how it sets unusable data aside.
+import { type Disk, DiskError, FatalError, joinPath, makeDirectoryDurable } from '@quorate/base';
+import { StoreDamageError, Wal, WalError } from '@quorate/storage';
+import { UnusableData } from '../contracts/healing.ts';
+import type { DataPaths } from '../datadir/data-dir.ts';
+
+const list = (disk: Disk, path: string): string[] => (disk.stat(path) === undefined ? [] : disk.list(path));
+
+/** Whether there is anything to restart from. Only a start can tell whether it is usable. */
+export function hasData(disk: Disk, paths: DataPaths): boolean {
+  return Wal.exists(disk, paths.walDir) || list(disk, paths.snapDir).some((name) => /^db|\.snap/.test(name));
+}
+
+/** Undefined for failures that a new identity would not fix, such as I/O errors or a port in use. */
+export function asUnusable(error: unknown): UnusableData | undefined {
+  if (error instanceof UnusableData) return error;
+  if (!(error instanceof FatalError)) return undefined;
+  if (error instanceof StoreDamageError) return new UnusableData('damaged store', error.message);
+  const cause = error instanceof WalError ? error : error.cause;
+  if (!(cause instanceof WalError) || ['DISK', 'POISONED', 'EXISTS'].includes(cause.code)) return undefined;
+  return new UnusableData('damaged log', error.message);
+}
+
+/**
+ * Renames the member's files. A separate WAL goes first, oldest segment first, so that what a crash leaves cannot start.
+ * @returns the new name of the `member` directory
+ * @throws FatalError
+ */
+export function setAside(disk: Disk, paths: DataPaths, wallMs: number): string {
+  const { dataDir, memberDir, walDir } = paths;
+  const time = new Date(wallMs).toISOString().replace(/[-:]|\.\d+/g, '');
+  try {
+    let suffix = `set-aside-${time}`;
+    const isTaken = (path: string): boolean => disk.stat(path) !== undefined;
+    for (let n = 2; isTaken(`${memberDir}.${suffix}`) || isTaken(joinPath(walDir, suffix)); n++)
+      suffix = `set-aside-${time}-${n}`;
+    if (walDir !== joinPath(memberDir, 'wal') && Wal.exists(disk, walDir)) {
+      // The directory may be a mount point, and may hold other files.
+      const target = joinPath(walDir, suffix);
+      makeDirectoryDurable(disk, target);
+      for (const name of disk.list(walDir).filter((one) => one.endsWith('.wal'))) {
+        disk.rename(joinPath(walDir, name), joinPath(target, name));
+        disk.syncDirectory(target);
+        disk.syncDirectory(walDir);
+      }
+    }
+    disk.rename(memberDir, `${memberDir}.${suffix}`);
+    disk.syncDirectory(dataDir);
+    return `${memberDir}.${suffix}`;
+  } catch (cause) {
+    if (!(cause instanceof DiskError)) throw cause;
+    throw new FatalError(`cannot set the data in ${memberDir} aside: ${cause.message}`, { cause });
+  }
+}

@@ -1,0 +1,78 @@
+// What a running member does for a peer that runs --self-heal. It knows no HTTP, so the simulator calls it too.
+import { type Clock, errors } from '@quorate/base';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { AttestedPromotion, MemberStanding, RosterChange } from '../../contracts/healing.ts';
+import type { MemberApi, MembershipResult, RaftOp, ReadSink } from '../../contracts/member-api.ts';
+import { QUORUM_WAIT_MS } from '../limits.ts';
+
+export interface HealingService extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges'> {
+  readonly member: MemberApi & { isPristine(): boolean };
+}
+
+/** Responses to a promotion that come from the leader's own check, or from apply. */
+const PROMOTION_VERDICTS: readonly unknown[] = [
+  errors.learnerNotReady,
+  errors.memberNotLearner,
+  errors.memberNotFound,
+];
+
+export async function standingOf(
+  { member, ...settings }: HealingService,
+  clock: Clock,
+): Promise<MemberStanding> {
+  const hasQuorum = member.leaderId() !== 0n && (await confirmsQuorum(member, clock));
+  const { clusterId, membership } = member;
+  return {
+    kind: 'member',
+    clusterId,
+    members: membership.members(),
+    hasQuorum,
+    isPristine: member.isPristine(),
+    ...settings,
+  };
+}
+
+function confirmsQuorum(member: MemberApi, clock: Clock): Promise<boolean> {
+  return new Promise((resolve) => {
+    const end = (isConfirmed: boolean): void => {
+      sink.cancelled = true;
+      timer.cancel();
+      resolve(isConfirmed);
+    };
+    const sink: ReadSink = { cancelled: false, ready: () => end(true), failed: () => end(false) };
+    const timer = clock.setTimer(QUORUM_WAIT_MS, () => end(false));
+    member.readBarrier(sink);
+  });
+}
+
+/** The caller has been authenticated as a peer. @returns the members after the change @throws EtcdError (rejects) */
+export async function changeRoster(
+  member: MemberApi,
+  change: RosterChange,
+): Promise<readonly ClusterMember[]> {
+  const submit = (op: RaftOp): Promise<readonly ClusterMember[]> =>
+    new Promise((resolve, reject) => {
+      const done = (result: unknown): void => resolve((result as MembershipResult).members);
+      member.propose(op, { cancelled: false, done, failed: reject });
+    });
+  const internal = { raw: undefined, requester: undefined };
+  switch (change.kind) {
+    case 'remove':
+      return submit({ kind: 'memberRemove', request: { id: change.id }, ...internal });
+    case 'addLearner':
+      return submit({
+        kind: 'memberAdd',
+        request: { peerURLs: change.peerURLs, isLearner: true },
+        ...internal,
+      });
+    case 'promote':
+      try {
+        return await submit({ kind: 'memberPromote', request: { id: change.id }, ...internal });
+      } catch (error) {
+        if (PROMOTION_VERDICTS.includes(error)) throw error;
+        // A Go leader with auth rejects a forwarded promotion that has no token, but accepts the proposal itself.
+        const request: AttestedPromotion = { id: change.id, isCaughtUp: true };
+        return submit({ kind: 'memberPromote', request, ...internal });
+      }
+  }
+}

@@ -1,0 +1,168 @@
+// Both sides of the peer routes of --self-heal: `GET /self-heal` reports a process's standing, and `POST` changes the membership.
+import { hex64 } from '@quorate/base';
+import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { MemberStanding, RosterChange, Standing, WaitingStanding } from '../../contracts/healing.ts';
+import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
+import { CLUSTER_ID_MISMATCH, HEAL_PATH, headerText, parseId } from '../http/headers.ts';
+import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
+import { CLUSTER_QUESTION_TIMEOUT_MS, MAX_LEASE_REQUEST_BYTES, STANDING_TIMEOUT_MS } from '../limits.ts';
+import type { PeerPortParts } from '../port-parts.ts';
+import { fetchMembers } from './cluster-inquirer.ts';
+import { createHashAsker } from './hash.ts';
+import { changeRoster, standingOf } from './healing-service.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** IDs are written in hexadecimal. */
+function toJson(value: unknown): string {
+  return JSON.stringify(value, (_key, field: unknown) => (typeof field === 'bigint' ? hex64(field) : field));
+}
+
+export function respondWithStanding(
+  response: HttpResponse,
+  standing: WaitingStanding | MemberStanding,
+): void {
+  respond(response, 200, JSON_TYPE, toJson(standing));
+}
+
+export function serveHealing(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
+  const { member, clock, healing, logger } = parts;
+  if (healing === undefined) {
+    fail(response, 404, '404 page not found');
+    return;
+  }
+  if (request.method === 'GET') {
+    void standingOf(healing, clock).then((standing) => respondWithStanding(response, standing));
+    return;
+  }
+  if (!requireMethod(request, response, 'POST')) return;
+  readBody(request, MAX_LEASE_REQUEST_BYTES, (body) => {
+    // Whether or not auth is enabled: client certificates or a firewall may be what guards the client port.
+    if (!healing.acceptsChanges)
+      return fail(response, 403, 'membership changes need mutual TLS on the peer port');
+    if (headerText(request.headers, 'x-etcd-cluster-id') !== hex64(member.clusterId))
+      return fail(response, 412, CLUSTER_ID_MISMATCH);
+    let change: RosterChange;
+    try {
+      change = parseChange(fieldsOf(JSON.parse(String(body))));
+    } catch (error) {
+      return fail(response, 400, `invalid membership change: ${(error as Error).message}`);
+    }
+    changeRoster(member, change).then(
+      (members) => {
+        logger.info('changed the membership for a peer that runs --self-heal', { change: toJson(change) });
+        respond(response, 200, JSON_TYPE, toJson(members));
+      },
+      (error: Error) => fail(response, 503, error.message),
+    );
+  });
+}
+
+/** The first response from any of a member's URLs. Never rejects. */
+export function askStanding(client: PeerHttpClient, urls: readonly string[]): Promise<Standing> {
+  return Promise.any(urls.map((url) => fetchStanding(client, url))).catch(({ errors }: AggregateError) => ({
+    kind: 'silent',
+    reason: errors.map((error: NodeJS.ErrnoException) => error.message || error.code).join(', '),
+  }));
+}
+
+async function fetchStanding(client: PeerHttpClient, url: string): Promise<Standing> {
+  const reply = await client.fetch({ method: 'GET', url, path: HEAL_PATH, timeoutMs: STANDING_TIMEOUT_MS });
+  return reply.status === 404 ? inferStanding(client, url) : parseStanding(fieldsOf(jsonOf(reply)));
+}
+
+/** For Go etcd and Quorate 0.2, which lack the route. */
+async function inferStanding(client: PeerHttpClient, url: string): Promise<MemberStanding> {
+  const { clusterId, members } = await fetchMembers(client, url, STANDING_TIMEOUT_MS);
+  let isPristine = members.every(({ clientURLs }) => clientURLs.length === 0);
+  if (isPristine) {
+    // Nobody has published itself in a restored cluster either, but that one has data.
+    const question = { urls: [url], clusterId, revision: 0, timeoutMs: STANDING_TIMEOUT_MS, probe: false };
+    const hash = await createHashAsker(client)(question);
+    isPristine = hash.kind === 'hash' && hash.found.revision <= 1;
+  }
+  const hasQuorum = isPristine ? false : undefined;
+  return {
+    kind: 'member',
+    clusterId,
+    members,
+    hasQuorum,
+    isPristine,
+    foundedWith: [],
+    acceptsChanges: false,
+  };
+}
+
+/** @returns the members after the change @throws Error (rejects) */
+export async function requestChange(
+  client: PeerHttpClient,
+  url: string,
+  clusterId: bigint,
+  change: RosterChange,
+): Promise<ClusterMember[]> {
+  const reply = await client.fetch({
+    method: 'POST',
+    url,
+    path: HEAL_PATH,
+    headers: { 'Content-Type': JSON_TYPE, 'X-Etcd-Cluster-ID': hex64(clusterId) },
+    body: Buffer.from(toJson(change)),
+    timeoutMs: CLUSTER_QUESTION_TIMEOUT_MS,
+    atMostOnce: true,
+  });
+  return parseMembers(jsonOf(reply));
+}
+
+function jsonOf({ status, body }: PeerAnswer): unknown {
+  if (status === 200) return JSON.parse(body.toString('utf8'));
+  throw new Error(body.toString('utf8', 0, 200).trim() || `status ${status}`);
+}
+
+function parseStanding(value: Fields): Standing {
+  const { kind, token, founds } = value;
+  if (kind === 'waiting' && typeof token === 'string')
+    return { kind, token, founds: founds === undefined ? undefined : idOf(founds) };
+  if (kind !== 'member') throw new SyntaxError('unknown standing');
+  return {
+    kind,
+    clusterId: idOf(value['clusterId']),
+    members: parseMembers(value['members']),
+    hasQuorum: value['hasQuorum'] === true,
+    isPristine: value['isPristine'] === true,
+    foundedWith: stringsOf(value['foundedWith']),
+    acceptsChanges: value['acceptsChanges'] === true,
+  };
+}
+
+function parseChange({ kind, id, peerURLs }: Fields): RosterChange {
+  if (kind === 'addLearner') return { kind, peerURLs: stringsOf(peerURLs) };
+  if (kind === 'remove' || kind === 'promote') return { kind, id: idOf(id) };
+  throw new SyntaxError('unknown kind');
+}
+
+function parseMembers(value: unknown): ClusterMember[] {
+  if (!Array.isArray(value)) throw new SyntaxError('expected a list of members');
+  return value.map(fieldsOf).map(({ id, name, peerURLs, clientURLs, isLearner }) => ({
+    id: idOf(id),
+    name: String(name),
+    peerURLs: stringsOf(peerURLs),
+    clientURLs: stringsOf(clientURLs),
+    isLearner: isLearner === true,
+  }));
+}
+
+function fieldsOf(value: unknown): Fields {
+  if (typeof value !== 'object' || value === null) throw new SyntaxError('expected an object');
+  return value as Fields;
+}
+
+function idOf(value: unknown): bigint {
+  const id = typeof value === 'string' ? parseId(value) : undefined;
+  if (id === undefined) throw new SyntaxError('expected a hexadecimal ID');
+  return id;
+}
+
+function stringsOf(value: unknown): string[] {
+  if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
+  throw new SyntaxError('expected a list of strings');
+}
