@@ -30,7 +30,8 @@ function isUpToDate() {
 }
 
 function licenses() {
-  return Object.keys(JSON.parse(readFileSync(manifest, 'utf8')).devDependencies)
+  const { dependencies, devDependencies } = JSON.parse(readFileSync(manifest, 'utf8'));
+  return Object.keys({ ...dependencies, ...devDependencies })
     .map(
       (name) => `===== ${name} =====\n\n${readFileSync(join(root, 'node_modules', name, 'LICENSE'), 'utf8')}`,
     )

@@ -35,6 +35,7 @@ const libraries = {
   '@opentelemetry/sdk-trace': ['server'],
   'age-encryption': ['server'],
   aws4fetch: ['server'],
+  diff: ['console'],
   jose: ['server'],
   '@node-rs/crc32': ['base', 'storage'],
   koffi: ['base', 'storage'],

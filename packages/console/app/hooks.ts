@@ -1,6 +1,6 @@
 // Loading data and running actions from components.
 import { useEffect, useState } from 'preact/hooks';
-import { isKind, sleep } from './api/http.ts';
+import { endpoint, isKind, sleep } from './api/http.ts';
 import { session } from './api/session.ts';
 import { MIN_REST_MS, POLL_INTERVAL_MS, REQUEST_TIMEOUT_MS, REST_FACTOR } from './limits.ts';
 import { isVisible, Shared, useShared } from './state.ts';
@@ -16,7 +16,7 @@ export const changes = new Shared(0);
 const actions = new Shared(0);
 
 /**
- * Loads data, and again when `inputs` change, after an action or a failure, and as `refresh` says. The previous data
+ * Loads data, and again when `inputs` change, after an action, a failure or a failover, and as `refresh` says. The previous data
  * stays on screen meanwhile. `load` may show partial data while there is none yet.
  */
 export function useLoad<T>(
@@ -50,7 +50,7 @@ export function useLoad<T>(
         while (!isDue && changes.value === seen && !signal.aborted) await sleep(MIN_REST_MS / 5);
       }
     },
-    [...inputs, visible, useShared(actions), useShared(session)],
+    [...inputs, visible, useShared(actions), useShared(session), useShared(endpoint)],
   );
   return state;
 }

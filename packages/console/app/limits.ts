@@ -3,7 +3,10 @@
 export const REQUEST_TIMEOUT_MS = 15_000;
 /** For requests that find out whether a member is reachable. */
 export const PROBE_TIMEOUT_MS = 3_000;
+/** For requests that read or rewrite a whole store. */
+export const MAINTENANCE_TIMEOUT_MS = 600_000;
 export const POLL_INTERVAL_MS = 2_000;
+export const AUTH_POLL_INTERVAL_MS = 60_000;
 /** A live view rests at least this long after a reload, and `REST_FACTOR` times as long as the reload took. */
 export const MIN_REST_MS = 500;
 export const REST_FACTOR = 4;
@@ -18,6 +21,10 @@ export const LIST_BATCH_KEYS = 64;
 /** Measuring space reads batches of about this size. */
 export const SCAN_BATCH_BYTES = 2 * 1024 * 1024;
 export const MAX_SCAN_BATCH_KEYS = 1_000;
+export const SEARCH_BATCH_KEYS = 5_000;
+/** Keys read at a time for export, import and undo. With the largest values, a response still fits in a string. */
+export const MAX_PAGE_KEYS = 200;
+export const LISTED_PAST_CHANGES = 10;
 /** Leases inspected to discover locks and elections. */
 export const MAX_LOCK_LEASES = 200;
 export const MAX_WATCH_EVENTS = 500;

@@ -1,6 +1,7 @@
 // The console's entry point.
 import { render } from 'preact';
 import { pollCluster } from './api/cluster.ts';
+import { pollHealth } from './api/health.ts';
 import { adoptRelayToken } from './api/http.ts';
 import { startSession } from './api/session.ts';
 import { Shell } from './shell.tsx';
@@ -12,7 +13,7 @@ adoptRelayToken();
 startSession().then(
   () => {
     render(<Shell />, root);
-    return pollCluster();
+    return Promise.all([pollHealth(), pollCluster()]);
   },
   (error: Error) => render(<Failure error={error} />, root),
 );

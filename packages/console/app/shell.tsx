@@ -1,18 +1,18 @@
-// Navigation, keyboard shortcuts, the connection state and signing in.
+// Navigation, keyboard shortcuts and signing in.
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { cluster } from './api/cluster.ts';
 import { needsSignIn, renewal } from './api/gateway.ts';
-import { isKind } from './api/http.ts';
+import { status } from './api/health.ts';
 import { session, signIn, signOut } from './api/session.ts';
 import { link, type Route, route, useShared } from './state.ts';
+import { Connection, Outage } from './ui/cluster-state.tsx';
 import { Button } from './ui/controls.tsx';
 import { Credentials, Dialog, Overlays } from './ui/dialog.tsx';
 import { Icon, type IconName } from './ui/icon.tsx';
-import { Empty, Notice } from './ui/layout.tsx';
+import { Empty } from './ui/layout.tsx';
 import { askV2Credentials } from './ui/load-state.tsx';
 import { AccessView } from './views/access.tsx';
-import { ClusterView } from './views/cluster.tsx';
+import { ClusterView } from './views/cluster/cluster.tsx';
 import { KeysView } from './views/keys/keys.tsx';
 import { LeasesView } from './views/leases.tsx';
 import { LocksView } from './views/locks.tsx';
@@ -57,39 +57,6 @@ function toggleTheme(): void {
   localStorage.setItem('theme', style.colorScheme);
 }
 
-function Connection(): VNode {
-  const { data, error } = useShared(cluster);
-  if (error !== undefined)
-    return (
-      <p class="connection">
-        <span class="dot bad" />
-        Not connected
-      </p>
-    );
-  if (data === undefined)
-    return (
-      <p class="connection">
-        <span class="dot" />
-        Connecting…
-      </p>
-    );
-  return (
-    <p class="connection">
-      <span class="dot good" />
-      Connected to {data.current?.name}
-    </p>
-  );
-}
-
-function Disconnected(): VNode | null {
-  if (!isKind(useShared(cluster).error, 'unavailable')) return null;
-  return (
-    <Notice tone="bad" title="Disconnected">
-      No member is responding. The console reconnects automatically.
-    </Notice>
-  );
-}
-
 function SignIn(): VNode | null {
   if (!useShared(needsSignIn)) return null;
   const { user } = session.value;
@@ -101,7 +68,13 @@ function SignIn(): VNode | null {
     <Dialog
       form={{
         title: 'Sign in to Quorate',
-        body: <Credentials hint={hint} user={user} />,
+        body: (
+          <>
+            <Outage />
+            <Credentials hint={hint} user={user} />
+          </>
+        ),
+        isReadOnly: true,
         verb: 'Sign in',
         submit,
       }}
@@ -113,6 +86,8 @@ export function Shell(): VNode {
   const current = useShared(route);
   const { user, v2 } = useShared(session);
   const page = PAGES.find(({ name }) => name === current.page);
+  // The Cluster page shows the findings in full.
+  const showsFindings = useShared(status).health !== undefined && current.page === 'cluster';
   useEffect(() => addEventListener('keydown', handleShortcut), []);
   useEffect(() => {
     document.title = `${page?.title ?? 'Not found'} · Quorate`;
@@ -157,7 +132,7 @@ export function Shell(): VNode {
         </footer>
       </aside>
       <main>
-        <Disconnected />
+        {!showsFindings && <Outage hasLink />}
         {page ? (
           <page.View key={current.api} route={current} />
         ) : (

@@ -78,6 +78,14 @@ export class ConsolePage {
     await this.page.locator('dialog').waitFor({ state: 'detached' });
   }
 
+  /** Chooses a file in the import dialog, and asks for the review. */
+  async reviewImport(buffer: Buffer): Promise<void> {
+    await this.page
+      .getByLabel('File', { exact: true })
+      .setInputFiles({ name: 'keys.yaml', mimeType: 'text/plain', buffer });
+    await this.click('Review changes');
+  }
+
   /** Saves a screenshot if QUORATE_SCREENSHOTS names a directory. */
   async capture(name: string): Promise<void> {
     const directory = process.env['QUORATE_SCREENSHOTS'];

@@ -120,8 +120,10 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.item('Show more').click();
     await ui.item('69').waitFor();
     await ui.sees('840 B');
-    await ui.fill('Search by prefix', '/jobs/4');
-    await ui.item('/jobs/49').waitFor();
+    await ui.fill('Search keys', 'OBS/');
+    await ui.item('/jobs/59').waitFor();
+    await ui.item('Show more').click();
+    await ui.item('/jobs/69').waitFor();
     await ui.click('Delete prefix');
     await ui.sees('Delete 60 keys?');
     await client.kv.put('/jobs/late', '');
@@ -132,6 +134,70 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.submit();
     await ui.sees('No matches');
     assert.deepEqual(await client.kv.getPrefix('/jobs/'), []);
+  });
+
+  test('a deleted prefix and a deleted key can be undeleted', async () => {
+    await client.kv.put('/jobs/10', 'newer');
+    await ui.go('keys?prefix=/jobs/');
+    await ui.click('Undelete');
+    await ui.sees('deleted 60 keys under "/jobs/"');
+    await ui.click('Review changes');
+    await ui.sees('Keeping 1 key that changed');
+    await ui.submit();
+    assert.deepEqual([await stored('/jobs/10'), await stored('/jobs/69')], ['newer', 'queued']);
+
+    await client.kv.put('/jobs/10', 'newest');
+    await client.kv.delete('/jobs/10');
+    await ui.go('keys?key=/jobs/10');
+    await ui.sees('This key was deleted at revision');
+    await ui.page.getByRole('button', { name: 'Version 1' }).click();
+    await ui.click('Undelete');
+    await ui.submit();
+    assert.equal(await stored('/jobs/10'), 'newer');
+  });
+
+  test('an edited export is imported after a review, and overwrites nothing unseen', async () => {
+    await ui.go('keys?prefix=/jobs/1');
+    await ui.click('Export');
+    const [download] = await Promise.all([ui.page.waitForEvent('download'), ui.submit()]);
+    const edited = readFileSync(await download.path(), 'utf8').replace('newer', '010');
+    await ui.click('Import');
+    await ui.reviewImport(Buffer.from(`${edited}  /jobs/11: twice\n`));
+    await ui.sees('line 13: the key "/jobs/11" is already on line 4');
+    await ui.reviewImport(Buffer.from(`\ufeff${edited.replaceAll('\n', '\r\n')}`, 'utf16le'));
+    await ui.sees('0 to create, 1 to update, 0 to delete');
+    await client.kv.put('/jobs/10', 'unseen');
+    await ui.click('Write 1 change');
+    await ui.sees('- unseen');
+    assert.equal(await stored('/jobs/10'), 'unseen');
+    await ui.submit();
+    assert.equal(await stored('/jobs/10'), '010');
+  });
+
+  test("a conflict keeps the other writer's lines, and asks before a leased key becomes permanent", async () => {
+    await ui.click('New key');
+    await ui.submit({ Key: '/ini', 'TTL in seconds': '600' });
+    const { lease } = (await client.kv.get('/ini'))!;
+    await client.kv.put('/ini', 'a=1\r\nb=1\r\n', { ignoreLease: true });
+    await ui.sees('b=1');
+    await ui.click('Edit');
+    await ui.fill('Value', 'a=2\nb=1\n');
+    await client.kv.put('/ini', 'a=1\r\nb=2\r\n', { ignoreLease: true });
+    await ui.click('Save');
+    await ui.click('Merge and save');
+    await ui.sees(/a=2\s+b=2/);
+    await ui.sees(/^Modified$/);
+    assert.equal(await stored('/ini'), 'a=2\r\nb=2\r\n');
+
+    await ui.click('Edit');
+    await ui.fill('Value', 'mine');
+    await client.lease.revoke(lease);
+    await ui.click('Save');
+    await ui.click('Create it again');
+    await ui.sees('Without a TTL the key becomes permanent');
+    assert.equal(await client.kv.get('/ini'), undefined);
+    await ui.submit();
+    assert.equal(await stored('/ini'), 'mine');
   });
 
   test('a v2 edit detects a conflict and keeps the TTL', async () => {
@@ -177,6 +243,10 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.page.getByRole('link', { name: 'f00d' }).click();
     await ui.sees('1 lease');
     await ui.capture('leases');
+    await ui.page.setViewportSize({ width: 390, height: 844 });
+    const { width, height } = (await ui.page.getByRole('link', { name: '/deploy/f00d' }).boundingBox())!;
+    assert.ok(width > 4 * height, 'on a phone the key is on one line');
+    await ui.page.setViewportSize({ width: 1360, height: 860 });
     await ui.click('Revoke');
     await ui.submit();
     await ui.go('locks');
@@ -215,12 +285,37 @@ describe('web console', { skip: withoutBrowser }, () => {
     await vera.click('Save');
     await vera.sees('Your roles do not allow this');
     await vera.click('Discard');
+    await vera.fill('Search keys', 'e');
+    await vera.item(KEY).waitFor();
+    assert.equal(await vera.page.getByRole('treeitem').count(), 1);
     await vera.go('access');
     await vera.sees('do not give you access');
     await vera.capture('forbidden');
     await vera.go('cluster');
     await vera.sees('can survive 1 member failure');
     await vera.page.close();
+  });
+
+  test('an alarm shows on every page until it is disarmed', async () => {
+    const { token } = await home.call('auth/authenticate', { name: 'root', password: passwordOf('root') });
+    const memberID = String((await client.cluster.memberList()).members[0]!.ID);
+    await fetch(`${home.clientURL}/v3/maintenance/alarm`, {
+      method: 'POST',
+      headers: { authorization: String(token) },
+      body: JSON.stringify({ action: 'ACTIVATE', alarm: 'NOSPACE', memberID }),
+    });
+    await ui.sees('The NOSPACE alarm is raised');
+    await ui.page.getByRole('link', { name: 'Details' }).click();
+    await ui.sees('etcdctl defrag --cluster');
+    for (const [action, result] of [
+      ['Defragment', 'Defragmented m1'],
+      ['Compare data', '3 members hold the same data'],
+      ['Disarm alarm', 'Disarmed the NOSPACE alarm'],
+    ] as const) {
+      await ui.click(action);
+      await Promise.all([ui.sees(result), ui.submit()]);
+    }
+    await client.kv.put('/state', 'writable');
   });
 
   test('maintenance downloads a snapshot, compacts and transfers leadership', async () => {
@@ -268,6 +363,12 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.go('cluster');
     await cluster.live()[1]!.end('SIGKILL');
     await ui.sees('has lost quorum');
+    await ui.go('keys');
+    await ui.page.getByRole('alert').getByText('has lost quorum').waitFor();
+    assert.equal(await ui.page.locator('.good').count(), 0);
+    const visitor = await ConsolePage.open(browser, `${cluster.live()[0]!.clientURL}/ui/`);
+    await visitor.page.locator('dialog').getByText('This member has no leader').waitFor();
+    await visitor.page.close();
     await cluster.live()[0]!.end('SIGKILL');
     await ui.sees('Disconnected');
     await ui.capture('disconnected');

@@ -121,6 +121,17 @@ for (const [kind, isInstalled] of [
     await ui.sees('2 of 2 voting members are up');
     await ui.page.getByRole('row', { name: /^m2 .* of 2 GiB/ }).waitFor();
     await createKey(ui, 'v3');
+    await ui.click('Delete');
+    await ui.submit();
+    // The history then ends after the prefix's last event.
+    await ui.click('New key');
+    await ui.submit({ Key: 'other' });
+    await ui.go('keys?prefix=/a/');
+    await ui.click('Undelete');
+    await ui.sees('deleted "/a/b"');
+    await ui.click('Review changes');
+    await ui.click('Write 1 change');
+    await ui.item('/a/').waitFor();
     if (kind === 'go') {
       await createKey(ui, 'v2');
       await ui.go('access?api=v2');

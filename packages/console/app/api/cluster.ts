@@ -1,23 +1,19 @@
-// Polls the member list and each member's /metrics, and fails over when the current member stops responding.
+// Polls the member list and each member's /metrics, and fails over when the current member cannot serve.
 import { hexId } from '../../src/model/format.ts';
-import { type Interval, increase, Metrics, quantile } from '../../src/model/metrics.ts';
+import { type Interval, increase, type Metrics, quantile } from '../../src/model/metrics.ts';
 import { CHART_POINTS, POLL_INTERVAL_MS, PROBE_TIMEOUT_MS } from '../limits.ts';
 import { isVisible, Shared } from '../state.ts';
 import { call, type Header, needsSignIn } from './gateway.ts';
-import { endpoint, HOME, isKind, send, sleep } from './http.ts';
+import { endpoint, HOME, isKind, sleep } from './http.ts';
+import { hasLeader, type Scrape, scrapeMember } from './scrape.ts';
 import { session } from './session.ts';
 
 interface ListedMember {
   readonly ID: string;
   readonly name?: string;
   readonly clientURLs?: readonly string[];
+  readonly peerURLs?: readonly string[];
   readonly isLearner?: boolean;
-}
-
-/** A URL at which a member has identified itself, and its metrics. */
-interface Scrape {
-  readonly base?: string;
-  readonly metrics?: Metrics;
 }
 
 export interface Member extends ListedMember, Scrape {
@@ -25,6 +21,11 @@ export interface Member extends ListedMember, Scrape {
   readonly isLearner: boolean;
   readonly isLeader: boolean;
   readonly isUp: boolean;
+  /** Whether this page has ever read its metrics. */
+  readonly wasReached: boolean;
+  readonly earlierMetrics: Metrics | undefined;
+  /** These name the alarms. The Alarm RPC would append a log entry at every poll. */
+  readonly statusErrors: readonly string[] | undefined;
 }
 
 export interface Point {
@@ -41,8 +42,8 @@ export interface Cluster {
   readonly members: readonly Member[];
   /** The member that requests go to. */
   readonly current: Member | undefined;
+  /** False if the current member reports that it has no leader. */
   readonly hasLeader: boolean;
-  readonly alarms: readonly string[];
   readonly timeSeconds: number;
   readonly points: readonly Point[];
 }
@@ -63,18 +64,6 @@ async function tryCall<T>(method: string, request: object): Promise<T | undefine
   }
 }
 
-/** From the browser, an advertised URL such as localhost may lead to another server, so the ID is checked. */
-async function scrape(id: string, bases: readonly string[]): Promise<Scrape> {
-  for (const base of bases) {
-    const text = await send('/metrics', {}, { ...probe, base })
-      .then((response) => response.text())
-      .catch(() => '');
-    const metrics = new Metrics(text);
-    if (metrics.label('etcd_server_id', 'server_id') === hexId(id)) return { base, metrics };
-  }
-  return {};
-}
-
 function basesOf({ ID, clientURLs = [] }: ListedMember): readonly string[] {
   return session.value.relay ? [`${HOME}/members/${ID}`] : clientURLs;
 }
@@ -86,10 +75,9 @@ async function timeRead(): Promise<number | undefined> {
 }
 
 function measure(previous: Cluster, members: readonly Member[], timeSeconds: number): Omit<Point, 'readMs'> {
-  const intervals = members.flatMap(({ ID, metrics }): Interval[] => {
-    const before = previous.members.find((member) => member.ID === ID)?.metrics;
-    return before && metrics ? [[before, metrics]] : [];
-  });
+  const intervals = members.flatMap(({ earlierMetrics, metrics }): Interval[] =>
+    earlierMetrics && metrics ? [[earlierMetrics, metrics]] : [],
+  );
   const rate = (name: string): number =>
     increase(intervals, (metrics) => metrics.sum(name)) / (timeSeconds - previous.timeSeconds);
   const toMs = (seconds: number | undefined): number | undefined => seconds && seconds * 1000;
@@ -115,18 +103,20 @@ async function readCluster(previous: Cluster | undefined): Promise<Cluster> {
     {},
     probe,
   );
-  const readMs = await timeRead();
-  const status = await tryCall<{ leader?: string; errors?: string[] }>('maintenance/status', {});
   const timeSeconds = Date.now() / 1000;
-  const scraped = await Promise.all(
-    listed.map(async (member) => ({
+  const [status, ...scraped] = await Promise.all([
+    tryCall<{ leader?: string; errors?: string[] }>('maintenance/status', {}),
+    ...listed.map(async (member) => ({
       ...member,
-      ...(await scrape(member.ID, member.ID === header.member_id ? [endpoint.value] : basesOf(member))),
+      ...(await scrapeMember(member.ID, member.ID === header.member_id ? [endpoint.value] : basesOf(member))),
     })),
-  );
-  const own = scraped.find(({ ID }) => ID === header.member_id)?.metrics;
+  ]);
+  const own = scraped.find(({ ID }) => ID === header.member_id);
+  const isLed = hasLeader(own ?? {}) ?? (status === undefined || status.leader !== undefined);
+  // Without a leader the read would only time out, and delay the news.
+  const readMs = isLed ? await timeRead() : undefined;
   const leaderId = status?.leader ?? scraped.find(({ metrics }) => metrics?.sum('etcd_server_is_leader'))?.ID;
-  const witness = scraped.find(({ ID }) => ID === leaderId)?.metrics ?? own;
+  const witness = scraped.find(({ ID }) => ID === leaderId)?.metrics ?? own?.metrics;
   const isUp = ({ ID, metrics }: ListedMember & Scrape): boolean => {
     // A member that responds but is cut off from the leader does not count towards the quorum.
     if (metrics !== undefined) return leaderId === undefined || metrics.sum('etcd_server_has_leader') > 0;
@@ -134,47 +124,55 @@ async function readCluster(previous: Cluster | undefined): Promise<Cluster> {
     return ID === header.member_id || (connections ?? 0) > 0;
   };
   const members = scraped
-    .map((member) => ({
-      ...member,
-      name: member.name ?? hexId(member.ID),
-      isLearner: member.isLearner === true,
-      isLeader: member.ID === leaderId,
-      isUp: isUp(member),
-    }))
+    .map((member): Member => {
+      const before = previous?.members.find(({ ID }) => ID === member.ID);
+      return {
+        ...member,
+        name: member.name ?? hexId(member.ID),
+        isLearner: member.isLearner === true,
+        isLeader: member.ID === leaderId,
+        isUp: isUp(member),
+        wasReached: member.metrics !== undefined || before?.wasReached === true,
+        earlierMetrics: before?.metrics,
+        statusErrors: member === own ? status?.errors : undefined,
+      };
+    })
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  // The Alarm RPC would append a log entry at every poll.
-  const alarms = ['NOSPACE', 'CORRUPT'].filter(
-    (alarm) =>
-      status?.errors?.some((error) => error.includes(alarm)) ||
-      own?.sum('etcd_debugging_server_alarms', (labels) => labels['alarm_type'] === alarm),
-  );
   const points = previous ? [...previous.points, { ...measure(previous, members, timeSeconds), readMs }] : [];
   return {
     header,
     members,
     current: members.find(({ ID }) => ID === header.member_id),
-    hasLeader: leaderId !== undefined || own?.sum('etcd_server_has_leader') === 1,
-    alarms,
+    hasLeader: isLed,
     timeSeconds,
     points: points.slice(-CHART_POINTS),
   };
 }
 
+/** Takes the first member that responds with a leader, or else any that responds. */
 async function failOver({ members, current }: Cluster): Promise<boolean> {
   const others = members.filter((member) => member !== current && !member.isLearner);
-  const scrapes = await Promise.all(others.map((member) => scrape(member.ID, [HOME, ...basesOf(member)])));
-  const base = scrapes.find(({ metrics }) => metrics !== undefined)?.base;
-  if (base !== undefined) endpoint.set(base);
-  return base !== undefined;
+  const scrapes = others.map((member) => scrapeMember(member.ID, [...basesOf(member), HOME]));
+  const led = scrapes.map(async (scrape) => (hasLeader(await scrape) ? scrape : Promise.reject()));
+  const found = await Promise.any(led).catch(async () =>
+    (await Promise.all(scrapes)).find(({ base }) => base),
+  );
+  if (found?.base !== undefined) endpoint.set(found.base);
+  return found !== undefined;
 }
 
 async function refresh(): Promise<void> {
   const { data } = cluster.value;
   try {
     const next = await readCluster(data).catch(async (error: unknown) => {
-      if (data === undefined || !isKind(error, 'unavailable') || !(await failOver(data))) throw error;
+      if (data === undefined || !isKind(error, 'unavailable')) throw error;
+      cluster.set({ data, error: error as Error });
+      if (!(await failOver(data))) throw error;
       return readCluster(data);
     });
+    // A member that is cut off still responds, but can serve nothing.
+    const better = next.hasLeader ? undefined : next.members.find((one) => !one.isLearner && hasLeader(one));
+    if (better?.base !== undefined) endpoint.set(better.base);
     cluster.set({ data: next });
   } catch (error) {
     cluster.set({ data, error: error as Error });

@@ -73,8 +73,10 @@ export function openStream(
   method: string,
   requests: readonly object[],
   signal: AbortSignal,
+  base?: string,
 ): Promise<Response> {
   return post(method, requests.map((request) => JSON.stringify(request)).join('\n'), {
+    base,
     signal,
     timeoutMs: 0,
   });
@@ -84,9 +86,10 @@ export async function* stream<T>(
   method: string,
   requests: readonly object[],
   signal: AbortSignal,
+  base?: string,
 ): AsyncGenerator<T> {
   let pending = '';
-  for await (const chunk of readChunks(await openStream(method, requests, signal))) {
+  for await (const chunk of readChunks(await openStream(method, requests, signal, base))) {
     const lines = chunk.split('\n');
     lines[0] = pending + lines[0];
     pending = lines.pop() as string;

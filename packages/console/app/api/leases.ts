@@ -34,7 +34,7 @@ function unlessForbidden(error: unknown): undefined {
 }
 
 /** Omits leases that have expired. */
-export async function readLeases(ids: readonly string[], signal: AbortSignal): Promise<Lease[]> {
+export async function readLeases(ids: readonly string[], signal?: AbortSignal): Promise<Lease[]> {
   const timeToLive = (request: object): Promise<{ TTL?: string; grantedTTL?: string; keys?: string[] }> =>
     call('lease/timetolive', request, { signal });
   const leases = await Promise.all(

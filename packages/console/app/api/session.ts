@@ -2,9 +2,10 @@
 import { fromText } from '../../src/model/bytes.ts';
 import type { ConsoleConfig } from '../../src/model/config.ts';
 import { ALL_KEYS, decodeRange, type KeyRange } from '../../src/model/key-range.ts';
+import { POLL_INTERVAL_MS } from '../limits.ts';
 import { Shared } from '../state.ts';
 import { AUTH_TOKEN, call, needsSignIn, renewal } from './gateway.ts';
-import { ApiError, readJson, send } from './http.ts';
+import { ApiError, isKind, readJson, send, sleep } from './http.ts';
 
 export interface Session {
   readonly relay: boolean;
@@ -40,9 +41,19 @@ async function readableRanges(user: string): Promise<KeyRange[]> {
 }
 
 async function adoptUser(user: string): Promise<void> {
-  // If the roles cannot be read, views ask for every key and show the member's response.
-  const readable = await readableRanges(user).catch(() => [ALL_KEYS]);
-  session.set({ ...session.value, user, readable });
+  for (;;) {
+    // If the roles are refused, views ask for every key and show the member's response.
+    const readable = await readableRanges(user).catch((error: unknown) =>
+      isKind(error, 'unavailable') ? undefined : [ALL_KEYS],
+    );
+    if (readable !== undefined) return session.set({ ...session.value, user, readable });
+    await sleep(POLL_INTERVAL_MS);
+  }
+}
+
+/** Reading the roles needs a quorum. Without one the page must appear all the same, to say so. */
+function adoptUserSoon(user: string): Promise<void> {
+  return Promise.race([adoptUser(user), sleep(POLL_INTERVAL_MS)]);
 }
 
 async function authenticate(credentials: object): Promise<void> {
@@ -57,13 +68,13 @@ export async function startSession(): Promise<void> {
   session.set({ ...session.value, relay });
   if (relayUser !== undefined) renewal.set({ renew: () => authenticate({}) });
   const user = relayUser ?? sessionStorage.getItem(AUTH_USER);
-  if (user !== null) await adoptUser(user);
+  if (user !== null) await adoptUserSoon(user);
 }
 
 export async function signIn(name: string, password: string): Promise<void> {
   await authenticate({ name, password });
   sessionStorage.setItem(AUTH_USER, name);
-  await adoptUser(name);
+  await adoptUserSoon(name);
   needsSignIn.set(false);
 }
 

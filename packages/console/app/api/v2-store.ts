@@ -102,16 +102,23 @@ export const v2Store: KeyStore = {
     }
   },
 
+  async *names(prefix, signal) {
+    if (!/^(\/|$)/.test(prefix) || toText(prefix) === undefined) return;
+    const nodes = leaves(await read(directoryOf(prefix), 'recursive=true&sorted=true', signal));
+    yield nodes.map(({ key = '' }) => fromText(key)).filter((key) => key.startsWith(prefix));
+  },
+
   async get(key) {
     const node = await read(key, 'quorum=true');
     return node === undefined || node.dir ? null : toEntry(node);
   },
 
-  async put(key, value, expected) {
+  async put(key, value, expected, expiry) {
     const body = new URLSearchParams({ value: requireText(value) });
     // A write without a TTL would make the key permanent.
     const ttlSeconds = expected?.ttlSeconds === undefined ? undefined : (await v2Store.get(key))?.ttlSeconds;
     if (ttlSeconds !== undefined) body.set('ttl', String(Math.max(1, ttlSeconds)));
+    if (expiry && 'ttlSeconds' in expiry) body.set('ttl', String(expiry.ttlSeconds));
     const condition = expected === null ? 'prevExist=false' : `prevIndex=${expected.modified}`;
     return (await sendV2(keyPath(key, condition), { method: 'PUT', body })) !== undefined;
   },

@@ -2,7 +2,7 @@
 import type { Bytes } from '../../src/model/bytes.ts';
 import { encodeRange, intersect, type KeyRange, prefixRange } from '../../src/model/key-range.ts';
 import { listChildren } from '../../src/model/listing.ts';
-import { LIST_BATCH_KEYS, MAX_SCAN_BATCH_KEYS, SCAN_BATCH_BYTES } from '../limits.ts';
+import { LIST_BATCH_KEYS, MAX_SCAN_BATCH_KEYS, SCAN_BATCH_BYTES, SEARCH_BATCH_KEYS } from '../limits.ts';
 import {
   call,
   gatewayError,
@@ -16,11 +16,19 @@ import { ApiError, isKind, readChunks } from './http.ts';
 import type { Entry, KeyStore } from './key-store.ts';
 import { session } from './session.ts';
 
-interface WatchResponse {
+export interface WatchEvent {
+  readonly type?: 'DELETE';
+  readonly kv: KeyValue;
+  readonly prev_kv?: KeyValue;
+}
+
+export interface WatchResponse {
   readonly header: Header;
+  readonly created?: boolean;
   readonly canceled?: boolean;
   readonly cancel_reason?: string;
-  readonly events?: readonly { readonly type?: 'DELETE'; readonly kv: KeyValue }[];
+  readonly compact_revision?: string;
+  readonly events?: readonly WatchEvent[];
 }
 
 export function toEntry(kv: KeyValue): Entry {
@@ -49,8 +57,17 @@ async function get(key: Bytes, revision = 0): Promise<Entry | null> {
   return kvs.map(toEntry)[0] ?? null;
 }
 
+/** The comparison of a compare-and-swap. Without a revision, the key must not exist. */
+export function isUnchanged(key: Bytes, modRevision = 0): object {
+  return { key: btoa(key), target: 'MOD', result: 'EQUAL', mod_revision: modRevision };
+}
+
+export function putRequest(key: Bytes, value: Bytes, options: object): object {
+  return { request_put: { key: btoa(key), value: btoa(value), ...options } };
+}
+
 async function ifUnchanged(key: Bytes, expected: Entry | null, operation: object): Promise<boolean> {
-  const compare = [{ key: btoa(key), target: 'MOD', result: 'EQUAL', mod_revision: expected?.modified ?? 0 }];
+  const compare = [isUnchanged(key, expected?.modified)];
   return (
     (await call<{ succeeded?: boolean }>('kv/txn', { compare, success: [operation] })).succeeded === true
   );
@@ -70,10 +87,30 @@ export const v3Store: KeyStore = {
       return { keys: kvs.map(({ key }) => atob(key)), more };
     }),
 
-  put: (key, value, expected) =>
-    ifUnchanged(key, expected, {
-      request_put: { key: btoa(key), value: btoa(value), ignore_lease: expected?.lease !== undefined },
-    }),
+  async *names(prefix, signal) {
+    for (let { start, end } of readableParts(prefix)) {
+      for (;;) {
+        const options = { keys_only: true, limit: SEARCH_BATCH_KEYS };
+        const { kvs = [], more } = await readRange({ start, end }, options, signal);
+        const names = kvs.map(({ key }) => atob(key));
+        yield names;
+        if (!more) break;
+        start = `${names.at(-1)}\0`;
+      }
+    }
+  },
+
+  async put(key, value, expected, expiry) {
+    const write = (options: object): Promise<boolean> =>
+      ifUnchanged(key, expected, putRequest(key, value, options));
+    if (expiry === undefined) return write({ ignore_lease: expected?.lease !== undefined });
+    if ('lease' in expiry) return write(expiry);
+    const { ID } = await call<{ ID: string }>('lease/grant', { TTL: expiry.ttlSeconds });
+    const isWritten = await write({ lease: ID });
+    // If this fails, the unused lease expires by itself.
+    if (!isWritten) await call('lease/revoke', { ID }).catch(() => {});
+    return isWritten;
+  },
 
   remove: (expected) =>
     ifUnchanged(expected.key, expected, { request_delete_range: { key: btoa(expected.key) } }),

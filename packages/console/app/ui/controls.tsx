@@ -97,16 +97,45 @@ interface FieldProps {
   readonly label: string;
   readonly name: string;
   readonly initial?: string;
+  readonly placeholder?: string;
   readonly optional?: boolean;
   readonly autocomplete?: 'off' | 'username' | 'current-password' | 'new-password';
 }
 
-export function Field({ label, name, initial = '', optional, autocomplete = 'off' }: FieldProps): VNode {
-  const shared = { name, autocomplete, defaultValue: initial, required: !optional, spellcheck: false };
+export function Field({
+  label,
+  name,
+  initial = '',
+  placeholder,
+  optional,
+  autocomplete = 'off',
+}: FieldProps): VNode {
+  const shared = {
+    name,
+    placeholder,
+    autocomplete,
+    defaultValue: initial,
+    required: !optional,
+    spellcheck: false,
+  };
   return (
     <label class="field">
       {label}
       <input {...shared} {...(autocomplete.endsWith('password') ? { type: 'password' } : { type: 'text' })} />
+    </label>
+  );
+}
+
+interface CheckboxProps extends Parent {
+  readonly name: string;
+  readonly required?: boolean;
+}
+
+export function Checkbox({ name, required, children }: CheckboxProps): VNode {
+  return (
+    <label class="check">
+      <input type="checkbox" name={name} required={required} />
+      <span>{children}</span>
     </label>
   );
 }

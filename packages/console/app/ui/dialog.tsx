@@ -1,6 +1,6 @@
 // Modal forms, and the toast that confirms an action.
 import type { ComponentChildren, VNode } from 'preact';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isKind } from '../api/http.ts';
 import { useAction } from '../hooks.ts';
 import { TOAST_MS } from '../limits.ts';
@@ -14,8 +14,14 @@ export interface Form {
   /** The text of the submit button. */
   readonly verb: string;
   readonly isDestructive?: boolean;
-  /** If it rejects, the dialog stays open and shows the error. */
-  readonly submit: (field: (name: string) => string) => Promise<unknown>;
+  /** Submitting changes nothing, so a timeout leaves no doubt about the outcome. */
+  readonly isReadOnly?: boolean;
+  readonly isWide?: boolean;
+  /** If it rejects, the dialog stays open and shows the error. The signal aborts when the dialog closes. */
+  readonly submit: (
+    field: (name: string) => string,
+    context: { readonly data: FormData; readonly signal: AbortSignal },
+  ) => Promise<unknown>;
 }
 
 const openForm = new Shared<Form | undefined>(undefined);
@@ -31,19 +37,29 @@ export function Dialog({ form, onClose }: { readonly form: Form; readonly onClos
   const action = useAction();
   const open = (): void => dialog.current?.showModal();
   const close = (): void => onClose && dialog.current?.close();
-  useLayoutEffect(open, []);
+  const [lifetime] = useState(() => new AbortController());
+  useLayoutEffect(() => {
+    open();
+    return () => lifetime.abort();
+  }, []);
   const submit = (event: Event): void => {
     event.preventDefault();
     const data = new FormData(event.currentTarget as HTMLFormElement);
-    action.run(() => form.submit((name) => String(data.get(name) ?? '')).then(close));
+    const field = (name: string): string => String(data.get(name) ?? '');
+    action.run(() => form.submit(field, { data, signal: lifetime.signal }).then(close));
   };
   return (
-    <dialog ref={dialog} class={onClose ? '' : 'opaque'} aria-label={form.title} onClose={onClose ?? open}>
+    <dialog
+      ref={dialog}
+      class={onClose ? (form.isWide ? 'wide' : '') : 'opaque'}
+      aria-label={form.title}
+      onClose={onClose ?? open}
+    >
       <form class="stack" onSubmit={submit}>
         {!onClose && <img src="logo.svg" alt="" width="40" height="40" />}
         <h2>{form.title}</h2>
         {form.body}
-        <ActionError error={action.error} />
+        <ActionError error={action.error} isReadOnly={form.isReadOnly} />
         <div class="row end">
           {onClose && <Button onClick={close}>Cancel</Button>}
           <Button kind={form.isDestructive ? 'danger' : 'primary'} disabled={action.isBusy}>
@@ -55,9 +71,14 @@ export function Dialog({ form, onClose }: { readonly form: Form; readonly onClos
   );
 }
 
-export function ActionError({ error }: { readonly error: Error | undefined }): VNode | null {
+interface ActionErrorProps {
+  readonly error: Error | undefined;
+  readonly isReadOnly?: boolean | undefined;
+}
+
+export function ActionError({ error, isReadOnly }: ActionErrorProps): VNode | null {
   if (error === undefined) return null;
-  if (isKind(error, 'unavailable')) {
+  if (isKind(error, 'unavailable') && !isReadOnly) {
     return (
       <Notice tone="bad" title="The outcome is unknown">
         {error.message} Check the result before you try again.

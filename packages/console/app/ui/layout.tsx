@@ -80,9 +80,14 @@ export function Bar({ share, tone = 'info' }: { readonly share: number; readonly
 }
 
 export function Table({ columns, children }: Parent & { readonly columns: readonly string[] }): VNode {
+  // On a phone the style sheet puts each column's name above its cells.
+  const labels = columns.map((column, index) => [
+    `--column-${index + 1}`,
+    column ? JSON.stringify(column) : 'none',
+  ]);
   return (
     <div class="scroll">
-      <table>
+      <table style={Object.fromEntries(labels)}>
         <thead>
           <tr>
             {columns.map((column) => (

@@ -1,4 +1,4 @@
-// Snapshot download, compaction and leader transfer.
+// Snapshot download, compaction, defragmentation and leader transfer.
 
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
@@ -8,12 +8,13 @@ import { v2Access } from '../api/access.ts';
 import { type Cluster, cluster } from '../api/cluster.ts';
 import { call, type Header, stream } from '../api/gateway.ts';
 import { useAction, useLoad } from '../hooks.ts';
-import { REQUEST_TIMEOUT_MS } from '../limits.ts';
 import { useShared } from '../state.ts';
 import { Button, Field, Select } from '../ui/controls.tsx';
 import { ActionError, ask, toast } from '../ui/dialog.tsx';
+import { download } from '../ui/download.ts';
 import { Bar, Card, Notice, Page } from '../ui/layout.tsx';
 import { Show } from '../ui/load-state.tsx';
+import { askToDefragment } from './cluster/actions.tsx';
 
 /** A complete snapshot consists of whole sectors followed by a SHA-256. */
 const SECTOR_BYTES = 512;
@@ -35,11 +36,7 @@ async function downloadSnapshot(onProgress: (share: number) => void, signal: Abo
   }
   if (size % SECTOR_BYTES !== CHECKSUM_BYTES)
     throw new Error('The snapshot ended before its checksum. Nothing was saved.');
-  const anchor = document.createElement('a');
-  anchor.href = URL.createObjectURL(new Blob(parts));
-  anchor.download = `snapshot-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.db`;
-  anchor.click();
-  setTimeout(() => URL.revokeObjectURL(anchor.href), REQUEST_TIMEOUT_MS);
+  download(parts, 'snapshot', 'db');
   toast.set(`Downloaded ${formatSize(size)}`);
 }
 
@@ -47,14 +44,14 @@ function Snapshot(): VNode {
   const action = useAction();
   const hasV2Auth = useLoad(v2Access.isEnabled, []).data;
   const [share, setShare] = useState(0);
-  const download = useRef(new AbortController());
+  const transfer = useRef(new AbortController());
   const start = (): void => {
-    download.current = new AbortController();
+    transfer.current = new AbortController();
     setShare(0);
-    action.run(() => downloadSnapshot(setShare, download.current.signal));
+    action.run(() => downloadSnapshot(setShare, transfer.current.signal));
   };
   const button = action.isBusy ? (
-    <Button onClick={() => download.current.abort()}>Cancel</Button>
+    <Button onClick={() => transfer.current.abort()}>Cancel</Button>
   ) : (
     <Button kind="primary" onClick={start}>
       Download snapshot
@@ -74,7 +71,7 @@ function Snapshot(): VNode {
           </Notice>
         )}
         {action.isBusy && <Bar share={share} />}
-        {!download.current.signal.aborted && <ActionError error={action.error} />}
+        {!transfer.current.signal.aborted && <ActionError error={action.error} />}
       </div>
     </Card>
   );
@@ -115,6 +112,16 @@ function Compaction({ data }: { readonly data: Cluster }): VNode {
           ` The history covers revisions ${Math.max(1, metrics.sum('etcd_debugging_mvcc_compact_revision'))} to ${metrics.sum('etcd_debugging_mvcc_current_revision')}.`}
       </p>
       <ActionError error={action.error} />
+    </Card>
+  );
+}
+
+function Defragmentation({ data }: { readonly data: Cluster }): VNode {
+  return (
+    <Card title="Defragmentation" actions={<Button onClick={() => askToDefragment(data)}>Defragment</Button>}>
+      <p class="padded">
+        Returns the space that compaction has freed to the file system, one member at a time.
+      </p>
     </Card>
   );
 }
@@ -162,6 +169,7 @@ export function MaintenanceView(): VNode {
         {(data) => (
           <>
             <Compaction data={data} />
+            <Defragmentation data={data} />
             <Leadership data={data} />
           </>
         )}

@@ -11,6 +11,7 @@ import { v3Store } from '../api/v3-store.ts';
 import { useTask } from '../hooks.ts';
 import { MAX_WATCH_EVENTS, MIN_REST_MS, POLL_INTERVAL_MS } from '../limits.ts';
 import { type Route, useShared } from '../state.ts';
+import { Live } from '../ui/cluster-state.tsx';
 import { ApiChoice, Button, Search } from '../ui/controls.tsx';
 import { Badge, Card, Empty, KeyLink, Page, Table } from '../ui/layout.tsx';
 import { Failure } from '../ui/load-state.tsx';
@@ -72,10 +73,14 @@ function Events({ store, prefix, onRestart }: EventsProps): VNode {
   const running = isPaused ? 'Paused' : state;
   const actions = (
     <>
-      <Badge tone={running === 'Watching' ? 'good' : 'warn'}>
-        <span class="dot" />
-        {running instanceof Error ? 'Stopped' : running}
-      </Badge>
+      {running === 'Watching' ? (
+        <Live>Watching</Live>
+      ) : (
+        <Badge tone="warn">
+          <span class="dot" />
+          {running instanceof Error ? 'Stopped' : running}
+        </Badge>
+      )}
       <Button onClick={() => setPaused(!isPaused)}>{isPaused ? 'Resume' : 'Pause'}</Button>
       <Button onClick={onRestart}>Restart</Button>
     </>

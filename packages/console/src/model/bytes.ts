@@ -28,10 +28,17 @@ export function toText(bytes: Bytes): string | undefined {
   }
 }
 
-/** The text, if a text area preserves it. Browsers rewrite carriage returns and hide other control characters. */
+/** The text with LF for CRLF, if a text area can hold it. Browsers rewrite or hide other control characters. */
 export function toEditableText(bytes: Bytes): string | undefined {
-  const text = toText(bytes);
+  const text = toText(bytes)?.replaceAll('\r\n', '\n');
   return text === undefined || /[^\P{Cc}\n\t]/u.test(text) ? undefined : text;
+}
+
+/** The length of the longest prefix that two strings or arrays share. */
+export function sharedLength<T>(a: ArrayLike<T>, b: ArrayLike<T>): number {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length++;
+  return length;
 }
 
 const hexPairs = (bytes: Bytes): string[] =>
@@ -53,9 +60,11 @@ export function unescapeBytes(text: string): Bytes {
   );
 }
 
+export const escapeLines = (bytes: Bytes): string => bytes.split('\n').map(escapeBytes).join('\n');
+
 /** Any value as text, keeping its line breaks. */
 export function toDisplayText(bytes: Bytes): string {
-  return toEditableText(bytes) ?? bytes.split('\n').map(escapeBytes).join('\n');
+  return toEditableText(bytes) ?? escapeLines(bytes);
 }
 
 const hexRows = (bytes: Bytes): Bytes[] => bytes.match(new RegExp(`.{1,${HEX_ROW_BYTES}}`, 'gs')) ?? [];

@@ -39,7 +39,7 @@ test('any bytes survive escaping, a URL and hex', () => {
 });
 
 test('a value that a text area would alter is not edited as text', () => {
-  assert.deepEqual(['a\r\n', '\0', '\xff', '\xef\xbb\xbfa\n\t'].map(toEditableText), [
+  assert.deepEqual(['a\r', '\0', '\xff', '\xef\xbb\xbfa\n\t'].map(toEditableText), [
     undefined,
     undefined,
     undefined,

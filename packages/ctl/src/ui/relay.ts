@@ -14,6 +14,7 @@ import {
 } from '@quorate/proto';
 import { TlsAgent } from '@quorate/tls';
 import { GrpcError, readBody } from '@quorate/wire';
+import { HISTORY_POLL_MS } from '../edits/limits.ts';
 import type { UserAndPassword } from '../v3/client-factory.ts';
 import type { Upstream, Upstreams } from './upstreams.ts';
 
@@ -32,6 +33,7 @@ interface Exchange {
 }
 
 const MAX_REQUEST_BYTES = 32 * 1024 * 1024;
+const PROGRESS_REQUEST = '{"progress_request":{}}';
 const HTTP_STATUS: Readonly<Record<number, number>> = {
   [GrpcCode.Unauthenticated]: 401,
   [GrpcCode.PermissionDenied]: 403,
@@ -77,6 +79,11 @@ function relayGrpc(
   response.on('close', () => stream.cancel());
   for (const message of messages) stream.send(message);
   if (method.path !== services.Watch.Watch.path) stream.halfClose();
+  else if (json.endsWith(PROGRESS_REQUEST)) {
+    // Go etcd ignores a progress request while the watch catches up, and a page cannot send another.
+    const timer = setInterval(() => response.writableEnded || stream.send(messages.at(-1)!), HISTORY_POLL_MS);
+    response.on('close', () => clearInterval(timer));
+  }
 }
 
 function relayHttp(
@@ -103,9 +110,8 @@ function relayHttp(
     },
   });
   outgoing.on('response', (incoming) => {
-    response
-      .writeHead(incoming.statusCode ?? 502, { 'x-etcd-index': incoming.headers['x-etcd-index'] ?? '' })
-      .flushHeaders();
+    const { date = '', 'x-etcd-index': index = '' } = incoming.headers;
+    response.writeHead(incoming.statusCode ?? 502, { date, 'x-etcd-index': index }).flushHeaders();
     // A failure destroys the response, which is how the page learns of it.
     pipeline(incoming, response, () => {});
   });

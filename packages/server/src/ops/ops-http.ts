@@ -119,6 +119,8 @@ export function createOpsHandler(
         }
         return true;
       case '/metrics':
+        // The console compares the members' clocks, and its page comes from only one of them.
+        response.setHeader('Access-Control-Expose-Headers', 'date');
         answer(
           response,
           options.metrics().then(({ contentType, body }) => respond(response, 200, contentType, body)),

@@ -1,14 +1,18 @@
-// Edits a value by compare-and-swap. On a conflict the draft stays, next to what the other writer stored.
+// Edits a value by compare-and-swap. On a conflict the draft stays, and nothing beyond the user's own change is written
+// without asking.
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { type Bytes, fromHex, fromText, toEditableText, toHex } from '../../../src/model/bytes.ts';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { type Bytes, fromHex, toEditableText, toHex } from '../../../src/model/bytes.ts';
 import { isJson } from '../../../src/model/json.ts';
-import type { Entry, KeyStore } from '../../api/key-store.ts';
+import { fromEditedText, mergeValues } from '../../../src/model/text-edit.ts';
+import type { Entry, Expiry, KeyStore } from '../../api/key-store.ts';
+import { readLeases } from '../../api/leases.ts';
 import { useAction } from '../../hooks.ts';
 import { hasDraft } from '../../state.ts';
 import { Button, Choice } from '../../ui/controls.tsx';
-import { ActionError, toast } from '../../ui/dialog.tsx';
+import { ActionError, ask, toast } from '../../ui/dialog.tsx';
 import { Badge, Notice } from '../../ui/layout.tsx';
+import { readTtl, TtlField } from './ttl.tsx';
 import { Diff, formatsOf, indented } from './value.tsx';
 
 interface EditorProps {
@@ -21,19 +25,70 @@ interface EditorProps {
 interface Draft {
   readonly format: 'Text' | 'Hex';
   readonly text: string;
+  /** The value that the text started from, which has the line endings. */
+  readonly source: Bytes;
 }
 
-function toDraft(value: Bytes, preferred: Draft['format']): Draft {
-  const text = preferred === 'Text' ? toEditableText(value) : undefined;
-  return text === undefined ? { format: 'Hex', text: toHex(value) } : { format: 'Text', text };
+function toDraft(source: Bytes, preferred: Draft['format']): Draft {
+  const text = preferred === 'Text' ? toEditableText(source) : undefined;
+  return text === undefined
+    ? { format: 'Hex', text: toHex(source), source }
+    : { format: 'Text', text, source };
 }
 
-const toValue = ({ format, text }: Draft): Bytes => (format === 'Hex' ? fromHex(text) : fromText(text));
+const toValue = ({ format, text, source }: Draft): Bytes =>
+  format === 'Hex' ? fromHex(text) : fromEditedText(text, source);
+
+/** Undefined while the hex digits are incomplete. */
+function tryValue(draft: Draft): Bytes | undefined {
+  try {
+    return toValue(draft);
+  } catch {
+    return undefined;
+  }
+}
+
+const expiryOf = ({ lease, ttlSeconds }: Entry): string | boolean => lease ?? ttlSeconds !== undefined;
+
+interface ConflictProps {
+  readonly original: Entry;
+  readonly stored: Entry | null;
+  readonly mine: Bytes | undefined;
+  readonly merged: Bytes | undefined;
+}
+
+function Conflict({ original, stored, mine, merged }: ConflictProps): VNode {
+  const after = merged ?? mine;
+  return (
+    <>
+      <Notice
+        tone="warn"
+        title={`Conflict: this key was ${stored ? 'changed' : 'deleted'} while you were editing`}
+      >
+        Nothing was saved.{' '}
+        {merged === undefined
+          ? 'The stored value (-) is compared with yours (+) below.'
+          : 'Merging keeps the other change, and alters the stored value only as shown below.'}
+        {stored &&
+          expiryOf(stored) !== expiryOf(original) &&
+          ' Its lease or TTL has changed, and stays as it is now.'}
+      </Notice>
+      {after !== undefined && <Diff before={stored?.value ?? ''} after={after} />}
+    </>
+  );
+}
 
 export function Editor({ store, original, onClose }: EditorProps): VNode {
   const [draft, setDraft] = useState(() => toDraft(original.value, 'Text'));
   const [wasJson] = useState(() => formatsOf(original.value)[0] === 'JSON');
-  const [conflict, setConflict] = useState<{ readonly stored: Entry | null; readonly mine: Bytes }>();
+  /** What a failed save found instead of the original. Null if the key is gone. */
+  const [stored, setStored] = useState<Entry | null>();
+  const hasConflict = stored !== undefined;
+  const mine = useMemo(() => (hasConflict ? tryValue(draft) : undefined), [draft, hasConflict]);
+  const merged = useMemo(
+    () => (stored && mine !== undefined ? mergeValues(original.value, mine, stored.value) : undefined),
+    [stored, mine],
+  );
   const action = useAction();
   const area = useRef<HTMLTextAreaElement>(null);
   useLayoutEffect(() => {
@@ -41,14 +96,48 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
     return () => hasDraft.set(false);
   }, []);
 
-  const save = (expected: Entry | null): void =>
-    action.run(async () => {
-      const mine = toValue(draft);
-      if (!(await store.put(original.key, mine, expected)))
-        return setConflict({ stored: await store.get(original.key), mine });
-      toast.set('Saved');
-      onClose();
+  const write = async (value: Bytes, expected: Entry | null, expiry?: Expiry): Promise<void> => {
+    if (value !== expected?.value && !(await store.put(original.key, value, expected, expiry))) {
+      const found = await store.get(original.key);
+      // An earlier attempt may have succeeded although its response was lost.
+      if (found?.value !== value) return setStored(found);
+    }
+    toast.set(value === expected?.value ? 'No changes' : 'Saved');
+    onClose();
+  };
+  const save = (): void => action.run(() => write(toValue(draft), original));
+  const recreate = async (): Promise<void> => {
+    const { lease, ttlSeconds } = original;
+    if (!expiryOf(original)) return write(toValue(draft), null);
+    if (lease !== undefined && (await readLeases([lease])).length > 0)
+      return write(toValue(draft), null, { lease });
+    ask({
+      title: lease ? 'Create the key without its lease?' : 'Create the key with a new TTL?',
+      body: (
+        <>
+          <p>
+            {lease ? 'Its lease has expired or was revoked.' : 'It had a TTL, and may have expired.'} Without
+            a TTL the key becomes permanent.
+          </p>
+          <TtlField initial={ttlSeconds} />
+        </>
+      ),
+      verb: 'Create',
+      submit: async (field) => write(toValue(draft), null, readTtl(field)),
     });
+  };
+  const overwrite = async (current: Entry): Promise<void> => {
+    const value = toValue(draft);
+    // Without a merge, the page already shows everything that would change.
+    if (merged === undefined || merged === value) return write(value, current);
+    ask({
+      title: 'Undo the other change too?',
+      body: <Diff before={current.value} after={value} />,
+      verb: 'Overwrite',
+      isDestructive: true,
+      submit: () => write(value, current),
+    });
+  };
   const convert = (format: Draft['format']): void =>
     action.run(async () => {
       const converted = toDraft(toValue(draft), format);
@@ -63,30 +152,23 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
 
   return (
     <div class="stack padded">
-      {conflict && (
-        <>
-          <Notice
-            tone="warn"
-            title={`Conflict: this key was ${conflict.stored ? 'changed' : 'deleted'} while you were editing`}
-          >
-            Nothing was saved. The stored value (-) is compared with yours (+) below.
-          </Notice>
-          <Diff before={conflict.stored?.value ?? ''} after={conflict.mine} />
-        </>
-      )}
+      {hasConflict && <Conflict original={original} stored={stored} mine={mine} merged={merged} />}
       <textarea
         ref={area}
         aria-label="Value"
-        rows={conflict ? 6 : 14}
+        rows={hasConflict ? 6 : 14}
         spellcheck={false}
         value={draft.text}
         onInput={(event) => edit(event.currentTarget.value)}
-        onKeyDown={(event) => event.key === 'Enter' && (event.ctrlKey || event.metaKey) && save(original)}
+        onKeyDown={(event) =>
+          event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !hasConflict && save()
+        }
       />
       <ActionError error={action.error} />
-      <div class="row">
-        <Choice options={['Text', 'Hex']} value={draft.format} onChange={convert} />
-        <span class="grow">
+      <div class="row spread">
+        <div class="row">
+          <Choice options={['Text', 'Hex']} value={draft.format} onChange={convert} />
+          {draft.format === 'Text' && draft.source.includes('\r\n') && <Badge>CRLF is kept</Badge>}
           {wasJson &&
             draft.format === 'Text' &&
             (isJson(draft.text) ? (
@@ -96,16 +178,34 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
             ) : (
               <Badge tone="warn">Not valid JSON</Badge>
             ))}
-        </span>
-        <Button onClick={onClose}>Discard</Button>
-        <Button
-          key={Boolean(conflict)}
-          kind={conflict ? 'danger' : 'primary'}
-          disabled={action.isBusy}
-          onClick={() => save(conflict ? conflict.stored : original)}
-        >
-          {conflict ? 'Overwrite with mine' : 'Save'}
-        </Button>
+        </div>
+        {/* New buttons for each conflict, so that a repeated key press cannot confirm what the user has not seen. */}
+        <div class="row" key={stored === null ? 'deleted' : stored?.modified}>
+          <Button onClick={onClose}>Discard</Button>
+          {!hasConflict && (
+            <Button kind="primary" disabled={action.isBusy} onClick={save}>
+              Save
+            </Button>
+          )}
+          {hasConflict && (
+            <Button
+              kind="danger"
+              disabled={action.isBusy}
+              onClick={() => action.run(() => (stored ? overwrite(stored) : recreate()))}
+            >
+              {stored ? 'Overwrite with mine' : 'Create it again'}
+            </Button>
+          )}
+          {stored && merged !== undefined && (
+            <Button
+              kind="primary"
+              disabled={action.isBusy}
+              onClick={() => action.run(() => write(merged, stored))}
+            >
+              Merge and save
+            </Button>
+          )}
+        </div>
       </div>
     </div>
   );

@@ -29,7 +29,14 @@ function askToRollBack(current: Entry, target: Entry): void {
   });
 }
 
-export function KeyHistory({ entry }: { readonly entry: Entry }): VNode {
+interface HistoryProps {
+  /** The newest version. */
+  readonly entry: Entry;
+  /** Given if the key has been deleted since. */
+  readonly onUndelete?: (version: Entry) => void;
+}
+
+export function KeyHistory({ entry, onUndelete }: HistoryProps): VNode {
   const [limit, setLimit] = useState(HISTORY_PAGE_VERSIONS);
   const [picked, setPicked] = useState<Entry>();
   const loaded = useLoad((signal) => readHistory(entry, limit, signal), [entry.modified, limit]);
@@ -63,7 +70,11 @@ export function KeyHistory({ entry }: { readonly entry: Entry }): VNode {
                     ? `Changes from version ${previous.version}`
                     : `Value of version ${shown.version}`}
                 </span>
-                {shown.modified === entry.modified ? (
+                {onUndelete ? (
+                  <Button kind="primary" onClick={() => onUndelete(shown)}>
+                    Undelete
+                  </Button>
+                ) : shown.modified === entry.modified ? (
                   <Badge tone="info">Current</Badge>
                 ) : (
                   <Button onClick={() => askToRollBack(entry, shown)}>Roll back to this</Button>

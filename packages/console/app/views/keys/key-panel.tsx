@@ -3,15 +3,17 @@ import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
 import { formatDuration, formatSize, hexId } from '../../../src/model/format.ts';
+import { kubernetesKind } from '../../../src/model/kubernetes.ts';
 import { parentOf } from '../../../src/model/listing.ts';
 import type { Entry, KeyStore } from '../../api/key-store.ts';
 import { useLoad } from '../../hooks.ts';
 import { link } from '../../state.ts';
 import { Button, Choice } from '../../ui/controls.tsx';
 import { ask, toast } from '../../ui/dialog.tsx';
-import { Card, Empty, Fact } from '../../ui/layout.tsx';
+import { Card, Fact } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
 import { Breadcrumbs } from './breadcrumbs.tsx';
+import { DeletedKey, MissingKey } from './deleted-key.tsx';
 import { Editor } from './editor.tsx';
 import { KeyHistory } from './history.tsx';
 import { type Format, formatsOf, Value } from './value.tsx';
@@ -40,11 +42,13 @@ function Details({ store, entry }: { readonly store: KeyStore; readonly entry: E
   const [chosen, setChosen] = useState<Format>();
   const formats = useMemo(() => formatsOf(entry.value), [entry.value]);
   const format = formats.find((candidate) => candidate === chosen) ?? formats[0]!;
+  const kind = useMemo(() => kubernetesKind(entry.value), [entry.value]);
   const unit = store.api === 'v3' ? 'revision' : 'index';
   const lease = entry.lease && hexId(entry.lease);
   return (
     <>
       <dl class="facts">
+        {kind && <Fact name="Kubernetes kind">{kind}</Fact>}
         <Fact name="Size">{formatSize(entry.value.length)}</Fact>
         {entry.version && <Fact name="Version">{entry.version}</Fact>}
         <Fact name="Modified">
@@ -85,11 +89,12 @@ export function KeyPanel({ store, path }: { readonly store: KeyStore; readonly p
       </Button>
     </>
   );
-  const missing = (
-    <Empty icon="key" title="This key does not exist">
-      It may have been deleted, or it may have expired.
-    </Empty>
-  );
+  const missing =
+    store.api === 'v3' ? (
+      <DeletedKey path={path} />
+    ) : (
+      <MissingKey>It may have been deleted, or it may have expired.</MissingKey>
+    );
   return (
     <Card title={<Breadcrumbs api={store.api} path={path} />} actions={actions}>
       {editing ? (

@@ -11,12 +11,17 @@ import { v3Store } from '../../api/v3-store.ts';
 import { changes, useTask } from '../../hooks.ts';
 import { MIN_REST_MS, POLL_INTERVAL_MS } from '../../limits.ts';
 import { isVisible, link, type Route, useShared } from '../../state.ts';
+import { Live } from '../../ui/cluster-state.tsx';
 import { ApiChoice, Button, Field, Search } from '../../ui/controls.tsx';
 import { ask } from '../../ui/dialog.tsx';
-import { Badge, Page } from '../../ui/layout.tsx';
+import { Page } from '../../ui/layout.tsx';
+import { askToImport } from './key-files.tsx';
 import { KeyPanel } from './key-panel.tsx';
 import { PrefixPanel } from './prefix-panel.tsx';
+import { SearchResults } from './search.tsx';
+import { Splitter } from './splitter.tsx';
 import { Tree } from './tree.tsx';
+import { readTtl, TtlField } from './ttl.tsx';
 
 /**
  * Signals `changes`. The watch closes at its first event and reopens after a rest, so a busy cluster does not stream
@@ -56,12 +61,13 @@ function askForKey(store: KeyStore, prefix: Bytes): void {
           Value
           <textarea name="value" rows={6} spellcheck={false} />
         </label>
+        <TtlField />
       </>
     ),
     verb: 'Create',
     async submit(field) {
       const key = unescapeBytes(store.api === 'v2' ? field('key').replace(/^\/?/, '/') : field('key'));
-      if (!(await store.put(key, fromText(field('value')), null)))
+      if (!(await store.put(key, fromText(field('value')), null, readTtl(field))))
         throw new Error('This key already exists. Open it to change its value.');
       location.assign(link('keys', store.api, { key }));
     },
@@ -77,13 +83,9 @@ export function KeysView({ route }: { readonly route: Route }): VNode {
   const selected: Child = { path, isFolder: !key };
   const actions = (
     <>
-      {isLive && (
-        <Badge tone="good">
-          <span class="dot" />
-          Live
-        </Badge>
-      )}
+      {isLive && <Live>Live</Live>}
       <ApiChoice route={route} />
+      {route.api === 'v3' && <Button onClick={askToImport}>Import</Button>}
       <Button kind="primary" icon="plus" onClick={() => askForKey(store, key ? parentOf(path) : path)}>
         New key
       </Button>
@@ -98,10 +100,15 @@ export function KeysView({ route }: { readonly route: Route }): VNode {
       <div class="browser">
         <section class="card">
           <header>
-            <Search label="Search by prefix" onSearch={setSearch} />
+            <Search label="Search keys" onSearch={setSearch} />
           </header>
-          <Tree key={search} store={store} prefix={unescapeBytes(search)} selected={selected} />
+          {search === '' ? (
+            <Tree store={store} selected={selected} />
+          ) : (
+            <SearchResults key={search} store={store} text={unescapeBytes(search)} selected={selected} />
+          )}
         </section>
+        <Splitter />
         {key ? (
           <KeyPanel key={path} store={store} path={path} />
         ) : (

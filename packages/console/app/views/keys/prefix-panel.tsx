@@ -13,6 +13,8 @@ import { ActionError, ask, toast } from '../../ui/dialog.tsx';
 import { Badge, Bar, Card, Empty, Fact, Table } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
 import { Breadcrumbs } from './breadcrumbs.tsx';
+import { askToExport } from './key-files.tsx';
+import { askToUndo } from './undo.tsx';
 
 interface PrefixProps {
   readonly store: KeyStore;
@@ -105,9 +107,10 @@ async function askToDelete({ store, prefix }: PrefixProps): Promise<void> {
     title: `Delete ${plural(count, 'key')}?`,
     body: (
       <p>
-        This deletes everything under <code>{escapeBytes(prefix)}</code> and cannot be undone.
-        {store.api === 'v2' &&
-          ' Hidden keys, whose names start with an underscore, are deleted too but cannot be counted.'}
+        This deletes everything under <code>{escapeBytes(prefix)}</code>.
+        {store.api === 'v3'
+          ? ' Keys without a lease can be undeleted until the history is compacted.'
+          : ' It cannot be undone. Hidden keys, whose names start with an underscore, are deleted too but cannot be counted.'}
       </p>
     ),
     verb: `Delete ${plural(count, 'key')}`,
@@ -139,6 +142,12 @@ export function PrefixPanel(props: PrefixProps): VNode {
     <>
       {typeof counted.data === 'number' && <Badge>{plural(counted.data, 'key')}</Badge>}
       <Button onClick={() => setMeasurements(measurements + 1)}>Measure space</Button>
+      {store.api === 'v3' && (
+        <>
+          <Button onClick={() => askToExport(prefix)}>Export</Button>
+          <Button onClick={() => askToUndo(prefix)}>Undelete</Button>
+        </>
+      )}
       {prefix !== '' && (
         <Button kind="danger" onClick={() => action.run(() => askToDelete(props))}>
           Delete prefix

@@ -13,11 +13,11 @@ import { Show } from '../../ui/load-state.tsx';
 
 interface TreeProps {
   readonly store: KeyStore;
-  readonly prefix: Bytes;
   readonly selected: Child;
 }
 
 interface LevelProps extends TreeProps {
+  readonly prefix: Bytes;
   readonly level: number;
 }
 
@@ -49,7 +49,7 @@ function Row({ child, ...props }: LevelProps & { readonly child: Child }): VNode
       >
         <Icon name="chevron" />
         <Icon name={isFolder ? 'folder' : 'key'} />
-        <span>{escapeBytes((level > 1 && path.slice(prefix.length)) || path)}</span>
+        <span>{escapeBytes(path.slice(prefix.length) || path)}</span>
       </a>
       {isOpen && (
         <div class="branch">
@@ -75,16 +75,11 @@ function Level(props: LevelProps): VNode {
     [limit],
     'changes',
   );
-  const empty =
-    prefix === '' ? (
-      <Empty icon="folder" title="No keys yet">
-        Keys appear here as they are written.
-      </Empty>
-    ) : (
-      <Empty icon="search" title="No matches">
-        No key starts with this prefix.
-      </Empty>
-    );
+  const empty = (
+    <Empty icon="folder" title="No keys yet">
+      Keys appear here as they are written.
+    </Empty>
+  );
   return (
     <Show of={loaded}>
       {(children) => (
@@ -109,7 +104,7 @@ function Level(props: LevelProps): VNode {
   );
 }
 
-function moveFocus(event: KeyboardEvent): void {
+export function moveFocus(event: KeyboardEvent): void {
   const rows = [...(event.currentTarget as Element).querySelectorAll<HTMLElement>('[role=treeitem]')];
   const row = event.target as HTMLElement;
   const targets: Readonly<Record<string, Element | null | undefined>> = {
@@ -128,7 +123,7 @@ function moveFocus(event: KeyboardEvent): void {
 export function Tree(props: TreeProps): VNode {
   return (
     <div class="tree" role="tree" aria-label="Keys" onKeyDown={moveFocus}>
-      <Level {...props} level={1} />
+      <Level {...props} prefix="" level={1} />
     </div>
   );
 }

@@ -1,5 +1,5 @@
 // Edits and past changes as text. Invisible characters are escaped, so the text is safe on a terminal.
-import { type Bytes, escapeBytes } from '../bytes.ts';
+import { type Bytes, escapeBytes, sharedLength } from '../bytes.ts';
 import { plural } from '../format.ts';
 import type { Edit } from './key-space.ts';
 import type { PastChange } from './past-changes.ts';
@@ -8,12 +8,6 @@ const MAX_LINES_PER_SIDE = 20;
 const MAX_LINE_BYTES = 200;
 /** Of a long line, this much is shown before its first difference. */
 const CONTEXT_BYTES = 40;
-
-function sharedLength<T>(a: ArrayLike<T>, b: ArrayLike<T>): number {
-  let length = 0;
-  while (length < a.length && a[length] === b[length]) length++;
-  return length;
-}
 
 function side(sign: string, lines: readonly Bytes[], skippedBytes: number): string[] {
   const shown = lines.slice(0, MAX_LINES_PER_SIDE).map((line, index) => {

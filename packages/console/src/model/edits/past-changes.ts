@@ -1,5 +1,5 @@
 // Groups the events under a prefix into the changes that a person would recognize and might want to undo.
-import type { Bytes } from '../bytes.ts';
+import { type Bytes, sharedLength } from '../bytes.ts';
 import type { KeyEvent } from './key-space.ts';
 
 /** One revision, or a series of revisions that only delete, as a script that deletes key by key produces. */
@@ -13,12 +13,6 @@ export interface PastChange {
   readonly prefix: Bytes;
 }
 
-function commonPrefix(a: Bytes, b: Bytes): Bytes {
-  let length = 0;
-  while (length < a.length && a[length] === b[length]) length++;
-  return a.slice(0, length);
-}
-
 function merge(a: PastChange, b: PastChange): PastChange {
   return {
     firstRevision: a.firstRevision,
@@ -26,7 +20,7 @@ function merge(a: PastChange, b: PastChange): PastChange {
     created: a.created + b.created,
     overwritten: a.overwritten + b.overwritten,
     deleted: a.deleted + b.deleted,
-    prefix: commonPrefix(a.prefix, b.prefix),
+    prefix: a.prefix.slice(0, sharedLength(a.prefix, b.prefix)),
   };
 }
 

@@ -5,7 +5,7 @@ import { byKey, type Edit, type KeyHistory, readPrefix } from './key-space.ts';
 import { PastChanges } from './past-changes.ts';
 
 /** How far back `recentChanges` looks. */
-const RECENT_REVISIONS = 100_000;
+export const RECENT_REVISIONS = 100_000;
 
 export interface UndoRequest {
   readonly prefix: Bytes;

@@ -1,23 +1,23 @@
 // The cluster's health, load and members.
 import type { VNode } from 'preact';
-import { formatCount, formatDuration, formatSize, hexId, plural } from '../../src/model/format.ts';
-import { assessQuorum } from '../../src/model/quorum.ts';
-import { type Cluster, cluster, type Member } from '../api/cluster.ts';
-import { CERTIFICATE_WARNING_SECONDS, QUOTA_WARNING_SHARE } from '../limits.ts';
-import { link, useShared } from '../state.ts';
-import { Chart } from '../ui/chart.tsx';
-import { Badge, Bar, Card, Fact, Notice, Page, Table } from '../ui/layout.tsx';
-import { Show } from '../ui/load-state.tsx';
+import { formatCount, formatDuration, formatSize, hexId, plural } from '../../../src/model/format.ts';
+import { type Cluster, cluster, type Member } from '../../api/cluster.ts';
+import { status } from '../../api/health.ts';
+import { hasLeader, isGoEtcd } from '../../api/scrape.ts';
+import { CERTIFICATE_WARNING_SECONDS, QUOTA_WARNING_SHARE } from '../../limits.ts';
+import { useShared } from '../../state.ts';
+import { Chart } from '../../ui/chart.tsx';
+import { Button } from '../../ui/controls.tsx';
+import { Badge, Bar, Card, Fact, Page, Table, type Tone } from '../../ui/layout.tsx';
+import { Show } from '../../ui/load-state.tsx';
+import { askToCompare, askToDefragment } from './actions.tsx';
+import { Backups } from './backups.tsx';
+import { Findings } from './findings.tsx';
 
-const ALARM_ADVICE: Readonly<Record<string, string>> = {
-  NOSPACE:
-    'A member has reached its storage quota, so writes are refused. Delete keys or compact the history.',
-  CORRUPT: "A member's data differs from the others'. The leader's log names the member.",
-};
-
-function storageOf({ metrics }: Member): { used: number; quota: number; share: number } {
+function storageOf(member: Member): { used: number; quota: number; share: number } {
+  const { metrics } = member;
   // Go etcd holds its file size against the quota; Quorate counts the pages in use.
-  const isGo = metrics?.label('etcd_server_go_version', 'server_go_version')?.startsWith('go');
+  const isGo = isGoEtcd(member);
   const used =
     metrics?.sum(isGo ? 'etcd_mvcc_db_total_size_in_bytes' : 'etcd_mvcc_db_total_size_in_use_in_bytes') ?? 0;
   const quota = metrics?.sum('etcd_server_quota_backend_bytes') ?? 0;
@@ -59,13 +59,18 @@ function Role({ member }: { readonly member: Member }): VNode {
   return <Badge>{member.isLearner ? 'Learner' : 'Follower'}</Badge>;
 }
 
+function toneOf(member: Member): Tone {
+  if (!member.isUp) return 'bad';
+  return (hasLeader(member) ?? !member.wasReached) ? 'good' : 'warn';
+}
+
 function MemberRow({ member, committed }: { readonly member: Member; readonly committed: number }): VNode {
   const { metrics } = member;
   return (
     <tr>
       <td>
         <div class="row nowrap">
-          <span class={`dot ${member.isUp ? 'good' : 'bad'}`} />
+          <span class={`dot ${toneOf(member)}`} />
           <div>
             <b>{member.name}</b>
             <div class="mono muted">{hexId(member.ID)}</div>
@@ -100,41 +105,6 @@ function MemberRow({ member, committed }: { readonly member: Member; readonly co
   );
 }
 
-function Health({ data }: { readonly data: Cluster }): VNode {
-  const { tone, title, detail } = assessQuorum(data.members, data);
-  const full = data.members.find((member) => storageOf(member).share >= QUOTA_WARNING_SHARE);
-  const maintenance = (
-    <a class="button" href={link('maintenance')}>
-      Open maintenance
-    </a>
-  );
-  return (
-    <>
-      {data.alarms.map((alarm) => (
-        <Notice key={alarm} tone="bad" title={`${alarm} alarm`} actions={maintenance}>
-          {ALARM_ADVICE[alarm]}
-        </Notice>
-      ))}
-      <Notice
-        tone={tone}
-        title={title}
-        actions={data.alarms.length === 0 && <span class="muted nowrap">No alarms</span>}
-      >
-        {detail}
-      </Notice>
-      {full && (
-        <Notice
-          tone="warn"
-          title={`${full.name} has used ${Math.floor(100 * storageOf(full).share)}% of its quota`}
-          actions={maintenance}
-        >
-          Compact the history, or run Quorate with <code>--auto-compaction-mode=space</code>.
-        </Notice>
-      )}
-    </>
-  );
-}
-
 function Overview({ data }: { readonly data: Cluster }): VNode {
   const { members, current, points } = data;
   const gauges = (name: string): number[] => members.map(({ metrics }) => metrics?.sum(name) ?? 0);
@@ -145,6 +115,13 @@ function Overview({ data }: { readonly data: Cluster }): VNode {
   const requestLatency = points.some(({ requestMs }) => requestMs !== undefined)
     ? [['requestMs', 'KV p99'] as const]
     : [];
+  const comparable = members.filter(({ base, isUp, isLearner }) => base && isUp && !isLearner);
+  const actions = (
+    <>
+      {comparable.length > 1 && <Button onClick={() => askToCompare(data)}>Compare data</Button>}
+      <Button onClick={() => askToDefragment(data)}>Defragment</Button>
+    </>
+  );
   return (
     <>
       <dl class="tiles">
@@ -175,26 +152,28 @@ function Overview({ data }: { readonly data: Cluster }): VNode {
           series={[['readMs', 'Read from here'], ['fsyncMs', 'fsync p99'], ...requestLatency]}
         />
       </div>
-      <Card title="Members">
+      <Card title="Members" actions={actions}>
         <Table columns={['Name', 'Role', 'Client URL', 'Version', 'Lag (entries)', 'Storage', 'Certificate']}>
           {members.map((member) => (
             <MemberRow key={member.ID} member={member} committed={committed} />
           ))}
         </Table>
       </Card>
+      <Backups data={data} />
     </>
   );
 }
 
 export function ClusterView(): VNode {
   const loaded = useShared(cluster);
-  const { data, error } = loaded;
+  const { data } = loaded;
+  const { health } = useShared(status);
   return (
     <Page
       title="Cluster"
       summary={data ? `${plural(data.members.length, 'member')} · ID ${hexId(data.header.cluster_id)}` : ''}
     >
-      {data && !error && <Health data={data} />}
+      {health && <Findings health={health} />}
       <Show of={loaded}>{(shown) => <Overview data={shown} />}</Show>
     </Page>
   );

@@ -1,0 +1,116 @@
+// Gathers the facts for doctor's checks, and sums up the cluster's state for every page.
+import type { MemberFacts } from '../../src/model/doctor/facts.ts';
+import { hexId } from '../../src/model/format.ts';
+import { type AuthState, assessHealth, type Health, inferOpenPorts } from '../../src/model/health.ts';
+import type { Verdict } from '../../src/model/quorum.ts';
+import { AUTH_POLL_INTERVAL_MS, MAINTENANCE_TIMEOUT_MS, POLL_INTERVAL_MS } from '../limits.ts';
+import { isVisible, Shared } from '../state.ts';
+import { v2Access, v3Access } from './access.ts';
+import { type Cluster, cluster } from './cluster.ts';
+import { call, needsSignIn } from './gateway.ts';
+import { endpoint, isKind, sleep } from './http.ts';
+import { hasLeader, scrapeAt } from './scrape.ts';
+
+export interface Status {
+  /** Undefined while the member list cannot be read. */
+  readonly health?: Health;
+  /** Why requests fail, if they do. */
+  readonly outage?: Omit<Verdict, 'tone'> | undefined;
+  /** True only if the member in use is known to have a leader. */
+  readonly isServing: boolean;
+}
+
+export const status = new Shared<Status>({ isServing: false });
+
+const DISCONNECTED = {
+  title: 'Disconnected',
+  detail: 'The member is not responding. The console tries the others, and reconnects automatically.',
+};
+const LEADERLESS = {
+  title: 'This member has no leader',
+  detail:
+    'The cluster has lost quorum, or this member is cut off from it. Run etcdctl doctor, which needs no login.',
+};
+
+let auth: AuthState = {};
+/** By member ID, from the last comparison. */
+let hashes = new Map<string, MemberFacts['hash']>();
+/** Learned without the member list, which needs a login. */
+let isLeaderless = false;
+
+function healthOf({ members, timeSeconds }: Cluster): Health {
+  const facts = members.map(
+    (member): MemberFacts => ({
+      ...member,
+      id: hexId(member.ID),
+      url: member.clientURLs?.[0],
+      hash: hashes.get(member.ID),
+      openPorts: member.metrics && inferOpenPorts(member, auth),
+    }),
+  );
+  const neverReached = members.filter(({ wasReached }) => !wasReached).map(({ name }) => name);
+  return assessHealth({ members: facts, nowMs: timeSeconds * 1000 }, neverReached);
+}
+
+function currentStatus(): Status {
+  const { data, error } = cluster.value;
+  if (data === undefined || error !== undefined || needsSignIn.value) {
+    const isSilent = isKind(error, 'unavailable');
+    return { isServing: false, outage: isLeaderless ? LEADERLESS : isSilent ? DISCONNECTED : undefined };
+  }
+  const health = healthOf(data);
+  const outage = health.tolerance.tone === 'bad' ? health.tolerance : data.hasLeader ? undefined : LEADERLESS;
+  return { health, outage, isServing: outage === undefined };
+}
+
+const update = (): void => status.set(currentStatus());
+
+/** Hashing reads the whole store, so it runs only on request. @returns how many members were compared, and whether they agree */
+export async function compareMembers({ members }: Cluster): Promise<{ count: number; agree: boolean }> {
+  const reachable = members.filter(({ base, isUp, isLearner }) => base !== undefined && isUp && !isLearner);
+  const revision = Math.min(
+    ...reachable.map(({ metrics }) => metrics!.sum('etcd_debugging_mvcc_current_revision')),
+  );
+  const entries = await Promise.all(
+    reachable.map(async ({ ID, base }) => {
+      const { hash = 0, compact_revision: scope = '0' } = await call<{
+        hash?: number;
+        compact_revision?: string;
+      }>('maintenance/hashkv', { revision }, { base, timeoutMs: MAINTENANCE_TIMEOUT_MS });
+      return [ID, { scope, value: hash }] as const;
+    }),
+  );
+  const scopes = new Set(entries.map(([, { scope }]) => Number(scope)));
+  // At the compacted revision itself, the hash depends on whether a member has finished compacting.
+  if (scopes.size > 1 || Math.max(...scopes) >= revision)
+    throw new Error('The history has just been compacted. Compare again after the next write.');
+  hashes = new Map(entries);
+  update();
+  return { count: entries.length, agree: new Set(entries.map(([, { value }]) => value)).size === 1 };
+}
+
+async function pollLeader(): Promise<never> {
+  for (;;) {
+    const isNeeded = isVisible.value && status.value.health === undefined;
+    isLeaderless = isNeeded && hasLeader(await scrapeAt(endpoint.value)) === false;
+    if (isNeeded) update();
+    await sleep(POLL_INTERVAL_MS);
+  }
+}
+
+/** Rarely, because Go etcd appends a log entry for each request. */
+async function pollAuth(): Promise<never> {
+  for (;;) {
+    while (!isVisible.value || !status.value.isServing) await sleep(POLL_INTERVAL_MS / 10);
+    const [v3, v2] = await Promise.all([v3Access.isEnabled(), v2Access.isEnabled().catch(() => undefined)]);
+    auth = { v3, v2 };
+    update();
+    await sleep(AUTH_POLL_INTERVAL_MS);
+  }
+}
+
+export function pollHealth(): Promise<unknown> {
+  cluster.subscribe(update);
+  needsSignIn.subscribe(update);
+  return Promise.all([pollLeader(), pollAuth()]);
+}

@@ -1,0 +1,52 @@
+// The cluster's state as every page shows it, so that no page looks healthy when the cluster is not.
+import type { VNode } from 'preact';
+import { plural } from '../../src/model/format.ts';
+import { cluster } from '../api/cluster.ts';
+import { status } from '../api/health.ts';
+import { link, useShared } from '../state.ts';
+import { Badge, Notice, type Parent } from './layout.tsx';
+
+export function Connection(): VNode {
+  const { data, error } = useShared(cluster);
+  const { health, outage } = useShared(status);
+  const problems = health?.findings.length ?? 0;
+  const tone = outage || error ? 'bad' : (health?.tone ?? '');
+  const name = data?.current?.name ?? 'a member';
+  return (
+    <a class="connection" href={link('cluster')}>
+      <span class={`dot ${tone}`} />
+      <span>
+        {health ? `Connected to ${name}` : outage || error ? 'Not connected' : 'Connecting…'}
+        {problems > 0 && <small class={tone}>{plural(problems, 'problem')}</small>}
+      </span>
+    </a>
+  );
+}
+
+/** Why requests fail, or else the most serious critical finding. */
+export function Outage({ hasLink = false }: { readonly hasLink?: boolean }): VNode | null {
+  const { health, outage } = useShared(status);
+  const critical = health?.findings.find(({ severity }) => severity === 'critical');
+  if (outage === undefined && critical === undefined) return null;
+  const details = hasLink && health && (
+    <a class="button" href={link('cluster')}>
+      Details
+    </a>
+  );
+  return (
+    <Notice tone="bad" title={outage?.title ?? critical?.problem} actions={details}>
+      {outage?.detail ?? critical?.advice}
+    </Notice>
+  );
+}
+
+/** Marks an open watch. A member without a leader keeps watches open although they receive nothing. */
+export function Live({ children }: Parent): VNode {
+  const { isServing, outage } = useShared(status);
+  return (
+    <Badge tone={isServing ? 'good' : outage && 'bad'}>
+      <span class="dot" />
+      {isServing ? children : outage ? 'Stalled' : 'Connecting'}
+    </Badge>
+  );
+}

@@ -1,0 +1,23 @@
+// The optional TTL of a key that is being created.
+import type { VNode } from 'preact';
+import type { Expiry } from '../../api/key-store.ts';
+import { Field } from '../../ui/controls.tsx';
+
+export function TtlField({ initial }: { readonly initial?: number | undefined }): VNode {
+  return (
+    <Field
+      label="TTL in seconds"
+      name="ttl"
+      initial={String(initial ?? '')}
+      placeholder="Never expires"
+      optional
+    />
+  );
+}
+
+export function readTtl(field: (name: string) => string): Expiry | undefined {
+  const text = field('ttl').trim();
+  if (text === '') return undefined;
+  if (!/^[1-9]\d{0,8}$/.test(text)) throw new Error('The TTL must be a whole number from 1 to 999999999.');
+  return { ttlSeconds: Number(text) };
+}

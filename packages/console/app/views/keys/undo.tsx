@@ -1,0 +1,103 @@
+// Undoes a recent delete or overwrite under a prefix, as `etcdctl undo` does.
+import type { VNode } from 'preact';
+import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
+import { describePastChange, describeRevisions } from '../../../src/model/edits/describe-edits.ts';
+import { planUndo, recentChanges, type UndoPlan } from '../../../src/model/edits/plan-undo.ts';
+import { plural } from '../../../src/model/format.ts';
+import { openKeySpace } from '../../api/key-space.ts';
+import { useLoad } from '../../hooks.ts';
+import { LISTED_PAST_CHANGES } from '../../limits.ts';
+import { Checkbox } from '../../ui/controls.tsx';
+import { ask } from '../../ui/dialog.tsx';
+import { Empty, Notice } from '../../ui/layout.tsx';
+import { Show } from '../../ui/load-state.tsx';
+import { describePrefix } from './key-files.tsx';
+import { reviewEdits } from './review.tsx';
+
+const SHOWN_KEPT_KEYS = 10;
+
+function PastChanges({ prefix }: { readonly prefix: Bytes }): VNode {
+  const loaded = useLoad(
+    async (signal) =>
+      (await recentChanges(openKeySpace(signal), prefix)).changes.largest(LISTED_PAST_CHANGES),
+    [],
+  );
+  return (
+    <Show of={loaded}>
+      {(changes) =>
+        changes.length === 0 ? (
+          <Empty icon="clock" title="Nothing to undo">
+            The recent history has no deletes or overwrites here. For compacted history, run{' '}
+            <code>etcdctl undo --archive-url</code>.
+          </Empty>
+        ) : (
+          <>
+            <p class="muted">
+              The largest recent deletes and overwrites of {describePrefix(prefix)}, newest first.
+            </p>
+            <div class="options">
+              {changes.map((change, index) => (
+                <label key={change.firstRevision} class="check">
+                  <input
+                    type="radio"
+                    name="change"
+                    value={`${change.firstRevision} ${change.lastRevision}`}
+                    defaultChecked={index === 0}
+                    required
+                  />
+                  <span>
+                    <b>{describePastChange(change)}</b>
+                    <small>{describeRevisions(change.firstRevision, change.lastRevision)}</small>
+                  </span>
+                </label>
+              ))}
+            </div>
+            <Checkbox name="overwrite">Also revert the keys that changed later</Checkbox>
+          </>
+        )
+      }
+    </Show>
+  );
+}
+
+function Untouched({ plan: { kept, leased, until } }: { readonly plan: UndoPlan }): VNode {
+  const names = kept.slice(0, SHOWN_KEPT_KEYS).map(({ key }) => escapeBytes(key));
+  return (
+    <>
+      {kept.length > 0 && (
+        <Notice
+          tone="info"
+          title={`Keeping ${plural(kept.length, 'key')} that changed after revision ${until}`}
+        >
+          <span class="mono">{names.join(', ')}</span>
+          {kept.length > names.length && ', …'}
+        </Notice>
+      )}
+      {leased > 0 && <p class="muted">Leaving {plural(leased, 'leased key')} alone.</p>}
+    </>
+  );
+}
+
+export function askToUndo(prefix: Bytes): void {
+  ask({
+    title: 'Undelete or undo',
+    body: <PastChanges prefix={prefix} />,
+    verb: 'Review changes',
+    isReadOnly: true,
+    async submit(field, { signal }) {
+      const [first, until] = field('change').split(' ').map(Number);
+      if (!first || !until) throw new Error('No change is selected.');
+      const request = { prefix, revision: first - 1, until, overwrite: field('overwrite') !== '' };
+      await reviewEdits(
+        {
+          title: `Undo ${describeRevisions(first, until)}`,
+          async plan(space) {
+            const plan = await planUndo(space, space, request);
+            return { edits: plan.edits, notes: <Untouched plan={plan} /> };
+          },
+        },
+        signal,
+      );
+    },
+  });
+}

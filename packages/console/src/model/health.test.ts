@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { MemberFacts } from './doctor/facts.ts';
+import { assessHealth, inferOpenPorts } from './health.ts';
+import { Metrics } from './metrics.ts';
+
+const member = (id: string, ...lines: string[]): MemberFacts => ({
+  id,
+  name: `m${id}`,
+  isLearner: false,
+  url: `http://m${id}:2379`,
+  metrics: lines.length > 0 ? new Metrics(lines.join('\n')) : undefined,
+});
+const LEADER = ['etcd_server_has_leader 1', 'etcd_server_is_leader 1'];
+const toneOf = (members: MemberFacts[], neverReached: string[] = []): string =>
+  assessHealth({ members, nowMs: 0 }, neverReached).tone;
+
+test('health is good only without findings', () => {
+  assert.equal(toneOf([member('1', ...LEADER)]), 'good');
+  assert.equal(
+    toneOf([member('1', ...LEADER, 'etcd_debugging_server_alarms{alarm_type="NOSPACE"} 1')]),
+    'bad',
+  );
+  assert.equal(toneOf([member('1', 'etcd_server_has_leader 0'), member('2')], ['m2']), 'bad');
+  assert.equal(toneOf([member('1')], ['m1']), 'warn');
+});
+
+test('a member that stops responding is a finding, unlike one that the page could never reach', () => {
+  const peers = ['2', '3'].map((id) => `etcd_network_active_peers{Remote="${id}"} 1`);
+  const members = [member('1', ...LEADER, ...peers), member('2'), member('3')];
+  assert.equal(toneOf(members, ['m2', 'm3']), 'good');
+  assert.equal(toneOf(members, ['m2']), 'warn');
+});
+
+test('open ports are plain-text URLs that other hosts can reach', () => {
+  const kinds = (origin: string, v3: boolean): string[] =>
+    inferOpenPorts({ clientURLs: [`${origin}:2379`], peerURLs: [`${origin}:2380`] }, { v3, v2: false }).map(
+      ({ kind }) => kind,
+    );
+  assert.deepEqual(kinds('http://m1', false), ['peer', 'v3', 'v2']);
+  assert.deepEqual(kinds('https://m1', false), []);
+  assert.deepEqual(kinds('http://localhost', false), []);
+  assert.deepEqual(kinds('http://127.0.0.1', true), ['v2']);
+});

@@ -1,0 +1,56 @@
+// Doctor's findings as the console shows them, and the facts that a browser has to infer.
+import { toleranceOf } from './doctor/availability.ts';
+import { diagnose } from './doctor/diagnose.ts';
+import { type ClusterFacts, type Finding, type OpenPort, responding } from './doctor/facts.ts';
+import type { Verdict } from './quorum.ts';
+
+export interface Health {
+  readonly tolerance: Verdict;
+  readonly findings: readonly Finding[];
+  /** The worst state that is known. A single member without findings is good, although it survives no failure. */
+  readonly tone: Verdict['tone'];
+}
+
+/**
+ * @param neverReached the names of members that this page has never reached. While their peers are connected to them,
+ * the likely cause is the browser's position, such as a port forward, and not the cluster.
+ */
+export function assessHealth(facts: ClusterFacts, neverReached: readonly string[]): Health {
+  if (responding(facts).length === 0) {
+    const detail = 'This page cannot read the /metrics of any member. Run etcdctl doctor.';
+    const tolerance: Verdict = { tone: 'warn', title: "The cluster's health is unknown", detail };
+    return { tolerance, findings: [], tone: 'warn' };
+  }
+  const findings = diagnose(facts).filter(
+    ({ check, members }) => check !== 'member-unreachable' || !neverReached.includes(members[0]!),
+  );
+  const isCritical = findings.some(({ severity }) => severity === 'critical');
+  const tone = isCritical ? 'bad' : findings.length > 0 ? 'warn' : 'good';
+  return { tolerance: toleranceOf(facts), findings, tone };
+}
+
+/** Whether each API requires a login. Undefined if that is unknown or the API is off. */
+export interface AuthState {
+  readonly v3?: boolean | undefined;
+  readonly v2?: boolean | undefined;
+}
+
+const LOCAL_URL = /^http:\/\/(localhost|127\.[\d.]+|\[::1\])(:|$)/;
+
+/** A browser cannot connect without its certificate, so only plain-text URLs are known to be open. */
+export function inferOpenPorts(
+  member: { readonly clientURLs?: readonly string[]; readonly peerURLs?: readonly string[] },
+  auth: AuthState,
+): OpenPort[] {
+  const [clients = [], peers = []] = [member.clientURLs, member.peerURLs].map((urls) =>
+    urls?.filter((url) => url.startsWith('http:')),
+  );
+  const isRemote = (url: string): boolean => !LOCAL_URL.test(url);
+  const ports = peers.filter(isRemote).map((url): OpenPort => ({ kind: 'peer', url }));
+  const remoteUrl = clients.find(isRemote);
+  if (auth.v3 === false && remoteUrl !== undefined) ports.push({ kind: 'v3', url: remoteUrl });
+  // Whoever enables v3 authentication means to protect the member, even on a local port.
+  const v2Url = remoteUrl ?? (auth.v3 ? clients[0] : undefined);
+  if (auth.v2 === false && v2Url !== undefined) ports.push({ kind: 'v2', url: v2Url });
+  return ports;
+}
