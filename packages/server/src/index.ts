@@ -7,6 +7,7 @@ export type { ProxySettings } from './config/proxy-settings.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
 export type { LogFields, Logger as MemberLogger } from './contracts/logger.ts';
 export type * from './contracts/member-api.ts';
+export type { PeerReport, Rejection } from './contracts/peer-report.ts';
 export type { ClusterInquirer, RemoteCluster, RemoteVersions } from './contracts/remote-cluster.ts';
 export type { PeerReceiver, PeerSoftware, PeerTransport, TransportCluster } from './contracts/transport.ts';
 export { startChecks } from './corruption/checks.ts';
@@ -17,4 +18,5 @@ export { createLogger, type Logger, type LogLevel, type LogOptions, silentLogger
 export { Member } from './member/member.ts';
 export type { MemberOptions } from './member/options.ts';
 export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
+export { WrongHistoryError } from './membership/wrong-history.ts';
 export type { AskHash, HashAnswer } from './peer/requests/hash.ts';

@@ -3,7 +3,15 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { makeScratchDirectory } from '@quorate/base';
 import { archiveSupport } from '@quorate/server';
-import { encodeRevisionKey, planStoreFile, StoreView, scheduledCompactKey, v2Bucket } from '@quorate/storage';
+import {
+  encodeRevisionKey,
+  lineageMeta,
+  parseLineage,
+  planStoreFile,
+  StoreView,
+  scheduledCompactKey,
+  v2Bucket,
+} from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { Flags } from '../cli/flag-set.ts';
@@ -115,7 +123,7 @@ function describeChoice(
 }
 
 async function saveSnapshot(
-  { state }: Playback,
+  { state, span }: Playback,
   workspace: Workspace,
   path: string,
   bump: number,
@@ -133,7 +141,8 @@ async function saveSnapshot(
   const view = new StoreView(workspace.storeDirectory);
   try {
     const position = view.pin();
-    writeSnapshotFile(path, planStoreFile(view, confStateOf(view), v2Bucket(v2, position)));
+    const meta = [...confStateOf(view), ...lineageMeta(parseLineage(Buffer.from(span.history)))];
+    writeSnapshotFile(path, planStoreFile(view, meta, v2Bucket(v2, position)));
   } finally {
     await view.close();
   }

@@ -7,7 +7,10 @@ import {
   confStateKey,
   type EtcdSnapshotPlan,
   type ExtraMeta,
+  lineageMeta,
+  lineageOf,
   planStoreFile,
+  readHistory,
   StoreView,
   storeFilePath,
   WalError,
@@ -32,7 +35,8 @@ export async function exportStore(invocation: Invocation): Promise<void> {
     try {
       const { index } = view.pin();
       if (!invocation.flags.bool('skip-log-check')) expectWhole(index, walDirectory, dirname(storeDirectory));
-      writeSnapshotFile(path, planStoreFile(view, confStateOf(view)));
+      const lineage = lineageOf(readHistory(nodeDisk, dirname(dirname(storeDirectory)))?.history);
+      writeSnapshotFile(path, planStoreFile(view, [...confStateOf(view), ...lineageMeta(lineage)]));
     } finally {
       await view.close();
     }

@@ -11,6 +11,8 @@ import {
   isStoreFile,
   type LoadedFile,
   type LoadOptions,
+  lineageKey,
+  parseLineage,
   readEtcdSnapshot,
   readV2Backup,
   StoreBuilder,
@@ -27,6 +29,8 @@ import { missingV2Text } from './v2-contents.ts';
 const MISSING_HASH = 'snapshot missing hash but --skip-hash-check=false';
 
 export interface RestoreSource {
+  /** The history that was saved, then its ancestors. Empty if the file does not say. */
+  readonly lineage: readonly string[];
   /** The saved v2 store, if there is one. */
   v2(): Uint8Array | undefined;
   /** Builds the v3 store in `directory`; `adjust` may change it before it is finished. */
@@ -44,6 +48,7 @@ export function openRestoreSource(given: string, flags: Flags): RestoreSource {
   if (isStoreFile(path)) return storeFileSource(path, flags);
   const snapshot = openSnapshot(path, flags.bool('skip-hash-check'));
   return {
+    lineage: parseLineage(snapshot.get('meta', lineageKey)),
     v2() {
       const saved = readV2Backup(snapshot);
       if (typeof saved !== 'string') return saved;
@@ -93,6 +98,7 @@ function storeFileSource(path: string, flags: Flags): RestoreSource {
     ? (damage: string) => logWarning('restoring despite damage', { damage })
     : undefined;
   return {
+    lineage: [],
     v2: () => undefined,
     async load(directory, { position, without }, adjust) {
       const builder = new StoreBuilder(directory);

@@ -1,7 +1,9 @@
 /** The directories that `snapshot restore` fills. Any that exist may be mount points or symbolic links, and are kept. */
+
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { makeDirectoryDurable, nodeDisk } from '@quorate/base';
+import { historyPath } from '@quorate/storage';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 
 export interface RestoreTarget {
@@ -39,6 +41,7 @@ export async function fillRestoreTarget(
     const made = [
       ...contentsOf(walDir).filter((path) => /\.(wal|tmp)$/.test(path)),
       ...contentsOf(snapDir).filter((path) => !leadsTo(path, walDir)),
+      historyPath(dirname(snapDir)),
       ...missing,
     ];
     for (const path of made) rmSync(path, { recursive: true, force: true });

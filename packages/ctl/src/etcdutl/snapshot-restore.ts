@@ -8,11 +8,13 @@ import {
   encodeRevisionKey,
   type FoundedCluster,
   foundingPeers,
+  historyHash,
   type LoadedFile,
   Snapshotter,
   type StoreBuilder,
   scheduledCompactKey,
   Wal,
+  writeHistory,
 } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
@@ -40,7 +42,15 @@ export async function snapshotRestore({ args, flags }: Invocation): Promise<void
   try {
     const v2 = encodeV2Store(cluster.members, source.v2());
     await fillRestoreTarget(target, async () => {
-      await makeStore(source, join(snapDir, 'db.lmdb'), cluster, bump);
+      const { records, revision } = await makeStore(source, join(snapDir, 'db.lmdb'), cluster, bump);
+      // From the contents, not the file's bytes: each host may replay an archive, or copy a store file, by itself.
+      const origin = historyHash('restored', source.lineage[0] ?? '', records, revision, bump, v2);
+      writeHistory(nodeDisk, dirname(snapDir), {
+        memberId: cluster.local.id,
+        clusterId: cluster.clusterId,
+        history: { kind: 'restored', origin, id: undefined, ancestors: source.lineage, beganMs: 0 },
+        originIndex: cluster.members.length,
+      });
       makeLog(walDir, snapDir, cluster, v2);
     });
   } finally {
@@ -83,7 +93,7 @@ async function makeStore(
   directory: string,
   cluster: FoundedCluster,
   bump: number,
-): Promise<void> {
+): Promise<LoadedFile> {
   const building = `${directory}.building`;
   const position = { index: cluster.members.length, term: FIRST_TERM };
   const loaded = await source.load(building, { position, without: foreignBuckets }, (builder, found) => {
@@ -95,6 +105,7 @@ async function makeStore(
   renameSync(building, directory);
   nodeDisk.syncDirectory(dirname(directory));
   logInfo('restored the key-value store', { records: loaded.records, revision: loaded.revision + bump });
+  return loaded;
 }
 
 /**

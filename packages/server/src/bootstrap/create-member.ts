@@ -1,4 +1,5 @@
 // Creates a member: opens or founds its log, restores its state, and starts Raft.
+
 import { FatalError, hex64 } from '@quorate/base';
 import { Snapshotter } from '@quorate/storage';
 import type { TransportCluster } from '../contracts/transport.ts';
@@ -11,6 +12,7 @@ import { memberSettings } from '../member/settings.ts';
 import { V2Memory } from '../member/upkeep/v2-memory.ts';
 import { storedMembers } from '../membership/cluster.ts';
 import { withAppendFilter } from './append-filter.ts';
+import { checkHistoryFiles, openHistory } from './open-history.ts';
 import { openLog } from './open-log.ts';
 import { createApplier, restoreState } from './restore-state.ts';
 import { startRaft } from './start-raft.ts';
@@ -47,14 +49,16 @@ async function assemble(startup: Startup): Promise<Member> {
     onMarshalled: (durationMs) => observer?.snapshotMarshalled(durationMs),
     onSynced: (durationMs) => observer?.snapshotSynced(durationMs),
   });
+  checkHistoryFiles(startup);
   const opened = await openLog(startup, snapshotter);
   // No closure may capture the log, here or in the steps: its snapshot and entries would stay in memory as long as the member runs.
   const { wal, memberId, clusterId, remotes } = opened;
   startup.cleanups.push(() => wal.close());
+  const history = openHistory(startup, opened);
 
   const { state, log } = await restoreState(startup, opened, snapshotter);
   const applying = createApplier(startup, state);
-  const raft = startRaft(withAppendFilter(startup), settings, log, state);
+  const raft = startRaft(withAppendFilter(startup), settings, log, { ...state, history });
   if (options.createTransport === undefined && (log.founding?.members.length ?? 1) > 1) {
     throw new FatalError('a cluster of several members needs a peer transport');
   }
@@ -73,6 +77,7 @@ async function assemble(startup: Startup): Promise<Member> {
     observer,
     wal,
     snapshotter,
+    history,
     v2Memory: new V2Memory(v2, clock, v2QuotaBytes < 0 ? Number.POSITIVE_INFINITY : v2QuotaBytes),
     createTransport: transportFactory(startup, { memberId, clusterId, remotes }),
     onApplied: options.onApplied,

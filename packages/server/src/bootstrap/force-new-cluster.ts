@@ -1,9 +1,11 @@
 // `--force-new-cluster`: the other members are permanently lost. Discards uncommitted entries, and appends the removal of every
 // other member.
+
 import { FatalError, hex64, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { committedIndex } from '@quorate/storage';
+import type { OwnHistory } from '../member/history/own-history.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { encodeMember, encodePromotion, sortedIds } from '../membership/cluster-member.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -37,6 +39,7 @@ export function forceNewCluster(
   log: OpenedLog,
   applied: number,
   wasRemoved: boolean,
+  history: Pick<OwnHistory, 'recover'>,
 ): OpenedLog {
   const { logger, peerURLs, name } = options;
   const { contents, memberId, wal } = log;
@@ -88,6 +91,8 @@ export function forceNewCluster(
     }),
   );
   const hardState = { term, vote, commit: committed + appended.length };
+  // First, so that the removals never exist under the old history.
+  if (changes.length > 0) history.recover();
   wal.save(hardState, appended);
   wal.sync();
   logger.info('forcing restart member', {

@@ -1,20 +1,21 @@
 // Creates the Raft node from the opened log.
+
 import { emptyBytes } from '@quorate/base';
 import { committedByChanges, MemoryStorage, type Logger as RaftLogger, RawNode } from '@quorate/raft';
 import { foundingPeers } from '@quorate/storage';
 import { RAFT_LIMITS } from '../member/limits.ts';
+import type { MemberParts } from '../member/member-parts.ts';
 import type { MemberOptions } from '../member/options.ts';
 import type { MemberSettings } from '../member/settings.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import type { OpenedLog } from './open-log.ts';
-import type { RestoredState } from './restore-state.ts';
 
 /** @throws FatalError when --force-new-cluster is given to a removed member */
 export function startRaft(
   options: MemberOptions,
   settings: MemberSettings,
   opened: OpenedLog,
-  { kv, cluster }: Pick<RestoredState, 'kv' | 'cluster'>,
+  { kv, cluster, history }: Pick<MemberParts, 'kv' | 'cluster' | 'history'>,
 ): { node: RawNode; storage: MemoryStorage } {
   // Whatever the store has applied was committed, even if the WAL's commit index is lower.
   const committed = Math.max(
@@ -25,7 +26,7 @@ export function startRaft(
   );
   const isForced = settings.forceNewCluster && opened.founding === undefined && opened.remotes.length === 0;
   const log = isForced
-    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId))
+    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), history)
     : opened;
   const storage = restoreStorage(log, committed);
   const { createRaftNode = (config) => new RawNode(config) } = options;

@@ -1,5 +1,7 @@
 // What is asked of the members of a running cluster before this one takes part.
+
 import type { ClusterMember } from './cluster-member.ts';
+import type { PeerReport } from './peer-report.ts';
 
 /** A cluster as one of its members describes it. */
 export interface RemoteCluster {
@@ -18,4 +20,6 @@ export interface ClusterInquirer {
   /** The first answer of any of the URLs; undefined when none gives one in time. */
   members(peerURLs: readonly string[], timeoutMs: number): Promise<RemoteCluster | undefined>;
   versions(peerURLs: readonly string[]): Promise<RemoteVersions | undefined>;
+  /** The first report from any of the URLs. Go etcd and Quorate up to 0.2 have none. */
+  report?(peerURLs: readonly string[], timeoutMs: number): Promise<PeerReport | undefined>;
 }

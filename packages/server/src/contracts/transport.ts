@@ -1,8 +1,10 @@
 // What the member needs of the connections to its peers. A cluster of one has none.
+
 import type { ConfState, Message } from '@quorate/raft';
 import type { Backend } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from './cluster-member.ts';
+import type { PeerReport, Rejection } from './peer-report.ts';
 
 /** At once, or after what the callbacks of this turn have to say to clients. */
 export type SendTime = 'now' | 'after-answers';
@@ -13,6 +15,8 @@ export interface PeerSoftware {
   readonly version: string;
   /** Whether it is this software, and no Go etcd. */
   readonly isOurs: boolean;
+  /** The protocol extensions that it announces. Go etcd and Quorate up to 0.2 announce none. */
+  readonly capabilities?: readonly string[];
 }
 
 /** Reaches the other members. No method throws or waits; messages may be lost. */
@@ -42,6 +46,8 @@ export interface PeerTransport {
   ): Promise<{ ttl: number; grantedTtl: number; keys: readonly Uint8Array[] } | undefined>;
   /** Asks the leader to promote a learner. Rejects with the leader's EtcdError, or another when it cannot be reached. */
   promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
+  /** Asks whatever runs at a peer's URLs for its report. `done` is called in a later turn, with undefined if there is none. */
+  askReport?(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void;
   stop(): Promise<void>;
 }
 
@@ -63,6 +69,10 @@ export interface PeerReceiver {
    */
   takesSnapshots(): boolean;
   isRemoved(id: bigint): boolean;
+  /** What this member tells its peers about itself. */
+  report(): PeerReport;
+  /** Why messages from the sender of this report must not be passed to `step`, or undefined. */
+  admit(sender: PeerReport): Rejection | undefined;
   reportUnreachable(id: bigint): void;
   reportSnapshot(id: bigint, succeeded: boolean): void;
   /** An append was handed over, or could not be. */

@@ -1,9 +1,12 @@
 // The peer side of a server: its port, which is open before there is a member, and the connections to the others.
-import { API_LEVEL, type Clock, systemRandom } from '@quorate/base';
+
+import { API_LEVEL, type Clock, nodeDisk, systemRandom } from '@quorate/base';
 import type { Message } from '@quorate/raft';
+import { readHistory } from '@quorate/storage';
 import type { ClientTlsOptions } from '@quorate/tls';
 import type { HttpHandler } from '@quorate/wire';
 import { isTlsUrl, type ServerConfig } from '../config/index.ts';
+import { stoppedReport } from '../contracts/peer-report.ts';
 import type { PeerReceiver, TransportCluster } from '../contracts/transport.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import type { Logger } from '../log/logger.ts';
@@ -48,6 +51,7 @@ export class PeerNetwork {
   readonly #client: PeerHttpClient;
   readonly #port = new PeerPort();
   #transport: EtcdTransport | undefined;
+  #remotes: TransportCluster['remotes'] = [];
   #giver: SnapshotGiver | undefined;
   #receiver: PeerReceiver | undefined;
   #stagedIndex: StagedIndex | undefined;
@@ -76,6 +80,8 @@ export class PeerNetwork {
       clusterId: cluster.clusterId,
       serverVersion: announcedVersion(this.#config.clusterVersionLimit),
       peerURLs: this.#config.initialAdvertisePeerUrls,
+      report: () => receiver.report(),
+      admit: (sender) => receiver.admit(sender),
     };
     const shared = { identity, client: this.#client, receiver, clock: this.#clock, logger: this.#logger };
     const openState = (takesPages: boolean | Promise<boolean>) => {
@@ -89,8 +95,8 @@ export class PeerNetwork {
       snapshots: new SnapshotSender({ ...shared, openState }),
       timeouts: { readMs: this.#config.raftReadTimeoutMs, writeMs: this.#config.raftWriteTimeoutMs },
     });
-    for (const { id, peerURLs } of cluster.remotes) transport.addPeer(id, peerURLs);
     this.#transport = transport;
+    this.#remotes = cluster.remotes;
     this.#receiver = receiver;
     return transport;
   }
@@ -98,6 +104,10 @@ export class PeerNetwork {
   /** The member is there: peers are served. */
   open(member: HealingService['member'], counters: SnapshotReceiveCounters): void {
     if (this.#transport === undefined) return;
+    // Not earlier, because a dial carries the member's report.
+    for (const { id, peerURLs } of this.#remotes) {
+      if (!this.#transport.peers.has(id)) this.#transport.addPeer(id, peerURLs);
+    }
     const paths = dataPaths(this.#config.dataDir, this.#config.walDir);
     const { origin, peerTls, listenPeerUrls } = this.#config;
     const acceptsChanges = peerTls.trustedCaFile !== '' && listenPeerUrls.every(isTlsUrl);
@@ -180,11 +190,14 @@ export class PeerNetwork {
 
   /** Gets the whole state of the member at `url`; see `fetchSnapshot`. */
   fetchSnapshot(memberId: bigint, clusterId: bigint, url: string, path: string): Promise<Message> {
+    const stored = readHistory(nodeDisk, dataPaths(this.#config.dataDir, this.#config.walDir).memberDir);
+    const history = stored?.memberId === memberId ? stored.history : undefined;
     const identity: Identity = {
       id: memberId,
       clusterId,
       serverVersion: announcedVersion(this.#config.clusterVersionLimit),
       peerURLs: this.#config.initialAdvertisePeerUrls,
+      report: () => stoppedReport(memberId, clusterId, history),
     };
     return fetchSnapshot(this.#client, identity, url, path);
   }

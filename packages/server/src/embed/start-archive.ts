@@ -1,7 +1,9 @@
 // Connects the archive's uploader to a member.
+
 import { type Clock, systemClock, systemRandom } from '@quorate/base';
 import { ConfState } from '@quorate/proto';
 import type { ApplySettings } from '../archive/format/manifest.ts';
+import { NO_HISTORY } from '../archive/format/names.ts';
 import { openObjectStore } from '../archive/stores/open-store.ts';
 import type { ArchivedMember } from '../archive/upload/archived-member.ts';
 import { EncryptionThread } from '../archive/upload/encryption-thread.ts';
@@ -14,6 +16,7 @@ import { memberFields } from '../config/flag-fields.ts';
 import type { ServerConfig } from '../config/index.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
+import type { HasHistory } from '../contracts/peer-report.ts';
 import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../corruption/alarm.ts';
 import { readBarrier } from '../corruption/ask-all.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
@@ -21,9 +24,6 @@ import type { MemberOptions } from '../member/options.ts';
 import type { Metrics } from '../ops/metrics.ts';
 import { votersOf } from '../snapshot/conf-state.ts';
 import { SnapshotProvider } from '../snapshot/provider.ts';
-
-/** Stands in for the history ID of a cluster that has none. */
-const NO_HISTORY = '0';
 
 export interface Archiving {
   /** For `createMember`, so that the entries that a restart replays are seen too. */
@@ -85,13 +85,17 @@ export async function prepareArchive(
   };
 }
 
-export function archivedMember(member: MemberApi, settings: ApplySettings, clock: Clock): ArchivedMember {
+export function archivedMember(
+  member: MemberApi & HasHistory,
+  settings: ApplySettings,
+  clock: Clock,
+): ArchivedMember {
   const { memberId, clusterId, backend, v2 } = member;
   return {
     memberId,
     clusterId,
     settings,
-    history: () => NO_HISTORY,
+    history: () => member.history?.()?.id ?? NO_HISTORY,
     leaderId: () => member.leaderId(),
     isSuspect: () => hasCorruptAlarm(member, memberId) || hasCorruptAlarm(member, UNKNOWN_MEMBER),
     catchUp: () => readBarrier(member),

@@ -142,3 +142,10 @@ export const COMMIT_NOTIFY_DELAY_MS = 1;
 
 /** Pause before a lease request is retried on an unreachable leader, as in etcd. */
 export const LEADER_RETRY_MS = 50;
+
+/** How often each peer is asked for its report, and how long it may take to respond. */
+export const REPORT_POLL_MS = 2000;
+/** A request that contradicts a peer's last report brings the next one forward, to this long after the last. */
+export const REPORT_RETRY_MS = 200;
+/** How long peers must call a member a duplicate before it exits. They notice a restart within two polls. */
+export const DUPLICATE_EXIT_MS = 4 * REPORT_POLL_MS;

@@ -15,6 +15,7 @@ import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import type { FeatureGate } from './features/feature-gate.ts';
+import type { OwnHistory } from './history/own-history.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { MemberOptions } from './options.ts';
 import type { MemberSettings } from './settings.ts';
@@ -36,6 +37,7 @@ export interface MemberParts {
   readonly v2: V2Store;
   readonly v2Memory: V2Memory;
   readonly cluster: Cluster;
+  readonly history: OwnHistory;
   readonly lessor: Lessor;
   readonly alarms: Alarms;
   readonly quota: Quota;

@@ -1,7 +1,7 @@
 // The member's public face: its state, requests and shutdown. The replica does the work.
 import { EtcdError, errors, type FatalError } from '@quorate/base';
 import { type AlarmMember, AlarmType, type RangeRequest, type TxnRequest } from '@quorate/proto';
-import type { Backend, MvccStore } from '@quorate/storage';
+import type { Backend, History, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import { alarmName } from '../apply/applier.ts';
 import { runRange, toEtcdError } from '../apply/range.ts';
@@ -128,6 +128,11 @@ export class Member implements MemberApi {
 
   isStopping(): boolean {
     return !this.#replica.lifecycle.isRunning;
+  }
+
+  /** Undefined until a cluster that Go etcd or an earlier release founded has adopted one. */
+  history(): History | undefined {
+    return this.#parts.history.current;
   }
 
   status(): MemberStatus {

@@ -1,9 +1,11 @@
 // Connects the member's folders, each of which assembles itself, and orders the events that concern several of them: start,
 // tick, apply, leader change and halt. See DESIGN.md.
+
 import { errors, type Timer } from '@quorate/base';
 import type { SoftState } from '@quorate/raft';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import { FeatureGate } from './features/feature-gate.ts';
+import { HistoryWatch } from './history/history-watch.ts';
 import { assembleLeadership, type Leading } from './leadership/assemble.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { assembleLog, type Log, type LogHooks } from './log/assemble.ts';
@@ -20,6 +22,7 @@ export class Replica {
   readonly receiver: PeerReceiver;
   readonly context: MemberContext;
   readonly log: Log;
+  readonly historyWatch: HistoryWatch;
   readonly leading: Leading;
   readonly queues: Queues;
   readonly upkeep: Upkeep;
@@ -38,6 +41,7 @@ export class Replica {
     const context = { ...parts, lifecycle: this.lifecycle, counters, statistics, transport, features };
     this.context = context;
     this.log = assembleLog(context, this.#logHooks());
+    this.historyWatch = new HistoryWatch(context, this.log.loop, (cause) => this.shutdown.fail(cause));
     this.leading = assembleLeadership(context, this.log);
     const { leadership, elections } = this.leading;
     this.queues = assembleRequests(context, this.log, leadership, {
@@ -68,6 +72,7 @@ export class Replica {
     this.leading.elections.campaignIfAlone();
     this.#scheduleTick();
     this.upkeep.housekeeping.start();
+    this.historyWatch.tick(this.context.clock.nowMs());
   }
 
   #logHooks(): LogHooks {
@@ -111,6 +116,7 @@ export class Replica {
     if (!leadership.softState(state)) return;
     if (state.leader !== 0n) {
       reads.leaderChanged();
+      this.historyWatch.leaderKnown();
       this.upkeep.housekeeping.leaderKnown();
       requests.scheduleFlush();
     }
@@ -140,6 +146,7 @@ export class Replica {
     if (this.queues.proposals.pending === 0) this.log.driver.saveCommit();
     this.queues.tick(nowMs);
     this.upkeep.tick(nowMs);
+    this.historyWatch.tick(nowMs);
   }
 
   /** Stops ticks and apply, and fails every waiting request. */

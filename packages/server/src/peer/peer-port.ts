@@ -11,6 +11,7 @@ import {
   PROBING_PATH,
   PROMOTE_PATH,
   RAFT_PATH,
+  REPORT_PATH,
   SNAPSHOT_PATH,
   VERSION_PATH,
 } from './http/headers.ts';
@@ -23,6 +24,7 @@ import {
   serveMembers,
   serveProbe,
   servePromote,
+  serveReport,
   serveVersion,
 } from './requests/cluster-handlers.ts';
 import { serveHealing } from './requests/healing.ts';
@@ -42,6 +44,7 @@ const EXACT_ROUTES = new Map<string, Route>([
   [DOWNGRADE_PATH, serveDowngradeEnabled],
   [HASH_PATH, serveHash],
   [HEAL_PATH, serveHealing],
+  [REPORT_PATH, serveReport],
   [LEASES_PATH, serveLease],
   [LEASES_BATCH_PATH, serveLease],
   [LEASES_INTERNAL_PATH, serveLease],

@@ -2,10 +2,11 @@
 import { type Clock, hex64, type Timer } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import type { Logger } from '../contracts/logger.ts';
+import type { PeerReport } from '../contracts/peer-report.ts';
 import type { PeerReceiver, PeerSoftware, PeerTransport, SendTime } from '../contracts/transport.ts';
 import { removedFromCluster } from '../membership/removed.ts';
 import type { PeerHttpClient } from './http/client.ts';
-import type { Identity, StreamKind } from './http/headers.ts';
+import { type Identity, REPORT_PATH, requestHeaders, type StreamKind } from './http/headers.ts';
 import { UrlPicker } from './http/url-picker.ts';
 import { MAX_REMOTES, REPORT_INTERVAL_MS, SWEEP_MS } from './limits.ts';
 import { Peer, type PeerHooks, type StreamTimeouts } from './peer.ts';
@@ -13,6 +14,7 @@ import { Pipeline } from './raft/pipeline.ts';
 import type { Outgoing } from './raft/stream-writer.ts';
 import { leaseTimeToLive, promoteMember, renewLease, renewLeases } from './requests/leader-requests.ts';
 import { RenewalBatcher } from './requests/renewal-batch.ts';
+import { reportIn } from './requests/report.ts';
 import type { SnapshotSender } from './snapshot/sender.ts';
 
 /** A member outside the local membership: it sent a request, or belongs to the cluster being joined. */
@@ -150,6 +152,15 @@ export class EtcdTransport implements PeerTransport {
 
   promoteMember(leader: bigint, id: bigint, token?: string): Promise<void> {
     return promoteMember(this.#options.client, this.#pickerOf(leader), id, token);
+  }
+
+  askReport(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void {
+    const url = this.#pickerOf(id).pick();
+    const headers = requestHeaders(this.identity);
+    this.#options.client.ask(
+      { method: 'GET', url, path: REPORT_PATH, headers, timeoutMs },
+      (_error, response) => done(reportIn(response)),
+    );
   }
 
   stop(): Promise<void> {

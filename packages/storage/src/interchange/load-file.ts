@@ -5,6 +5,7 @@ import { authRecordKey, isAuthRecordBucket } from '../backend/auth-keys.ts';
 import { maxKeyBytes } from '../backend/limits.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
 import { BboltBucket, BboltError, type EtcdSnapshot } from '../bbolt/index.ts';
+import { lineageKey } from '../membership/history.ts';
 import { KeyValueReader } from '../mvcc/key-value.ts';
 import { MAX_FOREIGN_BUCKETS_TOLD } from './limits.ts';
 import {
@@ -61,6 +62,7 @@ export function* loadStoreFile(
       }
       // Which members vote is kept in the log and in the .snap files; what a store says of it would only grow old.
       if (bucket === 'meta' && compareBytes(key, confStateKey) === 0) continue;
+      if (bucket === 'meta' && compareBytes(key, lineageKey) === 0) continue;
       if (isAuthRecordBucket(bucket)) builder.put(bucket, authRecordKey(key), value);
       else builder.append(bucket, key, value);
       yield ++records;

@@ -1,5 +1,5 @@
 // What a machine that is to join learns from the members of the running cluster, over the simulated network.
-import type { ClusterInquirer, RemoteCluster, RemoteVersions } from '@quorate/server';
+import type { ClusterInquirer, PeerReport, RemoteCluster, RemoteVersions } from '@quorate/server';
 import type { SimNetwork } from './sim-network.ts';
 import { machineAt, type SimNode } from './sim-node.ts';
 
@@ -36,6 +36,10 @@ export class SimInquirer implements ClusterInquirer {
         ? undefined
         : { server: '3.7.0', cluster: member.membership.clusterVersion() ?? 'not_decided' },
     );
+  }
+
+  report(peerURLs: readonly string[], timeoutMs: number): Promise<PeerReport | undefined> {
+    return this.#ask(peerURLs, timeoutMs, ({ member }) => member?.receiver.report());
   }
 
   /** The first answer of any of them. */

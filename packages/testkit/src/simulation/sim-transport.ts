@@ -4,6 +4,7 @@ import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType, type Snapshot } from '@quorate/raft';
 import {
   type PeerReceiver,
+  type PeerReport,
   type PeerSoftware,
   type PeerTransport,
   removedFromCluster,
@@ -36,6 +37,7 @@ export class SimTransport implements PeerTransport {
   readonly #receiver: PeerReceiver;
   readonly #life: number;
   readonly #peers = new Set<bigint>();
+  readonly #admittedBy = new WeakSet<PeerReceiver>();
   /** Members that are dialled though there is nothing to say: before the log names any, and by one that was removed. */
   #remotes: readonly bigint[];
 
@@ -103,9 +105,11 @@ export class SimTransport implements PeerTransport {
         if (this.#isDead) return;
         const bytes = RaftMessage.encode({ ...message, snapshot });
         const { index } = snapshot.metadata;
+        const sender = receiver.report();
         const arrive = (): void => {
           this.#world.onNode(target, () => {
             if (target.receiver === undefined || target.memberId !== message.to) return;
+            if (!this.#isAdmitted(target, sender)) return;
             target.heard.add(message.from);
             const taken = target.receiver.takesSnapshots();
             if (taken) {
@@ -128,6 +132,7 @@ export class SimTransport implements PeerTransport {
   #sendTo(target: SimNode, message: Message): void {
     const { network } = this.#world;
     const open = sealed(message);
+    const sender = this.#reportFor(target);
     const arrive = (): void => {
       if (target.receiver === undefined) {
         this.#later(() => this.#unreachable(message));
@@ -135,7 +140,7 @@ export class SimTransport implements PeerTransport {
       }
       this.#world.onNode(target, () => {
         // Another member may be where it was sent to by now.
-        if (target.memberId !== message.to) return;
+        if (target.memberId !== message.to || !this.#isAdmitted(target, sender)) return;
         if (target.receiver?.isRemoved(this.#node.memberId) === true) return this.#refuseRemoved(target);
         target.heard.add(message.from);
         target.receiver?.step(open());
@@ -144,6 +149,46 @@ export class SimTransport implements PeerTransport {
     const sentMs = this.#node.clock.worldMs;
     if (!network.carry(this.#node.index, target.index, sentMs, message.type, arrive))
       this.#unreachable(message);
+  }
+
+  /** As with a stream, the report is checked until it has been admitted once by that life of the target. */
+  #reportFor(target: SimNode): PeerReport | SimNode['receiver'] {
+    const { receiver } = target;
+    return receiver !== undefined && this.#admittedBy.has(receiver) ? receiver : this.#receiver.report();
+  }
+
+  #isAdmitted({ receiver }: SimNode, sender: PeerReport | SimNode['receiver']): boolean {
+    if (receiver === undefined || sender === undefined) return false;
+    // A stream ends with the process that admitted it.
+    if (!('instance' in sender)) return sender === receiver;
+    if (receiver.admit(sender) !== undefined) return false;
+    this.#admittedBy.add(receiver);
+    return true;
+  }
+
+  askReport(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void {
+    const { network } = this.#world;
+    const node = this.#node;
+    let isDone = false;
+    const finish = (report: PeerReport | undefined): void => {
+      if (isDone || this.#isDead) return;
+      isDone = true;
+      timer.cancel();
+      done(report);
+    };
+    const timer = node.clock.setTimer(timeoutMs, () => finish(undefined));
+    const target = this.#world.nodeOf(id);
+    if (target === undefined || this.#isDead) return;
+    const sender = this.#receiver.report();
+    network.carry(node.index, target.index, node.clock.worldMs, QUESTION, () => {
+      this.#world.onNode(target, () => {
+        const receiver = target.member?.receiver;
+        const report = receiver && { rejection: receiver.admit(sender), ...receiver.report() };
+        network.carry(target.index, node.index, target.clock.worldMs, QUESTION, () => {
+          if (!this.#isDead) this.#world.onNode(node, () => finish(report));
+        });
+      });
+    });
   }
 
   /** `target` knows that this member was removed, and says so. */
@@ -193,7 +238,9 @@ export class SimTransport implements PeerTransport {
   }
 
   softwareOf(id: bigint): PeerSoftware | undefined {
-    return this.#world.nodeOf(id) === undefined ? undefined : { version: '3.7.0', isOurs: true };
+    return this.#world.nodeOf(id) === undefined
+      ? undefined
+      : { version: '3.7.0', isOurs: true, capabilities: ['history'] };
   }
 
   renewLease(leader: bigint, leaseId: bigint): Promise<number> {

@@ -4,6 +4,9 @@ import { hex64 } from '@quorate/base';
 /** Appended to the name of an encrypted object. */
 export const ENCRYPTED = '.age';
 
+/** Stands in for the history ID of a cluster that has none, because it has Go members or is being upgraded. */
+export const NO_HISTORY = '0';
+
 /** A place in the log, with the state's revision and the time at which the entry was applied. */
 export interface Mark {
   readonly index: number;

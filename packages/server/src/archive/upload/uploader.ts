@@ -3,7 +3,7 @@
 import type { Timer } from '@quorate/base';
 import { ArchiveError } from '../archive-error.ts';
 import { type Head, listHeads, readHead, writeHead } from '../format/heads.ts';
-import { logName, spanFolder } from '../format/names.ts';
+import { logName, NO_HISTORY, parseSpanName, spanFolder } from '../format/names.ts';
 import { encodeLogBody, type Point } from '../format/records.ts';
 import {
   CHECK_DELAY_MS,
@@ -109,6 +109,11 @@ export class Uploader {
   async #runStep(): Promise<void> {
     const { member, clock, logger } = this.#context;
     if (member.isSuspect()) throw new Error('a CORRUPT alarm is active for this member');
+    if (this.#span !== undefined && !this.#mayContinue(parseSpanName(this.#span.folder)?.history)) {
+      // The cluster has adopted an ID. The old span gets its last entries, so that the archive has no gap.
+      if (this.#isUploading) await this.#uploadPending(this.#span);
+      this.#span = undefined;
+    }
     if (this.#span !== undefined) await this.#followHead(this.#span);
     const needsScan =
       this.#span === undefined ||
@@ -130,6 +135,12 @@ export class Uploader {
     }
     if (this.#lastError !== undefined) logger.info('the archive is available again');
     this.#lastError = undefined;
+  }
+
+  /** A member that has yet to learn the history's ID goes by the fingerprint alone. */
+  #mayContinue(history: string | undefined): boolean {
+    const own = this.#context.member.history();
+    return own === history || own === NO_HISTORY;
   }
 
   #mayUpload(): boolean {
@@ -160,7 +171,7 @@ export class Uploader {
     const spans = await listHeads(store);
     for (const { folder, clusterId, history } of spans.toReversed()) {
       if (folder === this.#span?.folder) break;
-      if (clusterId !== member.clusterId || history !== member.history()) continue;
+      if (clusterId !== member.clusterId || !this.#mayContinue(history)) continue;
       const head = await this.#readHead(folder);
       if (head === undefined || !(await this.#isOwn(head))) continue;
       this.#span = { folder, archived: head.point };

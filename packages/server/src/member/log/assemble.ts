@@ -88,6 +88,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
     {
       apply: (entry) => {
         snapshots.noteEntry(entry.data.length);
+        context.history.applying(entry);
         return machine.apply(entry, hooks.takeProposal(entry));
       },
       applied: (entry) => context.onApplied?.(entry, entry.index < kv.consistentIndex ? 0 : kv.revision),

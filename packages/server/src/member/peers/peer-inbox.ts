@@ -2,9 +2,11 @@
 import { hex64 } from '@quorate/base';
 import { type Message, MessageType, type RawNode } from '@quorate/raft';
 import { UnusableData } from '../../contracts/healing.ts';
+import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
 import { replacementAdvice } from '../../membership/replacement.ts';
 import { v2MustWait, v2Rejection } from '../features/v2-support.ts';
+import type { HistoryWatch } from '../history/history-watch.ts';
 import type { Elections } from '../leadership/elections.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import {
@@ -31,6 +33,7 @@ export interface InboxTarget {
   readonly lifecycle: Lifecycle;
   readonly context: Pick<MemberContext, 'cluster' | 'transport' | 'statistics' | 'features' | 'v2'>;
   readonly log: Log;
+  readonly historyWatch: HistoryWatch;
   readonly leading: { readonly elections: Elections };
   readonly queues: { readonly requests: Requests };
   readonly shutdown: Pick<Shutdown, 'fail'>;
@@ -57,8 +60,8 @@ export class PeerInbox implements PeerReceiver {
   }
 
   step(message: Message): void {
-    const { lifecycle, log, queues } = this.#replica;
-    if (lifecycle.isOver) return;
+    const { lifecycle, log, queues, historyWatch } = this.#replica;
+    if (lifecycle.isOver || historyWatch.isForeign(message.from)) return;
     if (message.type === MessageType.MsgProp && this.#mustWait(message)) {
       const { clock, settings } = this.#parts;
       this.#hold({ message, untilMs: clock.nowMs() + settings.requestTimeoutMs });
@@ -138,6 +141,14 @@ export class PeerInbox implements PeerReceiver {
 
   isRemoved(id: bigint): boolean {
     return this.#parts.cluster.isRemoved(id);
+  }
+
+  report(): PeerReport {
+    return this.#replica.historyWatch.report();
+  }
+
+  admit(sender: PeerReport): Rejection | undefined {
+    return this.#replica.historyWatch.admit(sender);
   }
 
   reportUnreachable(id: bigint): void {

@@ -1,34 +1,37 @@
-// Checks the sender of a Raft message, stream or snapshot: its cluster, its version, and whether it was removed.
+// Checks the sender of a Raft message, stream or snapshot: its cluster, history and version, and whether it was removed.
 import { hex64 } from '@quorate/base';
 import type { RaftMessage } from '@quorate/proto';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { PeerPortParts } from '../port-parts.ts';
-import { headerText, parseId, refusalOf, senderOf } from './headers.ts';
+import { HISTORY_MISMATCH, headerText, parseId, refusalOf, senderOf } from './headers.ts';
 import { fail, JSON_TYPE, respond } from './respond.ts';
 
 export function setClusterHeader(parts: PeerPortParts, response: HttpResponse): void {
   response.setHeader('X-Etcd-Cluster-ID', hex64(parts.member.clusterId));
 }
 
-/** Responds with 412 and returns false if the sender has another cluster ID or an incompatible version. */
+/** Responds with 412 and returns false if the sender has another cluster ID or history, or an incompatible version. */
 export function admit(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): boolean {
   const { transport, logger } = parts;
   setClusterHeader(parts, response);
   const refusal = refusalOf(request.headers, transport.identity);
   if (refusal === undefined) return true;
-  logger.warn(
-    refusal === 'cluster ID mismatch'
-      ? 'request cluster ID mismatch'
-      : 'failed to check version compatibility',
-    {
-      'local-member-id': hex64(transport.identity.id),
-      'local-member-cluster-id': hex64(transport.identity.clusterId),
-      'local-member-server-version': transport.identity.serverVersion,
-      'remote-peer-server-name': headerText(request.headers, 'x-server-from'),
-      'remote-peer-server-version': headerText(request.headers, 'x-server-version'),
-      'remote-peer-cluster-id': headerText(request.headers, 'x-etcd-cluster-id'),
-    },
-  );
+  // The member logs its own rejections, with their reasons.
+  if (refusal !== HISTORY_MISMATCH) {
+    logger.warn(
+      refusal === 'cluster ID mismatch'
+        ? 'request cluster ID mismatch'
+        : 'failed to check version compatibility',
+      {
+        'local-member-id': hex64(transport.identity.id),
+        'local-member-cluster-id': hex64(transport.identity.clusterId),
+        'local-member-server-version': transport.identity.serverVersion,
+        'remote-peer-server-name': headerText(request.headers, 'x-server-from'),
+        'remote-peer-server-version': headerText(request.headers, 'x-server-version'),
+        'remote-peer-cluster-id': headerText(request.headers, 'x-etcd-cluster-id'),
+      },
+    );
+  }
   fail(response, 412, refusal);
   request.resume();
   return false;

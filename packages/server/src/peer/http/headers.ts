@@ -1,7 +1,10 @@
 // The paths of the peer protocol, the headers that identify a peer, and the compatibility check on them.
+
 import { hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
+import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerSoftware } from '../../contracts/transport.ts';
 import { compareVersions, parseVersion, type Version } from '../../membership/version.ts';
+import { encodeReport, parseReport } from '../requests/report.ts';
 
 export const RAFT_PATH = '/raft';
 export const PROBING_PATH = '/raft/probing';
@@ -12,6 +15,7 @@ export const MEMBERS_PATH = '/members';
 export const PROMOTE_PATH = '/members/promote/';
 export const HASH_PATH = '/members/hashkv';
 export const HEAL_PATH = '/self-heal';
+export const REPORT_PATH = '/members/history';
 export const LEASES_PATH = '/leases';
 export const LEASES_INTERNAL_PATH = '/leases/internal';
 export const LEASES_BATCH_PATH = '/leases/batch';
@@ -20,12 +24,13 @@ export const DOWNGRADE_PATH = '/downgrade/enabled';
 
 export const INCOMPATIBLE_VERSION = 'incompatible version';
 export const CLUSTER_ID_MISMATCH = 'cluster ID mismatch';
+export const HISTORY_MISMATCH = 'cluster history mismatch';
 
 /** etcd 2.0 sends no version headers, so a missing header means this version. */
 const DEFAULT_VERSION = '2.0.0';
 const MIN_VERSION = parseVersion(MIN_CLUSTER_VERSION) as Version;
-/** A Quorate extension, which distinguishes a Quorate member from Go etcd of the same version. */
-export const OURS = { 'X-Server-Software': 'Quorate' } as const;
+/** Quorate extensions, which distinguish a Quorate member from Go etcd of the same version, and from earlier releases. */
+const OURS = { 'X-Server-Software': 'Quorate', 'X-Quorate-Capabilities': 'history' } as const;
 
 export type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
 
@@ -37,6 +42,10 @@ export interface Identity {
   readonly serverVersion: string;
   /** The advertised peer URLs. If empty, `X-PeerURLs` is omitted. */
   readonly peerURLs: readonly string[];
+  /** The member's current report. */
+  readonly report?: () => PeerReport;
+  /** Judges a peer's report. */
+  readonly admit?: (sender: PeerReport) => Rejection | undefined;
 }
 
 export function headerText(headers: Headers, name: string): string {
@@ -51,9 +60,20 @@ export function requestHeaders(identity: Identity): Record<string, string> {
     'X-Server-Version': identity.serverVersion,
     'X-Min-Cluster-Version': MIN_CLUSTER_VERSION,
     'X-Etcd-Cluster-ID': hex64(identity.clusterId),
-    ...OURS,
+    ...extensionHeaders(identity),
     ...(identity.peerURLs.length === 0 ? {} : { 'X-PeerURLs': identity.peerURLs.join(',') }),
   };
+}
+
+/** The headers that Go members ignore; also sent in the response to a stream request. */
+export function extensionHeaders({ report }: Identity): Record<string, string> {
+  return report === undefined ? OURS : { ...OURS, 'X-Quorate-Report': encodeReport(report()) };
+}
+
+/** Why the sender is kept out. One without a report is admitted. */
+export function rejectionIn(headers: Headers, { admit }: Identity): Rejection | undefined {
+  const sender = parseReport(headerText(headers, 'x-quorate-report'));
+  return sender && admit?.(sender);
 }
 
 /** Parses a hexadecimal ID as Go prints it. Returns undefined if it is invalid. */
@@ -71,7 +91,9 @@ export function serverVersionOf(headers: Headers): string | undefined {
 export function softwareOf(headers: Headers): PeerSoftware | undefined {
   const version = serverVersionOf(headers);
   if (version === undefined) return undefined;
-  return { version, isOurs: headerText(headers, 'x-server-software') === OURS['X-Server-Software'] };
+  const isOurs = headerText(headers, 'x-server-software') === OURS['X-Server-Software'];
+  const capabilities = headerText(headers, 'x-quorate-capabilities');
+  return { version, isOurs, ...(capabilities === '' ? {} : { capabilities: capabilities.split(',') }) };
 }
 
 /** The reason to reject a request, which is the body of the 412, or undefined if it is acceptable. */
@@ -84,7 +106,7 @@ export function refusalOf(headers: Headers, identity: Identity): string | undefi
     return INCOMPATIBLE_VERSION;
   }
   if (headerText(headers, 'x-etcd-cluster-id') !== hex64(identity.clusterId)) return CLUSTER_ID_MISMATCH;
-  return undefined;
+  return rejectionIn(headers, identity) === undefined ? undefined : HISTORY_MISMATCH;
 }
 
 /** The sender's ID and peer URLs, if the headers carry both. */

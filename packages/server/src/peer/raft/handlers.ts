@@ -3,7 +3,7 @@ import { hex64 } from '@quorate/base';
 import { DecodeError, RaftMessage } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import { admit, recordSender, rejectRemoved } from '../http/admission.ts';
-import { headerText, OURS, parseId, STREAM_PATHS, type StreamKind } from '../http/headers.ts';
+import { extensionHeaders, headerText, parseId, STREAM_PATHS, type StreamKind } from '../http/headers.ts';
 import { disconnect, fail, noContent, requireMethod } from '../http/respond.ts';
 import { MAX_MESSAGE_BYTES } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
@@ -39,7 +39,8 @@ export function serveStream(
   if (!requireMethod(request, response, 'GET')) return;
   const { transport, logger } = parts;
   response.setHeader('X-Server-Version', transport.identity.serverVersion);
-  for (const [name, value] of Object.entries(OURS)) response.setHeader(name, value);
+  for (const [name, value] of Object.entries(extensionHeaders(transport.identity)))
+    response.setHeader(name, value);
   if (!admit(parts, request, response)) return;
   const slash = path.lastIndexOf('/');
   const directory = path.slice(0, slash);

@@ -6,6 +6,7 @@ import { REMOVED_TEXT } from '../../membership/removed.ts';
 import type { Call, PeerAnswer, PeerHttpClient } from '../http/client.ts';
 import {
   CLUSTER_ID_MISMATCH,
+  HISTORY_MISMATCH,
   type Identity,
   INCOMPATIBLE_VERSION,
   RAFT_PATH,
@@ -39,7 +40,7 @@ export function postFailure(response: PeerAnswer): string | undefined {
     case 403:
       return REMOVED_TEXT;
     case 412:
-      return text === INCOMPATIBLE_VERSION || text === CLUSTER_ID_MISMATCH
+      return [INCOMPATIBLE_VERSION, CLUSTER_ID_MISMATCH, HISTORY_MISMATCH].includes(text)
         ? text
         : `unhandled error "${text}" when precondition failed`;
     default:

@@ -6,7 +6,14 @@ import type { Message } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import { REMOVED_TEXT } from '../../membership/removed.ts';
 import type { PeerHttpClient } from '../http/client.ts';
-import { type Identity, requestHeaders, STREAM_PATHS, type StreamKind } from '../http/headers.ts';
+import {
+  HISTORY_MISMATCH,
+  type Identity,
+  rejectionIn,
+  requestHeaders,
+  STREAM_PATHS,
+  type StreamKind,
+} from '../http/headers.ts';
 import type { UrlPicker } from '../http/url-picker.ts';
 import { DIAL_TIMEOUT_MS, REDIAL_MAX_MS, REDIAL_MIN_MS } from '../limits.ts';
 import type { PeerStatus } from '../peer-status.ts';
@@ -100,10 +107,12 @@ export class StreamReader {
       },
       {
         answered: (statusCode, headers) => {
-          if (statusCode === 200) {
+          if (statusCode !== 200) refused = { statusCode, text: '' };
+          else if (rejectionIn(headers, identity) !== undefined) call.destroy(new Error(HISTORY_MISMATCH));
+          else {
             status.noteHeaders(headers);
             frames = this.#establish();
-          } else refused = { statusCode, text: '' };
+          }
         },
         received: (bytes) => {
           if (frames !== undefined) this.#read(call, frames, bytes);

@@ -1,15 +1,17 @@
 // Serves requests about the cluster: its members, versions and downgrade state, learner promotion, hashes and probes.
+
 import { type EtcdError, errors, hex64 } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import { setClusterHeader } from '../http/admission.ts';
-import { headerText, PROMOTE_PATH } from '../http/headers.ts';
+import { headerText, PROMOTE_PATH, rejectionIn } from '../http/headers.ts';
 import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
 import { MAX_LEASE_REQUEST_BYTES, QUORUM_WAIT_MS } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
 import { probingBody } from '../prober.ts';
 import { answerHash } from './hash.ts';
 import { membersBody } from './members-json.ts';
+import { encodeReport } from './report.ts';
 
 export function serveProbe(parts: PeerPortParts, _request: HttpRequest, response: HttpResponse): void {
   respond(response, 200, JSON_TYPE, probingBody(parts.clock.wallMs()));
@@ -19,6 +21,19 @@ export function serveMembers(parts: PeerPortParts, request: HttpRequest, respons
   if (!requireMethod(request, response, 'GET')) return;
   setClusterHeader(parts, response);
   respond(response, 200, JSON_TYPE, membersBody(parts.member.membership.members()));
+}
+
+/** Responds to anybody, because a member that is kept out must learn why. */
+export function serveReport(
+  { transport }: PeerPortParts,
+  request: HttpRequest,
+  response: HttpResponse,
+): void {
+  if (!requireMethod(request, response, 'GET')) return;
+  const rejection = rejectionIn(request.headers, transport.identity);
+  const report = transport.identity.report?.();
+  if (report === undefined) fail(response, 404, '404 page not found');
+  else respond(response, 200, JSON_TYPE, encodeReport({ ...report, rejection }));
 }
 
 export function serveVersion(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {

@@ -3,9 +3,10 @@
 import type { Logger } from '../../contracts/logger.ts';
 import type { ClusterInquirer, RemoteCluster, RemoteVersions } from '../../contracts/remote-cluster.ts';
 import type { PeerHttpClient } from '../http/client.ts';
-import { headerText, MEMBERS_PATH, parseId, VERSION_PATH } from '../http/headers.ts';
+import { headerText, MEMBERS_PATH, parseId, REPORT_PATH, VERSION_PATH } from '../http/headers.ts';
 import { CLUSTER_QUESTION_TIMEOUT_MS } from '../limits.ts';
 import { parseMembers } from './members-json.ts';
+import { reportIn } from './report.ts';
 
 export async function fetchMembers(
   client: PeerHttpClient,
@@ -46,6 +47,14 @@ export function createInquirer(client: PeerHttpClient, logger: Logger): ClusterI
           logger.debug('failed to get cluster response', { address: url, error: (error as Error).message });
           throw error;
         }
+      });
+      return Promise.any(responses).catch(() => undefined);
+    },
+    report: async (peerURLs, timeoutMs) => {
+      const responses = peerURLs.map(async (url) => {
+        const report = reportIn(await client.fetch({ method: 'GET', url, path: REPORT_PATH, timeoutMs }));
+        if (report === undefined) throw new Error('the response has no report');
+        return report;
       });
       return Promise.any(responses).catch(() => undefined);
     },

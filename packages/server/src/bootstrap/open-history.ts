@@ -1,0 +1,48 @@
+// Reads a member's history, or begins one for a founder.
+import { DiskError, FatalError } from '@quorate/base';
+import { historyPath, readHistory, Wal } from '@quorate/storage';
+import { expectNotSuperseded, supersededPath } from '../datadir/superseded.ts';
+import { OwnHistory } from '../member/history/own-history.ts';
+import type { OpenedLog } from './open-log.ts';
+import type { Startup } from './startup.ts';
+
+/** Before the WAL is opened: discards what describes an earlier WAL. @throws FatalError if the member is superseded */
+export function checkHistoryFiles({ options: { disk }, settings, paths }: Startup): void {
+  const { memberDir, walDir } = paths;
+  reportingDiskErrors(() => {
+    const hasLog = Wal.exists(disk, walDir);
+    if (hasLog && !settings.forceNewCluster) expectNotSuperseded(disk, memberDir);
+    const outdated = [supersededPath(memberDir), ...(hasLog ? [] : [historyPath(memberDir)])];
+    for (const path of outdated.filter((one) => disk.stat(one) !== undefined)) {
+      disk.remove(path);
+      disk.syncDirectory(memberDir);
+    }
+  });
+}
+
+/** @throws FatalError */
+export function openHistory(
+  { options, paths: { memberDir } }: Pick<Startup, 'options' | 'paths'>,
+  { memberId, clusterId, founding }: OpenedLog,
+): OwnHistory {
+  const { disk, clock, random, logger } = options;
+  const found = reportingDiskErrors(() => readHistory(disk, memberDir));
+  const stored = found?.memberId === memberId && found.clusterId === clusterId ? found : undefined;
+  if (stored === undefined && disk.stat(historyPath(memberDir)) !== undefined) {
+    logger.warn('ignored a history file that is damaged or belongs to another member', {
+      path: historyPath(memberDir),
+    });
+  }
+  const history = new OwnHistory({ disk, memberDir, clock, random, logger, memberId, clusterId, stored });
+  if (founding !== undefined && stored === undefined) history.found(founding.members.length);
+  return history;
+}
+
+function reportingDiskErrors<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (cause) {
+    if (!(cause instanceof DiskError)) throw cause;
+    throw new FatalError(`cannot access data directory: ${cause.message}`, { cause });
+  }
+}

@@ -1,0 +1,68 @@
+// What Quorate members tell each other about themselves, outside Raft. See member/history/DESIGN.md.
+import type { History } from '@quorate/storage';
+
+/** Why a member exchanges no Raft messages with a peer. All but the first describe the peer. */
+export const REJECTIONS = [
+  /** The member that rejects is the one that lost its data. */
+  'own-data-lost',
+  'predecessor',
+  'successor',
+  'unrelated',
+  /** It has the same history ID, but has applied other entries. */
+  'forked',
+  /** It has no entries, although it has run before. */
+  'data-lost',
+  /** It has data from before histories, but has never run in this one. */
+  'stranger',
+  /** Another process responds at its peer URL. */
+  'duplicate',
+] as const;
+export type Rejection = (typeof REJECTIONS)[number];
+
+export interface PeerReport {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  /** Differs between the starts of a member. Empty if it is not running. */
+  readonly instance: string;
+  readonly uptimeMs: number;
+  readonly history: History | undefined;
+  /** It founded or was restored, and has no entry beyond those that it wrote by itself. */
+  readonly isFresh: boolean;
+  /** It will derive the history's ID from an entry that it has yet to apply. */
+  readonly isDeriving: boolean;
+  /** It had published its attributes before this start. */
+  readonly hasRunBefore: boolean;
+  /** The members that it knows to have published their attributes. */
+  readonly started: readonly bigint[];
+  /** 0n: none. */
+  readonly leaderId: bigint;
+  readonly term: number;
+  readonly appliedIndex: number;
+  readonly appliedTerm: number;
+  /** In a response: why it rejects the member that asked. */
+  readonly rejection?: Rejection | undefined;
+}
+
+/** The report of a member that is not running, which knows only what is in its files. */
+export function stoppedReport(memberId: bigint, clusterId: bigint, history: History | undefined): PeerReport {
+  return {
+    memberId,
+    clusterId,
+    history,
+    instance: '',
+    uptimeMs: 0,
+    isFresh: false,
+    isDeriving: false,
+    hasRunBefore: false,
+    started: [],
+    leaderId: 0n,
+    term: 0,
+    appliedIndex: 0,
+    appliedTerm: 0,
+  };
+}
+
+/** A member's history, for snapshots and the archive. */
+export interface HasHistory {
+  history?(): History | undefined;
+}

@@ -1,0 +1,268 @@
+// Exchanges reports with the peers: keeps out those of another history, spreads the history's ID, and stops this member if it
+// is on the wrong side.
+import { hex64 } from '@quorate/base';
+import { compareHistories, historyHash } from '@quorate/storage';
+import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
+import { storedMembers } from '../../membership/cluster.ts';
+import { duplicate, type WrongHistoryError } from '../../membership/wrong-history.ts';
+import {
+  DUPLICATE_EXIT_MS,
+  REJECTION_REPORT_INTERVAL_MS,
+  REPORT_POLL_MS,
+  REPORT_RETRY_MS,
+} from '../limits.ts';
+import type { ApplyLoop } from '../log/apply-loop.ts';
+import type { MemberContext } from '../member-parts.ts';
+import { type LocalView, rejectionOf, verdictOf, verdictOnUnknown } from './rules.ts';
+
+/** What responded to the last request at a member's peer URLs. */
+interface Response {
+  readonly report: PeerReport;
+  readonly rejection: Rejection | undefined;
+  readonly askedMs: number;
+}
+
+interface Peer {
+  /** Undefined if the last request failed, or another cluster responded. */
+  response: Response | undefined;
+  /** Its Raft messages are dropped, also on a stream that was admitted earlier. */
+  isForeign: boolean;
+  isAsking: boolean;
+  askedMs: number;
+  dueMs: number;
+  /** Since when it has called this member a duplicate. */
+  duplicateSinceMs: number | undefined;
+}
+
+export class HistoryWatch {
+  readonly #context: MemberContext;
+  readonly #loop: Pick<ApplyLoop, 'appliedIndex' | 'appliedTerm'>;
+  readonly #fail: (cause: unknown) => void;
+  readonly #peers = new Map<bigint, Peer>();
+  readonly #instance: string;
+  readonly #startedMs: number;
+  /** According to the store, which is ahead of the membership while the log is replayed. */
+  readonly #startedBefore: readonly bigint[];
+  readonly #local: LocalView;
+  #nextWarningMs = 0;
+
+  constructor(context: MemberContext, loop: ApplyLoop, fail: (cause: unknown) => void) {
+    const { clock, storage, backend, history } = context;
+    this.#context = context;
+    this.#loop = loop;
+    this.#fail = fail;
+    this.#startedMs = clock.nowMs();
+    this.#instance = historyHash(clock.wallMs(), this.#startedMs);
+    this.#startedBefore = storedMembers(backend).flatMap(({ id, clientURLs }) =>
+      clientURLs.length > 0 ? [id] : [],
+    );
+    history.replaysFrom(context.snapshotIndex);
+    this.#local = {
+      termAt: (index) =>
+        index < storage.firstIndex() || index > storage.lastIndex() ? undefined : storage.term(index),
+      isVouchedFor: (started) =>
+        [...this.#peers].some(
+          ([id, { response, isForeign }]) =>
+            id !== started && !isForeign && response?.report.started.includes(started) === true,
+        ),
+    };
+  }
+
+  report(): PeerReport {
+    const { cluster, node, history, clock } = this.#context;
+    const published = cluster.members().flatMap(({ id, clientURLs }) => (clientURLs.length > 0 ? [id] : []));
+    return {
+      memberId: cluster.localId,
+      clusterId: cluster.clusterId,
+      instance: this.#instance,
+      uptimeMs: Math.floor(clock.nowMs() - this.#startedMs),
+      history: history.current,
+      isFresh: history.isFresh(node.lastIndex),
+      isDeriving: history.isDeriving,
+      hasRunBefore: this.#startedBefore.includes(cluster.localId),
+      started: [...new Set([...this.#startedBefore, ...published])],
+      leaderId: node.leader,
+      term: node.term,
+      appliedIndex: this.#loop.appliedIndex,
+      appliedTerm: this.#loop.appliedTerm,
+    };
+  }
+
+  isForeign(id: bigint): boolean {
+    return this.#peers.get(id)?.isForeign === true;
+  }
+
+  /** Judges the sender of a request or of a stream. */
+  admit(sender: PeerReport): Rejection | undefined {
+    const { cluster, clock } = this.#context;
+    if (sender.clusterId !== cluster.clusterId) return 'unrelated';
+    const own = this.report();
+    const peer = this.#peers.get(sender.memberId);
+    const rejection =
+      rejectionOf(own, sender, this.#local) ?? (this.#isDuplicate(sender) ? 'duplicate' : undefined);
+    if (peer !== undefined && (rejection !== undefined) !== peer.isForeign) {
+      peer.dueMs = Math.min(peer.dueMs, peer.askedMs + REPORT_RETRY_MS);
+    }
+    if (rejection === undefined) return undefined;
+    this.#warn(own, sender, rejection);
+    const isKnown = cluster.member(sender.memberId) !== undefined || cluster.isRemoved(sender.memberId);
+    if (!isKnown && rejection === 'unrelated') this.#stop(verdictOnUnknown(own, sender, clock.wallMs()));
+    return rejection;
+  }
+
+  /** A member without an ID can learn it now. */
+  leaderKnown(): void {
+    if (this.#context.history.current?.id !== undefined) return;
+    for (const peer of this.#peers.values()) peer.dueMs = 0;
+  }
+
+  tick(nowMs: number): void {
+    const { cluster, lifecycle, transport } = this.#context;
+    if (!lifecycle.isRunning) return;
+    for (const id of this.#peers.keys()) {
+      if (cluster.member(id) !== undefined) continue;
+      this.#peers.delete(id);
+      // The removed member may have passed on an ID since the others reported.
+      for (const peer of this.#peers.values()) peer.response = undefined;
+    }
+    for (const { id } of cluster.members()) {
+      if (id === cluster.localId) continue;
+      const peer = this.#peerOf(id);
+      if (peer.isAsking || nowMs < peer.dueMs) continue;
+      const software = transport?.softwareOf(id);
+      const isOlder = software !== undefined && software.capabilities?.includes('history') !== true;
+      if (isOlder && transport?.activeSinceMs(id) !== undefined) {
+        peer.response = undefined;
+        peer.isForeign = false;
+      } else this.#ask(id, peer, nowMs);
+    }
+    this.#guarded(() => this.#adoptIfUnnamed());
+  }
+
+  #peerOf(id: bigint): Peer {
+    const peer = this.#peers.get(id) ?? {
+      response: undefined,
+      isForeign: false,
+      isAsking: false,
+      askedMs: 0,
+      dueMs: 0,
+      duplicateSinceMs: undefined,
+    };
+    this.#peers.set(id, peer);
+    return peer;
+  }
+
+  #ask(id: bigint, peer: Peer, nowMs: number): void {
+    const { transport, lifecycle, cluster } = this.#context;
+    if (transport?.askReport === undefined) return;
+    peer.isAsking = true;
+    peer.askedMs = nowMs;
+    peer.dueMs = nowMs + REPORT_POLL_MS;
+    // Taken first: a peer that was fresh when it responded may have started by the time that the response is read.
+    const own = this.report();
+    transport.askReport(id, REPORT_POLL_MS, (report) => {
+      peer.isAsking = false;
+      if (!lifecycle.isRunning || this.#peers.get(id) !== peer) return;
+      if (report?.rejection === 'duplicate') peer.duplicateSinceMs ??= nowMs;
+      else peer.duplicateSinceMs = undefined;
+      if (report?.clusterId !== cluster.clusterId) peer.response = undefined;
+      else this.#guarded(() => this.#responded(id, peer, own, report));
+    });
+  }
+
+  #responded(id: bigint, peer: Peer, asked: PeerReport, report: PeerReport): void {
+    const own = this.report();
+    const rejection = rejectionOf({ ...own, started: asked.started }, report, this.#local);
+    peer.response = { report, rejection, askedMs: peer.askedMs };
+    peer.isForeign = rejection !== undefined || report.rejection === 'forked';
+    if (rejection !== undefined) this.#warn(own, report, rejection);
+    if (!peer.isForeign && report.memberId === id) this.#learnFrom(own, report);
+    this.#stop(this.#verdict(own));
+  }
+
+  #verdict(own: PeerReport): WrongHistoryError | undefined {
+    const { cluster, clock } = this.#context;
+    const voters = cluster.votingMembers();
+    const responses = new Map<bigint, Response>();
+    let [others, duplicates] = [0, 0];
+    for (const { id } of voters) {
+      const { response, duplicateSinceMs = Number.POSITIVE_INFINITY } = this.#peers.get(id) ?? {};
+      if (id !== own.memberId) others++;
+      if (response !== undefined) responses.set(id, response);
+      if (clock.nowMs() - duplicateSinceMs >= DUPLICATE_EXIT_MS) duplicates++;
+    }
+    if (duplicates > 0 && 2 * duplicates >= others) return duplicate(own.memberId);
+    return verdictOf(own, voters.length, responses);
+  }
+
+  /** Whether another process responded at the sender's peer URL, and has been connected ever since. */
+  #isDuplicate({ memberId, instance }: PeerReport): boolean {
+    const response = this.#peers.get(memberId)?.response;
+    if (instance === '' || response === undefined || response.rejection !== undefined) return false;
+    if (response.report.memberId !== memberId || response.report.instance === instance) return false;
+    const sinceMs = this.#context.transport?.activeSinceMs(memberId);
+    return sinceMs !== undefined && sinceMs <= response.askedMs;
+  }
+
+  /** A member with earlier data first proves that its log continues, by publishing through it. */
+  #learnFrom(own: PeerReport, { history, leaderId, term }: PeerReport): void {
+    const { lifecycle, history: ownHistory } = this.#context;
+    if (own.history?.id !== undefined || own.isDeriving || history?.id === undefined) return;
+    if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
+    if (lifecycle.isReady || !own.hasRunBefore) ownHistory.learn(history);
+  }
+
+  /** Only the leader draws an ID, and only if every member has reported in its term that it has none. So there is never a second. */
+  #adoptIfUnnamed(): void {
+    const { history, node, lifecycle } = this.#context;
+    if (history.current?.id !== undefined || history.isDeriving || !node.isLeader || !lifecycle.isReady)
+      return;
+    let unnamed = history.current;
+    for (const [id, { response, isForeign }] of this.#peers) {
+      const report = response?.report;
+      if (isForeign || report?.memberId !== id || report.term !== node.term) return;
+      if (report.isDeriving || report.history?.id !== undefined) return;
+      if (compareHistories(unnamed, report.history) === 'unrelated') return;
+      unnamed ??= report.history;
+    }
+    history.adopt(unnamed);
+  }
+
+  #stop(error: WrongHistoryError | undefined): void {
+    if (error === undefined || !this.#context.lifecycle.isRunning) return;
+    if (error.reason === 'superseded' || error.reason === 'refounded')
+      this.#context.history.markSuperseded(error);
+    this.#fail(error);
+  }
+
+  #guarded(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #warn(own: PeerReport, peer: PeerReport, rejection: Rejection): void {
+    const { clock, logger } = this.#context;
+    if (clock.nowMs() < this.#nextWarningMs) return;
+    this.#nextWarningMs = clock.nowMs() + REJECTION_REPORT_INTERVAL_MS;
+    logger.warn(`rejected a peer: ${REASONS[rejection]}`, {
+      'remote-peer-id': hex64(peer.memberId),
+      'remote-history-id': peer.history?.id,
+      'local-history-id': own.history?.id,
+    });
+  }
+}
+
+const REASONS: Readonly<Record<Rejection, string>> = {
+  'own-data-lost':
+    'it has data from before this member was restored or wiped; stop it, and restore or replace it too',
+  predecessor: 'it has data from before the cluster was restored or recovered; restore or replace it',
+  successor: 'it was restored or recovered without this member',
+  unrelated: 'it has another history; restore all members from one file, or replace it',
+  forked: 'it has committed other entries; a majority of the disks was rolled back',
+  'data-lost': 'it was wiped or restored after it had started; replace it',
+  stranger: 'it has data from before the cluster was restored or founded again; replace it',
+  duplicate: 'another process responds at its peer URL',
+};

@@ -1,0 +1,120 @@
+// This member's history, and the three ways in which it gets an ID: derived from the log, learned from a peer, or drawn at
+// random. Every change is on disk before it is announced.
+import { type Clock, type Disk, FatalError, hex64, type Random } from '@quorate/base';
+import { type Entry, EntryType } from '@quorate/raft';
+import { type History, historyHash, lineageOf, type StoredHistory, writeHistory } from '@quorate/storage';
+import type { Logger } from '../../contracts/logger.ts';
+import { markSuperseded } from '../../datadir/superseded.ts';
+import type { WrongHistoryError } from '../../membership/wrong-history.ts';
+
+export interface OwnHistoryOptions {
+  readonly disk: Disk;
+  readonly memberDir: string;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  readonly stored: StoredHistory | undefined;
+}
+
+export class OwnHistory {
+  readonly #options: OwnHistoryOptions;
+  #current: History | undefined;
+  #originIndex: number;
+  #isDeriving = false;
+
+  constructor(options: OwnHistoryOptions) {
+    this.#options = options;
+    this.#current = options.stored?.history;
+    this.#originIndex = options.stored?.originIndex ?? 0;
+  }
+
+  get current(): History | undefined {
+    return this.#current;
+  }
+
+  get isDeriving(): boolean {
+    return this.#isDeriving;
+  }
+
+  /** Whether a log that ends at this index holds only what the member wrote by itself. */
+  isFresh(lastIndex: number): boolean {
+    return this.#isDeriving && lastIndex <= this.#originIndex;
+  }
+
+  /** Apply begins after this index. A later snapshot may hide the entry that the ID comes from. */
+  replaysFrom(snapshotIndex: number): void {
+    const isOpen = this.#current !== undefined && this.#current.id === undefined;
+    this.#isDeriving = isOpen && snapshotIndex <= this.#originIndex;
+  }
+
+  /** @throws FatalError */
+  found(founders: number): void {
+    const origin = historyHash('founded', this.#options.clusterId);
+    this.#originIndex = founders;
+    this.#save({ kind: 'founded', origin, id: undefined, ancestors: [], beganMs: 0 });
+  }
+
+  /** The first request after the origin names the history, because its request ID holds the time. @throws FatalError */
+  applying({ index, term, type, data }: Entry): void {
+    if (!this.#isDeriving || index <= this.#originIndex) return;
+    if (type !== EntryType.EntryNormal || data.length === 0) return;
+    const history = this.#current as History;
+    const id = historyHash(history.origin, index, term, data);
+    this.#save({ ...history, id, beganMs: this.#options.clock.wallMs() });
+  }
+
+  /** Takes the history of a peer that follows the same leader. @throws FatalError */
+  learn(history: History): void {
+    this.#save(history);
+  }
+
+  /** Names a log that has no ID. @param unnamed what any member knows of its origin @throws FatalError */
+  adopt(unnamed: History | undefined): void {
+    const id = this.#randomId();
+    const beganMs = this.#options.clock.wallMs();
+    this.#save({ kind: 'adopted', origin: id, ancestors: [], ...unnamed, id, beganMs });
+  }
+
+  /** Begins a history in which this member goes on alone. @throws FatalError */
+  recover(): void {
+    const id = this.#randomId();
+    const beganMs = this.#options.clock.wallMs();
+    this.#originIndex = 0;
+    this.#save({ kind: 'recovered', origin: id, id, ancestors: lineageOf(this.#current), beganMs });
+  }
+
+  /** Makes later starts fail with this error. */
+  markSuperseded(error: WrongHistoryError): void {
+    const { disk, memberDir, logger } = this.#options;
+    try {
+      markSuperseded(disk, memberDir, error);
+    } catch (cause) {
+      logger.warn('cannot record that this member is superseded', { error: String(cause) });
+    }
+  }
+
+  #randomId(): string {
+    const { random, clock } = this.#options;
+    return historyHash(random.nextUint32(), random.nextUint32(), clock.wallMs());
+  }
+
+  #save(history: History): void {
+    const { disk, memberDir, memberId, clusterId, logger } = this.#options;
+    try {
+      writeHistory(disk, memberDir, { memberId, clusterId, history, originIndex: this.#originIndex });
+    } catch (cause) {
+      throw new FatalError(`cannot record the cluster's history: ${(cause as Error).message}`, { cause });
+    }
+    this.#current = history;
+    if (history.id === undefined) return;
+    this.#isDeriving = false;
+    logger.info('recorded the cluster history', {
+      'cluster-id': hex64(clusterId),
+      'history-id': history.id,
+      kind: history.kind,
+      predecessor: history.ancestors[0],
+    });
+  }
+}

@@ -1,0 +1,52 @@
+// How a member ends that finds itself on the wrong side of a restore, a recovery or a wiped disk.
+import { FatalError, hex64 } from '@quorate/base';
+import { replacementAdvice } from './replacement.ts';
+
+export type WrongHistoryReason = 'superseded' | 'refounded' | 'outvoted' | 'lost-data' | 'duplicate';
+
+export class WrongHistoryError extends FatalError {
+  readonly reason: WrongHistoryReason;
+
+  constructor(reason: WrongHistoryReason, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+const REJOIN =
+  'To rejoin, move its data directory aside, run "etcdctl member remove" if the cluster still lists it, and start it with --join';
+
+export function superseded(peer: bigint): WrongHistoryError {
+  return new WrongHistoryError(
+    'superseded',
+    `the cluster was restored or recovered without this member: member ${hex64(peer)} has a newer history. This member's data is unchanged. ${REJOIN}`,
+  );
+}
+
+export function refounded(peer: bigint): WrongHistoryError {
+  return new WrongHistoryError(
+    'refounded',
+    `this member started empty and founded its cluster again, but the cluster still exists: member ${hex64(peer)} has its earlier history. Writes that this member accepted since are only in its own data directory. ${REJOIN}`,
+  );
+}
+
+export function outvoted(peers: readonly bigint[]): WrongHistoryError {
+  return new WrongHistoryError(
+    'outvoted',
+    `a majority of the members (${peers.map(hex64).join(', ')}) has another history: they or this member were restored, wiped or rolled back. This member's data is unchanged. ${REJOIN}. To keep this member's data instead, stop the others and run "etcdutl recover" on it`,
+  );
+}
+
+export function lostData(id: bigint): WrongHistoryError {
+  return new WrongHistoryError(
+    'lost-data',
+    `member ${hex64(id)} has already been bootstrapped, but its data is gone. ${replacementAdvice(id)}`,
+  );
+}
+
+export function duplicate(id: bigint): WrongHistoryError {
+  return new WrongHistoryError(
+    'duplicate',
+    `member ${hex64(id)} is already running at its peer URL, so this data directory is a copy. To add a member, start it empty with --join`,
+  );
+}

@@ -1,0 +1,52 @@
+// Peer reports on the wire: JSON, in a header of every Raft request and as the body of `GET /members/history`.
+import { hex64 } from '@quorate/base';
+import { parseHistory } from '@quorate/storage';
+import { type PeerReport, REJECTIONS } from '../../contracts/peer-report.ts';
+import type { PeerAnswer } from '../http/client.ts';
+
+export function encodeReport(report: PeerReport): string {
+  return JSON.stringify(report, (_key, value: unknown) => (typeof value === 'bigint' ? hex64(value) : value));
+}
+
+/** Undefined if it is invalid. Unknown fields are ignored, so that later releases can add some. */
+export function parseReport(text: string): PeerReport | undefined {
+  if (text === '') return undefined;
+  try {
+    const fields = { ...(JSON.parse(text) as object) } as Record<keyof PeerReport, unknown>;
+    const history = parseHistory(fields.history);
+    if (fields.history !== undefined && history === undefined) return undefined;
+    return {
+      memberId: id(fields.memberId),
+      clusterId: id(fields.clusterId),
+      instance: String(fields.instance),
+      uptimeMs: count(fields.uptimeMs),
+      history,
+      isFresh: fields.isFresh === true,
+      isDeriving: fields.isDeriving === true,
+      hasRunBefore: fields.hasRunBefore === true,
+      started: (fields.started as unknown[]).map(id),
+      leaderId: id(fields.leaderId),
+      term: count(fields.term),
+      appliedIndex: count(fields.appliedIndex),
+      appliedTerm: count(fields.appliedTerm),
+      rejection: REJECTIONS.find((one) => one === fields.rejection),
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Go etcd and earlier releases respond with 404. */
+export function reportIn(response: PeerAnswer | undefined): PeerReport | undefined {
+  return response?.status === 200 ? parseReport(response.body.toString('utf8')) : undefined;
+}
+
+function id(value: unknown): bigint {
+  if (typeof value !== 'string' || !/^[0-9a-f]{1,16}$/.test(value)) throw new SyntaxError('invalid ID');
+  return BigInt(`0x${value}`);
+}
+
+function count(value: unknown): number {
+  if (!Number.isSafeInteger(value) || (value as number) < 0) throw new SyntaxError('invalid number');
+  return value as number;
+}
