@@ -15,9 +15,12 @@ import {
   type MoveLeaderResponse,
   SnapshotRequest,
   SnapshotResponse,
+  SpaceRequest,
+  type SpaceResponse,
   StatusRequest,
   type StatusResponse,
   services,
+  type TopResponse,
 } from '@quorate/proto';
 import type { Caller, CallSettings } from './caller.ts';
 
@@ -67,6 +70,20 @@ export class Maintenance {
   /** Hash of the history up to a revision; 0: all of it. */
   hashKv(endpoint: string, revision: number, settings?: CallSettings): Promise<HashKVResponse> {
     return this.#caller.unaryAt(endpoint, Service.HashKV, HashKVRequest.create({ revision }), settings);
+  }
+
+  /** The member's requests of the last minute, its watchers and its leases. Quorate only. */
+  top(endpoint: string, settings?: CallSettings): Promise<TopResponse> {
+    return this.#caller.unaryAt(endpoint, services.Activity.Top, {}, settings);
+  }
+
+  /** The size of the keys and their history by prefix. It scans the member's whole store. Quorate only. */
+  space(
+    endpoint: string,
+    request: Partial<SpaceRequest> = {},
+    settings?: CallSettings,
+  ): Promise<SpaceResponse> {
+    return this.#caller.unaryAt(endpoint, services.Activity.Space, SpaceRequest.create(request), settings);
   }
 
   /** Must be sent to the leader. */

@@ -30,7 +30,7 @@ test('every method has a path of its own and a request and response type', () =>
       }
     }
   }
-  assert.equal(paths.size, 6 + 1 + 5 + 5 + 8 + 17 + 2 + 5 + 2);
+  assert.equal(paths.size, 6 + 1 + 5 + 5 + 8 + 17 + 2 + 5 + 2 + 2);
   assert.equal(services.Watch.Watch.clientStreaming && services.Watch.Watch.serverStreaming, true);
   assert.equal(services.Maintenance.Snapshot.clientStreaming, false);
   assert.equal(services.Maintenance.Snapshot.serverStreaming, true);

@@ -52,7 +52,9 @@ test('the gateway JSON is what Go writes, and reads back to the same message', (
 
 test('vectors cover every message of etcd 3.4', () => {
   const covered = new Set(vectors.map((vector) => vector.type));
-  const later = [...types.keys()].filter((name) => !covered.has(name)).sort();
+  const later = [...types.keys()]
+    .filter((name) => !covered.has(name) && !name.startsWith('quoratepb.'))
+    .sort();
   assert.deepEqual(later, [
     'etcdserverpb.AuthStatusRequest',
     'etcdserverpb.AuthStatusResponse',

@@ -10,6 +10,8 @@ import { indexFields, type KeyTrim } from './render.ts';
 export class ListingJob {
   /** Index of the store that the listing shows: the `X-Etcd-Index` header. */
   readonly index: number;
+  /** Nodes written so far. */
+  nodeCount = 0;
   readonly #capture: TreeCapture;
   readonly #nowMs: number;
   readonly #trim: KeyTrim;
@@ -25,7 +27,10 @@ export class ListingJob {
     this.#nowMs = nowMs;
     this.#trim = trim;
     this.#visitor = {
-      enter: (node, expiration) => this.#enter(node, expiration),
+      enter: (node, expiration) => {
+        this.nodeCount++;
+        return this.#enter(node, expiration);
+      },
       leave: (node) => this.#leave(node),
     };
   }

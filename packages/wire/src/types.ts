@@ -22,6 +22,14 @@ export interface PeerInfo {
   readonly tlsCommonName: string | undefined;
 }
 
+/** Learns what a call sends and how it ends, whoever ends it. Neither method may throw. */
+export interface CallMeter {
+  /** Message bytes, before compression and framing. */
+  sent(bytes: number): void;
+  /** Called once. */
+  ended(code: number): void;
+}
+
 /** What every server-side call offers: request metadata, deadline, peer, response metadata. */
 export interface CallContext {
   /** `/package.Service/Method`. */
@@ -35,6 +43,7 @@ export interface CallContext {
   state: unknown;
   /** Called at most once when `cancelled` becomes true before the call was answered. */
   onCancel: (() => void) | undefined;
+  meter?: CallMeter | undefined;
   /** As that of `HttpResponse`, for calls that come as plain HTTP. */
   isOpenEnded?: boolean;
   /** First value of a request header (lower-case name), undefined if absent. */

@@ -46,3 +46,8 @@ class FileOutput implements Output {
 
 export const stdout: Output = new FileOutput(STDOUT);
 export const stderr: Output = new FileOutput(STDERR);
+
+/** Escapes the control characters in text from members or their clients, which must not control the terminal. */
+export function printable(text: string): string {
+  return text.replace(/\p{C}/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
+}

@@ -84,6 +84,16 @@ export async function credentialsOf(flags: Flags): Promise<UserAndPassword | und
   return splitCredentials(flags.string('user'), flags.string('password'), () => askSecret('Password: '));
 }
 
+/** The request metadata for `--v2-user`. */
+export async function v2Credentials(flags: Flags): Promise<Record<string, string>> {
+  const given = flags.string('v2-user') || (process.env['QUORATE_V2_USER'] ?? '');
+  const user = await splitCredentials(given, '', () => askSecret('v2 password: '));
+  if (user === undefined) return {};
+  return {
+    'v2-authorization': `Basic ${Buffer.from(`${user.username}:${user.password}`).toString('base64')}`,
+  };
+}
+
 /** Splits `name:password`; `ask` is called if there is no password at all. */
 export async function splitCredentials(
   user: string,

@@ -7,6 +7,7 @@ import { LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeep
 import { AlarmRequest, AlarmResponse, DefragmentRequest, DefragmentResponse, DowngradeRequest, DowngradeResponse, HashKVRequest, HashKVResponse, HashRequest, HashResponse, MoveLeaderRequest, MoveLeaderResponse, SnapshotRequest, SnapshotResponse, StatusRequest, StatusResponse } from './etcdserverpb-maintenance.ts';
 import { WatchRequest, WatchResponse } from './etcdserverpb-watch.ts';
 import { HealthCheckRequest, HealthCheckResponse } from './grpc-health-v1-health.ts';
+import { SpaceRequest, SpaceResponse, TopRequest, TopResponse } from './quoratepb-activity.ts';
 import { CampaignRequest, CampaignResponse, LeaderRequest, LeaderResponse, ProclaimRequest, ProclaimResponse, ResignRequest, ResignResponse } from './v3electionpb-v3election.ts';
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from './v3lockpb-v3lock.ts';
 
@@ -81,6 +82,10 @@ export const services = {
   Health: {
     Check: method('/grpc.health.v1.Health/Check', HealthCheckRequest, HealthCheckResponse, '', []),
     Watch: method('/grpc.health.v1.Health/Watch', HealthCheckRequest, HealthCheckResponse, 'server', []),
+  },
+  Activity: {
+    Top: method('/quoratepb.Activity/Top', TopRequest, TopResponse, '', ['/v3/activity/top']),
+    Space: method('/quoratepb.Activity/Space', SpaceRequest, SpaceResponse, '', ['/v3/activity/space']),
   },
   Election: {
     Campaign: method('/v3electionpb.Election/Campaign', CampaignRequest, CampaignResponse, '', ['/v3/election/campaign']),

@@ -255,6 +255,11 @@ export interface TimeToLiveSink {
   failed(error: EtcdError): void;
 }
 
+export interface OwnedLease {
+  readonly owner: string | undefined;
+  readonly keyCount: number;
+}
+
 export interface LeaseApi {
   /**
    * Renews on the leader (forwarded by followers); waits when an expired lease is just being revoked. `cameMs`: when the request
@@ -265,6 +270,10 @@ export interface LeaseApi {
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink): void;
   /** Ids of all leases, soonest expiry first. */
   leases(): readonly bigint[];
+  /** Notes who was granted a lease. Only this member knows it, until it restarts. */
+  setOwner(id: bigint, owner: string): void;
+  /** All leases. The iteration may take several turns. */
+  owned(): Iterable<OwnedLease>;
   /** Keys attached to a lease, in byte order; undefined when it does not exist. For permission checks. */
   attachedKeys(id: bigint): readonly Uint8Array[] | undefined;
 }

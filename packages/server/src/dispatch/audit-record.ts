@@ -22,7 +22,7 @@ const shorterKeyBytes = [256, 64];
 /** Room for the fields that say what was left out. */
 const omissionBytes = 160;
 
-const codeNames: ReadonlyMap<number, string> = new Map(
+export const codeNames: ReadonlyMap<number, string> = new Map(
   Object.entries(GrpcCode).map(([name, code]) => [code, name]),
 );
 
@@ -146,7 +146,7 @@ export function hostOf({ remoteAddress }: PeerInfo): string {
   return remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');
 }
 
-function addressOf(peer: PeerInfo): string {
+export function addressOf(peer: PeerInfo): string {
   const host = hostOf(peer);
   if (host === '') return '';
   return host.includes(':') ? `[${host}]:${peer.remotePort}` : `${host}:${peer.remotePort}`;

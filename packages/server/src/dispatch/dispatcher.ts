@@ -3,6 +3,8 @@
 import { type EtcdError, GrpcCode } from '@quorate/base';
 import type { CallContext, GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
 import type { MemberApi } from '../contracts/member-api.ts';
+import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
+import { ActivityRecorder, type RecorderOptions } from './activity/recorder.ts';
 import { Admission, type AdmissionOptions, type AdmittingMember } from './admission.ts';
 import { anonymousCaller } from './caller.ts';
 import { decodeRequest, type Method, type ValidationContext } from './method.ts';
@@ -15,12 +17,13 @@ import { StreamAccess } from './stream-access.ts';
 
 type DispatchingMember = AdmittingMember & Pick<MemberApi, 'kv' | 'readBarrier'>;
 
-export interface DispatcherOptions extends AdmissionOptions, PolicyOptions {
+export interface DispatcherOptions extends AdmissionOptions, PolicyOptions, RecorderOptions {
   readonly maxTxnOps: number;
 }
 
 export class Dispatcher {
   readonly admission: Admission;
+  readonly activity: ActivityRecorder;
   readonly #router: GrpcRouter;
   readonly #member: DispatchingMember;
   readonly #policy: Policy;
@@ -28,6 +31,7 @@ export class Dispatcher {
 
   constructor(router: GrpcRouter, member: DispatchingMember, options: DispatcherOptions) {
     this.admission = new Admission(member, options);
+    this.activity = new ActivityRecorder(options);
     this.#router = router;
     this.#member = member;
     this.#policy = new Policy(options);
@@ -42,30 +46,34 @@ export class Dispatcher {
       policy,
       member: this.#member,
       keys: this.#member.kv,
+      activity: this.activity,
       handle,
       refuse: failWith,
     };
-    const dispatch: Parameters<GrpcRouter['unary']>[1] = (received, bytes) => {
+    const dispatch = (received: UnaryCall, bytes: Uint8Array, meter: V3Meter<Request>): void => {
       if (this.admission.awaitsElection(received, bytes.length)) {
-        return this.admission.election.hold(() => {
-          if (!received.cancelled) dispatch(received, bytes);
+        this.admission.election.hold(() => {
+          if (!received.cancelled) dispatch(received, bytes, meter);
         }, bytes.length);
+        return;
       }
       let request: Request;
       try {
         request = decodeRequest(method, bytes);
       } catch (thrown) {
-        return failWith(received, this.#reported(method, received, undecodable(thrown, 'unary')));
+        failWith(received, this.#reported(method, received, undecodable(thrown, 'unary')));
+        return;
       }
-      const caller = anonymousCaller(received.peer);
       const refusal =
         this.admission.refuse(method, received, request) ?? method.validate?.(request, this.#validation);
-      const pending = new PendingCall(endpoint, received, request, caller, bytes, refusal);
-      const complete = policy.observe(method, received, caller, pending);
+      const pending = new PendingCall(endpoint, received, request, meter, bytes, refusal);
+      const complete = policy.observe(method, received, meter.caller, pending);
       if (complete !== undefined) pending.call = new ObservedCall(received, complete);
       pending.begin();
     };
-    this.#router.unary(method.codec.path, dispatch);
+    this.#router.unary(method.codec.path, (call, bytes) =>
+      dispatch(call, bytes, meterOf(endpoint, call, bytes.length)),
+    );
   }
 
   /** One request and a stream of responses. For observers it is complete at its first response or its error. */
@@ -86,7 +94,7 @@ export class Dispatcher {
     handle: (stream: ServerStream, access: StreamAccess<Request>) => void,
   ): void {
     this.#admitStreams(method, (stream) => {
-      const access = new StreamAccess(this.#policy, method, stream);
+      const access = new StreamAccess(this.#policy, this.#metered(method), stream);
       const identifying = this.#policy.identify(stream, access.caller);
       if (identifying === undefined) return handle(stream, access);
       stream.pause();
@@ -101,9 +109,14 @@ export class Dispatcher {
   #admitStreams<Request>(method: Method<Request>, open: (stream: ServerStream) => void): void {
     this.#router.stream(method.codec.path, (stream) => {
       const refusal = this.admission.refuse(method, stream);
-      if (refusal === undefined) open(stream);
-      else endWith(stream, this.#reported(method, stream, refusal));
+      if (refusal === undefined) return open(stream);
+      meterOf(this.#metered(method), stream, 0);
+      endWith(stream, this.#reported(method, stream, refusal));
     });
+  }
+
+  #metered<Request>(method: Method<Request>): MeteredMethod<Request> {
+    return { method, activity: this.activity, keys: this.#member.kv };
   }
 
   /** Tells the observers of a call that is refused without a decoded request. */
@@ -122,6 +135,8 @@ export class Dispatcher {
     stream: ServerStream,
     bytes: Uint8Array,
   ): void {
+    const metered = this.#metered(method);
+    const meter = meterOf(metered, stream, bytes.length);
     let request: Request;
     try {
       request = decodeRequest(method, bytes);
@@ -129,12 +144,10 @@ export class Dispatcher {
       endWith(stream, this.#reported(method, stream, undecodable(thrown, 'stream')));
       return;
     }
-    const caller = anonymousCaller(stream.peer);
     const endpoint: Endpoint<ServerStream, Request> = {
-      method,
+      ...metered,
       policy: this.#policy,
       member: this.#member,
-      keys: this.#member.kv,
       handle: (...authorized) => {
         if (method.isOpenEnded) observed?.accept();
         handle(...authorized);
@@ -142,13 +155,23 @@ export class Dispatcher {
       refuse: endWith,
     };
     const refusal = method.validate?.(request, this.#validation);
-    const pending = new PendingCall(endpoint, stream, request, caller, bytes, refusal);
-    const observe = () => this.#policy.observe(method, stream, caller, pending);
+    const pending = new PendingCall(endpoint, stream, request, meter, bytes, refusal);
+    const observe = () => this.#policy.observe(method, stream, meter.caller, pending);
     const complete = observe();
     const observed = complete && observedStream(stream, complete, observe);
     if (observed !== undefined) pending.call = observed.stream;
     pending.begin();
   }
+}
+
+function meterOf<Request>(
+  endpoint: MeteredMethod<Request>,
+  call: CallContext,
+  bytes: number,
+): V3Meter<Request> {
+  const meter = new V3Meter(endpoint, anonymousCaller(call.peer), bytes);
+  if (!endpoint.method.isProbe) call.meter = meter;
+  return meter;
 }
 
 function endWith(stream: ServerStream, error: EtcdError): void {

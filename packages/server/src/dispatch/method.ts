@@ -38,6 +38,8 @@ export interface Method<Request> {
   readonly validate: ((request: Request, context: ValidationContext) => EtcdError | undefined) | undefined;
   /** A limit that depends on the stored keys. Runs after authorization. */
   readonly limit: ((request: Request, keys: StoredKeys) => EtcdError | undefined) | undefined;
+  /** How many keys it reads or deletes, for `etcdctl top`. */
+  readonly scans: ((request: Request, keys: StoredKeys) => number) | undefined;
   /** Whether a learner serves it. Default false. */
   readonly onLearner: Column<Request, boolean>;
   /** Whether it responds from local keys or leases, which a quarantined member must not do. Default false. */
@@ -46,6 +48,8 @@ export interface Method<Request> {
   readonly isProbe: boolean;
   /** A server stream that may have no response for a long time, so observers are told when it is authorized. Default false. */
   readonly isOpenEnded: boolean;
+  /** It waits for other clients by design, so it is never one of the slowest requests. Default false. */
+  readonly mayWait: boolean;
   readonly subject: ((request: Request) => Subject) | undefined;
 }
 
@@ -65,10 +69,12 @@ export function row<Request>(
     trim: columns.trim,
     validate: columns.validate,
     limit: columns.limit,
+    scans: columns.scans,
     onLearner: columns.onLearner ?? false,
     readsData: columns.readsData ?? false,
     isProbe: columns.isProbe ?? false,
     isOpenEnded: columns.isOpenEnded ?? false,
+    mayWait: columns.mayWait ?? false,
     subject: columns.subject,
   };
 }

@@ -12,6 +12,7 @@ import {
   services,
   type TxnRequest,
 } from '@quorate/proto';
+import * as scanned from './activity/keys-scanned.ts';
 import { type Barrier, type Columns, type Permission, row } from './method.ts';
 import * as subjects from './subjects.ts';
 import {
@@ -19,6 +20,7 @@ import {
   checkDowngrade,
   checkGrant,
   checkRangeStream,
+  checkSpace,
   checkUrls,
 } from './validation/arguments.ts';
 import {
@@ -40,7 +42,7 @@ import {
 import { checkOverlaps } from './validation/txn-overlap.ts';
 import { checkScans } from './validation/txn-scan.ts';
 
-const { KV, Lease, Cluster, Maintenance, Auth, Lock, Election, Health } = services;
+const { KV, Lease, Cluster, Maintenance, Auth, Lock, Election, Health, Activity } = services;
 
 /** A watch on the empty key starts here. */
 const firstKey = Uint8Array.of(0);
@@ -52,6 +54,7 @@ const leaseWriter: Permission<{ readonly ID: bigint }> = (auth, who, { ID }) =>
 
 const admin = { permission: root, category: 'admin' } as const;
 const localAdmin = { ...admin, barrier: 'never' } as const;
+const localReport = { permission: root, category: 'read', barrier: 'never', onLearner: true } as const;
 const write = { category: 'write', barrier: 'if-denied' } as const;
 const userWrite = { permission: anyUser, category: 'write' } as const;
 const userRead = { permission: anyUser, category: 'read' } as const;
@@ -63,6 +66,7 @@ const rangeRead: Columns<RangeRequest> = {
   ...dataRead,
   permission: (auth, who, request) => auth.checkRead(who, request.key, request.rangeEnd),
   barrier: (request) => (request.serializable ? 'never' : 'always'),
+  scans: scanned.byRange,
   subject: subjects.range,
 };
 
@@ -106,6 +110,7 @@ export const methods = {
       ...write,
       permission: (auth, who, request) => auth.checkDeleteRange(who, request),
       validate: checkDeleteRange,
+      scans: scanned.byDelete,
       subject: subjects.range,
     }),
     Txn: row(KV.Txn, {
@@ -114,6 +119,7 @@ export const methods = {
       barrier: txnBarrier,
       validate: (request, { maxTxnOps }) => checkTxnShape(request, maxTxnOps) ?? checkOverlaps(request),
       limit: checkScans,
+      scans: scanned.byTxn,
       readsData: isReadOnlyTxn,
       subject: subjects.txn,
     }),
@@ -254,15 +260,19 @@ export const methods = {
     }),
   },
   Lock: {
-    Lock: row(Lock.Lock, { ...electionRead, category: 'write' }),
+    Lock: row(Lock.Lock, { ...electionRead, category: 'write', mayWait: true }),
     Unlock: row(Lock.Unlock, { ...userWrite, subject: subjects.range }),
   },
   Election: {
-    Campaign: row(Election.Campaign, { ...electionRead, category: 'write' }),
+    Campaign: row(Election.Campaign, { ...electionRead, category: 'write', mayWait: true }),
     Proclaim: row(Election.Proclaim, { ...userWrite, subject: subjects.leaderKey }),
     Resign: row(Election.Resign, { ...userWrite, subject: subjects.leaderKey }),
     Leader: row(Election.Leader, electionRead),
-    Observe: row(Election.Observe, { ...electionRead, isOpenEnded: true }),
+    Observe: row(Election.Observe, { ...electionRead, isOpenEnded: true, mayWait: true }),
+  },
+  Activity: {
+    Top: row(Activity.Top, localReport),
+    Space: row(Activity.Space, { ...localReport, validate: checkSpace, readsData: true }),
   },
   Health: {
     Check: row(Health.Check, probe),

@@ -3,8 +3,9 @@ import { type EtcdError, errors } from '@quorate/base';
 import type { CallContext, Postponed, UnaryCall } from '@quorate/wire';
 import { catchUp } from '../auth/catch-up.ts';
 import type { MemberApi, ReadSink } from '../contracts/member-api.ts';
+import type { MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import type { Caller } from './caller.ts';
-import { type Barrier, decodeRequest, type Method, type StoredKeys } from './method.ts';
+import { type Barrier, decodeRequest } from './method.ts';
 import type { Policy, RequestSource } from './policy.ts';
 
 /** `bytes` is the request as the client encoded it. */
@@ -16,11 +17,9 @@ export type Handler<Call, Request> = (
 ) => void;
 
 /** What all calls of a method share. */
-export interface Endpoint<Call, Request> {
-  readonly method: Method<Request>;
+export interface Endpoint<Call, Request> extends MeteredMethod<Request> {
   readonly policy: Policy;
   readonly member: Pick<MemberApi, 'readBarrier'>;
-  readonly keys: StoredKeys;
   readonly handle: Handler<Call, Request>;
   readonly refuse: (call: Call, error: EtcdError) => void;
 }
@@ -36,6 +35,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   /** Dropped while an unknown caller waits: decoded, a request can take thirty times its size on the heap. */
   #request: Request | undefined;
   readonly #caller: Caller;
+  readonly #meter: V3Meter<Request>;
   #bytes: Uint8Array;
   /** Becomes `never` once the call has waited. */
   #barrier: Barrier;
@@ -45,14 +45,16 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     endpoint: Endpoint<Call, Request>,
     call: Call,
     request: Request,
-    caller: Caller,
+    meter: V3Meter<Request>,
     bytes: Uint8Array,
     refusal: EtcdError | undefined,
   ) {
     this.#endpoint = endpoint;
     this.call = call;
     this.#request = request;
-    this.#caller = caller;
+    this.#caller = meter.caller;
+    this.#meter = meter;
+    meter.source = this;
     this.#bytes = bytes;
     this.#refusal = refusal;
     const barrier = refusal === undefined ? endpoint.method.barrier : 'never';
@@ -105,8 +107,12 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     }
     this.#caller.isAuthorized = method.permission !== 'public';
     const excess = method.limit?.(request, keys);
-    if (excess === undefined) handle(this.call, request, this.#caller, this.#bytes);
-    else this.failed(excess);
+    if (excess !== undefined) {
+      this.failed(excess);
+      return;
+    }
+    this.#meter.authorized(request);
+    handle(this.call, request, this.#caller, this.#bytes);
   }
 
   #awaitReadIndex(): void {

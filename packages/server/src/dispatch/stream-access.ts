@@ -1,6 +1,7 @@
 // A row's policy for the messages of a bidirectional stream, whose handler decides how to report a denial.
-import type { EtcdError } from '@quorate/base';
+import { type EtcdError, GrpcCode } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
+import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import { anonymousCaller, type Caller } from './caller.ts';
 import type { Method } from './method.ts';
 import { outcomeOf, type Policy } from './policy.ts';
@@ -9,13 +10,15 @@ export class StreamAccess<Request> {
   readonly caller: Caller;
   readonly #policy: Policy;
   readonly #method: Method<Request>;
+  readonly #metered: MeteredMethod<Request>;
   readonly #stream: CallContext;
   #wasChecked: boolean;
 
-  constructor(policy: Policy, method: Method<Request>, stream: CallContext) {
+  constructor(policy: Policy, metered: MeteredMethod<Request>, stream: CallContext) {
     this.caller = anonymousCaller(stream.peer);
     this.#policy = policy;
-    this.#method = method;
+    this.#method = metered.method;
+    this.#metered = metered;
     this.#stream = stream;
     this.#wasChecked = policy.authEnabled;
   }
@@ -39,9 +42,12 @@ export class StreamAccess<Request> {
     return this.#policy.authorize(this.#method, this.caller, request);
   }
 
-  /** Reports the final decision on a message to the audit log and the tracer. */
+  /** Reports the final decision on a message to the audit log, the tracer and the activity recorder. */
   record(request: Request, denial: EtcdError | undefined): void {
     this.caller.isAuthorized = denial === undefined;
-    this.#policy.observe(this.#method, this.#stream, this.caller, { request })?.(outcomeOf(denial));
+    const meter = new V3Meter(this.#metered, this.caller, this.#method.codec.request.encodedSize(request));
+    meter.source = { request };
+    meter.ended(denial?.code ?? GrpcCode.OK);
+    this.#policy.observe(this.#method, this.#stream, this.caller, meter.source)?.(outcomeOf(denial));
   }
 }

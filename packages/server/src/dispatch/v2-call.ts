@@ -3,15 +3,25 @@ import { STATUS_CODES } from 'node:http';
 import type { EtcdError } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, type PeerInfo, peerCommonName } from '@quorate/wire';
+import type { ActivityRecorder } from './activity/recorder.ts';
+import { V2Meter } from './activity/v2-meter.ts';
 import type { Caller } from './caller.ts';
-import type { Complete, RequestObserver, Subject } from './completion.ts';
+import type { Category, Complete, KeyRange, RequestObserver, Subject } from './completion.ts';
 import type { V2Permission, V2Route } from './v2-routes.ts';
 
 /** What v2 handlers use of a response. The status can be set only through `writeHead`, where observers see it. */
 export type V2Response = Pick<
   HttpResponse,
   'writeHead' | 'flushHeaders' | 'write' | 'end' | 'on' | 'destroyed' | 'destroy'
->;
+> & {
+  /** Reports the nodes of a listing. */
+  countKeys?(count: number): void;
+};
+
+export interface V2Observers {
+  readonly requestObserver?: RequestObserver | undefined;
+  readonly activity?: ActivityRecorder | undefined;
+}
 
 export class V2Call implements Caller {
   readonly route: V2Route;
@@ -39,14 +49,34 @@ export class V2Call implements Caller {
     rest: string,
     request: HttpRequest,
     response: HttpResponse,
-    observer: RequestObserver | undefined,
+    { requestObserver, activity }: V2Observers,
   ) {
     this.route = route;
     this.rest = rest;
     this.request = request;
     this.access = request.method === 'GET' || request.method === 'HEAD' ? 'read' : 'write';
-    const complete = observer && this.#observe(observer);
-    this.response = complete === undefined ? response : observed(response, complete);
+    const complete = requestObserver && this.#observe(requestObserver);
+    const reported = complete === undefined ? response : observed(response, complete);
+    const meter = activity && new V2Meter(activity, this, reported);
+    // A closed socket no longer knows its address.
+    if (meter?.weight) this.#peer ??= peerOf(request);
+    this.response = meter ?? reported;
+  }
+
+  get method(): string {
+    return `${this.request.method} ${this.route.path}`;
+  }
+
+  get category(): Category {
+    return this.access === 'write' && this.permission !== 'key' ? 'admin' : this.access;
+  }
+
+  /** The key in v3's terms: a recursive request covers the range of its directory. */
+  get keyRange(): KeyRange | undefined {
+    if (this.permission !== 'key') return undefined;
+    if (this.keyRequest?.recursive !== true) return { key: this.rest || '/' };
+    const directory = this.rest.endsWith('/') ? this.rest.slice(0, -1) : this.rest;
+    return { key: `${directory}/`, rangeEnd: Buffer.from(`${directory}0`) };
   }
 
   get permission(): V2Permission {
@@ -68,8 +98,8 @@ export class V2Call implements Caller {
     this.#peer = peerOf(this.request);
     return observer.begin({
       api: 'v2',
-      method: `${this.request.method} ${this.route.path}`,
-      category: this.access === 'write' && this.permission !== 'key' ? 'admin' : this.access,
+      method: this.method,
+      category: this.category,
       caller: this,
       mayLogIn: this.permission !== 'public' && this.header('authorization') !== undefined,
       header: (name) => this.header(name),

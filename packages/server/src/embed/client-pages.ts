@@ -3,7 +3,7 @@
 import { systemClock } from '@quorate/base';
 import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { createV2Handler } from '../api/v2/index.ts';
-import type { AnswerMemory } from '../api/v3/response-memory/response-memory.ts';
+import type { V3Server } from '../api/v3/register.ts';
 import type { ServerConfig } from '../config/index.ts';
 import type { RequestObserver } from '../dispatch/completion.ts';
 import { COMMON_NAME_IGNORED, reliesOnCommonName } from '../gateway/common-name.ts';
@@ -20,7 +20,7 @@ export function clientPages(
   member: Member,
   metrics: Metrics,
   router: GrpcRouter,
-  answers: AnswerMemory,
+  { answers, activity }: V3Server,
   logger: Logger,
   requestObserver: RequestObserver | undefined,
 ): HttpHandler {
@@ -36,6 +36,7 @@ export function clientPages(
         auth: member.auth,
         clientCertAuth: config.clientTls.clientCertAuth,
         requestObserver,
+        activity,
         counters: metrics.v2Keys,
         commonHeaders: openAccess ?? {},
       })

@@ -25,7 +25,7 @@ import { requestTimeoutMs } from '../member/settings.ts';
 import { enabledFeatures } from '../ops/features.ts';
 import type { Metrics } from '../ops/metrics.ts';
 import { createOpsHandler } from '../ops/ops-http.ts';
-import { reportSlowRequests } from '../ops/slow-requests.ts';
+import { slowRequestLog } from '../ops/slow-requests.ts';
 import { StartPages } from '../ops/start-pages.ts';
 import type { SnapshotReceiveCounters } from '../peer/snapshot/receive-counters.ts';
 import { exportForDowngrade } from '../snapshot/downgrade-export.ts';
@@ -202,11 +202,11 @@ export async function startInstance(
     electionTimeoutMs: config.electionTimeoutMs,
     logger: logger.named('v3rpc/maintenance'),
     observer: metrics.v3Observer,
-  });
-  reportSlowRequests(router, {
-    thresholdMs: config.warningUnaryRequestDurationMs,
-    clock: systemClock,
-    logger: logger.named('v3rpc'),
+    slowRequestLog: slowRequestLog({
+      thresholdMs: config.warningUnaryRequestDurationMs,
+      clock: systemClock,
+      logger: logger.named('v3rpc'),
+    }),
   });
   startBackups(config, member, metrics, logger.named('server/backup'));
   archive?.start(member);
@@ -342,7 +342,7 @@ export async function startInstance(
     if (!isReady) return;
     if (config.enableV2) warnAboutOpenApi(member, systemClock, logger.named('server/auth'));
     isServing = true;
-    const http = clientPages(config, member, metrics, router, v3.answers, logger, shared.requestObserver);
+    const http = clientPages(config, member, metrics, router, v3, logger, shared.requestObserver);
     const client = open(http, router, () => clientUrlsOf(member));
     const listeners = await listenToClients(client);
     isListening = true;

@@ -3,6 +3,7 @@ import { type Clock, GrpcCode } from '@quorate/base';
 import type { AnyMethodInfo, MessageType } from '@quorate/proto';
 import { toJson } from '@quorate/proto';
 import {
+  type CallMeter,
   type HttpRequest,
   type HttpResponse,
   type MessageBytes,
@@ -39,6 +40,7 @@ abstract class HttpCall {
   cancelled = false;
   state: unknown = undefined;
   onCancel: (() => void) | undefined = undefined;
+  meter: CallMeter | undefined = undefined;
   protected readonly request: HttpRequest;
   protected readonly response: HttpResponse;
   protected readonly method: AnyMethodInfo;
@@ -109,6 +111,8 @@ abstract class HttpCall {
     if (this.#startedMs < 0) return;
     this.counters.ended(code);
     this.counters.onHandled?.(performance.now() - this.#startedMs);
+    this.meter?.ended(code);
+    this.meter = undefined;
   }
 
   /** HTTP/1.1 answers of the gateway carry no trailers. */
@@ -148,8 +152,9 @@ export class HttpUnaryCall extends HttpCall implements UnaryCall {
       return;
     }
     this.counters.messagesSent++;
-    this.count(GrpcCode.OK);
     const length = messageLength(message);
+    this.meter?.sent(length);
+    this.count(GrpcCode.OK);
     if (length <= JSON_AT_ONCE_BYTES) {
       const body = this.json(message);
       released?.();
@@ -240,6 +245,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     }
     this.sendHeaders();
     this.counters.messagesSent++;
+    this.meter?.sent(length);
     if (isLong) {
       this.#buffered += length;
       this.#writer.write(this.method.response, message, ['{"result":', '}\n'], (isWritten) => {

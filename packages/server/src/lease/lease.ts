@@ -36,6 +36,8 @@ export class Lease {
   reset: object | undefined = undefined;
   /** False once revoked; heap entries of dead leases are dropped when met. */
   alive = true;
+  /** Who was granted it, if that was through this member. Not replicated. */
+  owner: string | undefined = undefined;
   /** Attached keys as latin-1 strings. Most leases have one, which needs no map. */
   #keys: string | LargeMap<string, true> | undefined = undefined;
   /** Renewals that wait for the revocation or the checkpoint of this lease. */

@@ -223,6 +223,11 @@ export class Lessor {
     return all;
   }
 
+  /** All leases in no particular order, without a copy. */
+  values(): Iterable<Lease> {
+    return this.#leases.values();
+  }
+
   /** Ties a key to a lease. The store detaches it from its former lease first. */
   attach(id: bigint, key: Uint8Array): void {
     // A key may name a lease that the log revoked after a crash had lost the order; etcd logs and goes on.

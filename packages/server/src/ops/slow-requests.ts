@@ -1,9 +1,9 @@
-// `--warning-unary-request-duration`: tells of requests that took longer.
+// `--warning-unary-request-duration`: logs slow requests with their client, keys and sizes, and never with values.
 import type { Clock } from '@quorate/base';
-import type { GrpcRouter } from '@quorate/wire';
 import type { Logger } from '../contracts/logger.ts';
+import type { SlowRequestLog } from '../dispatch/activity/recorder.ts';
 
-/** Thousands can be slow at a time, and lines about all of them would make them slower: one tells how many there were. */
+/** Thousands can be slow at once, and logging them all would slow them further. The next line counts the omitted ones. */
 const REPORT_INTERVAL_MS = 1000;
 
 export interface SlowRequestsOptions {
@@ -12,30 +12,38 @@ export interface SlowRequestsOptions {
   readonly logger: Logger;
 }
 
-/** For calls with one request and one response: streams last as long as their clients like. */
-export function reportSlowRequests(
-  router: GrpcRouter,
-  { thresholdMs, clock, logger }: SlowRequestsOptions,
-): void {
+/** Printable ASCII for a string of bytes. */
+function printable(bytes: string): string {
+  return bytes.replace(/[^ -~]|\\/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
+}
+
+export function slowRequestLog({ thresholdMs, clock, logger }: SlowRequestsOptions): SlowRequestLog {
   let unreported = 0;
   let reportedMs = Number.NEGATIVE_INFINITY;
-  for (const { path, unary, counters } of router.routes()) {
-    if (unary === undefined) continue;
-    counters.tellDurations((durationMs) => {
-      if (durationMs <= thresholdMs) return;
-      const nowMs = clock.nowMs();
-      if (nowMs - reportedMs < REPORT_INTERVAL_MS) {
-        unreported++;
-        return;
-      }
+  return {
+    wants(durationMs) {
+      if (durationMs <= thresholdMs) return false;
+      if (clock.nowMs() - reportedMs >= REPORT_INTERVAL_MS) return true;
+      unreported++;
+      return false;
+    },
+    write({ method, durationMs, client, user, key, rangeEnd, bytesIn, bytesOut, keysScanned, error }) {
       logger.warn('request stats: request took too long', {
-        method: path,
+        method,
         took: `${durationMs.toFixed(1)}ms`,
         'expected-duration': `${thresholdMs}ms`,
-        ...(unreported === 0 ? {} : { 'others-since-last-report': unreported }),
+        remote: client,
+        ...(user !== '' && { user: printable(user) }),
+        ...(key !== '' && { key: printable(key) }),
+        ...(rangeEnd !== '' && { 'range-end': printable(rangeEnd) }),
+        'request-size': bytesIn,
+        'response-size': bytesOut,
+        'keys-scanned': keysScanned,
+        ...(error !== '' && { error }),
+        ...(unreported > 0 && { 'others-since-last-report': unreported }),
       });
-      reportedMs = nowMs;
+      reportedMs = clock.nowMs();
       unreported = 0;
-    });
-  }
+    },
+  };
 }

@@ -21,6 +21,7 @@ import { RecordArena } from './record-arena.ts';
 import { RecordReader } from './record-reader.ts';
 import { hashRevisions } from './revision-hash.ts';
 import { none } from './slot-table.ts';
+import { storedRecords } from './stored-records.ts';
 import {
   MvccCounters,
   MvccError,
@@ -33,6 +34,7 @@ import {
   type RangeScan,
   type RevisionHash,
   type SlicedWriteTxn,
+  type StoredRecord,
   type WatchHub,
   type WriteTxn,
 } from './types.ts';
@@ -217,6 +219,10 @@ class Store implements MvccStore, ScanSource, WatchSource {
     const scan = new StoreRangeScan(this, key, rangeEnd, revision, limit, keysOnly);
     if (!scan.done) this.scans.add(scan);
     return scan;
+  }
+
+  storedRecords(): Iterable<readonly StoredRecord[]> {
+    return storedRecords(this, this.index, () => this.closed);
   }
 
   unpin(scan: StoreRangeScan): void {

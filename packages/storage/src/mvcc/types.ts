@@ -183,6 +183,15 @@ export interface RevisionHash {
   readonly isIncomparable?: boolean;
 }
 
+/** One stored revision of a key, or its tombstone. */
+export interface StoredRecord {
+  readonly key: Uint8Array;
+  /** Key, value and metadata, without the backend's overhead. */
+  readonly sizeBytes: number;
+  /** False for history, which a compaction removes. */
+  readonly isLive: boolean;
+}
+
 /** What happened to a key. */
 export const EventType = { put: 0, delete: 1 } as const;
 export type EventType = (typeof EventType)[keyof typeof EventType];
@@ -325,6 +334,9 @@ export interface MvccStore {
   ): RangeScan;
   /** Number of keys in a range at the current revision, in logarithmic time. */
   count(key: Uint8Array, rangeEnd: Uint8Array): number;
+
+  /** All revisions up to the current one. Each portion is read when it is asked for. @throws MvccError closed */
+  storedRecords(): Iterable<readonly StoredRecord[]>;
 
   /** Begins the writes of one log entry; the one before must have ended. */
   beginWrite(): WriteTxn;

@@ -11,7 +11,7 @@ import { ErrorCode } from '../h2/frame.ts';
 import type { RequestHead } from '../h2/heads.ts';
 import { messageLength, Prefix } from '../h2/message-queue.ts';
 import { Http2Stream } from '../h2/stream.ts';
-import type { MessageBytes, PeerInfo, Postponed, ServerStream, UnaryCall } from '../types.ts';
+import type { CallMeter, MessageBytes, PeerInfo, Postponed, ServerStream, UnaryCall } from '../types.ts';
 import { compressAnswer } from './compress-answer.ts';
 import { pacedWork } from './paced-work.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -25,6 +25,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   cancelled = false;
   state: unknown = undefined;
   onCancel: (() => void) | undefined = undefined;
+  meter: CallMeter | undefined = undefined;
   onMessage: ((message: Uint8Array) => void) | undefined = undefined;
   onHalfClose: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
@@ -136,6 +137,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     const { context, sender } = this.connection;
     context.counters.grpcBytesSent += messages.length - count * PREFIX_BYTES;
     this.#route.counters.messagesSent += count;
+    this.meter?.sent(messages.length - count * PREFIX_BYTES);
     sender.send(this, Prefix.none, messages, false);
     return !this.drainWanted;
   }
@@ -196,6 +198,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     if (!this.#headersSent) this.sendHeaders();
     context.counters.grpcBytesSent += size;
     this.#route.counters.messagesSent++;
+    this.meter?.sent(size);
     const compressed = this.#gzip ? compressAnswer(message, size) : undefined;
     if (compressed === undefined) sender.send(this, Prefix.plain, message, false);
     else sender.send(this, Prefix.compressed, compressed, false);
@@ -372,6 +375,9 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     const { counters } = this.#route;
     counters.ended(code);
     counters.onHandled?.(this.connection.context.clock.nowMs() - this.#startedMs);
+    this.meter?.ended(code);
+    // The meter holds the request, and a queued response may keep this call for long.
+    this.meter = undefined;
   }
 
   #useReader(): MessageReader {

@@ -3,16 +3,11 @@ import { EndpointError } from '@quorate/client';
 import { diagnose, plural, toleranceOf } from '@quorate/console';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
-import { stdout } from '../../cli/output.ts';
+import { printable, stdout } from '../../cli/output.ts';
 import { gatherFacts } from '../../doctor/gather.ts';
 import { CommandContext } from '../context.ts';
 
-/** Names, URLs and errors come from the members, and must not control the terminal. */
-function printLine(text: string): void {
-  stdout.write(
-    `${text.replace(/\p{C}/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`)}\n`,
-  );
-}
+const printLine = (text: string): void => stdout.write(`${printable(text)}\n`);
 
 export async function doctor(invocation: Invocation): Promise<void> {
   const context = new CommandContext(invocation);

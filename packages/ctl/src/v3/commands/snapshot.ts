@@ -7,10 +7,9 @@ import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { Progress } from '../../cli/progress.ts';
-import { askSecret } from '../../cli/stdin.ts';
 import { missingV2Text, v2BackupOf } from '../../etcdutl/v2-contents.ts';
 import { humanBytes } from '../../go/bytes-size.ts';
-import { splitCredentials } from '../client-factory.ts';
+import { v2Credentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
 import { explainError } from '../explain-error.ts';
 
@@ -35,18 +34,9 @@ export async function snapshotSave(invocation: Invocation): Promise<void> {
   stdout.write(`Snapshot saved at ${path}\n`);
 }
 
-async function v2Credentials({ flags }: CommandContext): Promise<Record<string, string>> {
-  const given = flags.string('v2-user') || (process.env['QUORATE_V2_USER'] ?? '');
-  const user = await splitCredentials(given, '', () => askSecret('v2 password: '));
-  if (user === undefined) return {};
-  return {
-    'v2-authorization': `Basic ${Buffer.from(`${user.username}:${user.password}`).toString('base64')}`,
-  };
-}
-
 async function save(context: CommandContext, path: string): Promise<void> {
   const client = await context.client();
-  const metadata = await v2Credentials(context);
+  const metadata = await v2Credentials(context.flags);
   const progress = new Progress('Saving snapshot', humanBytes);
   const download = async (file: FileHandle): Promise<void> => {
     // Without --command-timeout on the command line a snapshot may take as long as it takes.

@@ -47,6 +47,7 @@ $ put <key> < file
   },
   {
     name: 'txn',
+    preferred: true,
     synopsis: '[options]',
     summary: 'Run a transaction read from standard input.',
     description: `

@@ -16,6 +16,37 @@ With -w json, it prints the findings for scripts.
     load: async () => (await import('../commands/doctor.ts')).doctor,
   },
   {
+    name: 'top',
+    synopsis: '[options] [--space [prefix]]',
+    summary: 'Show which prefixes, users and clients cause the load, or what takes up the space.',
+    description: `
+Shows the last minute of requests, the slowest ones, the watchers and the leases. It needs the root role, but no quorum.
+In a terminal, s changes the order, 1 to 7 show one table, 0 shows all, and q quits.
+`,
+    flags: [
+      { name: 'cluster', kind: 'bool', usage: 'Add up all members of the cluster.' },
+      { name: 'once', kind: 'bool', usage: 'Print one report and exit.' },
+      {
+        name: 'space',
+        kind: 'bool',
+        usage: 'Print the size of each prefix, history included, and exit. With a prefix, of its children.',
+      },
+      {
+        name: 'sort',
+        kind: 'string',
+        usage: 'Order of the rows: requests, writes, errors, in, out or scanned.',
+        defaultText: 'requests',
+      },
+      { name: 'limit', kind: 'int', usage: 'Rows of each printed table.', defaultText: '10' },
+      { name: 'interval', kind: 'duration', usage: 'Time between reports.', defaultText: '2s' },
+      secretFlag(
+        'v2-user',
+        'v2 user with the root role, as name[:password], if v2 authentication is enabled.',
+      ),
+    ],
+    load: async () => (await import('../commands/top.ts')).top,
+  },
+  {
     name: 'ui',
     synopsis: '[options]',
     summary: 'Serve the web console on this machine.',

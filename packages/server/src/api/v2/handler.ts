@@ -66,7 +66,7 @@ export function createHandler(needs: V2Needs): V2Handler {
       else sendTextError(response, 405, 'Method Not Allowed', { Allow: allowed.join(',') });
       return;
     }
-    const call = new V2Call(row, rest, request, response, needs.requestObserver);
+    const call = new V2Call(row, rest, request, response, needs);
     if (row.service === 'keys') {
       keys.decode(call, query, serveKeys);
       return;

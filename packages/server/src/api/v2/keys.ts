@@ -4,6 +4,7 @@ import { type EtcdError, hex64 } from '@quorate/base';
 import {
   eventJson,
   inlineListingNodes,
+  type NodeView,
   V2Error,
   V2ErrorCode,
   type V2Event,
@@ -128,7 +129,7 @@ export class KeysApi {
     } else if (request.method === 'GET') {
       const watcher = this.#needs.store.watch(request.path, request.recursive, request.stream, request.since);
       if (watcher instanceof V2Watcher) {
-        serveWatch(this.#needs, this.#transfers, this.#clusterId, response, watcher, () =>
+        serveWatch(this.#needs, this.#transfers, this.#clusterId, call, watcher, () =>
           this.#policy.check(call),
         );
       } else this.#sendError(response, watcher);
@@ -152,6 +153,7 @@ export class KeysApi {
         ? `{"action":"${event.action}"}\n`
         : `${eventJson(event, keysNamespace.length)}\n`;
     if (event.action === 'get' && !this.#hasRoom(response, body.length)) return;
+    if (event.node.nodes !== undefined) response.countKeys?.(countBelow(event.node));
     const headers = this.#eventHeaders;
     headers['X-Etcd-Index'] = event.etcdIndex;
     headers['X-Raft-Index'] = this.#needs.committedIndex();
@@ -223,6 +225,12 @@ export class KeysApi {
     const fraction = this.#needs.nowMs() % 1;
     return BigInt(Math.floor(this.#needs.wallMs())) * 1_000_000n + BigInt(Math.floor(fraction * 1e6));
   }
+}
+
+function countBelow(directory: NodeView): number {
+  const open = [directory];
+  for (const { nodes = [] } of open) for (const node of nodes) open.push(node);
+  return open.length - 1;
 }
 
 /** v2 clients report status 500 as "no leader", which would hide these two reasons. */

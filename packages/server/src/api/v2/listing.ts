@@ -29,7 +29,9 @@ export class Listings {
         response.end('\n');
         return;
       }
+      const before = job.nodeCount;
       isComplete = job.step(inlineListingNodes);
+      response.countKeys?.(job.nodeCount - before);
       if (writer.write(job.take())) later();
     };
     const later = (): void => this.#needs.defer(next);

@@ -23,6 +23,7 @@ export function needsOfMember(member: MemberApi, clock: Clock, options: V2Option
     passwords: options.auth.passwords,
     clientCertAuth: options.clientCertAuth,
     requestObserver: options.requestObserver,
+    activity: options.activity,
     readBarrier: (sink) => member.readBarrier(sink),
     commonHeaders: options.commonHeaders ?? {},
     counters: options.counters,

@@ -12,7 +12,7 @@ import type {
   ResultSink,
   SelfStats,
 } from '../../contracts/member-api.ts';
-import type { RequestObserver } from '../../dispatch/completion.ts';
+import type { V2Observers } from '../../dispatch/v2-call.ts';
 import type { V2PolicyNeeds } from '../../dispatch/v2-policy.ts';
 import type { KeyCounters } from './key-counters.ts';
 
@@ -23,7 +23,7 @@ export type V2MemberChange =
   | { readonly kind: 'memberUpdate'; readonly change: MemberUpdateChange };
 
 /** All methods are called on the member's thread and do not throw. */
-export interface V2Needs extends V2PolicyNeeds {
+export interface V2Needs extends V2PolicyNeeds, V2Observers {
   readonly clusterId: bigint;
   /** Highest committed index: `X-Raft-Index`. */
   committedIndex(): number;
@@ -61,14 +61,12 @@ export interface V2Needs extends V2PolicyNeeds {
   readonly commonHeaders: Readonly<Record<string, string>>;
   /** For metrics. */
   readonly counters?: KeyCounters | undefined;
-  readonly requestObserver?: RequestObserver | undefined;
 }
 
 /** What a server adds to its member. */
-export interface V2Options {
+export interface V2Options extends V2Observers {
   readonly auth: AccessControl;
   readonly clientCertAuth: boolean;
-  readonly requestObserver?: RequestObserver | undefined;
   /** See V2Needs. */
   readonly commonHeaders?: Readonly<Record<string, string>>;
   readonly counters?: KeyCounters;

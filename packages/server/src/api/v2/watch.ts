@@ -2,7 +2,8 @@
 
 import type { EtcdError } from '@quorate/base';
 import { eventJson, type V2Error, type V2Event, type V2Watcher } from '@quorate/v2store';
-import type { V2Response } from '../../dispatch/v2-call.ts';
+import type { OpenWatcher, WatcherSource } from '../../dispatch/activity/recorder.ts';
+import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
 import { keysNamespace } from './key-request.ts';
 import { transferPieceBytes } from './limits.ts';
 import type { V2Needs } from './needs.ts';
@@ -30,10 +31,11 @@ export function serveWatch(
   needs: V2Needs,
   transfers: Transfers,
   clusterId: string,
-  response: V2Response,
+  call: V2Call,
   watcher: V2Watcher,
   recheck: Recheck,
 ): void {
+  const { response } = call;
   response.writeHead(200, {
     ...needs.commonHeaders,
     'Content-Type': 'application/json',
@@ -43,11 +45,13 @@ export function serveWatch(
     'X-Raft-Term': needs.term(),
   });
   response.flushHeaders();
-  new WatchResponse(transfers, response, watcher, recheck).begin();
+  new WatchResponse(transfers, call, watcher, recheck, needs.activity?.watcherSources).begin();
 }
 
 /** Moves events from a watcher to a client at the client's pace. */
-class WatchResponse {
+class WatchResponse implements WatcherSource {
+  readonly #call: V2Call;
+  readonly #registry: Set<WatcherSource> | undefined;
   readonly #response: V2Response;
   readonly #watcher: V2Watcher;
   readonly #recheck: Recheck;
@@ -55,7 +59,16 @@ class WatchResponse {
   #blocked = false;
   #finished = false;
 
-  constructor(transfers: Transfers, response: V2Response, watcher: V2Watcher, recheck: Recheck) {
+  constructor(
+    transfers: Transfers,
+    call: V2Call,
+    watcher: V2Watcher,
+    recheck: Recheck,
+    registry: Set<WatcherSource> | undefined,
+  ) {
+    const { response } = call;
+    this.#call = call;
+    this.#registry = registry;
     this.#recheck = recheck;
     this.#response = response;
     this.#watcher = watcher;
@@ -65,7 +78,15 @@ class WatchResponse {
     });
   }
 
+  openWatchers(): OpenWatcher[] {
+    const caller = this.#call;
+    return [
+      { api: 'v2', caller, key: '/', ...caller.keyRange, lag: this.#watcher.buffered, bufferedBytes: 0 },
+    ];
+  }
+
   begin(): void {
+    this.#registry?.add(this);
     // The client may have left while its password was verified.
     if (this.#response.destroyed) this.#finish();
     this.#response.on('close', () => this.#finish());
@@ -93,6 +114,7 @@ class WatchResponse {
 
   #finish(): void {
     this.#finished = true;
+    this.#registry?.delete(this);
     this.#watcher.remove();
   }
 }

@@ -1,6 +1,7 @@
 import type { UnaryCall } from '@quorate/wire';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
+import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
 import type { Admission } from '../../dispatch/admission.ts';
 import type { Lines } from './concurrency/predecessors.ts';
 import type { ResponseHeaders } from './encoding/response-header.ts';
@@ -18,6 +19,7 @@ export interface V3Context<Needs extends keyof MemberApi = never> {
   readonly headers: ResponseHeaders;
   readonly options: ResolvedOptions;
   readonly admission: Admission;
+  readonly activity: ActivityRecorder;
   /** Runs long reads in time slices. */
   readonly slices: Slices;
   readonly rangeLine: RangeLine;

@@ -91,3 +91,9 @@ assert(
 assert(smallRangesShare < writeAnswersShare, 'reads leave memory for responses to writes');
 assert(rangeStreamFirstKeys <= rangeStreamMaxKeys, 'the first chunk is the smallest');
 assert(minWatchProgressIntervalMs <= defaultWatchProgressIntervalMs, 'the default keeps the minimum');
+
+/** Activity reports and space scans that are computed at a time. */
+export const maxActivityReports = 16;
+export const maxSpaceScans = 1;
+/** Watchers or leases that an activity report visits between two looks at the clock. */
+export const activityStepItems = 256;

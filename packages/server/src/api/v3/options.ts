@@ -2,6 +2,7 @@
 import { assert, type Clock, type Random } from '@quorate/base';
 import { MAX_ANSWER_BYTES, MAX_ANSWERS_BYTES } from '../../apply/limits.ts';
 import { type Logger, silentLogger } from '../../contracts/logger.ts';
+import type { SlowRequestLog } from '../../dispatch/activity/recorder.ts';
 import type { PolicyOptions } from '../../dispatch/policy.ts';
 import type { CallCounts } from '../../dispatch/request-counter.ts';
 import {
@@ -44,6 +45,7 @@ export interface V3Options extends PolicyOptions {
   /** Logs unexpected request failures. */
   readonly logger?: Logger;
   readonly observer?: V3Observer;
+  readonly slowRequestLog?: SlowRequestLog;
 }
 
 /** The options with every default filled in. */

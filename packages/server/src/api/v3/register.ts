@@ -3,7 +3,9 @@
 import type { GrpcRouter } from '@quorate/wire';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
+import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
 import { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { registerActivity } from './activity/activity.ts';
 import { registerAuth } from './auth/auth.ts';
 import { registerCluster } from './cluster/cluster.ts';
 import { registerElection } from './concurrency/election.ts';
@@ -33,12 +35,14 @@ export type V3Member = MemberApi & { readonly auth: AccessControl };
 export interface V3Server {
   /** The memory budget of large responses, shared with the JSON gateway. */
   readonly answers: AnswerMemory;
+  /** The v2 API reports to it too. */
+  readonly activity: ActivityRecorder;
   /** Ends all watches, lock waits and keep-alive streams. Also runs when the member stops. */
   close(): void;
 }
 
 /**
- * Registers KV, Watch, Lease, Cluster, Maintenance, Auth, Lock, Election and grpc.health.v1.Health on `router`.
+ * Registers KV, Watch, Lease, Cluster, Maintenance, Auth, Lock, Election, Activity and grpc.health.v1.Health on `router`.
  * @throws Error when one of the paths is taken
  */
 export function registerV3(router: GrpcRouter, member: V3Member, options: V3Options): V3Server {
@@ -56,6 +60,7 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     headers: new ResponseHeaders(member),
     options: resolved,
     admission: dispatcher.admission,
+    activity: dispatcher.activity,
     slices,
     rangeLine: new RangeLine(resolved.clock, slices),
     answers,
@@ -75,6 +80,7 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
   registerAuth(dispatcher, context);
   registerLock(dispatcher, context);
   registerElection(dispatcher, context);
+  registerActivity(dispatcher, context);
   const endHealth = registerHealth(dispatcher, context);
 
   let closed = false;
@@ -89,5 +95,5 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     context.chunks.close();
   };
   unsubscribe = member.onStopping(close);
-  return { answers, close };
+  return { answers, activity: dispatcher.activity, close };
 }

@@ -11,6 +11,7 @@ import {
   SortOrder,
   SortTarget,
 } from '@quorate/proto';
+import { maxSpaceNameBytes } from '../activity/limits.ts';
 import { maxLeaseTtlSeconds } from '../limits.ts';
 import { parsePeerUrls } from './peer-urls.ts';
 import { hasFilter } from './range-order.ts';
@@ -55,4 +56,9 @@ export function checkDowngrade(request: DowngradeRequest): EtcdError | undefined
   if (request.action >= DowngradeAction.VALIDATE && request.action <= DowngradeAction.CANCEL)
     return undefined;
   return new EtcdError(GrpcCode.InvalidArgument, `etcdserver: unknown downgrade action ${request.action}`);
+}
+
+export function checkSpace({ prefix }: { readonly prefix: Uint8Array }): EtcdError | undefined {
+  if (prefix.length <= maxSpaceNameBytes) return undefined;
+  return new EtcdError(GrpcCode.InvalidArgument, `etcdserver: the prefix exceeds ${maxSpaceNameBytes} bytes`);
 }

@@ -3,7 +3,13 @@
 import { EtcdError, errors } from '@quorate/base';
 import { MAX_ANSWER_BYTES } from '../../apply/limits.ts';
 import { answerTooLarge } from '../../apply/range.ts';
-import type { KeepAliveSink, LeaseApi, ReadSink, TimeToLiveSink } from '../../contracts/member-api.ts';
+import type {
+  KeepAliveSink,
+  LeaseApi,
+  OwnedLease,
+  ReadSink,
+  TimeToLiveSink,
+} from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Lease, RenewSink } from '../../lease/lease.ts';
 import type { Lessor } from '../../lease/lessor.ts';
@@ -193,6 +199,15 @@ export class LeaseService implements LeaseApi {
 
   leases(): readonly bigint[] {
     return this.#options.lessor.leases().map((lease) => lease.id);
+  }
+
+  setOwner(id: bigint, owner: string): void {
+    const lease = this.#options.lessor.get(id);
+    if (lease !== undefined) lease.owner = owner;
+  }
+
+  owned(): Iterable<OwnedLease> {
+    return this.#options.lessor.values();
   }
 
   attachedKeys(id: bigint): readonly Uint8Array[] | undefined {

@@ -1,6 +1,6 @@
 // process_*, nodejs_* (from prom-client, which knows the event loop and the garbage collector) and etcd's os_fd_*.
 import { readdirSync } from 'node:fs';
-import type { Counter, Registry } from 'prom-client';
+import type { Counter, Gauge, Registry } from 'prom-client';
 import { limitOf } from '../process-limits.ts';
 import type { Exposition } from './exposition.ts';
 
@@ -33,7 +33,18 @@ async function startCollecting(): Promise<Registry> {
   // The library counts CPU time only from now on.
   for (const [name, micros] of Object.entries({ cpu_user: user, cpu_system: system, cpu: user + system }))
     (register.getSingleMetric(`process_${name}_seconds_total`) as Counter).inc(micros / 1e6);
+  for (const statistic of ['min', 'max', 'mean', 'p50', 'p90', 'p99'])
+    subtractInterval(register.getSingleMetric(`nodejs_eventloop_lag_${statistic}_seconds`) as Gauge);
   return register;
+}
+
+/** Node.js records the time between two samples, of which only the excess over the interval is lag. */
+function subtractInterval(gauge: Gauge): void {
+  const set = gauge.set.bind(gauge);
+  gauge.set = (_labels: unknown, seconds: number = 0): void => {
+    // Without a sample, the mean is NaN and the minimum is 2^63 ns.
+    set(seconds < process.uptime() ? Math.max(0, seconds - LOOP_LOOK_MS / 1000) : 0);
+  };
 }
 
 /** Open descriptors of this process where the system lists them, else 0. */

@@ -21,6 +21,7 @@ import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import { undecodable } from '../../../dispatch/status.ts';
 import type { StreamAccess } from '../../../dispatch/stream-access.ts';
+import { leaseOwnerOf } from '../activity/leases.ts';
 import { proposeWrite } from '../authorized-write.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
@@ -32,14 +33,15 @@ type LeaseContext = V3Context<'lease' | 'propose' | 'revision'>;
 export function registerLease(dispatcher: Dispatcher, context: LeaseContext): void {
   const { member } = context;
 
-  const respondToGrant = (call: UnaryCall, result: LeaseGrantResult): void => {
+  const respondToGrant = (call: UnaryCall, result: LeaseGrantResult, owner: string): void => {
+    member.lease.setOwner(result.id, owner);
     const body = LeaseGrantResponse.create({ ID: result.id, TTL: result.ttl });
     replyWith(context, call, result.revision, LeaseGrantResponse.encode(body));
   };
   dispatcher.unary(methods.Lease.LeaseGrant, (call, request, caller, bytes) => {
     member.propose(
       { kind: 'leaseGrant', request, raw: bytes, requester: caller.identity },
-      new CallSink(call, respondToGrant),
+      new CallSink<LeaseGrantResult>(call, (_, result) => respondToGrant(call, result, leaseOwnerOf(caller))),
     );
   });
 

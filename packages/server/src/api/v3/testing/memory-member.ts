@@ -227,6 +227,8 @@ export async function createMemoryMember(): Promise<MemoryMember> {
         );
       },
       leases: () => [...leases.keys()],
+      setOwner: () => {},
+      owned: () => [],
       attachedKeys: () => undefined,
     },
     membership: {

@@ -1,7 +1,9 @@
 // The state that a Watch stream keeps for each watcher.
-import { latin1Key } from '@quorate/base';
+import { keyFromLatin1, latin1Key } from '@quorate/base';
 import type { ExactWatchCreateRequest } from '@quorate/proto';
 import type { Watcher } from '@quorate/storage';
+import { maxNameBytes } from '../../../dispatch/activity/limits.ts';
+import type { KeyRange } from '../../../dispatch/completion.ts';
 import type { WatchedRange } from './watch-access.ts';
 import { watchIdField } from './watch-response.ts';
 
@@ -24,5 +26,11 @@ export class StreamWatcher implements WatchedRange {
     this.idField = watchIdField(id);
     this.fragment = request.fragment;
     this.progressNotify = request.progressNotify;
+  }
+
+  /** Truncated, for activity reports. */
+  get range(): KeyRange {
+    const start = (key: string): Uint8Array => keyFromLatin1(key.slice(0, maxNameBytes));
+    return { key: start(this.key), rangeEnd: start(this.rangeEnd) };
   }
 }

@@ -14,7 +14,9 @@ import {
   type WatchSink,
 } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
+import type { OpenWatcher, WatcherSource } from '../../../dispatch/activity/recorder.ts';
 import type { LeaderBound } from '../../../dispatch/admission.ts';
+import type { Caller } from '../../../dispatch/caller.ts';
 import { undecodable } from '../../../dispatch/status.ts';
 import type { StreamAccess } from '../../../dispatch/stream-access.ts';
 import type { V3Context } from '../context.ts';
@@ -47,11 +49,12 @@ const repeated = new RepeatedMessage();
 const fragmentTrue = Uint8Array.of(7 << 3, 1);
 const firstKey = Uint8Array.of(0);
 
-export class WatchStream implements WatchSink, LeaderBound {
+export class WatchStream implements WatchSink, LeaderBound, WatcherSource {
   readonly acceptsRuns = true;
   readonly #context: V3Context<'kv'>;
   readonly #stream: ServerStream;
   readonly #access: WatchAccess;
+  readonly #caller: Caller;
   readonly #parts: EventsPartCache;
   readonly #unbind: (() => void) | undefined;
   readonly #onClosed: () => void;
@@ -84,6 +87,7 @@ export class WatchStream implements WatchSink, LeaderBound {
       cancel: (id, reason) => this.#cancel(id, reason),
       resume: () => this.#resume(),
     });
+    this.#caller = access.caller;
     this.#parts = parts;
     this.#onClosed = onClosed;
     stream.onMessage = (bytes) => this.#receive(bytes);
@@ -93,6 +97,16 @@ export class WatchStream implements WatchSink, LeaderBound {
     stream.onCancel = () => this.#close();
     this.#unbind = context.admission.bindToLeader(stream, this);
     context.waits.add(this.#stop);
+    context.activity.watcherSources.add(this);
+  }
+
+  *openWatchers(): Iterable<OpenWatcher> {
+    const { bufferedBytes } = this.#stream;
+    for (const state of this.#watchers.values()) {
+      const { synced, nextRevision } = state.watcher as Watcher;
+      const lag = synced ? 0 : Math.max(0, this.#context.member.kv.revision + 1 - nextRevision);
+      yield { api: 'v3', caller: this.#caller, ...state.range, lag, bufferedBytes };
+    }
   }
 
   abort(error: EtcdError): void {
@@ -289,6 +303,7 @@ export class WatchStream implements WatchSink, LeaderBound {
     const part = this.#partsOf(events, (watchers[from] as Watcher).prevKv)?.[0];
     if (part === undefined) return;
     const messages = repeated.layOut(this.#context.headers.field(revision), idFields, part);
+    this.#countSent((watchers[from] as Watcher).data as StreamWatcher, part.length * count);
     if (!this.#stream.sendPacked(messages, count) && !this.#blocked) this.#block();
   }
 
@@ -318,6 +333,9 @@ export class WatchStream implements WatchSink, LeaderBound {
     }
     const parts = this.#partsOf(events, prevKv);
     if (parts === undefined) return;
+    let bytes = 0;
+    for (const part of parts) bytes += part.length;
+    this.#countSent(state, bytes);
     if (!this.#stream.send([header, state.idField, ...parts]) && !this.#blocked) this.#block();
   }
 
@@ -347,6 +365,7 @@ export class WatchStream implements WatchSink, LeaderBound {
       }
       const part = layOutEvents(events, prevKv, from, to);
       const last = to === events.length;
+      this.#countSent(state, part.length);
       const open = this.#stream.send(
         last ? [header, state.idField, part] : [header, state.idField, fragmentTrue, part],
       );
@@ -356,6 +375,19 @@ export class WatchStream implements WatchSink, LeaderBound {
       if (!last) this.#held.push({ state, events, revision, from });
       return;
     }
+  }
+
+  #countSent(state: StreamWatcher, bytes: number): void {
+    const { activity } = this.#context;
+    const weight = activity.weighSent(bytes);
+    if (weight === 0) return;
+    const origin = {
+      api: 'v3',
+      method: this.#stream.path,
+      caller: this.#caller,
+      ranges: [state.range],
+    } as const;
+    activity.sent(origin, weight, bytes);
   }
 
   #fragmentBytes(): number {
@@ -449,6 +481,7 @@ export class WatchStream implements WatchSink, LeaderBound {
     this.#access.close();
     this.#unbind?.();
     this.#context.waits.delete(this.#stop);
+    this.#context.activity.watcherSources.delete(this);
     this.#onClosed();
   }
 }

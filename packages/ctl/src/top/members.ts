@@ -1,0 +1,79 @@
+/** Asks members for their activity, each on its own, so that a frozen one delays none of the others. */
+import { type CallSettings, type EtcdClient, GrpcCode, hasCode } from '@quorate/client';
+import { type Activity, readActivity } from '@quorate/console';
+import { TopResponse, toJson } from '@quorate/proto';
+import { ExitCode } from '../cli/exit.ts';
+import type { CommandContext } from '../v3/context.ts';
+import { explainError } from '../v3/explain-error.ts';
+
+export interface Target {
+  readonly name: string;
+  /** Tried in this order. Empty for a member that has never started. */
+  readonly urls: readonly string[];
+}
+
+export interface Report {
+  readonly name: string;
+  /** `unsupported`: Go etcd, or Quorate 0.2 and earlier. */
+  readonly state: 'ok' | 'unsupported' | 'failed' | 'waiting';
+  readonly error?: string;
+  readonly activity?: Activity;
+  /** Tells two endpoints of one member from two members. */
+  readonly id?: bigint | undefined;
+}
+
+export async function findTargets(context: CommandContext): Promise<Target[]> {
+  if (!context.flags.bool('cluster'))
+    return (await context.endpoints()).map((url) => ({ name: url, urls: [url] }));
+  const client = await context.client();
+  const { members } = await context.call(
+    client.cluster.memberList({ linearizable: false }, context.limited),
+    ExitCode.Error,
+    (message) => `failed to list the members: ${message}`,
+  );
+  return members
+    .map(({ ID, name, clientURLs }) => ({ name: name || ID.toString(16), urls: clientURLs }))
+    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+}
+
+export function failureOf(name: string, error: unknown): Report {
+  return hasCode(error, GrpcCode.Unimplemented)
+    ? { name, state: 'unsupported', error: 'no data; Go etcd and Quorate 0.2 or earlier do not collect it' }
+    : { name, state: 'failed', error: explainError(error) };
+}
+
+/** Never rejects. */
+async function ask(client: EtcdClient, { name, urls }: Target, settings: CallSettings): Promise<Report> {
+  let report: Report = { name, state: 'failed', error: 'it has never started' };
+  for (const url of urls) {
+    try {
+      const response = await client.maintenance.top(url, settings);
+      const activity = readActivity(JSON.parse(toJson(TopResponse, response)), name);
+      return { name, state: 'ok', activity, id: response.header?.memberId };
+    } catch (error) {
+      report = failureOf(name, error);
+    }
+  }
+  return report;
+}
+
+/** The latest report of one member. */
+export class MemberPoll {
+  report: Report;
+  readonly #ask: () => Promise<Report>;
+  #running: Promise<void> | undefined;
+
+  constructor(client: EtcdClient, target: Target, settings: CallSettings) {
+    this.report = { name: target.name, state: 'waiting', error: 'no response yet' };
+    this.#ask = () => ask(client, target, settings);
+  }
+
+  /** Sends a request, unless one is still unanswered. */
+  refresh(): Promise<void> {
+    this.#running ??= this.#ask().then((report) => {
+      this.report = report;
+      this.#running = undefined;
+    });
+    return this.#running;
+  }
+}

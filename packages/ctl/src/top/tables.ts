@@ -1,0 +1,113 @@
+/** The tables of `etcdctl top` as lines of text. Numbers come first, so that a long key runs off the screen alone. */
+import {
+  type Activity,
+  formatCount,
+  formatSize,
+  type Measure,
+  perSecond,
+  plural,
+  rank,
+  type Space,
+  type Usage,
+} from '@quorate/console';
+
+export interface Table {
+  readonly header: readonly string[];
+  /** So many columns, from the left, hold numbers. */
+  readonly numberColumns: number;
+  readonly rows: readonly (readonly string[])[];
+}
+
+const withApi = (api: string, name: string): string => (api === 'v2' ? `v2 ${name}` : name);
+
+export function summaryOf(activity: Activity): string {
+  const { total, windowSeconds, watcherCount, leaseCount } = activity;
+  const rate = (count: number): number => perSecond(activity, count);
+  return (
+    `Last ${Math.round(windowSeconds)} s: ${formatCount(rate(total.requests))} requests/s, ` +
+    `${formatSize(rate(total.bytesIn))}/s in, ${formatSize(rate(total.bytesOut))}/s out, ` +
+    `${plural(total.errors, 'error')}, ${plural(watcherCount, 'watcher')}, ${plural(leaseCount, 'lease')}`
+  );
+}
+
+export function activityTables(activity: Activity, sortBy: Measure): Table[] {
+  const count = (total: number): string => formatCount(perSecond(activity, total));
+  const size = (total: number): string => formatSize(perSecond(activity, total));
+  const usage = (title: string, rows: readonly Usage[]): Table => ({
+    header: ['REQ/S', 'WRITES/S', 'IN/S', 'OUT/S', 'SCANNED/S', 'ERRORS', title],
+    numberColumns: 6,
+    rows: rank(rows, sortBy).map((row) => [
+      ...[count(row.requests), count(row.writes), size(row.bytesIn), size(row.bytesOut)],
+      ...[count(row.keysScanned), formatCount(row.errors), withApi(row.api, row.name)],
+    ]),
+  });
+  return [
+    usage('PREFIX', activity.prefixes),
+    usage('USER', activity.users),
+    usage('CLIENT', activity.clients),
+    usage('METHOD', activity.methods),
+    {
+      header: ['SLOWEST', 'AGO', 'IN', 'OUT', 'SCANNED', 'MEMBER', 'CLIENT', 'USER', 'REQUEST'],
+      numberColumns: 5,
+      rows: activity.slowest.map((row) => [
+        ...[`${formatCount(row.durationMs)} ms`, `${Math.round(row.ageMs / 1000)} s`],
+        ...[formatSize(row.bytesIn), formatSize(row.bytesOut), formatCount(row.keysScanned)],
+        ...[row.member, row.client, row.user],
+        [row.method, row.error && `(${row.error})`, row.range].filter(Boolean).join(' '),
+      ]),
+    },
+    {
+      header: ['WATCHERS', 'LAG', 'BUFFERED', 'MEMBER', 'CLIENT', 'USER', 'RANGE'],
+      numberColumns: 3,
+      rows: activity.watchers.map((row) => [
+        ...[formatCount(row.count), formatCount(row.lag), formatSize(row.bufferedBytes)],
+        ...[row.member, row.client, row.user, withApi(row.api, row.range)],
+      ]),
+    },
+    {
+      header: ['LEASES', 'KEYS', 'CLIENT', 'USER'],
+      numberColumns: 2,
+      rows: activity.leases.map((row) => [
+        formatCount(row.leases),
+        formatCount(row.keys),
+        row.client,
+        row.user,
+      ]),
+    },
+  ];
+}
+
+export function spaceTable({ total, prefixes }: Space): Table {
+  return {
+    header: ['SIZE', 'CURRENT', 'HISTORY', 'KEYS', 'REVISIONS', 'PREFIX'],
+    numberColumns: 5,
+    rows: [{ ...total, name: '(total)' }, ...prefixes].map(
+      ({ liveBytes, historyBytes, keys, revisions, name }) => [
+        ...[liveBytes + historyBytes, liveBytes, historyBytes].map(formatSize),
+        ...[formatCount(keys), formatCount(revisions), name],
+      ],
+    ),
+  };
+}
+
+/** The header and at most `maxRows` rows. */
+export function linesOf({ header, numberColumns, rows }: Table, maxRows: number): string[] {
+  const lines = [header, ...rows.slice(0, maxRows)];
+  const widths = header.map((_, column) =>
+    Math.max(column < numberColumns ? 8 : 0, ...lines.map((cells) => cells[column]?.length ?? 0)),
+  );
+  const pad = (cell: string, column: number): string => {
+    if (column === header.length - 1) return cell;
+    return column < numberColumns ? cell.padStart(widths[column] ?? 0) : cell.padEnd(widths[column] ?? 0);
+  };
+  return lines.map((cells) => cells.map(pad).join('  '));
+}
+
+/** The most rows of each table with which all fit into `height` lines, headers included. At least one. */
+export function rowsThatFit(tables: readonly Table[], height: number): number {
+  const linesWith = (rows: number): number =>
+    tables.reduce((lines, table) => lines + 1 + Math.min(rows, table.rows.length), 0);
+  let rows = 1;
+  while (rows < height && linesWith(rows + 1) <= height) rows++;
+  return rows;
+}

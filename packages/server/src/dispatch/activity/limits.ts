@@ -1,0 +1,27 @@
+// Limits that keep the memory and CPU time of activity tracking fixed.
+
+/** The window consists of this many complete periods and the current one. */
+export const completePeriods = 6;
+export const periodMs = 10_000;
+
+/** Rows of each table in each period. */
+export const maxRowsPerPeriod = 256;
+/** Rows of each table in a response. */
+export const maxReportedRows = 100;
+/** Rows that a table keeps while a response is computed. */
+export const maxWorkingRows = 4096;
+export const maxSlowestRequests = 20;
+
+/** Longer keys and user names are truncated. */
+export const maxNameBytes = 128;
+/** The prefix of a space scan, and the part of a child's name that follows it. */
+export const maxSpaceNameBytes = 1024;
+export const maxPrefixDepth = 6;
+/** A txn counts for so many of its prefixes. */
+export const maxTxnPrefixes = 16;
+
+/** Above this many requests and watch responses a second, only a sample of about this size is recorded. */
+export const samplesPerSecond = 1000;
+/** Requests of these sizes are always recorded. */
+export const largeRequestBytes = 32 * 1024;
+export const largeRequestKeys = 100;

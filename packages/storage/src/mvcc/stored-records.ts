@@ -1,0 +1,31 @@
+// Walks over all stored revisions in portions, to find out what takes up the space.
+import type { WatchSource } from './event-reader.ts';
+import type { KeyIndex } from './key-index.ts';
+import { keyOf } from './key-value.ts';
+import { watchSyncBytes, watchSyncRecords } from './limits.ts';
+import { none } from './slot-table.ts';
+import { MvccError, MvccErrorKind, type StoredRecord } from './types.ts';
+
+export function* storedRecords(
+  source: WatchSource,
+  index: KeyIndex,
+  isClosed: () => boolean,
+): Generator<StoredRecord[]> {
+  const { revision } = source;
+  for (let next = { main: 0, sub: 0 }; ; ) {
+    if (isClosed()) throw new MvccError(MvccErrorKind.closed);
+    const entries = source.readRevisions(next.main, next.sub, revision + 1, watchSyncRecords, watchSyncBytes);
+    const last = entries.at(-1);
+    if (last === undefined) return;
+    next = { main: last.main, sub: last.sub + 1 };
+    // A compaction may overtake the walk, and the index knows nothing before it.
+    const asOf = Math.max(revision, source.compactRevision);
+    yield entries.map(({ main, sub, value }) => {
+      const key = keyOf(value);
+      const slot = index.find(key);
+      const exists = slot !== none && index.locate(slot, asOf);
+      const isLive = exists && index.foundMain === main && index.foundSubMark >> 1 === sub;
+      return { key, sizeBytes: value.length, isLive };
+    });
+  }
+}
