@@ -1,6 +1,6 @@
-// Regenerates the committed generated files: the message codecs and docs/SETTINGS.md.
+// Regenerates the committed generated files: the message codecs and the flag reference in docs/SETTINGS.md.
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root, setUp } from './setup.mjs';
@@ -10,4 +10,6 @@ const { status } = spawnSync(process.execPath, [generator], { stdio: 'inherit' }
 if (status !== 0) process.exit(status ?? 1);
 setUp();
 const { flagsPage } = await import(pathToFileURL(join(root, 'packages', 'server', 'dist', 'index.js')).href);
-writeFileSync(join(root, 'docs', 'SETTINGS.md'), flagsPage());
+const page = join(root, 'docs', 'SETTINGS.md');
+const [introduction] = readFileSync(page, 'utf8').split(/^## Flags$/m);
+writeFileSync(page, introduction + flagsPage());

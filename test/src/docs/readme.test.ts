@@ -4,7 +4,6 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { flagsPage } from '@quorate/server';
 import { freePort, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
 import { consoleExamples } from './console-blocks.ts';
 
@@ -59,8 +58,4 @@ test('a member is embedded as the page of the API shows', async () => {
   const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], options);
   directory.dispose();
   assert.match(stdout, /^serves as [0-9a-f]+\n$/, stderr);
-});
-
-test('the page of settings is the one that the flag table makes', () => {
-  assert.equal(readFileSync(join(projectRoot, 'docs', 'SETTINGS.md'), 'utf8'), flagsPage());
 });

@@ -1,7 +1,6 @@
-// The help text and the flags page of the documentation, both made from the flag table.
+// The help text and the flag reference of the manual, both made from the flag table.
 import type { FlagSpec } from './flag-spec.ts';
 import { flagTable } from './flag-table.ts';
-import { variableOf } from './settings.ts';
 
 /** What `etcd -h` prints first, and what follows a malformed command line. */
 export const usage = `Usage:
@@ -60,24 +59,16 @@ export function helpText(): string {
   return parts.join('');
 }
 
-/** The documentation page of all flags, in Markdown. */
+/** The reference of all flags in Markdown, which ends docs/SETTINGS.md. */
 export function flagsPage(): string {
   const cell = (text: string): string => text.replaceAll('|', '\\|');
-  const lines = [
-    '# Settings',
-    '',
-    'Generated from the flag table by `npm run generate`. Each flag can also be set by its environment variable, or by',
-    'its name in the file given to `--config-file`.',
-  ];
+  const lines = ['## Flags', '', '`npm run generate` writes this section from the flag table.'];
   for (const [title, rows] of sections()) {
-    lines.push('', `## ${title}`, '', '| flag | default | variable | meaning |', '|---|---|---|---|');
+    lines.push('', `### ${title}`, '', '| Flag | Default | Meaning |', '|---|---|---|');
     for (const spec of rows) {
       const fallback = defaultOf(spec) === '' ? '' : `\`${cell(defaultOf(spec))}\``;
-      const aliases =
-        spec.aliases.length === 0 ? '' : ` (also ${spec.aliases.map((name) => `\`--${name}\``).join(', ')})`;
-      lines.push(
-        `| \`--${spec.name}\` | ${fallback} | \`${variableOf(spec.name)}\` | ${cell(description(spec))}${aliases} |`,
-      );
+      const names = [spec.name, ...spec.aliases].map((name) => `\`--${name}\``);
+      lines.push(`| ${names.join(', ')} | ${fallback} | ${cell(description(spec))} |`);
     }
   }
   return `${lines.join('\n')}\n`;

@@ -44,7 +44,7 @@ export const memberFlags = [
   flag.int(
     'quota-v2-bytes',
     0,
-    'Size of the v2 tree above which writes are refused; 0 means an eighth of the memory, and a negative value disables the quota.',
+    'Size of the v2 tree above which writes are refused; 0 means an eighth of the memory budget up to 1.5 GiB, and a negative value disables the quota.',
     { memberField: 'quotaV2Bytes' },
   ),
   flag.duration('backend-batch-interval', '100ms', 'Maximum time between database commits; 0 means 100ms.', {

@@ -80,7 +80,7 @@ export const tuningFlags = [
   flag.bool(
     'experimental-enable-lease-checkpoint-persist',
     false,
-    'Lease checkpoints are always persisted from cluster version 3.7.',
+    'Lease checkpoints are persisted whenever they are on.',
     noop,
   ),
   flag.bool(

@@ -1,15 +1,20 @@
-// Loads the example of docs/CONFIGURATION.md.
+// Checks docs/SETTINGS.md: its example and its generated flag reference.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { loadCommand } from '@quorate/server';
+import { flagsPage, loadCommand } from '@quorate/server';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
+
+const page = readFileSync(join(projectRoot, 'docs', 'SETTINGS.md'), 'utf8');
+
+test('the flag reference matches the flag table', () => {
+  assert.equal(page.slice(page.search(/^## Flags$/m)), flagsPage(), 'run: npm run generate');
+});
 
 test('the example config file loads without a warning', (t) => {
   const directory = temporaryDirectory();
   t.after(directory.dispose);
-  const page = readFileSync(join(projectRoot, 'docs', 'CONFIGURATION.md'), 'utf8');
   const file = join(directory.path, 'etcd.yml');
   writeFileSync(file, /```yaml\n(.*?)```/s.exec(page)?.[1] ?? '');
   const command = loadCommand(['--config-file', file], {});
