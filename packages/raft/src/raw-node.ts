@@ -1,6 +1,11 @@
 // The node as its application drives it: tick, step, propose; take a Ready, do what it says, advance.
 import { assert } from '@quorate/base';
-import { type AnyConfChange, asConfChangeV2, confChangeEntry } from './confchange/codec.ts';
+import {
+  type AnyConfChange,
+  asConfChangeV2,
+  confChangeEntry,
+  isConfChangeEntry,
+} from './confchange/codec.ts';
 import { type Config, checkConfig } from './config.ts';
 import { heartbeatTo } from './heartbeat.ts';
 import { applyConfChange } from './membership.ts';
@@ -256,6 +261,30 @@ export class RawNode {
     raft.messages = [];
     raft.readStates = [];
     return { messages, readStates };
+  }
+
+  /**
+   * Takes the committed entries that are already in stable storage, which need not wait for the writes of a Ready. The
+   * application applies them, calls `reportApplied`, and saves `hardState` unless a later Ready brings a newer one.
+   * Returns undefined if there are none, or if they must go through a Ready: after entries that are still being applied,
+   * after a change of term or vote, or with a membership change. Not with asynchronous storage writes.
+   */
+  takeStableCommitted(): { readonly entries: Entry[]; readonly hardState: HardState } | undefined {
+    assert(!this.#asyncStorage, 'with asynchronous storage writes, apply never waits for a write');
+    const { log, term, vote } = this.#raft;
+    const previous = this.#previousHardState;
+    if (log.applying > log.applied || term !== previous.term || vote !== previous.vote) return undefined;
+    const entries = log.nextCommitted(false);
+    const last = entries.at(-1);
+    if (last === undefined || entries.some(isConfChangeEntry)) return undefined;
+    log.acceptApplying(last.index, entriesSize(entries), false);
+    this.#previousHardState = { term, vote, commit: Math.max(previous.commit, last.index) };
+    return { entries, hardState: this.#previousHardState };
+  }
+
+  /** The entries of `takeStableCommitted` have been applied. */
+  reportApplied(entries: Entry[]): void {
+    this.#raft.step(applyResponse(this.#raft, entries));
   }
 
   /** Whether a follower has not been told what is committed (only with `deferCommitNews`). */

@@ -24,6 +24,7 @@ test('work that waits for an idle WAL also runs after a failed sync', () => {
       return ready as unknown as Ready;
     },
     advance() {},
+    takeStableCommitted() {},
   };
   let ended: (error: unknown) => void = () => assert.fail('nothing is being synced');
   const wal = {

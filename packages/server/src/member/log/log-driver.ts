@@ -1,5 +1,5 @@
-// Processes Raft's `Ready`s. Entries and hard state are synced to the WAL before a follower sends its responses and before
-// committed entries are applied. A leader sends its messages in parallel with its own write (Raft thesis, 10.2.1).
+// Processes Raft's `Ready`s. Entries and hard state are synced to the WAL before a follower sends its responses, and an entry
+// is synced before it is applied. A leader sends its messages in parallel with its own write (Raft thesis, 10.2.1).
 import { assert, type Clock } from '@quorate/base';
 import {
   type Entry,
@@ -108,6 +108,7 @@ export class LogDriver {
     this.#pumping = true;
     try {
       if (this.#syncing) this.#relay();
+      if (!this.#policy.inline) this.#applyStable();
       while (!this.#syncing && !this.#stopped && this.node.hasReady()) this.#turn(this.node.ready());
       if (!this.#stopped) this.#commitNotifier.pumped();
     } finally {
@@ -200,6 +201,20 @@ export class LogDriver {
     if (urgent.readStates.length > 0) this.#hooks.readStates(urgent.readStates);
   }
 
+  /**
+   * A batch usually commits just after the sync of the next one has begun. Through a Ready it would wait for that sync and
+   * one more, which on a slow disk doubles the latency of a write.
+   */
+  #applyStable(): void {
+    this.#reportSoftState();
+    const stable = this.#stopped ? undefined : this.node.takeStableCommitted();
+    if (stable === undefined) return;
+    this.#unsavedHardState = stable.hardState;
+    this.#hooks.committed(stable.entries);
+    this.node.reportApplied(stable.entries);
+    this.#saveCommitSoon();
+  }
+
   #reportSoftState(): void {
     const { leader, role } = this.node;
     if (leader === this.#reportedLeader && role === this.#reportedRole) return;
@@ -247,6 +262,7 @@ export class LogDriver {
     for (const item of work) item();
     if (error !== undefined) return;
     this.pump();
+    if (!this.#syncing) this.#saveCommitSoon();
     this.#hooks.resumed();
   }
 

@@ -93,6 +93,17 @@ export class CheckedNode extends RawNode {
     return ready;
   }
 
+  override takeStableCommitted(): ReturnType<RawNode['takeStableCommitted']> {
+    const stable = super.takeStableCommitted();
+    if (stable === undefined || !this.#options.isAlive()) return stable;
+    this.#replication.applying(stable.entries);
+    for (const entry of stable.entries) {
+      if (!this.#options.hasStored(this.id, entry))
+        this.#options.report('commit', `applies entry ${entry.index} before it has stored it`);
+    }
+    return stable;
+  }
+
   /** Runs one step and checks it. A step that Raft takes within another is part of that one. */
   #check<T>(message: Message | undefined, run: () => T): T {
     if (this.#sent !== undefined || !this.#options.isAlive()) return run();
