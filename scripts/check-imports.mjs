@@ -111,7 +111,9 @@ function checkFile(name, file) {
       }
     } else if (target.startsWith('@quorate/')) {
       const [, other, ...deep] = target.split('/');
-      if (deep.length > 0) problems.push(`${where}: deep import of '${target}'`);
+      // Through the console's index, every member would load the YAML parser at its start.
+      if (deep.length > 0 && target !== '@quorate/console/handler')
+        problems.push(`${where}: deep import of '${target}'`);
       else if (!mayImport[name].includes(other)) problems.push(`${where}: ${name} may not import ${other}`);
     } else if (target.startsWith('node:')) {
       if (name === 'raft' && !isTest) problems.push(`${where}: raft is pure and imports no '${target}'`);
