@@ -26,6 +26,13 @@ type job struct {
 	Seconds     float64
 	// If positive, the job sends this many requests and ignores Seconds.
 	Requests int64
+	// If positive, requests start at this rate per second, however long earlier ones take.
+	Rate float64
+	// With Rate: run until standard input ends, and print a result for each of its lines.
+	Phased bool
+	// Spread evenly over the keys.
+	Watchers  int
+	LeaderPid int
 }
 
 // The generator shares its cores with the servers, so it trades memory for less garbage collection.
@@ -64,7 +71,9 @@ func main() {
 	}
 	debug.SetGCPercent(800)
 	debug.SetMemoryLimit(heapLimitBytes)
-	time.AfterFunc(seconds(j.Seconds)+gracePeriod, func() { log.Fatalf("%s timed out", j.Operation) })
+	if !j.Phased {
+		time.AfterFunc(seconds(j.Seconds)+gracePeriod, func() { log.Fatalf("%s timed out", j.Operation) })
+	}
 	prepare, ok := operations[j.Operation]
 	if !ok {
 		log.Fatalf("unknown operation %q", j.Operation)
@@ -75,5 +84,13 @@ func main() {
 	for i := range clients {
 		clients[i] = newClient(connections[i%len(connections)])
 	}
-	must(os.Stdout.Write(must(json.Marshal(measure(j, clients)))))
+	if j.Phased {
+		measurePhases(j, clients)
+	} else {
+		report(measure(j, clients))
+	}
+}
+
+func report(r result) {
+	must(os.Stdout.Write(append(must(json.Marshal(r)), '\n')))
 }

@@ -14,6 +14,7 @@ import (
 
 const (
 	warmUpShare         = 0.5
+	maxWarmUp           = 2 * time.Second
 	clockTicksPerSecond = 100
 )
 
@@ -21,9 +22,11 @@ type result struct {
 	PerSecond float64 `json:"perSecond"`
 	P50Ms     float64 `json:"p50Ms"`
 	P99Ms     float64 `json:"p99Ms"`
+	P999Ms    float64 `json:"p999Ms"`
 	// CPU time per request, in microseconds.
 	ServerCPU    float64 `json:"serverCpuUs"`
 	GeneratorCPU float64 `json:"generatorCpuUs"`
+	LeaderThread float64 `json:"leaderThreadUs"`
 }
 
 func seconds(count float64) time.Duration {
@@ -39,6 +42,11 @@ func cpuMicroseconds(pids ...int) float64 {
 		ticks += must(strconv.Atoi(fields[11])) + must(strconv.Atoi(fields[12]))
 	}
 	return float64(ticks) * 1e6 / clockTicksPerSecond
+}
+
+func mainThreadMicroseconds(pid int) float64 {
+	stat := must(os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/schedstat", pid, pid)))
+	return must(strconv.ParseFloat(strings.Fields(string(stat))[0], 64)) / 1000
 }
 
 // run keeps one request of each client in flight while more returns true, and returns the latencies.
@@ -64,25 +72,39 @@ func during(duration time.Duration) func() bool {
 }
 
 func measure(j job, clients []request) result {
+	load := run
+	if j.Rate > 0 {
+		load = func(clients []request, more func() bool) []time.Duration {
+			var latencies recorder
+			runAtRate(j.Rate, clients, more, &latencies)
+			return latencies.take()
+		}
+	}
 	var sent atomic.Int64
 	more := func() bool { return sent.Add(1) <= j.Requests }
 	if j.Requests == 0 {
-		run(clients, during(seconds(j.Seconds*warmUpShare)))
+		load(clients, during(min(seconds(j.Seconds*warmUpShare), maxWarmUp)))
 		more = during(seconds(j.Seconds))
 	}
 	start, servers, generator := time.Now(), cpuMicroseconds(j.ServerPids...), cpuMicroseconds(os.Getpid())
-	latencies := run(clients, more)
+	leader := mainThreadMicroseconds(j.LeaderPid)
+	latencies := load(clients, more)
 	count := float64(len(latencies))
-	if count == 0 {
-		log.Fatal("no request completed; measure for longer")
-	}
 	r := result{
 		PerSecond:    count / time.Since(start).Seconds(),
 		ServerCPU:    (cpuMicroseconds(j.ServerPids...) - servers) / count,
 		GeneratorCPU: (cpuMicroseconds(os.Getpid()) - generator) / count,
+		LeaderThread: (mainThreadMicroseconds(j.LeaderPid) - leader) / count,
+	}
+	return r.withPercentiles(latencies)
+}
+
+func (r result) withPercentiles(latencies []time.Duration) result {
+	if len(latencies) == 0 {
+		log.Fatal("no request completed; measure for longer")
 	}
 	slices.Sort(latencies)
-	r.P50Ms = latencies[int(count*0.5)].Seconds() * 1000
-	r.P99Ms = latencies[int(count*0.99)].Seconds() * 1000
+	at := func(share float64) float64 { return latencies[int(float64(len(latencies))*share)].Seconds() * 1000 }
+	r.P50Ms, r.P99Ms, r.P999Ms = at(0.5), at(0.99), at(0.999)
 	return r
 }

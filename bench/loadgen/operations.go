@@ -25,7 +25,6 @@ var operations = map[string]func(job, []*clientv3.Client) clientFactory{
 const (
 	putsPerTxn      = 16
 	leaseTTLSeconds = 3600
-	watchers        = 10_000
 )
 
 var (
@@ -40,7 +39,8 @@ func (j job) value() string    { return strings.Repeat("v", j.ValueBytes) }
 // next reserves count consecutive key numbers and returns the first.
 func next(count int) int { return int(keysUsed.Add(int64(count))) - count }
 
-func put(j job, _ []*clientv3.Client) clientFactory {
+func put(j job, connections []*clientv3.Client) clientFactory {
+	startWatchers(j, connections, func(int) {})
 	value := j.value()
 	return func(c *clientv3.Client) request {
 		return func() { must(c.Put(ctx, j.key(next(1)), value)) }
@@ -90,28 +90,33 @@ func keepAlive(job, []*clientv3.Client) clientFactory {
 	}
 }
 
-// watch spreads the watchers evenly over the keys. A request is a put, and lasts until every watcher of
-// its key has the event. It supports one client.
-func watch(j job, connections []*clientv3.Client) clientFactory {
-	var created, delivered sync.WaitGroup
-	created.Add(watchers)
-	for i := range watchers {
+// startWatchers returns when all watchers exist.
+func startWatchers(j job, connections []*clientv3.Client, received func(events int)) {
+	var created sync.WaitGroup
+	created.Add(j.Watchers)
+	for i := range j.Watchers {
 		go func() {
 			c := connections[i%len(connections)]
 			for response := range c.Watch(ctx, j.key(i), clientv3.WithCreatedNotify()) {
 				if response.Created {
 					created.Done()
 				}
-				delivered.Add(-len(response.Events))
+				received(len(response.Events))
 			}
 			log.Fatal("a watch was canceled")
 		}()
 	}
 	created.Wait()
+}
+
+// A request of watch is a put, and lasts until every watcher of its key has the event. It supports one client.
+func watch(j job, connections []*clientv3.Client) clientFactory {
+	var delivered sync.WaitGroup
+	startWatchers(j, connections, func(events int) { delivered.Add(-events) })
 	value := j.value()
 	return func(c *clientv3.Client) request {
 		return func() {
-			delivered.Add(watchers / j.Keys)
+			delivered.Add(j.Watchers / j.Keys)
 			must(c.Put(ctx, j.key(next(1)), value))
 			delivered.Wait()
 		}

@@ -1,19 +1,42 @@
-// `npm run bench`: measures Quorate and Go etcd in alternation. docs/BENCHMARKS.md lists the options.
+// `npm run bench`: measures Quorate and Go etcd in alternation.
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { QUORATE_VERSION } from '@quorate/base';
+import { renderChart } from './chart.ts';
 import { renderPage } from './page.ts';
 import { type Contender, goVersionOf, root } from './programs.ts';
-import { readResults, type Series, saveResult } from './results.ts';
+import { readResults, type SectionResult, type Series, saveResult } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { startCluster, startServer } from './servers.ts';
-import { figureTable, headlineTable } from './tables.ts';
+import { figureTable } from './tables.ts';
 import type { ClusterWorkload, Figure, Workload } from './workload.ts';
 
 const PORT = Number(process.env['BENCH_PORT'] ?? 27_100);
+
+const HELP = `Usage: npm run bench -- [SECTION...] [OPTION...]
+
+Sections: ${sections.map(({ id, onDemand }) => (onDemand ? `${id}*` : id)).join(', ')}
+Those marked * run only when named. The results of other sections are kept.
+
+  --seconds S, --rounds R   Length of a timed run (2), and number of rounds (3)
+  --render                  Regenerate docs/BENCHMARKS.md without measuring
+  BENCH_GIGABYTES           Store size of huge-store (20), which needs five times that on disk, and of archive (2)
+  BENCH_MILLIONS            Store sizes of scale (1,2,5,10)
+  BENCH_PORT                First port (27100)
+  QUORATE_NEWER_GO_ETCD     Path of Go etcd (built from test/peers/go)
+  GO_ETCD                   Path of a Go etcd with the v2 API (/usr/bin/etcd)
+
+With these, or with a workload's name in place of a section, results are printed but not saved:
+
+  --no-write
+  --only quorate|go-etcd    Measure one system
+  BENCH_ROWS                Regular expression that selects rows of production
+  BENCH_PHASES              Phases of stalls, separated by commas
+  BENCH_QUORATE             Path of another Quorate's bin/etcd
+  BENCH_NODE_FLAGS          Node.js flags for the members, such as --cpu-prof`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -22,6 +45,7 @@ const { values, positionals } = parseArgs({
     rounds: { type: 'string', default: '3' },
     only: { type: 'string' },
     'no-write': { type: 'boolean', default: false },
+    help: { type: 'boolean', default: false },
     render: { type: 'boolean', default: false },
   },
 });
@@ -30,7 +54,7 @@ const rounds = Number(values.rounds);
 const isExperiment =
   values['no-write'] ||
   values.only !== undefined ||
-  ['BENCH_ROWS', 'BENCH_QUORATE', 'BENCH_NODE_FLAGS'].some((name) => name in process.env);
+  ['BENCH_ROWS', 'BENCH_PHASES', 'BENCH_QUORATE', 'BENCH_NODE_FLAGS'].some((name) => name in process.env);
 
 function usageError(message: string): never {
   console.error(message);
@@ -75,21 +99,22 @@ async function measure(
   return [...all.values()];
 }
 
-function conditions(goVersion: string | undefined): string {
+function conditions(goVersion: string | undefined): Pick<SectionResult, 'date' | 'software' | 'machine'> {
   const git = (...args: string[]): string | undefined =>
     spawnSync('git', [...args, '--', 'packages'], { cwd: root, encoding: 'utf8' }).stdout?.trim();
   const commit = `${git('log', '-1', '--format=%h') || 'unknown'}${git('status', '--short') ? ', modified' : ''}`;
-  return [
-    `${new Date().toISOString().slice(0, 10)}: Quorate ${QUORATE_VERSION} (commit ${commit})`,
-    `Node.js ${process.versions.node}`,
-    ...(goVersion === undefined ? [] : [`Go etcd ${goVersion}`]),
-    `${availableParallelism()} cores (${cpus()[0]?.model.trim()})`,
-    `${Math.round(totalmem() / 2 ** 30)} GiB`,
-  ].join(', ');
+  const memory = `${Math.round(totalmem() / 2 ** 30)} GiB`;
+  return {
+    date: new Date().toISOString().slice(0, 10),
+    software: `Quorate ${QUORATE_VERSION} (commit ${commit})${goVersion === undefined ? '' : `, Go etcd ${goVersion}`}`,
+    machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()}), ${memory}, Node.js ${process.versions.node}`,
+  };
 }
 
 function writePage(): void {
-  writeFileSync(join(root, 'docs', 'BENCHMARKS.md'), renderPage(readResults()));
+  const results = readResults();
+  writeFileSync(join(root, 'docs', 'BENCHMARKS.md'), renderPage(results));
+  writeFileSync(join(root, 'docs', 'benchmarks.svg'), renderChart(results));
 }
 
 async function runSection(section: Section): Promise<void> {
@@ -105,10 +130,10 @@ async function runSection(section: Section): Promise<void> {
   const contenders = available.filter((name) => name.startsWith(values.only ?? ''));
   const series: Series[] = [];
   for (const workload of workloads) series.push(...(await measure(workload, contenders)));
-  console.log(`\n${title}\n${id === 'production' ? headlineTable(series) : figureTable(series)}\n`);
+  console.log(`\n${title}\n${figureTable(series)}\n`);
   if (isExperiment || lacksBaseline || !sections.includes(section)) return;
   saveResult(id, {
-    conditions: conditions(goVersion),
+    ...conditions(goVersion),
     command: `npm run bench -- ${id} --seconds ${seconds} --rounds ${rounds}`,
     workloads: workloads.map(({ name, what, once }) => `**${name}**${once ? ' (one round)' : ''}: ${what}`),
     series,
@@ -124,5 +149,6 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 
 const selected =
   positionals.length > 0 ? positionals.map(sectionNamed) : sections.filter(({ onDemand }) => !onDemand);
-if (values.render) writePage();
+if (values.help) console.log(HELP);
+else if (values.render) writePage();
 else for (const section of selected) await runSection(section);

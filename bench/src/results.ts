@@ -14,8 +14,10 @@ export interface Series {
 }
 
 export interface SectionResult {
-  /** Date, commit, versions and hardware. */
-  readonly conditions: string;
+  readonly date: string;
+  /** Versions and the commit. */
+  readonly software: string;
+  readonly machine: string;
   readonly command: string;
   /** Descriptions of the workloads as they were run. */
   readonly workloads: readonly string[];
@@ -46,6 +48,7 @@ export function ratioOf({ quorate, go }: Series): number {
   return median(quorate) / median(go);
 }
 
-export function isLoss(series: Series): boolean {
-  return series.unit.endsWith('/s') ? ratioOf(series) < 1 : ratioOf(series) > 1;
+/** Above 1 where Quorate is better, whatever the unit. */
+export function advantageOf(series: Series): number {
+  return series.unit.endsWith('/s') ? ratioOf(series) : 1 / ratioOf(series);
 }

@@ -1,14 +1,17 @@
 // The sections of docs/BENCHMARKS.md. Each can be measured separately.
 import type { Contender } from './programs.ts';
 import type { ClusterWorkload, Workload } from './workload.ts';
+import { archive } from './workloads/archive.ts';
 import { authV2, authV3 } from './workloads/auth.ts';
 import { clusterIdle, failover } from './workloads/cluster.ts';
+import { hugeStores } from './workloads/huge-store.ts';
 import { get, put, putOneClient, range, txn } from './workloads/key-value.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
-import { production, watchers } from './workloads/production.ts';
+import { coldStart, mainThread, production, watchers } from './workloads/production.ts';
 import { proxyWorkloads, v2ProxyGet } from './workloads/proxies.ts';
 import { scale } from './workloads/scale.ts';
+import { slowDisk } from './workloads/slow-disk.ts';
 import { stalls } from './workloads/stalls.ts';
 import { start } from './workloads/start.ts';
 import { v2Get, v2Put } from './workloads/v2.ts';
@@ -18,7 +21,10 @@ export interface Section {
   /** The name on the command line. */
   readonly id: string;
   readonly title: string;
-  readonly note?: string;
+  /** The description on the page. */
+  readonly note: string;
+  /** Figures that are saved, but left off the page. */
+  readonly omits?: readonly string[];
   /** What Quorate is compared with. */
   readonly baseline?: Contender;
   /** A program on the PATH without which the section is skipped. */
@@ -34,56 +40,136 @@ export const sections: readonly Section[] = [
   {
     id: 'production',
     title: 'Three members with mutual TLS',
+    note:
+      'In parentheses: connections × clients. Rows run in order on one cluster, and reads are linearizable. CPU is summed over the members. ' +
+      'RSS is their mean; only in the first row have both systems stored the same amount.',
+    omits: ['generator'],
     baseline,
     needs: 'go',
     workloads: [production],
   },
-  { id: 'watchers', title: 'Watch latency', baseline, needs: 'go', workloads: [watchers] },
+  {
+    id: 'slow-disk',
+    title: 'Tail latency on a slow disk',
+    note: 'Three plaintext members; `strace` delays every sync by 5 ms.',
+    baseline,
+    needs: 'strace',
+    workloads: [slowDisk],
+  },
+  {
+    id: 'cold-start',
+    title: 'Cold start',
+    note: 'One client writes to the leader of three new members, with mutual TLS.',
+    baseline,
+    needs: 'go',
+    workloads: [coldStart],
+  },
+  {
+    id: 'ceiling',
+    title: 'The one-core ceiling',
+    note:
+      "CPU time of the leader's main thread with mutual TLS and 1000 clients. Its inverse estimates the most that one member can serve. " +
+      'etcd publishes 50k writes and 141k reads a second for three 8-core members.',
+    needs: 'go',
+    workloads: [mainThread],
+  },
+  {
+    id: 'watchers',
+    title: 'Watch latency',
+    note: 'Three members; from a put until all 100 watchers of its key have the event.',
+    baseline,
+    needs: 'go',
+    workloads: [watchers],
+  },
   {
     id: 'kubernetes',
-    title: 'Under kube-apiserver',
+    title: 'Kubernetes',
+    note: 'One member; 16 clients create, list, update and delete 3200 config maps.',
     baseline,
     needs: 'kube-apiserver',
     workloads: [kubernetes],
   },
   {
+    id: 'failover',
+    title: 'Failover',
+    note: 'The leader is killed; the election timeout is 1 s.',
+    baseline,
+    workloads: [failover],
+  },
+  {
     id: 'large-store',
     title: 'Large stores',
-    note:
-      'One plaintext member with a warm page cache. The snapshot is streamed to a client that discards it. ' +
-      'The new member is a learner, timed from its start until it counts all keys.',
+    note: 'One member with 4 KiB values and a warm page cache. The new member is timed from its start until it has all keys.',
+    omits: ['RSS without mapped files'],
     baseline,
     workloads: largeStores,
   },
   {
-    id: 'v2',
-    title: 'The v2 API',
-    note: 'One plaintext member. The comparison uses an older Go etcd, because 3.6 removed the v2 API.',
-    baseline: 'go-etcd-v2',
-    workloads: [v2Get, v2Put, v2ProxyGet],
-  },
-  {
-    id: 'auth',
-    title: 'Authentication',
-    note: 'One plaintext member, with authentication disabled and enabled in alternation.',
-    workloads: [authV3, authV2],
-  },
-  {
-    id: 'proxies',
-    title: 'Proxies',
-    note: 'Both proxies forward to a plaintext Quorate member. Proxy CPU includes loading the keys and the warm-up.',
+    id: 'scale',
+    title: 'Millions of keys',
+    note: 'One member with 32-byte values.',
+    omits: ['RSS after restart'],
     baseline,
-    workloads: proxyWorkloads,
+    onDemand: true,
+    workloads: [scale],
+  },
+  {
+    id: 'huge-store',
+    title: 'Very large stores',
+    note: 'Three members with 500k keys and 5000 watchers per GB, under 200 puts a second.',
+    onDemand: true,
+    needs: 'go',
+    workloads: hugeStores,
+  },
+  {
+    id: 'stalls',
+    title: 'Latency during maintenance',
+    note: 'One member with 1M revisions; a client gets a key every 2 ms.',
+    baseline,
+    onDemand: true,
+    workloads: [stalls],
   },
   {
     id: 'single',
     title: 'One plaintext member',
-    note: "This is Quorate's best case: small values, no TLS, no replication, and its own client, which batches socket writes.",
+    note: "Quorate's best case: 128-byte values, 256 requests in flight, no TLS, no replication, and a client that batches its writes.",
     baseline,
     workloads: [put, putOneClient, get, range, txn, watch, start],
   },
-  { id: 'failover', title: 'Failover', baseline, workloads: [failover] },
-  { id: 'scale', title: 'Millions of keys', baseline, onDemand: true, workloads: [scale] },
-  { id: 'stalls', title: 'Latency during maintenance', baseline, onDemand: true, workloads: [stalls] },
-  { id: 'idle', title: 'Idle CPU', baseline, onDemand: true, workloads: [clusterIdle] },
+  {
+    id: 'v2',
+    title: 'The v2 API',
+    note: 'One member and 64 connections. The comparison is with an older Go etcd, because 3.6 removed the v2 API.',
+    baseline: 'go-etcd-v2',
+    workloads: [v2Get, v2Put, v2ProxyGet],
+  },
+  {
+    id: 'proxies',
+    title: 'Proxies',
+    note: 'Both proxies forward to a Quorate member. Their CPU time includes loading the keys and the warm-up.',
+    baseline,
+    workloads: proxyWorkloads,
+  },
+  {
+    id: 'auth',
+    title: 'Authentication',
+    note: 'One member, with authentication off and on.',
+    omits: ['get per CPU second', 'put per CPU second', 'GET per CPU second', 'PUT per CPU second'],
+    workloads: [authV3, authV2],
+  },
+  {
+    id: 'archive',
+    title: 'The archive',
+    note: 'One member archives to a directory. A restore replays 500 entries per MB.',
+    onDemand: true,
+    workloads: archive,
+  },
+  {
+    id: 'idle',
+    title: 'Idle CPU',
+    note: 'No requests for 30 s.',
+    baseline,
+    onDemand: true,
+    workloads: [clusterIdle],
+  },
 ];

@@ -18,6 +18,8 @@ export interface Setup {
   readonly nodeFlags?: readonly string[];
   /** On the client and the peer ports. */
   readonly mutualTls?: boolean;
+  /** Delays every sync by this long, with `strace`. */
+  readonly syncDelayMs?: number;
   /** The member has started when this path responds. Default: `/health`. */
   readonly readyPath?: string;
 }
@@ -47,7 +49,7 @@ export interface RunningCluster {
 }
 
 const CLOCK_TICKS_PER_SECOND = 100;
-const START_TIMEOUT_MS = 300_000;
+const START_TIMEOUT_MS = 1_800_000;
 const POLL_MS = 10;
 const LOG_TAIL_CHARACTERS = 4000;
 
@@ -81,7 +83,7 @@ function page(url: string): Promise<string | undefined> {
   });
 }
 
-export async function findLeader({ members }: RunningCluster): Promise<RunningServer> {
+export async function findLeader({ members }: Pick<RunningCluster, 'members'>): Promise<RunningServer> {
   for (const member of members) {
     if ((await page(`${member.url}/metrics`))?.includes('\netcd_server_is_leader 1')) return member;
   }
@@ -103,6 +105,13 @@ function memberFlags(port: number, ports: readonly number[], scheme: string): st
   ];
 }
 
+/** With `-D` the member keeps the process ID, and with `--seccomp-bpf` other system calls run at full speed. */
+function slowDiskCommand(delayMs: number): string[] {
+  const calls = 'fsync,fdatasync,msync';
+  const inject = `--inject=${calls}:delay_exit=${delayMs * 1000}`;
+  return ['strace', '-D', '-f', '--seccomp-bpf', '--output=/dev/null', `--trace=${calls}`, inject];
+}
+
 /** Starts a member of the cluster whose client ports are `ports`, and waits until it is healthy. */
 export async function startServer(
   contender: Contender,
@@ -116,6 +125,7 @@ export async function startServer(
   const url = `${scheme}://127.0.0.1:${port}`;
   const node = [process.execPath, ...(BENCH_NODE_FLAGS?.match(/\S+/g) ?? []), ...(setup.nodeFlags ?? [])];
   const [command = '', ...args] = [
+    ...(setup.syncDelayMs === undefined ? [] : slowDiskCommand(setup.syncDelayMs)),
     ...(contender === 'quorate' ? node : []),
     programOf(contender),
     `--data-dir=${join(dataDir, 'data')}`,

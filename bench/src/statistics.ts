@@ -14,7 +14,7 @@ export function median(values: readonly number[]): number {
 
 /** A number with three significant digits and thousands as k or M. */
 export function brief(value: number): string {
-  if (value >= 1e6) return `${(value / 1e6).toPrecision(3)} M`;
-  if (value >= 1e4) return `${(value / 1e3).toPrecision(3)} k`;
+  if (value >= 1e6) return `${(value / 1e6).toPrecision(3)}M`;
+  if (value >= 1e4) return `${(value / 1e3).toPrecision(3)}k`;
   return value >= 1000 ? value.toFixed(0) : String(Number(value.toPrecision(3)));
 }

@@ -12,7 +12,7 @@ export interface Figure {
 
 interface WorkloadBase extends Setup {
   readonly name: string;
-  /** The description on the page. */
+  /** The description in the results. */
   readonly what: string;
   /** Runs for one round only. */
   readonly once?: boolean;

@@ -2,18 +2,21 @@
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '@quorate/client';
-import { type RunningServer, startServer } from '../servers.ts';
+import { findLeader, type RunningServer, startServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
 import { fill } from './key-value.ts';
 import { databaseMb } from './scale.ts';
 
-const JOIN_TIMEOUT_MS = 300_000;
+const JOIN_TIMEOUT_MS = 3_600_000;
 const POLL_MS = 50;
 const VALUE = Buffer.alloc(4096, 'v');
 /** A short log forces the leader to send its whole store to the new member. */
-const flags = ['--snapshot-count=100', '--snapshot-catchup-entries=10'];
+export const flags = ['--snapshot-count=100', '--snapshot-catchup-entries=10'];
 
-async function withClient<T>({ url }: RunningServer, use: (client: EtcdClient) => Promise<T>): Promise<T> {
+export async function withClient<T>(
+  { url }: RunningServer,
+  use: (client: EtcdClient) => Promise<T>,
+): Promise<T> {
   const client = new EtcdClient({ endpoints: [url] });
   try {
     return await use(client);
@@ -22,30 +25,37 @@ async function withClient<T>({ url }: RunningServer, use: (client: EtcdClient) =
   }
 }
 
-async function snapshotSeconds(client: EtcdClient, keys: number): Promise<number> {
+export async function snapshotSeconds(client: EtcdClient, valueBytes: number): Promise<number> {
   const startMs = performance.now();
   let bytes = 0;
   for await (const { blob } of client.maintenance.snapshot()) bytes += blob.length;
-  if (bytes < keys * VALUE.length) throw new Error(`the snapshot has only ${bytes} bytes`);
+  if (bytes < valueBytes) throw new Error(`the snapshot has only ${bytes} bytes`);
   return (performance.now() - startMs) / 1000;
 }
 
-async function post(url: string, body: object): Promise<unknown> {
+export async function post(url: string, body: object): Promise<unknown> {
   const response = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
   if (!response.ok) throw new Error(`POST ${url}: ${await response.text()}`);
   return response.json();
 }
 
-async function joinSeconds(leader: RunningServer, keys: number): Promise<number> {
-  const port = leader.port + 2;
+/** Adds a learner, and waits until it has all the keys of `fill`. */
+export async function joinSeconds(
+  members: readonly RunningServer[],
+  keys: number,
+  memberFlags = flags,
+): Promise<number> {
+  const leader = await findLeader({ members });
+  const ports = members.map((member) => member.port);
+  const port = Math.max(...ports) + 2;
   await post(`${leader.url}/v3/cluster/member/add`, {
     peerURLs: [`http://127.0.0.1:${port + 1}`],
     isLearner: true,
   });
   const startMs = performance.now();
   // A health check sent before the store arrives can wait for its whole timeout, which would be measured too.
-  const setup = { flags: [...flags, '--initial-cluster-state=existing'], readyPath: '/version' };
-  const learner = await startServer(leader.contender, port, setup, [leader.port, port]);
+  const setup = { flags: [...memberFlags, '--initial-cluster-state=existing'], readyPath: '/version' };
+  const learner = await startServer(leader.contender, port, setup, [...ports, port]);
   const range = { key: btoa('k'), range_end: btoa('l'), count_only: true, serializable: true };
   for (;;) {
     const response = await post(`${learner.url}/v3/kv/range`, range).catch(String);
@@ -73,9 +83,9 @@ async function measure(server: RunningServer, keys: number): Promise<Figure[]> {
     {
       name: 'snapshot',
       unit: 's',
-      value: await withClient(server, (client) => snapshotSeconds(client, keys)),
+      value: await withClient(server, (client) => snapshotSeconds(client, keys * VALUE.length)),
     },
-    { name: 'new member', unit: 's', value: await joinSeconds(server, keys) },
+    { name: 'new member', unit: 's', value: await joinSeconds([server], keys) },
   ];
 }
 

@@ -1,6 +1,6 @@
 // The headline: three members, mutual TLS and the official Go client.
 import { goLoad, type Job } from '../go-load.ts';
-import type { RunningCluster } from '../servers.ts';
+import { findLeader, type RunningCluster } from '../servers.ts';
 import type { ClusterWorkload, Figure } from '../workload.ts';
 
 const KIB = 1024;
@@ -65,7 +65,14 @@ export const watchers: ClusterWorkload = {
   mutualTls: true,
   runCluster: async (cluster, seconds) => {
     await goLoad(cluster, { ...put, ...manyClients }, { requests: SMALL_PUTS });
-    const job: Job = { operation: 'watch', connections: 10, clients: 1, keys: 100, valueBytes: 256 };
+    const job: Job = {
+      operation: 'watch',
+      connections: 10,
+      clients: 1,
+      keys: 100,
+      valueBytes: 256,
+      watchers: 10_000,
+    };
     const { p50Ms, p99Ms, serverCpuUs } = await goLoad(cluster, job, { seconds });
     return [
       { name: 'p50', unit: 'ms', value: p50Ms },
@@ -73,5 +80,40 @@ export const watchers: ClusterWorkload = {
       { name: 'CPU per put', unit: 'µs', value: serverCpuUs },
       rss(cluster),
     ];
+  },
+};
+
+const COLD_PUTS = 4000;
+
+export const coldStart: ClusterWorkload = {
+  name: `first ${COLD_PUTS} puts`,
+  what: 'one client puts 256 B to the leader of three new members with mutual TLS',
+  mutualTls: true,
+  runCluster: async (cluster) => {
+    const job: Job = { ...put, ...oneClient, first: 'leader' };
+    const { perSecond, p99Ms } = await goLoad(cluster, job, { requests: COLD_PUTS });
+    return [
+      { name: 'throughput', unit: '/s', value: perSecond },
+      { name: 'p99', unit: 'ms', value: p99Ms },
+    ];
+  },
+};
+
+export const mainThread: ClusterWorkload = {
+  name: 'main thread',
+  what: "CPU time of the leader's main thread; mutual TLS, 256 B values, 100 connections and 1000 clients, all on the leader",
+  mutualTls: true,
+  runCluster: async (cluster, seconds) => {
+    const leader = [await findLeader(cluster)];
+    await goLoad(cluster, { ...put, ...manyClients }, { requests: SMALL_PUTS }, leader);
+    const figures: Figure[] = [];
+    for (const job of [put, { ...get, valueBytes: put.valueBytes }]) {
+      const { leaderThreadUs } = await goLoad(cluster, { ...job, ...manyClients }, { seconds }, leader);
+      figures.push(
+        { row: job.operation, name: 'CPU per request', unit: 'µs', value: leaderThreadUs },
+        { row: job.operation, name: 'estimated ceiling', unit: '/s', value: 1e6 / leaderThreadUs },
+      );
+    }
+    return figures;
   },
 };

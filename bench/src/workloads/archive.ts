@@ -1,0 +1,101 @@
+// The archive's cost in put throughput, and the time of a restore beside that of one a tenth as large.
+import { execFileSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { EtcdClient } from '@quorate/client';
+import { PutRequest } from '@quorate/proto';
+import { archiveSupport } from '@quorate/server';
+import { grpcLoad } from '../load.ts';
+import { root } from '../programs.ts';
+import { type RunningServer, startServer } from '../servers.ts';
+import type { Figure, Workload } from '../workload.ts';
+
+const GIGABYTES = Number(process.env['BENCH_GIGABYTES'] ?? 2);
+const ENTRIES_PER_GB = 500_000;
+const BASE_VALUE = Buffer.alloc(10_000, 'b');
+const SMALL_VALUE = Buffer.alloc(100, 's');
+
+/** Replaces `plain` with a member that archives into the directory of `plain`, which the runner removes. */
+async function withArchive<Result>(
+  plain: RunningServer,
+  use: (server: RunningServer, url: string) => Promise<Result>,
+): Promise<Result> {
+  await plain.kill();
+  const url = pathToFileURL(join(plain.dataDir, 'archive')).href;
+  const server = await startServer('quorate', plain.port, { flags: [`--archive-url=${url}`] });
+  return use(server, url).finally(server.dispose);
+}
+
+async function putsPerSecond({ port }: RunningServer, seconds: number): Promise<number> {
+  let count = 0;
+  const value = Buffer.alloc(256, 'v');
+  const put = () =>
+    PutRequest.encode(PutRequest.create({ key: Buffer.from(`key/${count++ % 100_000}`), value }));
+  const shape = { connections: 8, inFlight: 64, seconds };
+  const { perSecond, errors, firstError } = await grpcLoad(port, '/etcdserverpb.KV/Put', put, shape);
+  if (errors > 0) throw new Error(firstError);
+  return perSecond;
+}
+
+/** Puts, then waits until they can be restored. @returns the newest range */
+async function fill(server: RunningServer, url: string, count: number, value: Buffer) {
+  const client = new EtcdClient({ endpoints: [server.url] });
+  let next = 0;
+  const putAll = async (): Promise<void> => {
+    while (next < count) await client.kv.put(`${value.length}/${next++}`, value);
+  };
+  await Promise.all(Array.from({ length: 256 }, putAll));
+  const revision = (await client.kv.put('last', '')).header?.revision;
+  client.close();
+  for (; ; await sleep(500)) {
+    const { spans } = await archiveSupport.ArchiveReader.open(archiveSupport.openObjectStore(url));
+    const range = spans.flatMap(archiveSupport.restorableRanges).at(-1);
+    if (range !== undefined && range.last.revision === revision) return range;
+  }
+}
+
+function restoreSeconds(url: string, dataDir: string, revision: number): number {
+  const startMs = performance.now();
+  const args = ['archive', 'restore', url, `--data-dir=${dataDir}`, `--revision=${revision}`];
+  execFileSync(process.execPath, [join(root, 'bin', 'etcdutl'), ...args], { stdio: 'pipe' });
+  const seconds = (performance.now() - startMs) / 1000;
+  rmSync(dataDir, { recursive: true });
+  return seconds;
+}
+
+async function measureRestore(server: RunningServer, url: string, gigabytes: number): Promise<Figure[]> {
+  await fill(server, url, Math.ceil((gigabytes * 1e9) / BASE_VALUE.length), BASE_VALUE);
+  // An emptied archive gets a new base, so the small entries are all that is replayed.
+  rmSync(new URL(url), { recursive: true, maxRetries: 10 });
+  const { first } = await fill(server, url, 0, SMALL_VALUE);
+  const { last } = await fill(server, url, Math.ceil(gigabytes * ENTRIES_PER_GB), SMALL_VALUE);
+  await server.kill();
+  const dataDir = join(server.dataDir, 'restored');
+  return [
+    { name: 'base', unit: 's', value: restoreSeconds(url, dataDir, first.revision) },
+    { name: 'with entries', unit: 's', value: restoreSeconds(url, dataDir, last.revision) },
+  ];
+}
+
+const cost: Workload = {
+  name: 'archived puts',
+  what: '256-byte values, 8 connections × 64 in flight, without the archive and then with it',
+  run: async (plain, seconds) => {
+    const without = await putsPerSecond(plain, seconds);
+    const archived = await withArchive(plain, (server) => putsPerSecond(server, seconds));
+    return [{ name: 'throughput lost', unit: '%', value: 100 * (1 - archived / without) }];
+  },
+};
+
+const restores = [GIGABYTES / 10, GIGABYTES].map(
+  (gigabytes): Workload => ({
+    name: `restore of ${gigabytes} GB`,
+    what: `a base of 10 kB values, and ${ENTRIES_PER_GB} puts of 100 B per GB after it`,
+    once: true,
+    run: (plain) => withArchive(plain, (server, url) => measureRestore(server, url, gigabytes)),
+  }),
+);
+
+export const archive: readonly Workload[] = [cost, ...restores];
