@@ -36,6 +36,22 @@ export function exitOnSignalsAsPid1(): void {
   process.on('removeListener', install);
 }
 
+/**
+ * Runs this command again in the same process, with more Node.js flags. Like a crash, this skips all cleanup. Only the
+ * standard streams stay open. Not on Windows. @throws Error, and otherwise never returns
+ */
+export function restartProcess(nodeFlags: readonly string[]): never {
+  // Node.js has marked the standard streams close-on-exec, and a duplicate does not have that mark.
+  for (const stream of [0, 1, 2]) {
+    const copy = cFunction('int dup(int)')(stream);
+    cFunction('int dup2(int, int)')(copy, stream);
+    closeSync(copy);
+  }
+  const args = [process.execPath, ...process.execArgv, ...nodeFlags, ...process.argv.slice(1), null];
+  cFunction('int execv(const char *, const char **)')(process.execPath, args);
+  throw new Error(`execv ${process.execPath}: ${cErrorCode()}`);
+}
+
 const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
 const MAX_SOCKET_PATH_BYTES = 108;

@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '@quorate/base';
 import { commandSupport, type Logger, type ServerConfig, startServer } from '@quorate/server';
+import { raiseHeapLimitIfNeeded } from './heap-limit.ts';
 import type { OnFatal, Service } from './service.ts';
 
 export async function startMemberOrProxy(
@@ -39,7 +40,11 @@ function hasWal({ dataDir, walDir }: ServerConfig): boolean {
 }
 
 async function startMember(config: ServerConfig, logger: Logger, onFatal: OnFatal): Promise<Service> {
-  const server = await startServer(config, logger, onFatal);
+  const checkHeap = (): void => raiseHeapLimitIfNeeded(config, logger);
+  checkHeap();
+  // A later restart of the process would force a new cluster a second time.
+  const beforeMemberStarts = config.forceNewCluster ? undefined : checkHeap;
+  const server = await startServer({ ...config, beforeMemberStarts }, logger, onFatal);
   return {
     name: 'etcd server',
     logFields: { name: config.name, 'data-dir': config.dataDir },

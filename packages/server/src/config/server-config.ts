@@ -63,6 +63,8 @@ export interface ServerConfig extends Partial<FlagFields> {
   readonly peerRoutes?: ReadonlyMap<string, string>;
   /** For embedders: false suppresses the start-up banner on a terminal. */
   readonly showBanner?: boolean;
+  /** Called before the data directory is opened: at the start, and again after a snapshot has been received. */
+  readonly beforeMemberStarts?: (() => void) | undefined;
   readonly listenPeerUrls: readonly ListenUrl[];
   readonly listenClientUrls: readonly ListenUrl[];
   readonly listenClientHttpUrls: readonly ListenUrl[];

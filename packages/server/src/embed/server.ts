@@ -95,6 +95,7 @@ async function startInstances(options: StartOptions): Promise<EmbeddedServer> {
   let settings = config;
   const start = async (stagedIndex?: StagedIndex): Promise<Instance> => {
     isBetweenMembers = true;
+    config.beforeMemberStarts?.();
     const started = await startInstance(settings, shared, stagedIndex).catch(async (error: unknown) => {
       await observers.close();
       throw error;
