@@ -10,7 +10,7 @@ export class BackendUsage implements UsageGauge {
 
   constructor(backend: Backend) {
     this.#backend = backend;
-    this.#bytes = backend.size().bytesInUse;
+    this.#bytes = backend.size().quotaBytes;
   }
 
   estimateBytes(): number {
@@ -18,7 +18,7 @@ export class BackendUsage implements UsageGauge {
   }
 
   measureBytes(): number {
-    this.#bytes = this.#backend.size().bytesInUse;
+    this.#bytes = this.#backend.size().quotaBytes;
     return this.#bytes;
   }
 

@@ -129,7 +129,7 @@ async function initialCheck(answers: readonly HashAnswer[]): Promise<void> {
     (id) => ({ id: BigInt(id), peerURLs: [`m${id}`] }) as unknown as ClusterMember,
   );
   const store = storeWith({ hash: 10, compactRevision: -1, hashRevision: 5, currentRevision: 5 });
-  const backend = { size: () => ({ bytes: 2 ** 30, bytesInUse: 2 ** 30 }) };
+  const backend = { size: () => ({ bytes: 2 ** 30, bytesInUse: 2 ** 30, quotaBytes: 2 ** 30 }) };
   await checkInitially(
     { memberId: 1n, clusterId: CLUSTER, kv: store, backend, members },
     {

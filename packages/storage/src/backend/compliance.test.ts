@@ -316,6 +316,24 @@ for (const make of [memorySubject, lmdbSubject]) {
     await backend.close();
   });
 
+  withSubject('large values take no more of the quota than in a bbolt file', async (subject) => {
+    const backend = subject.open();
+    let main = 2;
+    for (const valueBytes of [2100, 4200, 6000, 8300, 100_000]) {
+      const [first, before] = [main, backend.size().quotaBytes];
+      while (main < first + 200) append(backend, main++, 0, false, 'x'.repeat(valueBytes));
+      await backend.forceCommit();
+      const perRecord = (backend.size().quotaBytes - before) / 200;
+      // bbolt writes at least two records to each run of 4 KiB pages.
+      assert.ok(perRecord <= Math.ceil(valueBytes / 2048) * 2048, `${valueBytes}: ${perRecord}`);
+      assert.ok(backend.size().quotaBytes >= (backend.size().bytesInUse * 2) / 3);
+      assert.ok(perRecord >= valueBytes - 4096);
+      for (let at = first; at < main; at++) backend.deleteRevision(at, 0, false);
+      await backend.forceCommit();
+    }
+    await backend.close();
+  });
+
   withSubject('reads and writes go on during a defragmentation, and nothing is lost', async (subject) => {
     let backend = subject.open({ commitIntervalMs: 5 });
     for (let main = 2; main < 4000; main++) append(backend, main, 0, false, 'x'.repeat(500));

@@ -77,6 +77,15 @@ function pagesOf(stats: LmdbTreeStats): number {
 }
 
 /**
+ * Pages that the quota does not count. LMDB pads a record of over half a page to whole pages, whereas bbolt lets records
+ * share their last page, so the same data takes up to half as much again here. A store that fits its quota in Go etcd must
+ * still fit. The padding is under a page per record, and LMDB does not count it, so this is an allowance, not a measurement.
+ */
+function paddingPages({ overflowPages, entryCount }: LmdbTreeStats): number {
+  return Math.min(entryCount, Math.floor(overflowPages / 3));
+}
+
+/**
  * Called for every record of a scan; `value` holds the value in its first `length` bytes, during the call only.
  * @returns whether to go on
  */
@@ -317,7 +326,9 @@ export class LmdbEnvironment {
     let pages = 2 + pagesOf(last.root) + pagesOf(last.free);
     for (const name of bucketNames) pages += pagesOf(this.databases[name].db.stat());
     const bytes = (last.lastPageNumber + 1) * last.pageSize;
-    return { bytes, bytesInUse: Math.min(bytes, pages * last.pageSize) };
+    const bytesInUse = Math.min(bytes, pages * last.pageSize);
+    const padding = paddingPages(this.databases.key.db.stat()) * last.pageSize;
+    return { bytes, bytesInUse, quotaBytes: bytesInUse - padding };
   }
 
   /**

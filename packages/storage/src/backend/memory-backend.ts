@@ -206,7 +206,7 @@ export class MemoryBackend implements Backend {
         return true;
       });
     }
-    return { bytes, bytesInUse: bytes };
+    return { bytes, bytesInUse: bytes, quotaBytes: bytes };
   }
 
   /** Views are copies here: they hold nothing. */

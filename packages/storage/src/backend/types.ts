@@ -40,6 +40,8 @@ export interface BackendSize {
   readonly bytes: number;
   /** Bytes of it that hold data: what the file could shrink to. */
   readonly bytesInUse: number;
+  /** The part of `bytesInUse` that counts toward the quota. */
+  readonly quotaBytes: number;
 }
 
 /** Live counters for metrics. */

@@ -58,7 +58,7 @@ class StoreFigures {
 
   size(): BackendSize {
     this.#bytes ??= this.#measure().bytes;
-    return { bytes: this.#bytes, bytesInUse: this.#bytes };
+    return { bytes: this.#bytes, bytesInUse: this.#bytes, quotaBytes: this.#bytes };
   }
 
   hashRevisions(query: HashRevisionsQuery): Promise<number> {

@@ -125,9 +125,9 @@ function* checkQuota(member: RespondingMember): Generator<Finding> {
   const quota = metrics.sum('etcd_server_quota_backend_bytes');
   const size = metrics.sum('etcd_mvcc_db_total_size_in_bytes');
   const inUse = metrics.sum('etcd_mvcc_db_total_size_in_use_in_bytes');
-  // Quorate counts only the pages in use against the quota, and Go etcd the whole file.
+  // Go etcd counts the whole file against the quota, and Quorate up to 0.2 the pages in use.
   const counted = metrics.label('etcd_server_go_version', 'server_go_version')?.startsWith('node')
-    ? inUse
+    ? metrics.sum('quorate_quota_backend_used_bytes') || inUse
     : size;
   if (quota <= 0 || counted < QUOTA_WARNING_SHARE * quota) return;
   const isFragmented = inUse < counted / 2;

@@ -93,7 +93,13 @@ export async function openCluster(size: number): Promise<TestCluster> {
     memberId: 1n,
     clusterId: CLUSTER_ID,
     kv: own,
-    backend: { size: () => ({ bytes: cluster.storeBytes, bytesInUse: cluster.storeBytes }) },
+    backend: {
+      size: () => ({
+        bytes: cluster.storeBytes,
+        bytesInUse: cluster.storeBytes,
+        quotaBytes: cluster.storeBytes,
+      }),
+    },
     membership: {
       members: () => members,
       member: (id) => members.find((member) => member.id === id),

@@ -43,7 +43,7 @@ export class SpaceReclaimer {
 
   tick(nowMs: number): void {
     const { settings, backend, kv, alarms, quota, node } = this.#parts;
-    const usedBytes = backend.size().bytesInUse;
+    const usedBytes = backend.size().quotaBytes;
     if (
       (settings.compactsForSpace ? Math.min(usedBytes, this.#floorBytes) : usedBytes) >=
       HIGH_SHARE * quota.limitBytes
@@ -105,7 +105,7 @@ export class SpaceReclaimer {
     this.#isBusy = true;
     backend.forceCommit().then(() => {
       this.#settledRevision = revision;
-      this.#floorBytes = backend.size().bytesInUse;
+      this.#floorBytes = backend.size().quotaBytes;
       this.#futileCompactions =
         this.#floorBytes + this.#wantedBytes < quota.limitBytes ? 0 : this.#futileCompactions + 1;
       this.#wantedBytes = 0;

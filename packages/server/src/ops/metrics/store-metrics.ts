@@ -88,6 +88,11 @@ export function addStoreMetrics(
     () => backend.size().bytesInUse,
   );
   page.gauge(
+    'quorate_quota_backend_used_bytes',
+    'Database size, as --quota-backend-bytes counts it.',
+    () => backend.size().quotaBytes,
+  );
+  page.gauge(
     'etcd_mvcc_db_open_read_transactions',
     'Number of open read transactions.',
     () => backend.openReaders,

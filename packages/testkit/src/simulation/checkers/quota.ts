@@ -53,7 +53,7 @@ export class QuotaChecker {
   /** Notes what a machine holds. Between entries that it applies this only shrinks, by a compaction under way. */
   measure(node: SimNode): void {
     if (this.#limitBytes === 0) return;
-    const bytes = node.backend?.size().bytesInUse ?? 0;
+    const bytes = node.backend?.size().quotaBytes ?? 0;
     const held = this.#held.get(node.name) ?? [];
     this.#held.set(node.name, held);
     while (held.length > 0 && (held.at(-1)?.bytes ?? 0) <= bytes) held.pop();
@@ -69,7 +69,7 @@ export class QuotaChecker {
       (sum, { length }) => sum + length + COST_OF_VALUE_BYTES,
       COST_OF_WRITE_BYTES,
     );
-    const now = node.backend?.size().bytesInUse ?? 0;
+    const now = node.backend?.size().quotaBytes ?? 0;
     // A member that is behind may have been full when it refused, and not any more when it has caught up.
     const most = this.#held.get(node.name)?.find(({ ms }) => ms >= operation.invokedMs)?.bytes ?? 0;
     const bytes = Math.max(now, most);
@@ -94,7 +94,7 @@ export class QuotaChecker {
     if (event.revision % SIZE_EVERY !== 0) return;
     // It has all of the log to apply first, and removes what was compacted afterwards.
     if (node.state !== 'up' || this.#nowMs() < node.upSinceMs + CATCH_UP_MS) return;
-    const bytes = node.backend?.size().bytesInUse ?? 0;
+    const bytes = node.backend?.size().quotaBytes ?? 0;
     if (bytes > 2 * this.#limitBytes)
       this.#report('quota-honesty', `${who} holds ${bytes} bytes, its quota is ${this.#limitBytes}`);
   }
