@@ -20,3 +20,4 @@ export type { MemberOptions } from './member/options.ts';
 export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
 export { WrongHistoryError } from './membership/wrong-history.ts';
 export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
+export * as recoverSupport from './recover-support.ts';

@@ -140,3 +140,26 @@ test('a wiped founder stops when the cluster that grew from it still exists', as
   await exits(founder, /founded its cluster again, but the cluster still exists/);
   assert.ok(other.running);
 });
+
+test('recover rebuilds a cluster from its best survivor, and the old members stay out', async (t) => {
+  const cluster = await start(t, 3);
+  const [a, b, c] = three(cluster);
+  await assert.rejects(utl('recover', '--data-dir', a.dataDir, '--yes'), /in use by another process/);
+  await b.end('SIGKILL');
+  await eventually('a write', 30_000, () => a.put('late', '1').then(() => true));
+  await a.v2('PUT', '/late?value=2');
+  await end([a, c]);
+  const both = ['recover', '--data-dir', b.dataDir, '--data-dir', a.dataDir];
+  await assert.rejects(utl(...both), /nothing was changed; pass --yes/);
+  assert.ok((await utl(...both, '--yes')).includes(`Recovered ${a.dataDir} at revision 100000000`));
+  assert.match(await utl(...both, '--yes'), /already a cluster of one; nothing was changed/);
+  assert.match(await utl('verify', '--data-dir', join(a.dataDir, 'before-recover-1')), /^OK/);
+
+  await run(cluster, a);
+  await assert.rejects(a.call('kv/range', { key: btoa('late'), revision: 2 }), /compacted/);
+  await isKeptOut(cluster, c, /restored or recovered without this member/);
+  const added = await cluster.add('ours');
+  assert.equal(await added.get('late'), '1');
+  assert.match(await added.v2('GET', '/late'), /"value":"2"/);
+  await cluster.equalHashes();
+});

@@ -4,12 +4,11 @@ import { dirname, join, resolve } from 'node:path';
 import { makeScratchDirectory } from '@quorate/base';
 import { archiveSupport } from '@quorate/server';
 import {
-  encodeRevisionKey,
+  bumpRevision,
   lineageMeta,
   parseLineage,
   planStoreFile,
   StoreView,
-  scheduledCompactKey,
   v2Bucket,
 } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
@@ -129,13 +128,7 @@ async function saveSnapshot(
   bump: number,
 ): Promise<void> {
   await state.settle();
-  if (bump > 0) {
-    // The two records of `snapshot restore --bump-revision`.
-    const revision = state.revision + bump;
-    if (!Number.isSafeInteger(revision)) throw badArgs('--bump-revision is too large');
-    state.backend.appendRevision(revision, 0, false, Buffer.alloc(0), 0, 0);
-    state.backend.put('meta', scheduledCompactKey, encodeRevisionKey(revision, 0, false));
-  }
+  if (bump > 0) bumpRevision(state.backend, state.revision + bump);
   const v2 = state.v2.save();
   await workspace.closeStore();
   const view = new StoreView(workspace.storeDirectory);

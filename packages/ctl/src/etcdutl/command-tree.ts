@@ -65,6 +65,28 @@ export const etcdutl: Command = {
     { name: 'snapshot', summary: 'Inspect and restore snapshots.', commands: snapshotCommands },
     archiveCommand,
     {
+      name: 'recover',
+      synopsis: '--data-dir <directory>... [--yes]',
+      summary: 'After a lost quorum, make a stopped survivor a cluster of one.',
+      description: `
+Shows what each survivor holds, chooses the most up-to-date, and asks. That member keeps every entry of its log and
+begins a new history; a copy of its files stays in its data directory. Running it again changes nothing, or finishes
+an interrupted run.
+`,
+      flags: [
+        flag('data-dir', 'repeated', 'Data directory of a stopped member. Repeat it to compare several.'),
+        flag('wal-dir', 'repeated', 'WAL directory for each --data-dir, if they are outside.'),
+        flag(
+          'bump-revision',
+          'int',
+          'Increase the revision by this amount and mark it compacted.',
+          '1000000000',
+        ),
+        flag('yes', 'bool', 'Do not ask.'),
+      ],
+      load: async () => (await import('./recover.ts')).recover,
+    },
+    {
       name: 'hashkv',
       synopsis: '<filename>',
       summary: 'Print the hash of the key history in a snapshot or store file.',

@@ -9,8 +9,10 @@ import {
   type ExtraMeta,
   lineageMeta,
   lineageOf,
+  type MemberLog,
   planStoreFile,
   readHistory,
+  readMemberLog,
   StoreView,
   storeFilePath,
   WalError,
@@ -21,7 +23,6 @@ import { stdout } from '../cli/output.ts';
 import { Progress } from '../cli/progress.ts';
 import { humanBytes } from '../go/bytes-size.ts';
 import { logInfo } from './log.ts';
-import { type MemberLog, readMemberLog } from './member-log.ts';
 import { encodeVoters } from './members.ts';
 import { holdMember } from './stopped-member.ts';
 
@@ -54,7 +55,7 @@ export async function exportStore(invocation: Invocation): Promise<void> {
 function expectWhole(applied: number, walDirectory: string, snapDirectory: string): void {
   let log: MemberLog;
   try {
-    log = readMemberLog(walDirectory, snapDirectory);
+    log = readMemberLog(nodeDisk, walDirectory, snapDirectory);
   } catch (error) {
     if (!(error instanceof WalError)) throw error;
     throw refusal(`cannot check the store against the WAL: ${error.message}`);

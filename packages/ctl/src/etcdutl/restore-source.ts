@@ -92,7 +92,7 @@ function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
 function storeFileSource(path: string, flags: Flags): RestoreSource {
   if (!flags.bool('skip-hash-check')) throw new ExitError(ExitCode.Error, MISSING_HASH);
   logWarning(
-    'a store file lacks the v2 keys and the last writes before a crash; if the whole data directory is intact, "etcd --force-new-cluster" keeps both',
+    'a store file lacks the v2 keys and the last writes before a crash; if the whole data directory is intact, "etcdutl recover" or "etcd --force-new-cluster" keeps both',
   );
   const onMismatch = flags.bool('skip-damaged-revisions')
     ? (damage: string) => logWarning('restoring despite damage', { damage })

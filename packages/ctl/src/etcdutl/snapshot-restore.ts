@@ -4,15 +4,13 @@ import { dirname, join } from 'node:path';
 import { hex64, nodeDisk, systemClock } from '@quorate/base';
 import { ConfChange, ConfChangeType, ConfState, type Entry, EntryType, WalMetadata } from '@quorate/proto';
 import {
+  bumpRevision,
   encodeMember,
-  encodeRevisionKey,
   type FoundedCluster,
   foundingPeers,
   historyHash,
   type LoadedFile,
   Snapshotter,
-  type StoreBuilder,
-  scheduledCompactKey,
   Wal,
   writeHistory,
 } from '@quorate/storage';
@@ -100,30 +98,20 @@ async function makeStore(
     for (const member of cluster.members) {
       builder.put('members', Buffer.from(hex64(member.id)), Buffer.from(encodeMember(member)));
     }
-    if (bump > 0) bumpRevision(builder, found, bump);
+    if (bump === 0) return;
+    const revision = found.revision + bump;
+    bumpRevision(builder, revision);
+    logInfo('bumping latest revision', {
+      'latest-revision': found.revision,
+      'bump-amount': bump,
+      'new-latest-revision': revision,
+    });
+    logInfo('marking revision compacted', { revision });
   });
   renameSync(building, directory);
   nodeDisk.syncDirectory(dirname(directory));
   logInfo('restored the key-value store', { records: loaded.records, revision: loaded.revision + bump });
   return loaded;
-}
-
-/**
- * Raises the revision, so that clients that cached later ones than the snapshot's do not take what comes for what they
- * have: an empty record at the new revision, and everything up to it compacted. As Go etcd does it.
- */
-function bumpRevision(builder: StoreBuilder, loaded: LoadedFile, bump: number): void {
-  const revision = loaded.revision + bump;
-  if (!Number.isSafeInteger(revision)) throw badArgs('--bump-revision is too large');
-  logInfo('bumping latest revision', {
-    'latest-revision': loaded.revision,
-    'bump-amount': bump,
-    'new-latest-revision': revision,
-  });
-  const key = encodeRevisionKey(revision, 0, false);
-  builder.append('key', key, Buffer.alloc(0));
-  logInfo('marking revision compacted', { revision });
-  builder.put('meta', scheduledCompactKey, key);
 }
 
 /** The log: one addition per member, all committed, and the snapshot that stands for them. */

@@ -13,6 +13,8 @@ export interface StoppedMember {
   readonly storeDirectory: string;
   /** Where its log is. */
   readonly walDirectory: string;
+  /** Lets this process open the WAL, which takes the lock itself. The store stays held. */
+  releaseWal(): void;
   release(): void;
 }
 
@@ -20,6 +22,11 @@ export interface StoppedMember {
 export function holdMember({ flags }: Invocation): StoppedMember {
   const dataDir = flags.string('data-dir');
   if (dataDir === '') throw badArgs('--data-dir is required');
+  return holdDirectory(dataDir, flags.string('wal-dir'), flags);
+}
+
+/** @param givenWalDir empty for the default @throws ExitError */
+export function holdDirectory(dataDir: string, givenWalDir: string, flags: Flags): StoppedMember {
   const snapDir = join(dataDir, 'member', 'snap');
   const storeDirectory = join(snapDir, 'db.lmdb');
   if (!existsSync(storeDirectory)) {
@@ -39,7 +46,7 @@ export function holdMember({ flags }: Invocation): StoppedMember {
         : `${dataDir} is not the data directory of a member: ${storeDirectory} is missing`,
     );
   }
-  const walDir = flags.string('wal-dir') || join(dataDir, 'member', 'wal');
+  const walDir = givenWalDir || join(dataDir, 'member', 'wal');
   if (!existsSync(walDir)) {
     throw new ExitError(ExitCode.Error, `no WAL found in ${walDir}: set --wal-dir`);
   }
@@ -54,7 +61,7 @@ export function holdMember({ flags }: Invocation): StoppedMember {
     release();
     throw error;
   }
-  return { storeDirectory, walDirectory: walDir, release };
+  return { storeDirectory, walDirectory: walDir, releaseWal: () => held[0]?.release(), release };
 }
 
 /** Waits for the lock only if --timeout is given. @throws DiskError that names the holder */

@@ -1,8 +1,11 @@
 /** verify: checks the store, the WAL and the snapshots of a stopped member, and changes none of them. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { nodeDisk } from '@quorate/base';
 import {
   decodeSnapFile,
+  readMemberLog,
   StoreDamageError,
   StoreRecords,
   scanStoreFile,
@@ -13,7 +16,6 @@ import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
 import { logWarning } from './log.ts';
-import { readMemberLog } from './member-log.ts';
 import { checkFormat, printRecord } from './print.ts';
 import { holdMember, type StoppedMember } from './stopped-member.ts';
 
@@ -91,7 +93,7 @@ function verifyLog(
   problems: string[],
 ): void {
   try {
-    const { snapshot, contents } = readMemberLog(walDirectory, dirname(storeDirectory));
+    const { snapshot, contents } = readMemberLog(nodeDisk, walDirectory, dirname(storeDirectory));
     const first = snapshot?.metadata.index ?? 0;
     const last = contents.entries.at(-1)?.index ?? first;
     if (store === undefined || (store.appliedIndex >= first && store.appliedIndex <= last)) return;

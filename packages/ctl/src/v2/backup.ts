@@ -23,6 +23,7 @@ import {
   consistentIndexKey,
   encodePositionNumber,
   readEtcdSnapshot,
+  readMemberLog,
   Snapshotter,
   StoreBuilder,
   type StorePosition,
@@ -33,7 +34,6 @@ import {
 } from '@quorate/storage';
 import { stderr } from '../cli/output.ts';
 import { loadStore } from '../etcdutl/load.ts';
-import { readMemberLog } from '../etcdutl/member-log.ts';
 import { plainFailure, type V2Context } from './context.ts';
 
 const DIRECTORY_MODE = 0o700;
@@ -70,7 +70,7 @@ function directories(dataDir: string, walDir: string, flag: string): Directories
 
 async function copy(source: Directories, target: Directories, withV3: boolean): Promise<void> {
   mkdirSync(target.snap, { recursive: true, mode: DIRECTORY_MODE });
-  const { snapshot, contents, committed } = readMemberLog(source.wal, source.snap);
+  const { snapshot, contents, committed } = readMemberLog(nodeDisk, source.wal, source.snap);
   if (snapshot !== undefined) new Snapshotter(nodeDisk, target.snap).save(snapshot);
   const { metadata, hardState } = contents;
   const kept = withoutCluster(contents.entries, withV3);

@@ -12,6 +12,7 @@ import { memberSettings } from '../member/settings.ts';
 import { V2Memory } from '../member/upkeep/v2-memory.ts';
 import { storedMembers } from '../membership/cluster.ts';
 import { withAppendFilter } from './append-filter.ts';
+import { checkForceIsNew } from './forgotten-force.ts';
 import { checkHistoryFiles, openHistory } from './open-history.ts';
 import { openLog } from './open-log.ts';
 import { createApplier, restoreState } from './restore-state.ts';
@@ -57,6 +58,7 @@ async function assemble(startup: Startup): Promise<Member> {
   const history = openHistory(startup, opened);
 
   const { state, log } = await restoreState(startup, opened, snapshotter);
+  await checkForceIsNew(startup, log, storedMembers(state.backend));
   const applying = createApplier(startup, state);
   const raft = startRaft(withAppendFilter(startup), settings, log, { ...state, history });
   if (options.createTransport === undefined && (log.founding?.members.length ?? 1) > 1) {

@@ -3,7 +3,7 @@
 
 import { FatalError, hex64, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
-import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
+import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import { committedIndex } from '@quorate/storage';
 import type { OwnHistory } from '../member/history/own-history.ts';
 import type { MemberOptions } from '../member/options.ts';
@@ -13,8 +13,11 @@ import type { OpenedLog } from './open-log.ts';
 type Standing = 'voter' | 'learner' | 'removed';
 
 /** The status of every member that the committed log has ever added. */
-function standings(log: OpenedLog, entries: readonly Entry[]): Map<bigint, Standing> {
-  const { voters, learners } = log.snapshot?.metadata.confState ?? { voters: [], learners: [] };
+export function standings(
+  confState: ConfState | undefined,
+  entries: readonly Entry[],
+): Map<bigint, Standing> {
+  const { voters, learners } = confState ?? { voters: [], learners: [] };
   const standing = new Map<bigint, Standing>();
   for (const id of voters) standing.set(id, 'voter');
   for (const id of learners) standing.set(id, 'learner');
@@ -35,7 +38,7 @@ function standings(log: OpenedLog, entries: readonly Entry[]): Map<bigint, Stand
  * @throws FatalError, before anything is written, if this member was removed from its cluster
  */
 export function forceNewCluster(
-  options: MemberOptions,
+  options: Pick<MemberOptions, 'logger' | 'peerURLs' | 'name'>,
   log: OpenedLog,
   applied: number,
   wasRemoved: boolean,
@@ -51,7 +54,7 @@ export function forceNewCluster(
       'number-of-discarded-entries': contents.entries.length - kept.length,
     });
   }
-  const standing = standings(log, kept);
+  const standing = standings(log.snapshot?.metadata.confState, kept);
   const own = standing.get(memberId);
   if (wasRemoved || own === 'removed') {
     throw new FatalError(
@@ -95,6 +98,12 @@ export function forceNewCluster(
   if (changes.length > 0) history.recover();
   wal.save(hardState, appended);
   wal.sync();
+  const removed = changes.filter(({ type }) => type === ConfChangeType.ConfChangeRemoveNode);
+  if (removed.length > 0) {
+    logger.warn('--force-new-cluster removed the other members; remove the flag before the next start', {
+      'removed-member-ids': removed.map(({ nodeID }) => hex64(nodeID)),
+    });
+  }
   logger.info('forcing restart member', {
     'cluster-id': hex64(log.clusterId),
     'local-member-id': hex64(memberId),

@@ -1,15 +1,18 @@
 // Reads a member's history, or begins one for a founder.
 import { DiskError, FatalError } from '@quorate/base';
 import { historyPath, readHistory, Wal } from '@quorate/storage';
+import { expectNoRecovery } from '../datadir/recovery-record.ts';
 import { expectNotSuperseded, supersededPath } from '../datadir/superseded.ts';
 import { OwnHistory } from '../member/history/own-history.ts';
+import type { MemberOptions } from '../member/options.ts';
 import type { OpenedLog } from './open-log.ts';
 import type { Startup } from './startup.ts';
 
-/** Before the WAL is opened: discards what describes an earlier WAL. @throws FatalError if the member is superseded */
+/** Before the WAL is opened: discards what describes an earlier WAL. @throws FatalError if the member must not start */
 export function checkHistoryFiles({ options: { disk }, settings, paths }: Startup): void {
   const { memberDir, walDir } = paths;
   reportingDiskErrors(() => {
+    expectNoRecovery(disk, paths);
     const hasLog = Wal.exists(disk, walDir);
     if (hasLog && !settings.forceNewCluster) expectNotSuperseded(disk, memberDir);
     const outdated = [supersededPath(memberDir), ...(hasLog ? [] : [historyPath(memberDir)])];
@@ -22,7 +25,12 @@ export function checkHistoryFiles({ options: { disk }, settings, paths }: Startu
 
 /** @throws FatalError */
 export function openHistory(
-  { options, paths: { memberDir } }: Pick<Startup, 'options' | 'paths'>,
+  {
+    options,
+    paths: { memberDir },
+  }: Pick<Startup, 'paths'> & {
+    readonly options: Pick<MemberOptions, 'disk' | 'clock' | 'random' | 'logger'>;
+  },
   { memberId, clusterId, founding }: OpenedLog,
 ): OwnHistory {
   const { disk, clock, random, logger } = options;

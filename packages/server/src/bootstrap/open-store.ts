@@ -22,8 +22,8 @@ function openLmdb(directory: string, options: BackendOptions): Backend {
 }
 
 export async function openBackend(
-  options: MemberOptions,
-  settings: MemberSettings,
+  options: Pick<MemberOptions, 'disk' | 'clock' | 'openBackend'>,
+  settings: Pick<MemberSettings, 'backendBatchIntervalMs' | 'backendBatchLimit'>,
   paths: DataPaths,
   onError: (error: Error) => void,
 ): Promise<Backend> {
@@ -84,8 +84,7 @@ export async function openKv(
 }
 
 /** Rejects a backend that does not belong to this WAL. @throws FatalError */
-export function checkBackend(log: OpenedLog, paths: DataPaths, backend: Backend, kv: MvccStore): void {
-  const applied = kv.consistentIndex;
+export function checkBackend(log: OpenedLog, paths: DataPaths, backend: Backend, applied: number): void {
   const snapshotIndex = log.snapshot?.metadata.index ?? 0;
   if (applied < snapshotIndex) {
     throw new FatalError(

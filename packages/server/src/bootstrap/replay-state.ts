@@ -1,13 +1,14 @@
-// The replicated state without a member around it: no Raft, no WAL and no lease expiry. Archived entries go through the
-// same state machine as on a member.
+// The replicated state without a member around it: no Raft, no WAL and no lease expiry. Archived entries, and those of
+// a recovery, go through the same state machine as on a member.
 import { type Clock, nodeDisk, seededRandom } from '@quorate/base';
 import { ConfState } from '@quorate/proto';
+import type { Entry } from '@quorate/raft';
 import { type Backend, type MvccStore, readMeta } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import { Alarms } from '../apply/alarms.ts';
-import type { LogRecord } from '../archive/format/records.ts';
 import type { BaseContents, PlaybackState } from '../archive/restore/playback.ts';
 import type { AccessControl } from '../auth/access-control.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
 import { silentLogger } from '../contracts/logger.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import { MAX_UNCOMMITTED_BYTES, STORE_POLL_MS, V2_HISTORY_BYTES } from '../member/limits.ts';
@@ -23,6 +24,8 @@ export interface ReplayState extends PlaybackState {
   readonly kv: MvccStore;
   readonly v2: V2Store;
   readonly auth: AccessControl;
+  members(): readonly ClusterMember[];
+  apply(record: Entry & { readonly wallMs: number }): void;
   /** Resolves when compaction has finished and everything is committed. */
   settle(): Promise<void>;
 }
@@ -31,7 +34,12 @@ const ignore = (): undefined => undefined;
 
 /** @param backend holds the base's store; the caller closes it, after `kv` */
 export async function openReplayState(
-  { clusterId, manifest, v2: savedV2 }: Omit<BaseContents, 'store'>,
+  {
+    clusterId,
+    manifest,
+    v2: savedV2,
+  }: Pick<BaseContents, 'clusterId'> &
+    Partial<Pick<BaseContents, 'manifest'>> & { readonly v2: Uint8Array | undefined },
   backend: Backend,
   clock: Clock,
 ): Promise<ReplayState> {
@@ -39,7 +47,7 @@ export async function openReplayState(
   const onFatal = (error: Error): void => {
     failure ??= error;
   };
-  const { bcryptCost, ...applySettings } = manifest.settings;
+  const { bcryptCost, ...applySettings } = manifest?.settings ?? {};
   const options: MemberOptions = {
     ...applySettings,
     authSettings: bcryptCost === undefined ? {} : { bcryptCost },
@@ -63,14 +71,14 @@ export async function openReplayState(
   lessor.restore();
   const kv = await openKv(options, settings, backend, lessor, onFatal);
   const v2 = new V2Store(undefined, { historyBytes: V2_HISTORY_BYTES });
-  v2.recover(savedV2);
+  if (savedV2 !== undefined) v2.recover(savedV2);
   const cluster = new Cluster({ localId: 0n, clusterId, v2, backend, maxLearners: settings.maxLearners });
   cluster.recover();
   const alarms = new Alarms(backend);
   alarms.restore();
   const state = { backend, kv, v2, lessor, cluster, alarms };
 
-  let { wallMs } = manifest.point;
+  let wallMs = 0;
   const applying = createApplier(startup, state);
   const machine = new StateMachine({
     ...state,
@@ -98,7 +106,8 @@ export async function openReplayState(
     get revision() {
       return kv.revision;
     },
-    apply(record: LogRecord) {
+    members: () => cluster.members(),
+    apply(record) {
       wallMs = record.wallMs;
       const steps = machine.apply(record, undefined);
       while (steps?.next().done === false);

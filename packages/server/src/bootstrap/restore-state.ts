@@ -40,7 +40,7 @@ export async function restoreState(
   lessor.restore();
   const kv = await openKv(options, settings, backend, lessor, onError);
   cleanups.push(() => kv.close());
-  checkBackend(opened, paths, backend, kv);
+  checkBackend(opened, paths, backend, kv.consistentIndex);
 
   const log = withV2Snapshot(opened, backend, kv.consistentIndex, snapshotter);
   const v2 = new V2Store(undefined, { historyBytes: V2_HISTORY_BYTES });

@@ -1,4 +1,5 @@
 // Stores and files of etcd's: each made out of the other. See DESIGN.md in this folder.
+export { bumpRevision } from './bump-revision.ts';
 export { type LoadedFile, type LoadOptions, loadStoreFile } from './load-file.ts';
 export {
   confStateKey,

@@ -1,0 +1,62 @@
+// Copies a stopped member's files into a new data directory.
+import {
+  type Disk,
+  FatalError,
+  joinPath,
+  makeDirectoryDurable,
+  parentPath,
+  renameDurably,
+  writeFileDurably,
+} from '@quorate/base';
+import { historyPath } from '@quorate/storage';
+import { type DataPaths, dataPaths } from './data-dir.ts';
+
+const CHUNK_BYTES = 2 ** 20;
+/** Locks, and the WAL's preallocated segments. */
+const SKIPPED = /^\.lock|^lock\.mdb$|^lost\+found$|\.tmp$/;
+
+/** The copy gets its name when it is complete. It holds the WAL even if the member keeps that elsewhere. @throws FatalError, DiskError */
+export function copyMember(disk: Disk, from: DataPaths, directory: string): void {
+  const to = dataPaths(`${directory}.part`, undefined);
+  disk.removeTree(to.dataDir);
+  const files = [
+    ...filesIn(disk, from.snapDir, to.snapDir),
+    ...filesIn(disk, from.walDir, to.walDir),
+    ...filesIn(disk, historyPath(from.memberDir), historyPath(to.memberDir)),
+  ];
+  const neededBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const { freeBytes } = disk.space(parentPath(directory));
+  if (neededBytes > freeBytes) {
+    throw new FatalError(`a copy in ${directory} needs ${neededBytes} bytes, but ${freeBytes} are free`);
+  }
+  for (const { source, target } of files) {
+    makeDirectoryDurable(disk, parentPath(target));
+    writeFileDurably(disk, target, chunksOf(disk, source));
+  }
+  renameDurably(disk, to.dataDir, directory);
+}
+
+function filesIn(
+  disk: Disk,
+  source: string,
+  target: string,
+): { source: string; target: string; sizeBytes: number }[] {
+  const found = disk.stat(source);
+  if (found === undefined) return [];
+  if (!found.isDirectory) return [{ source, target, sizeBytes: found.size }];
+  const names = disk.list(source).filter((name) => !SKIPPED.test(name));
+  return names.flatMap((name) => filesIn(disk, joinPath(source, name), joinPath(target, name)));
+}
+
+function* chunksOf(disk: Disk, path: string): Generator<Uint8Array> {
+  const file = disk.open(path, 'read');
+  try {
+    const size = file.size();
+    const chunk = Buffer.allocUnsafe(Math.min(size, CHUNK_BYTES));
+    for (let position = 0; position < size; position += chunk.length) {
+      yield chunk.subarray(0, file.read(chunk, 0, chunk.length, position));
+    }
+  } finally {
+    file.close();
+  }
+}

@@ -1,0 +1,23 @@
+// The log of a member from its newest snapshot on, read without touching its files.
+import type { Disk } from '@quorate/base';
+import type { RaftSnapshot } from '@quorate/proto';
+import { committedIndex, Wal, type WalContents } from '../wal/index.ts';
+import { findNewestSnapshot } from './find-snapshot.ts';
+
+export interface MemberLog {
+  /** Of the v2 store and the membership; undefined while the log has its beginning. */
+  readonly snapshot: RaftSnapshot | undefined;
+  readonly contents: WalContents;
+  /** Entries up to this one are committed. */
+  readonly committed: number;
+}
+
+/** @throws WalError, DiskError */
+export function readMemberLog(disk: Disk, walDirectory: string, snapDirectory: string): MemberLog {
+  const marks = Wal.validSnapshotEntries(disk, walDirectory);
+  const snapshot =
+    disk.stat(snapDirectory) !== undefined ? findNewestSnapshot(disk, snapDirectory, marks) : undefined;
+  const { index = 0, term = 0, confState } = snapshot?.metadata ?? {};
+  const contents = Wal.read(disk, walDirectory, { index, term });
+  return { snapshot, contents, committed: committedIndex(contents, confState) };
+}
