@@ -1,14 +1,16 @@
-// Tracks the total size of the tree's nodes and which of them expire. A deleted directory leaves the tree at once; the
+// Tracks the total size and digest of the tree's nodes and which of them expire. A deleted directory leaves the tree at once; the
 // nodes below it are released from here in bounded steps.
 import { compareExpireTimes, type ExpireTime } from './expire-time.ts';
 import { ExpiryHeap } from './expiry-heap.ts';
 import { expiryBatchNodes, sweepStepNodes } from './limits.ts';
 import type { TreeNode } from './node.ts';
+import { nodeDigest } from './node-digest.ts';
 
 export class Inventory {
   /** Includes deleted nodes that are not released yet. */
   sizeBytes = 0;
   releasedBytes = 0;
+  #digest = 0;
   readonly #expiry = new ExpiryHeap();
   readonly #unreleased: Iterator<TreeNode>[] = [];
 
@@ -21,13 +23,20 @@ export class Inventory {
     }
   }
 
+  /** See V2Store.digest. */
+  get digest(): number | undefined {
+    return this.#unreleased.length === 0 ? this.#digest : undefined;
+  }
+
   add(node: TreeNode): void {
+    this.#digest = (this.#digest + nodeDigest(node)) | 0;
     this.sizeBytes += node.sizeBytes;
     if (node.expiration !== undefined) this.#expiry.push(node);
   }
 
   /** Releases a node; those below it are left to `sweep`. */
   remove(node: TreeNode): void {
+    this.#digest = (this.#digest - nodeDigest(node)) | 0;
     this.sizeBytes -= node.sizeBytes;
     this.releasedBytes += node.sizeBytes;
     this.#expiry.remove(node);
@@ -36,7 +45,9 @@ export class Inventory {
 
   retime(dir: TreeNode, expiration: ExpireTime | undefined): void {
     this.#expiry.remove(dir);
+    const before = nodeDigest(dir);
     dir.expiration = expiration;
+    this.#digest = (this.#digest + nodeDigest(dir) - before) | 0;
     if (expiration !== undefined) this.#expiry.push(dir);
   }
 

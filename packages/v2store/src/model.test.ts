@@ -211,6 +211,7 @@ test('random histories leave the same tree, indexes and errors as a naive model'
       const copy = new V2Store(['/1']);
       copy.recover(store.save());
       assert.deepEqual(copy.save(), store.save());
+      assert.equal(store.digest, copy.digest);
     }),
     { numRuns: 500 },
   );

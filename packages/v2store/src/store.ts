@@ -94,6 +94,11 @@ export class V2Store {
     return this.#inventory.sizeBytes;
   }
 
+  /** 32 bits that depend on the keys, users and roles. Undefined until `sweep` has released all deleted directories. */
+  get digest(): number | undefined {
+    return this.#inventory.digest;
+  }
+
   /** The total size of the nodes that were replaced or deleted so far. */
   get releasedBytes(): number {
     return this.#inventory.releasedBytes;

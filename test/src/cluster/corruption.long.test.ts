@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { seededRandom, systemClock } from '@quorate/base';
-import { LmdbBackend, openMvccStore } from '@quorate/storage';
+import { nodeDisk, seededRandom, systemClock } from '@quorate/base';
+import { LmdbBackend, openMvccStore, Snapshotter } from '@quorate/storage';
 import { eventually, GatewayError, TestCluster, type TestMember } from '../harness/cluster.ts';
 
 const CHECK = ['--corrupt-check-time', '1s'];
@@ -35,6 +35,13 @@ async function falsify(member: TestMember, key: string, value: string): Promise<
   assert.deepEqual(failures, []);
 }
 
+/** Drops a revision that has been overwritten. The digest covers only live keys, so finding this takes a hash. */
+async function falsifyHistory(member: TestMember): Promise<void> {
+  const backend = new LmdbBackend({ directory: storeOf(member), clock: systemClock, onError: assert.fail });
+  backend.deleteRevision(2, 0, false);
+  await backend.close();
+}
+
 async function corruptAlarms(member: TestMember): Promise<string[]> {
   const { alarms = [] } = (await member.call('maintenance/alarm', {})) as {
     alarms?: readonly { readonly memberID?: string; readonly alarm?: string }[];
@@ -45,23 +52,58 @@ async function corruptAlarms(member: TestMember): Promise<string[]> {
 /** A follower is stopped, its store falsified; a few writes follow, and it is started again. */
 async function falsifiedFollower(
   cluster: TestCluster,
+  edit = (member: TestMember) => falsify(member, 'key/7', 'wrong'),
 ): Promise<{ leader: TestMember; follower: TestMember; id: string }> {
   const leader = await cluster.leader();
   const follower = cluster.members.find((member) => member !== leader) as TestMember;
   for (let at = 0; at < 20; at++) await leader.put(`key/${at}`, 'right');
+  await leader.put('key/0', 'again');
   await leader.v2('PUT', '/tree?value=right');
+  await follower.get('key/0');
   const { id } = await follower.status();
   await follower.end('SIGTERM');
-  await falsify(follower, 'key/7', 'wrong');
+  await edit(follower);
   await leader.put('meanwhile', 'right');
   cluster.startMember(follower, 'new');
   return { leader, follower, id };
 }
 
-test('a follower with a wrong value is named, refuses to give it out, and gets its store anew', async (t) => {
+test('the digests find a wrong v3 or v2 value without any flag, and the member resyncs', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'], args: ['--snapshot-count=10'] });
+  t.after(() => cluster.dispose());
+  const falsifyTree = async ({ dataDir }: TestMember): Promise<void> => {
+    const snapshotter = new Snapshotter(nodeDisk, join(dataDir, 'member', 'snap'));
+    const snapshot = snapshotter.loadNewest()!;
+    const text = Buffer.from(snapshot.data).toString();
+    assert.ok(text.includes('"Value":"early"'));
+    snapshotter.save({ ...snapshot, data: Buffer.from(text.replace('"Value":"early"', '"Value":"wrong"')) });
+  };
+  await cluster.members[0]!.v2('PUT', '/early?value=early');
+  for (const edit of [undefined, falsifyTree]) {
+    for (const member of cluster.members) member.log = '';
+    const { leader, follower } = await falsifiedFollower(cluster, edit);
+    await eventually(
+      'the resync',
+      60_000,
+      async () => follower.log.includes('resynced the key-value store') || undefined,
+    );
+    await eventually('writes', 60_000, () => leader.put('after', '1').then(() => true));
+    await cluster.healthy();
+    await cluster.equalHashes();
+    await cluster.equalV2();
+    for (const other of cluster.members)
+      if (other !== follower) assert.doesNotMatch(other.log, /quarantined/);
+  }
+  await eventually('equal digests', 30_000, async () => {
+    const page = await (await fetch(`${cluster.members[0]!.clientURL}/metrics`)).text();
+    return page.includes('quorate_digest_peers{result="equal"} 2') || undefined;
+  });
+});
+
+test('a follower with a wrong revision is named, refuses to give it out, and gets its store anew', async (t) => {
   const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'], args: CHECK });
   t.after(() => cluster.dispose());
-  const { leader, follower, id } = await falsifiedFollower(cluster);
+  const { leader, follower, id } = await falsifiedFollower(cluster, falsifyHistory);
   await eventually('the refill', 30_000, async () =>
     follower.log.includes('resynced the key-value store') ? true : undefined,
   );
@@ -144,7 +186,7 @@ test('compactions are compared although the wrong value has been overwritten eve
     args: [...args, '--refill-corrupt-member=false'],
   });
   t.after(() => cluster.dispose());
-  const { leader, id } = await falsifiedFollower(cluster);
+  const { leader, id } = await falsifiedFollower(cluster, falsifyHistory);
   await cluster.healthy();
   for (let at = 0; at < 20; at++) await leader.put(`key/${at}`, 'again');
   const { revision } = await leader.status();

@@ -156,6 +156,7 @@ test('recover rebuilds a cluster from its best survivor, and the old members sta
   assert.match(await utl('verify', '--data-dir', join(a.dataDir, 'before-recover-1')), /^OK/);
 
   await run(cluster, a);
+  assert.doesNotMatch(a.log, /stored peer URLs|stored cluster lacks/);
   await assert.rejects(a.call('kv/range', { key: btoa('late'), revision: 2 }), /compacted/);
   await isKeptOut(cluster, c, /restored or recovered without this member/);
   const added = await cluster.add('ours');

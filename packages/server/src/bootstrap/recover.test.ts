@@ -83,7 +83,7 @@ test('a recovery keeps every entry, bumps the revision once, and can be repeated
     assert.deepEqual([member.revision(), member.kv.compactRevision], [1003, 1003]);
     for (const key of ['committed', 'uncommitted']) assert.ok(member.kv.has(rangeOf(key).key), key);
     assert.equal(member.membership.members().length, 1);
-    assert.deepEqual(member.history()?.ancestors, [before.history?.id]);
+    assert.deepEqual(member.agreement.history()?.ancestors, [before.history?.id]);
     await member.stop();
   }
 });

@@ -19,6 +19,16 @@ export const REJECTIONS = [
 ] as const;
 export type Rejection = (typeof REJECTIONS)[number];
 
+/** The digests of a member's stores after the entry at `index`. A release that computes them differently must rename the field. */
+export interface DigestReport {
+  readonly index: number;
+  readonly v3: number;
+  /** 0: unknown. */
+  readonly v2: number;
+  /** The peers whose digests were equal to its own at the last comparison. */
+  readonly agreesWith: readonly bigint[];
+}
+
 export interface PeerReport {
   readonly memberId: bigint;
   readonly clusterId: bigint;
@@ -39,6 +49,8 @@ export interface PeerReport {
   readonly term: number;
   readonly appliedIndex: number;
   readonly appliedTerm: number;
+  /** Undefined while it replays its log. */
+  readonly digest?: DigestReport | undefined;
   /** In a response: why it rejects the member that asked. */
   readonly rejection?: Rejection | undefined;
 }
@@ -60,9 +72,4 @@ export function stoppedReport(memberId: bigint, clusterId: bigint, history: Hist
     appliedIndex: 0,
     appliedTerm: 0,
   };
-}
-
-/** A member's history, for snapshots and the archive. */
-export interface HasHistory {
-  history?(): History | undefined;
 }

@@ -19,7 +19,7 @@ export async function askAll(asking: Asking, revision: number): Promise<Map<bigi
   const { memberId, clusterId } = member;
   const answers = new Map<bigint, PeerHash>();
   const questions = member.membership.members().map(async ({ id, peerURLs }) => {
-    if (id === memberId) return;
+    if (id === memberId || member.agreement?.isForeign(id) === true) return;
     const answer = await ask({ urls: peerURLs, clusterId, revision, timeoutMs, probe: false });
     if (answer.kind === 'hash') {
       answers.set(id, answer.found);

@@ -1,4 +1,5 @@
 // What the comparison of data needs of the member.
+import type { HasAgreement } from '../contracts/agreement.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { SizedStore } from '../contracts/startup.ts';
 
@@ -16,4 +17,5 @@ export type CheckedMember = Pick<
   | 'propose'
   | 'readBarrier'
   | 'revision'
-> & { readonly backend: SizedStore & Pick<MemberApi['backend'], 'damage'> };
+> &
+  HasAgreement & { readonly backend: SizedStore & Pick<MemberApi['backend'], 'damage'> };

@@ -1,5 +1,6 @@
 // The comparisons that a running member makes, as the settings have them.
 import { type Clock, hex64 } from '@quorate/base';
+import { raiseCorruptAlarm, UNKNOWN_MEMBER } from './alarm.ts';
 import type { Asking } from './ask-all.ts';
 import { CompactionCheck } from './compaction-check.ts';
 import { LeaderTask } from './leader-task.ts';
@@ -30,7 +31,15 @@ export function startChecks(asking: Asking, settings: CheckSettings, clock: Cloc
   start('compaction hash checking', 'failed to check compaction hashes', settings.compactionIntervalMs, () =>
     compactions.run(),
   );
+  // Each member speaks only for itself, so the alarm also names a leader, and needs no leader that has digests.
+  const stopDigests = member.agreement?.onDigestMismatch(() => {
+    if (member.agreement?.digests().isInDoubt !== true) return;
+    // Between two members, no majority can ever tell which is wrong.
+    const canBeSettled = member.membership.members().length > 2;
+    raiseCorruptAlarm(member, canBeSettled ? member.memberId : UNKNOWN_MEMBER, logger);
+  });
   return () => {
+    stopDigests?.();
     for (const task of tasks) task.stop();
   };
 }

@@ -6,7 +6,7 @@ import { hasCorruptAlarm, lowerCorruptAlarm } from './alarm.ts';
 import { type Asking, askAll, readBarrier } from './ask-all.ts';
 import { MAX_RESYNCS, QUARANTINE_INTERVAL_MS } from './limits.ts';
 import type { ResyncOrder } from './resync-order.ts';
-import { judge } from './verdict.ts';
+import { judge, withDigests } from './verdict.ts';
 
 export interface QuarantineOptions extends Asking {
   readonly clock: Clock;
@@ -78,7 +78,8 @@ export class Quarantine {
     const own: PeerHash = { hash, compactRevision, revision: currentRevision };
     const answers = await askAll(this.#options, 0);
     if (this.#ended || !hasCorruptAlarm(member, memberId)) return;
-    const verdict = judge(own, answers, member.membership.members().length);
+    const byHash = judge(own, answers, member.membership.members().length);
+    const verdict = withDigests(byHash, member.agreement?.digests());
     const fields = {
       'local-member-id': hex64(memberId),
       'local-member-revision': own.revision,

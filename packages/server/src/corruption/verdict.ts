@@ -1,5 +1,6 @@
 // Whether a member's data is the cluster's: what the members hold now, compared without taking anybody's word for more than
 // one vote.
+import type { DigestStanding } from '../contracts/agreement.ts';
 import type { PeerHash } from '../peer/requests/hash.ts';
 
 export type Verdict =
@@ -23,6 +24,13 @@ export function judge(own: PeerHash, others: ReadonlyMap<bigint, PeerHash>, memb
   if (withUs.length + 1 > members / 2) return { kind: 'sound' };
   const agreeing = [...groups.values()].find((ids) => ids !== withUs && ids.length > members / 2);
   return agreeing === undefined ? { kind: 'unclear' } : { kind: 'corrupt', agreeing };
+}
+
+/** HashKV does not cover the v2 store, so equal hashes clear a member only if the digests do not contradict them. */
+export function withDigests(verdict: Verdict, digests: DigestStanding | undefined): Verdict {
+  if (verdict.kind !== 'sound' || digests === undefined) return verdict;
+  if (digests.outvotedBy.length > 0) return { kind: 'corrupt', agreeing: digests.outvotedBy };
+  return digests.isV2Disputed ? { kind: 'unclear' } : verdict;
 }
 
 function textOf({ hash, revision, compactRevision }: PeerHash): string {

@@ -39,6 +39,7 @@ import { clientUrlsOf } from './console-pages.ts';
 import { ensureAuth, readRootPassword } from './initial-auth.ts';
 import { connectionErrorLog, listenAll } from './listeners.ts';
 import { memberOptions } from './member-options.ts';
+import { warnAboutMembership } from './membership-warning.ts';
 import { warnAboutOpenApi } from './open-api-warning.ts';
 import { PeerNetwork } from './peer-network.ts';
 import { type Archiving, prepareArchive } from './start-archive.ts';
@@ -173,6 +174,7 @@ export async function startInstance(
     throw error;
   }
   network.open(member, snapshots);
+  void warnAboutMembership(config, member, logger.named('server/member'));
   metrics.bindMember(member, enabledFeatures(config));
   // Before there is a quorum, too: whoever looks is to learn that the others are missing, and not this member's store.
   startPages.memberIsThere(

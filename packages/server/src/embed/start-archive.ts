@@ -14,9 +14,9 @@ import { Uploader } from '../archive/upload/uploader.ts';
 import type { ArchiveSettings } from '../config/archive-settings.ts';
 import { memberFields } from '../config/flag-fields.ts';
 import type { ServerConfig } from '../config/index.ts';
+import type { HasAgreement } from '../contracts/agreement.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
-import type { HasHistory } from '../contracts/peer-report.ts';
 import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../corruption/alarm.ts';
 import { readBarrier } from '../corruption/ask-all.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
@@ -86,7 +86,7 @@ export async function prepareArchive(
 }
 
 export function archivedMember(
-  member: MemberApi & HasHistory,
+  member: MemberApi & HasAgreement,
   settings: ApplySettings,
   clock: Clock,
 ): ArchivedMember {
@@ -95,7 +95,7 @@ export function archivedMember(
     memberId,
     clusterId,
     settings,
-    history: () => member.history?.()?.id ?? NO_HISTORY,
+    history: () => member.agreement?.history()?.id ?? NO_HISTORY,
     leaderId: () => member.leaderId(),
     isSuspect: () => hasCorruptAlarm(member, memberId) || hasCorruptAlarm(member, UNKNOWN_MEMBER),
     catchUp: () => readBarrier(member),

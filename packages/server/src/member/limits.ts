@@ -149,3 +149,5 @@ export const REPORT_POLL_MS = 2000;
 export const REPORT_RETRY_MS = 200;
 /** How long peers must call a member a duplicate before it exits. They notice a restart within two polls. */
 export const DUPLICATE_EXIT_MS = 4 * REPORT_POLL_MS;
+/** The digests after this many of the latest entries are remembered, for peers that lag. */
+export const DIGEST_ENTRIES = 32_768;

@@ -15,6 +15,7 @@ import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import type { FeatureGate } from './features/feature-gate.ts';
+import type { Digests } from './history/digests.ts';
 import type { OwnHistory } from './history/own-history.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { MemberOptions } from './options.ts';
@@ -60,4 +61,5 @@ export interface MemberContext extends MemberParts {
   readonly statistics: Statistics;
   readonly transport: PeerTransport | undefined;
   readonly features: FeatureGate;
+  readonly digests: Digests;
 }

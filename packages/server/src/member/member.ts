@@ -1,12 +1,13 @@
 // The member's public face: its state, requests and shutdown. The replica does the work.
 import { EtcdError, errors, type FatalError } from '@quorate/base';
 import { type AlarmMember, AlarmType, type RangeRequest, type TxnRequest } from '@quorate/proto';
-import type { Backend, History, MvccStore } from '@quorate/storage';
+import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import { alarmName } from '../apply/applier.ts';
 import { runRange, toEtcdError } from '../apply/range.ts';
 import { checkWriteTxn, runReadTxn } from '../apply/txn.ts';
 import type { AccessControl } from '../auth/access-control.ts';
+import type { Agreement } from '../contracts/agreement.ts';
 import type {
   FollowerStats,
   LeaseApi,
@@ -44,6 +45,7 @@ export class Member implements MemberApi {
   readonly receiver: PeerReceiver;
   /** Decides whether every member supports a feature. */
   readonly features: FeatureGate;
+  readonly agreement: Agreement;
 
   readonly #parts: MemberParts;
   readonly #replica: Replica;
@@ -65,6 +67,13 @@ export class Member implements MemberApi {
     this.counters = replica.context.counters;
     this.receiver = replica.receiver;
     this.features = replica.context.features;
+    const { digests } = replica.context;
+    this.agreement = {
+      history: () => parts.history.current,
+      isForeign: (id) => replica.historyWatch.isForeign(id),
+      digests: () => digests.standing(),
+      onDigestMismatch: (listener) => digests.mismatched.add(listener),
+    };
     this.#parts = parts;
     this.#replica = replica;
   }
@@ -128,11 +137,6 @@ export class Member implements MemberApi {
 
   isStopping(): boolean {
     return !this.#replica.lifecycle.isRunning;
-  }
-
-  /** Undefined until a cluster that Go etcd or an earlier release founded has adopted one. */
-  history(): History | undefined {
-    return this.#parts.history.current;
   }
 
   status(): MemberStatus {

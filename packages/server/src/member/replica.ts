@@ -5,6 +5,7 @@ import { errors, type Timer } from '@quorate/base';
 import type { SoftState } from '@quorate/raft';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import { FeatureGate } from './features/feature-gate.ts';
+import { Digests } from './history/digests.ts';
 import { HistoryWatch } from './history/history-watch.ts';
 import { assembleLeadership, type Leading } from './leadership/assemble.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -38,7 +39,16 @@ export class Replica {
     this.receiver = new PeerInbox(parts, this);
     const transport = parts.createTransport?.(this.receiver);
     const features = new FeatureGate(cluster, transport);
-    const context = { ...parts, lifecycle: this.lifecycle, counters, statistics, transport, features };
+    const digests = new Digests(parts);
+    const context = {
+      ...parts,
+      lifecycle: this.lifecycle,
+      counters,
+      statistics,
+      transport,
+      features,
+      digests,
+    };
     this.context = context;
     this.log = assembleLog(context, this.#logHooks());
     this.historyWatch = new HistoryWatch(context, this.log.loop, (cause) => this.shutdown.fail(cause));

@@ -6,8 +6,10 @@ import { KeyCounters } from '../api/v2/key-counters.ts';
 import type { V3Observer } from '../api/v3/options.ts';
 import type { ArchiveCounters } from '../archive/upload/archived-member.ts';
 import type { BackupCounters } from '../backup/scheduler.ts';
+import type { HasAgreement } from '../contracts/agreement.ts';
 import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
 import type { AuditCounters } from '../dispatch/audit-log.ts';
+import { addAgreementMetrics } from './metrics/agreement-metrics.ts';
 import { addArchiveMetrics } from './metrics/archive-metrics.ts';
 import { addBackupMetrics } from './metrics/backup-metrics.ts';
 import { CONTENT_TYPE, Exposition, type Sample } from './metrics/exposition.ts';
@@ -30,7 +32,7 @@ export interface Metrics {
   /** Of /v2/keys. */
   readonly v2Keys: KeyCounters;
   /** Shows what is read off a running member, until it stops: its store is closed then, while the next one starts. */
-  bindMember(member: MemberApi, features: readonly Feature[]): void;
+  bindMember(member: MemberApi & HasAgreement, features: readonly Feature[]): void;
   /** Shows the counters of scheduled backups, and returns them. */
   bindBackups(): BackupCounters;
   /** The same for the archive. */
@@ -134,6 +136,8 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
     bindMember: (member, features) => {
       addMemberMetrics(memberPart, member, memberTimes, features);
       addStoreMetrics(memberPart, member, storeTimes, watches);
+      if (member.agreement !== undefined)
+        addAgreementMetrics(memberPart, member.agreement, member.membership);
       member.onStopping(() => memberPart.clear());
     },
     bindBackups: () => {

@@ -2,8 +2,8 @@
 
 import { API_LEVEL, EtcdError, GrpcCode } from '@quorate/base';
 import { type ExtraBucket, lineageMeta, lineageOf } from '@quorate/storage';
+import type { HasAgreement } from '../contracts/agreement.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
-import type { HasHistory } from '../contracts/peer-report.ts';
 import { confStateMeta, votersOf } from './conf-state.ts';
 import { pinWithV2, type V2Capture } from './pin-with-v2.ts';
 import { type StoreFile, storeSource } from './store-source.ts';
@@ -14,7 +14,7 @@ export interface MaintenanceSnapshot extends StoreFile {
 }
 
 /** What is needed of a member. */
-export type SnapshotMember = Pick<MemberApi, 'backend' | 'membership' | 'status'> & HasHistory;
+export type SnapshotMember = Pick<MemberApi, 'backend' | 'membership' | 'status'> & HasAgreement;
 
 /** Opens a snapshot of everything applied so far. @throws EtcdError (rejects) */
 export async function openMaintenanceSnapshot(
@@ -27,7 +27,10 @@ export async function openMaintenanceSnapshot(
     if (v2 === undefined) await source.pin();
     else v2Bucket = await pinWithV2(source, v2);
     const confState = confStateMeta(votersOf(member.membership.members()));
-    const file = await source.plan([...confState, ...lineageMeta(lineageOf(member.history?.()))], v2Bucket);
+    const file = await source.plan(
+      [...confState, ...lineageMeta(lineageOf(member.agreement?.history()))],
+      v2Bucket,
+    );
     const version = member.status().storageVersion || API_LEVEL;
     return {
       sizeBytes: file.sizeBytes,

@@ -47,6 +47,7 @@ export class IndexBuilder {
         numbers[number + 2] as number,
       );
       slots.setLeaseHalves(slot, marks[mark + 2] as number, marks[mark + 3] as number);
+      slots.setChecksum(slot, marks[mark + 4] as number);
       keyStart = keyEnd;
     }
     this.#revision = main;

@@ -313,6 +313,7 @@ export class KeyIndex {
     slots.setRevision(earlier, main, subMark, slots.create(slot), slots.version(slot));
     slots.setLease(earlier, slots.lease(slot));
     slots.setLease(slot, 0n);
+    slots.setChecksum(earlier, slots.checksum(slot));
     this.merged.push(slot);
   };
 

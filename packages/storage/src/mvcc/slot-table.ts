@@ -32,6 +32,10 @@ export class SlotTable {
   private readonly doubles: Float64Array[] = [];
   private readonly ints: Int32Array[] = [];
   private readonly longs: BigInt64Array[] = [];
+  /** Beside the records, which are full. */
+  private readonly checksums: Int32Array[] = [];
+  /** The sum of all checksums, modulo 2^32. */
+  digest = 0;
   private used = 0;
   private firstFree = none;
   private freeCount = 0;
@@ -44,7 +48,7 @@ export class SlotTable {
     return this.used - this.freeCount;
   }
   get bytes(): number {
-    return this.doubles.length * PAGE_SLOTS * RECORD_BYTES;
+    return this.doubles.length * PAGE_SLOTS * (RECORD_BYTES + Int32Array.BYTES_PER_ELEMENT);
   }
 
   /** A new slot for a key; everything else in it is zero or none. */
@@ -63,6 +67,7 @@ export class SlotTable {
         this.doubles.push(new Float64Array(memory));
         this.ints.push(new Int32Array(memory));
         this.longs.push(new BigInt64Array(memory));
+        this.checksums.push(new Int32Array(PAGE_SLOTS));
       }
     }
     const ints = this.ints[slot >>> PAGE_BITS] as Int32Array;
@@ -77,6 +82,7 @@ export class SlotTable {
 
   /** Gives a slot back; isFree tells it from the others until it is used again. */
   release(slot: number): void {
+    this.setChecksum(slot, 0);
     const ints = this.ints[slot >>> PAGE_BITS] as Int32Array;
     const base = (slot & PAGE_MASK) << 4;
     ints[base + KEY_LENGTH] = -1;
@@ -116,6 +122,15 @@ export class SlotTable {
     doubles[base + CREATE] = create;
     doubles[base + VERSION] = version;
     (this.ints[slot >>> PAGE_BITS] as Int32Array)[(base << 1) + MOD_SUB_MARK] = subMark;
+  }
+
+  /** CRC-32C of the key's newest KeyValue; 0 for a dead key. */
+  checksum(slot: number): number {
+    return (this.checksums[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] as number;
+  }
+  setChecksum(slot: number, checksum: number): void {
+    this.digest = (this.digest + checksum - this.checksum(slot)) | 0;
+    (this.checksums[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] = checksum;
   }
 
   hasLease(slot: number): boolean {

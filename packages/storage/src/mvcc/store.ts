@@ -156,6 +156,9 @@ class Store implements MvccStore, ScanSource, WatchSource {
   get keyCount(): number {
     return this.txn.sliced ? this.keysBeforeSlicedTxn : this.index.tree.live;
   }
+  get digest(): number {
+    return this.index.slots.digest;
+  }
   get watchHub(): WatchHub {
     return this.hub;
   }

@@ -312,6 +312,8 @@ export interface MvccStore {
   readonly compactRevision: number;
   /** Live keys. */
   readonly keyCount: number;
+  /** 32 bits that depend on the live KeyValues alone, not on history or compaction. Meaningless during a txn. */
+  readonly digest: number;
   readonly watchHub: WatchHub;
   /** The store writes them; whoever reads several things for one txn adds to `txns`. */
   readonly counters: MvccCounters;

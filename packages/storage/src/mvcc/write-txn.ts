@@ -1,7 +1,7 @@
 // The writes of one log entry. Index, record and backend are changed at once; the revision moves when the txn ends.
 // A sliced txn keeps its records from the backend until then.
 
-import { assert } from '@quorate/base';
+import { assert, crc32c } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { PendingRevisions } from '../backend/pending-revisions.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
@@ -111,6 +111,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     const bytes = arena.buffer;
     const end = writeKeyValue(bytes, start, key, slots.create(slot), main, version, value, lease);
     arena.finish(start, end, slot);
+    slots.setChecksum(slot, crc32c(bytes, 0, start, end) | 0);
     this.append(sub << 1, bytes, start, end);
     if (lease !== 0n || slots.hasLease(slot)) this.changeLease(slot, key, lease);
     if (this.watched) {
@@ -257,6 +258,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     const key = index.keyOf(slot);
     index.tombstone(slot, main, sub);
     index.slots.setRecord(slot, none, 0);
+    index.slots.setChecksum(slot, 0);
     const start = arena.begin(keyValueSizeBound(key.length, 0));
     const bytes = arena.buffer;
     const end = writeKeyValue(bytes, start, key, 0, 0, 0, noBytes, 0n);

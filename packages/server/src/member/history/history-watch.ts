@@ -1,5 +1,5 @@
-// Exchanges reports with the peers: keeps out those of another history, spreads the history's ID, and stops this member if it
-// is on the wrong side.
+// Exchanges reports with the peers: keeps out those of another history, spreads the history's ID, passes on their
+// digests, and stops this member if it is on the wrong side.
 import { hex64 } from '@quorate/base';
 import { compareHistories, historyHash } from '@quorate/storage';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
@@ -85,6 +85,7 @@ export class HistoryWatch {
       term: node.term,
       appliedIndex: this.#loop.appliedIndex,
       appliedTerm: this.#loop.appliedTerm,
+      digest: this.#context.digests.report(),
     };
   }
 
@@ -117,11 +118,13 @@ export class HistoryWatch {
   }
 
   tick(nowMs: number): void {
-    const { cluster, lifecycle, transport } = this.#context;
+    const { cluster, lifecycle, transport, digests } = this.#context;
     if (!lifecycle.isRunning) return;
+    digests.compare();
     for (const id of this.#peers.keys()) {
       if (cluster.member(id) !== undefined) continue;
       this.#peers.delete(id);
+      digests.received(id, undefined);
       // The removed member may have passed on an ID since the others reported.
       for (const peer of this.#peers.values()) peer.response = undefined;
     }
@@ -134,6 +137,7 @@ export class HistoryWatch {
       if (isOlder && transport?.activeSinceMs(id) !== undefined) {
         peer.response = undefined;
         peer.isForeign = false;
+        digests.received(id, undefined);
       } else this.#ask(id, peer, nowMs);
     }
     this.#guarded(() => this.#adoptIfUnnamed());
@@ -153,7 +157,7 @@ export class HistoryWatch {
   }
 
   #ask(id: bigint, peer: Peer, nowMs: number): void {
-    const { transport, lifecycle, cluster } = this.#context;
+    const { transport, lifecycle, cluster, digests } = this.#context;
     if (transport?.askReport === undefined) return;
     peer.isAsking = true;
     peer.askedMs = nowMs;
@@ -167,6 +171,9 @@ export class HistoryWatch {
       else peer.duplicateSinceMs = undefined;
       if (report?.clusterId !== cluster.clusterId) peer.response = undefined;
       else this.#guarded(() => this.#responded(id, peer, own, report));
+      const isOurs =
+        peer.response?.report.memberId === id && !peer.isForeign && report?.rejection === undefined;
+      digests.received(id, isOurs && lifecycle.isRunning ? report : undefined);
     });
   }
 

@@ -91,7 +91,10 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
         context.history.applying(entry);
         return machine.apply(entry, hooks.takeProposal(entry));
       },
-      applied: (entry) => context.onApplied?.(entry, entry.index < kv.consistentIndex ? 0 : kv.revision),
+      applied: (entry) => {
+        context.digests.applied(entry.index);
+        context.onApplied?.(entry, entry.index < kv.consistentIndex ? 0 : kv.revision);
+      },
       failed: (error) => {
         // A half-applied entry must not reach the disk together with its consistent index.
         backend.abandon();

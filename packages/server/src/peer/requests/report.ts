@@ -1,7 +1,7 @@
 // Peer reports on the wire: JSON, in a header of every Raft request and as the body of `GET /members/history`.
 import { hex64 } from '@quorate/base';
 import { parseHistory } from '@quorate/storage';
-import { type PeerReport, REJECTIONS } from '../../contracts/peer-report.ts';
+import { type DigestReport, type PeerReport, REJECTIONS } from '../../contracts/peer-report.ts';
 import type { PeerAnswer } from '../http/client.ts';
 
 export function encodeReport(report: PeerReport): string {
@@ -29,6 +29,7 @@ export function parseReport(text: string): PeerReport | undefined {
       term: count(fields.term),
       appliedIndex: count(fields.appliedIndex),
       appliedTerm: count(fields.appliedTerm),
+      ...(fields.digest === undefined ? {} : { digest: parseDigest(fields.digest) }),
       rejection: REJECTIONS.find((one) => one === fields.rejection),
     };
   } catch {
@@ -39,6 +40,17 @@ export function parseReport(text: string): PeerReport | undefined {
 /** Go etcd and earlier releases respond with 404. */
 export function reportIn(response: PeerAnswer | undefined): PeerReport | undefined {
   return response?.status === 200 ? parseReport(response.body.toString('utf8')) : undefined;
+}
+
+function parseDigest(value: unknown): DigestReport {
+  const { index, v3, v2, agreesWith } = value as Record<keyof DigestReport, unknown>;
+  if (!Number.isInteger(v3) || !Number.isInteger(v2)) throw new SyntaxError('invalid digest');
+  return {
+    index: count(index),
+    v3: v3 as number,
+    v2: v2 as number,
+    agreesWith: (agreesWith as unknown[]).map(id),
+  };
 }
 
 function id(value: unknown): bigint {

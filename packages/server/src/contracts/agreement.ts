@@ -1,0 +1,29 @@
+// How a member's history and data compare with its peers'. See member/history/DESIGN.md.
+import type { History } from '@quorate/storage';
+
+export interface DigestStanding {
+  /** Peers whose digest was equal, and different, at the last comparison. The others have none, or do not respond. */
+  readonly equal: readonly bigint[];
+  readonly different: readonly bigint[];
+  /** Peers that differ from this member, agree with each other, and are a majority of all members. Empty without one. */
+  readonly outvotedBy: readonly bigint[];
+  /** A difference has lasted, and no majority of all members backs this one. */
+  readonly isInDoubt: boolean;
+  /** No majority backs this member, and a difference is in the v2 store, which HashKV cannot settle. */
+  readonly isV2Disputed: boolean;
+}
+
+export interface Agreement {
+  /** Undefined until a cluster that Go etcd or an earlier release founded has adopted one. */
+  history(): History | undefined;
+  /** Whether what responds at this member's peer URLs has another history. */
+  isForeign(id: bigint): boolean;
+  digests(): DigestStanding;
+  /** Called after each comparison that found a difference. Returns the function that stops it. */
+  onDigestMismatch(listener: () => void): () => void;
+}
+
+/** Optional, because stand-ins for a member need not have it. */
+export interface HasAgreement {
+  readonly agreement?: Agreement;
+}

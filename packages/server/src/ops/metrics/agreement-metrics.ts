@@ -1,0 +1,23 @@
+// quorate_history_* and quorate_digest_*: whether the peers have this member's history and data.
+import type { Agreement } from '../../contracts/agreement.ts';
+import type { MembershipApi } from '../../contracts/member-api.ts';
+import type { Exposition } from './exposition.ts';
+
+export function addAgreementMetrics(page: Exposition, agreement: Agreement, membership: MembershipApi): void {
+  page.gauges('quorate_history_info', "The ID of the cluster's history, and how it began.", () => {
+    const { id, kind } = agreement.history() ?? {};
+    return id === undefined || kind === undefined ? [] : [[{ history_id: id, kind }, 1]];
+  });
+  page.gauge(
+    'quorate_history_foreign_peers',
+    'Members that are kept out because they have another history.',
+    () => membership.members().filter(({ id }) => agreement.isForeign(id)).length,
+  );
+  page.gauges('quorate_digest_peers', 'Peers by the result of the last comparison of digests.', () => {
+    const { equal, different } = agreement.digests();
+    return [
+      [{ result: 'equal' }, equal.length],
+      [{ result: 'different' }, different.length],
+    ];
+  });
+}

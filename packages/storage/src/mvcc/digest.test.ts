@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { seededRandom } from '@quorate/base';
+import { bytes, ManualClock, memoryBackend, noEnd, openTestStore } from './testing/fixtures.ts';
+
+test('the digest follows the live keys, and is the same after a restart or a compaction', async () => {
+  const clock = new ManualClock();
+  const backend = memoryBackend(clock);
+  const store = await openTestStore(clock, backend);
+  const random = seededRandom(1);
+  for (let round = 0; round < 200; round++) {
+    const before = store.digest;
+    const key = bytes(`key${random.nextUint32() % 20}`);
+    const write = store.beginWrite();
+    if (round % 3 === 2 && store.has(key)) write.deleteRange(key, noEnd, false);
+    else write.put(key, Buffer.alloc(random.nextUint32() % 900, round), 0n, false);
+    write.end();
+    const { digest } = store;
+    assert.notEqual(digest, before);
+    if (round % 50 === 25) await clock.until(store.compact(store.revision - 3));
+    assert.equal(store.digest, digest);
+  }
+  await clock.until(backend.forceCommit());
+  assert.equal((await openTestStore(clock, backend.crash())).digest, store.digest);
+});

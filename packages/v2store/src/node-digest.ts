@@ -1,0 +1,29 @@
+// A node's share of the store's digest. It leaves out whatever may differ between healthy members, because it passed through a
+// snapshot of Go etcd: the membership, empty auth directories, indexes, and bytes that are not UTF-8.
+import type { ExpireTime } from './expire-time.ts';
+import type { TreeNode } from './node.ts';
+
+const DATA_PREFIXES = ['/1/', '/2/users/', '/2/roles/'];
+const FNV_PRIME = 0x01000193;
+
+export function nodeDigest({ path, value, children, expiration }: TreeNode): number {
+  if (!DATA_PREFIXES.some((prefix) => path.startsWith(prefix))) return 0;
+  const named = Math.imul(withText(0x811c9dc5 | 0, path), FNV_PRIME);
+  const hash = withTime(children === undefined ? withText(named, value) : ~named, expiration);
+  // Shares are added, so the high bits must reach the low ones.
+  return Math.imul(hash ^ (hash >>> 15), FNV_PRIME);
+}
+
+/** FNV-1a over UTF-16 code units, without U+FFFD. */
+function withText(start: number, text: string): number {
+  let hash = start;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code !== 0xfffd) hash = Math.imul(hash ^ code, FNV_PRIME);
+  }
+  return hash;
+}
+
+function withTime(hash: number, time: ExpireTime | undefined): number {
+  return time === undefined ? hash : Math.imul(hash ^ time.seconds, FNV_PRIME);
+}
