@@ -15,12 +15,17 @@ export const TOAST_MS = 4_000;
 
 /** Rows added by "Show more". */
 export const PAGE_ROWS = 50;
+export const ACTIVITY_ROWS = 8;
 export const HISTORY_PAGE_VERSIONS = 20;
 /** Keys requested at a time while listing a folder. */
 export const LIST_BATCH_KEYS = 64;
 /** Measuring space reads batches of about this size. */
 export const SCAN_BATCH_BYTES = 2 * 1024 * 1024;
 export const MAX_SCAN_BATCH_KEYS = 1_000;
+/** A store up to this size is scanned for its history without being asked. */
+export const AUTOMATIC_SCAN_BYTES = 32 * 1024 * 1024;
+/** Between two such scans lies this many times their duration. */
+export const SCAN_REST_FACTOR = 10;
 export const SEARCH_BATCH_KEYS = 5_000;
 /** Keys read at a time for export, import and undo. With the largest values, a response still fits in a string. */
 export const MAX_PAGE_KEYS = 200;

@@ -12,6 +12,7 @@ import { Icon, type IconName } from './ui/icon.tsx';
 import { Empty } from './ui/layout.tsx';
 import { askV2Credentials } from './ui/load-state.tsx';
 import { AccessView } from './views/access.tsx';
+import { ActivityView } from './views/activity/activity.tsx';
 import { ClusterView } from './views/cluster/cluster.tsx';
 import { KeysView } from './views/keys/keys.tsx';
 import { LeasesView } from './views/leases.tsx';
@@ -34,6 +35,7 @@ const PAGES: readonly PageLink[] = [
   { name: 'locks', title: 'Locks and elections', icon: 'lock', View: LocksView },
   { name: 'access', title: 'Users and roles', icon: 'user', View: AccessView },
   { name: 'maintenance', title: 'Maintenance', icon: 'sliders', View: MaintenanceView },
+  { name: 'activity', title: 'Activity', icon: 'bars', View: ActivityView },
 ];
 
 function handleShortcut(event: KeyboardEvent): void {

@@ -119,7 +119,10 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.item('/jobs/').click();
     await ui.item('Show more').click();
     await ui.item('69').waitFor();
-    await ui.sees('840 B');
+    await ui.page
+      .getByRole('row', { name: /^\/jobs\/\d+ 1 \d+ B 0 B/ })
+      .first()
+      .waitFor();
     await ui.fill('Search keys', 'OBS/');
     await ui.item('/jobs/59').waitFor();
     await ui.item('Show more').click();
@@ -198,6 +201,24 @@ describe('web console', { skip: withoutBrowser }, () => {
     assert.equal(await client.kv.get('/ini'), undefined);
     await ui.submit();
     assert.equal(await stored('/ini'), 'mine');
+  });
+
+  test('activity names who writes where, and the space ranking includes history', async () => {
+    for (let round = 0; round < 5; round++)
+      await client.kv.put('/<i>/churn', round < 4 ? 'x'.repeat(100_000) : '');
+    await ui.go('keys');
+    await ui.page
+      .locator('tbody tr:first-child')
+      .filter({ hasText: /^\/<i>\/.*391 KiB/ })
+      .waitFor();
+    await ui.go('activity');
+    await ui.page.getByLabel('Order').selectOption('bytesIn');
+    await ui.page.locator('tbody tr').first().getByRole('link', { name: '/<i>/' }).waitFor();
+    await ui.click('User');
+    await ui.page.getByRole('cell', { name: 'root', exact: true }).waitFor();
+    await ui.click('Measure space');
+    await ui.page.getByRole('row', { name: /^\/<i>\/ .* 391 KiB/ }).waitFor();
+    await ui.capture('activity');
   });
 
   test('a v2 edit detects a conflict and keeps the TTL', async () => {
@@ -288,6 +309,11 @@ describe('web console', { skip: withoutBrowser }, () => {
     await vera.fill('Search keys', 'e');
     await vera.item(KEY).waitFor();
     assert.equal(await vera.page.getByRole('treeitem').count(), 1);
+    await vera.go('keys?prefix=/config/');
+    await vera.sees('Needs the root role');
+    await vera.page.getByRole('row', { name: '/config/checkout/ 1 85 B' }).waitFor();
+    await vera.go('activity');
+    await vera.sees('so it needs the root role');
     await vera.go('access');
     await vera.sees('do not give you access');
     await vera.capture('forbidden');

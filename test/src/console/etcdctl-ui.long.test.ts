@@ -95,6 +95,8 @@ test('a member with client certificates and no console of its own', async (t) =>
     await ui.sees(/Expires in 4\d h/);
     assert.doesNotMatch(ui.page.url(), /token/);
     await createKey(ui, 'v3');
+    await ui.go('activity');
+    await ui.page.getByRole('link', { name: '/a/', exact: true }).waitFor();
     assert.deepEqual(ui.errors, []);
     await ui.page.close();
   });
@@ -132,6 +134,9 @@ for (const [kind, isInstalled] of [
     await ui.click('Review changes');
     await ui.click('Write 1 change');
     await ui.item('/a/').waitFor();
+    await ui.sees('Not reported by this member');
+    await ui.go('activity');
+    await ui.sees('record no activity');
     if (kind === 'go') {
       await createKey(ui, 'v2');
       await ui.go('access?api=v2');

@@ -1,5 +1,6 @@
 // Polls the member list and each member's /metrics, and fails over when the current member cannot serve.
 import { hexId } from '../../src/model/format.ts';
+import { ALL_KEYS } from '../../src/model/key-range.ts';
 import { type Interval, increase, type Metrics, quantile } from '../../src/model/metrics.ts';
 import { CHART_POINTS, POLL_INTERVAL_MS, PROBE_TIMEOUT_MS } from '../limits.ts';
 import { isVisible, Shared } from '../state.ts';
@@ -44,6 +45,8 @@ export interface Cluster {
   readonly current: Member | undefined;
   /** False if the current member reports that it has no leader. */
   readonly hasLeader: boolean;
+  /** A linearizable read timed out although there is a leader. */
+  readonly isStalled: boolean;
   readonly timeSeconds: number;
   readonly points: readonly Point[];
 }
@@ -54,13 +57,14 @@ const probe = { timeoutMs: PROBE_TIMEOUT_MS };
 /** Probes that this user may not make. Repeating them would fill the audit log. */
 const refused = new Set<string>();
 
-async function tryCall<T>(method: string, request: object): Promise<T | undefined> {
-  if (refused.has(method)) return undefined;
+/** Resolves to the error if the call fails. */
+async function tryCall<T>(method: string, request: object): Promise<{ response?: T; error?: unknown }> {
+  if (refused.has(method)) return {};
   try {
-    return await call<T>(method, request, probe);
+    return { response: await call<T>(method, request, probe) };
   } catch (error) {
     if (isKind(error, 'forbidden')) refused.add(method);
-    return undefined;
+    return { error };
   }
 }
 
@@ -68,10 +72,13 @@ function basesOf({ ID, clientURLs = [] }: ListedMember): readonly string[] {
   return session.value.relay ? [`${HOME}/members/${ID}`] : clientURLs;
 }
 
-async function timeRead(): Promise<number | undefined> {
+async function timeRead(): Promise<{ readMs?: number | undefined; isStalled?: boolean }> {
   const startedMs = performance.now();
-  const key = btoa(session.value.readable[0]?.start ?? '\0');
-  return (await tryCall<object>('kv/range', { key, count_only: true })) && performance.now() - startedMs;
+  const { start, end } = session.value.readable[0] ?? ALL_KEYS;
+  // The key of etcd's own health check, which operators will recognize in Activity and in logs.
+  const key = btoa(start <= 'health' && 'health' < end ? 'health' : start);
+  const { response, error } = await tryCall<object>('kv/range', { key, count_only: true });
+  return { readMs: response && performance.now() - startedMs, isStalled: isKind(error, 'unavailable') };
 }
 
 function measure(previous: Cluster, members: readonly Member[], timeSeconds: number): Omit<Point, 'readMs'> {
@@ -104,7 +111,7 @@ async function readCluster(previous: Cluster | undefined): Promise<Cluster> {
     probe,
   );
   const timeSeconds = Date.now() / 1000;
-  const [status, ...scraped] = await Promise.all([
+  const [{ response: status }, ...scraped] = await Promise.all([
     tryCall<{ leader?: string; errors?: string[] }>('maintenance/status', {}),
     ...listed.map(async (member) => ({
       ...member,
@@ -114,7 +121,7 @@ async function readCluster(previous: Cluster | undefined): Promise<Cluster> {
   const own = scraped.find(({ ID }) => ID === header.member_id);
   const isLed = hasLeader(own ?? {}) ?? (status === undefined || status.leader !== undefined);
   // Without a leader the read would only time out, and delay the news.
-  const readMs = isLed ? await timeRead() : undefined;
+  const { readMs, isStalled = false } = isLed ? await timeRead() : {};
   const leaderId = status?.leader ?? scraped.find(({ metrics }) => metrics?.sum('etcd_server_is_leader'))?.ID;
   const witness = scraped.find(({ ID }) => ID === leaderId)?.metrics ?? own?.metrics;
   const isUp = ({ ID, metrics }: ListedMember & Scrape): boolean => {
@@ -144,6 +151,7 @@ async function readCluster(previous: Cluster | undefined): Promise<Cluster> {
     members,
     current: members.find(({ ID }) => ID === header.member_id),
     hasLeader: isLed,
+    isStalled,
     timeSeconds,
     points: points.slice(-CHART_POINTS),
   };

@@ -32,10 +32,10 @@ export const needsSignIn = new Shared(false);
 export const renewal = new Shared<{ readonly renew: () => Promise<void> } | undefined>(undefined);
 
 /** Classifies by text: status codes differ between etcd versions, and a cancelled watch has none. */
-export function gatewayError(text: string, status = 0): ApiError {
+export function gatewayError(text: string, status = 0, options: RequestOptions = {}): ApiError {
   const message = text.replace(/^etcdserver: /, '');
   if (/user name is empty|invalid auth token|revision (of auth store|in header) is old/.test(message)) {
-    if (renewal.value === undefined) needsSignIn.set(true);
+    if (renewal.value === undefined && !options.isOptional) needsSignIn.set(true);
     return new ApiError('unauthenticated', 'Sign in to continue.');
   }
   if (message.includes('permission denied')) return new ApiError('forbidden', message);
@@ -53,7 +53,7 @@ export async function post(method: string, body: string, options?: RequestOption
     );
     if (response.ok) return response;
     const { message = '' } = await readJson(response);
-    throw gatewayError(message, response.status);
+    throw gatewayError(message, response.status, options);
   };
   try {
     return await attempt();

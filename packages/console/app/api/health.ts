@@ -7,7 +7,7 @@ import { AUTH_POLL_INTERVAL_MS, MAINTENANCE_TIMEOUT_MS, POLL_INTERVAL_MS } from 
 import { isVisible, Shared } from '../state.ts';
 import { v2Access, v3Access } from './access.ts';
 import { type Cluster, cluster } from './cluster.ts';
-import { call, needsSignIn } from './gateway.ts';
+import { AUTH_TOKEN, call, needsSignIn } from './gateway.ts';
 import { endpoint, isKind, sleep } from './http.ts';
 import { hasLeader, scrapeAt } from './scrape.ts';
 
@@ -16,7 +16,7 @@ export interface Status {
   readonly health?: Health;
   /** Why requests fail, if they do. */
   readonly outage?: Omit<Verdict, 'tone'> | undefined;
-  /** True only if the member in use is known to have a leader. */
+  /** True only if the member in use is known to have a leader and to serve reads. */
   readonly isServing: boolean;
 }
 
@@ -38,7 +38,7 @@ let hashes = new Map<string, MemberFacts['hash']>();
 /** Learned without the member list, which needs a login. */
 let isLeaderless = false;
 
-function healthOf({ members, timeSeconds }: Cluster): Health {
+function healthOf({ members, timeSeconds, isStalled }: Cluster): Health {
   const facts = members.map(
     (member): MemberFacts => ({
       ...member,
@@ -49,7 +49,7 @@ function healthOf({ members, timeSeconds }: Cluster): Health {
     }),
   );
   const neverReached = members.filter(({ wasReached }) => !wasReached).map(({ name }) => name);
-  return assessHealth({ members: facts, nowMs: timeSeconds * 1000 }, neverReached);
+  return assessHealth({ members: facts, nowMs: timeSeconds * 1000 }, { neverReached, isStalled });
 }
 
 function currentStatus(): Status {
@@ -60,7 +60,7 @@ function currentStatus(): Status {
   }
   const health = healthOf(data);
   const outage = health.tolerance.tone === 'bad' ? health.tolerance : data.hasLeader ? undefined : LEADERLESS;
-  return { health, outage, isServing: outage === undefined };
+  return { health, outage, isServing: outage === undefined && !data.isStalled };
 }
 
 const update = (): void => status.set(currentStatus());
@@ -98,6 +98,16 @@ async function pollLeader(): Promise<never> {
   }
 }
 
+/** A simple token expires on each member that does not see it, and a failover or Activity would then need a new login. */
+async function keepTokenAlive(): Promise<void> {
+  if (sessionStorage.getItem(AUTH_TOKEN) === null) return;
+  const others =
+    cluster.value.data?.members.filter(({ base }) => base !== undefined && base !== endpoint.value) ?? [];
+  await Promise.allSettled(
+    others.map(({ base }) => call('maintenance/status', {}, { base, isOptional: true })),
+  );
+}
+
 /** Rarely, because Go etcd appends a log entry for each request. */
 async function pollAuth(): Promise<never> {
   for (;;) {
@@ -105,7 +115,7 @@ async function pollAuth(): Promise<never> {
     const [v3, v2] = await Promise.all([v3Access.isEnabled(), v2Access.isEnabled().catch(() => undefined)]);
     auth = { v3, v2 };
     update();
-    await sleep(AUTH_POLL_INTERVAL_MS);
+    await Promise.all([keepTokenAlive(), sleep(AUTH_POLL_INTERVAL_MS)]);
   }
 }
 

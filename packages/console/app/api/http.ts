@@ -34,6 +34,8 @@ export interface RequestOptions {
   readonly signal?: AbortSignal | undefined;
   /** 0: no timeout. */
   readonly timeoutMs?: number;
+  /** If the member rejects the token, the user is not asked to sign in. */
+  readonly isOptional?: boolean;
 }
 
 /** Moves the token of `etcdctl ui` out of the address bar, so that copied links do not contain it. */

@@ -42,11 +42,12 @@ export function Outage({ hasLink = false }: { readonly hasLink?: boolean }): VNo
 
 /** Marks an open watch. A member without a leader keeps watches open although they receive nothing. */
 export function Live({ children }: Parent): VNode {
-  const { isServing, outage } = useShared(status);
+  const { isServing, outage, health } = useShared(status);
+  const isKnown = outage ?? health;
   return (
-    <Badge tone={isServing ? 'good' : outage && 'bad'}>
+    <Badge tone={isServing ? 'good' : isKnown && 'bad'}>
       <span class="dot" />
-      {isServing ? children : outage ? 'Stalled' : 'Connecting'}
+      {isServing ? children : isKnown ? 'Stalled' : 'Connecting'}
     </Badge>
   );
 }

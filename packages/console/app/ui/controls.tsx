@@ -55,6 +55,29 @@ export function Choice<T extends string>({ options, value, onChange }: ChoicePro
   );
 }
 
+interface PickerProps<T> extends Omit<ChoiceProps<T>, 'options'> {
+  readonly label: string;
+  readonly options: readonly (readonly [value: T, text: string])[];
+}
+
+/** A drop-down list outside a form. */
+export function Picker<T extends string>({ label, options, value, onChange }: PickerProps<T>): VNode {
+  return (
+    <select
+      class="picker"
+      aria-label={label}
+      value={value}
+      onChange={(event) => onChange(event.currentTarget.value as T)}
+    >
+      {options.map(([option, text]) => (
+        <option key={option} value={option}>
+          {text}
+        </option>
+      ))}
+    </select>
+  );
+}
+
 export function ApiChoice({ route }: { readonly route: Route }): VNode {
   return (
     <Choice

@@ -11,6 +11,7 @@ const PATHS = {
   pulse: 'M3 12h4l3-7 4 14 3-7h4',
   user: 'M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8M4 21c1-7 15-7 16 0',
   sliders: 'M4 7h16M4 17h16M9 4v6M15 14v6',
+  bars: 'M5 20v-7M12 20V4M19 20V9',
   good: `${RING}M8 12l3 3 5-6`,
   warn: 'M12 3 2 20h20zM12 10v4M12 17h.1',
   bad: `${RING}M9 9l6 6M15 9l-6 6`,

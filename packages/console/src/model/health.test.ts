@@ -12,8 +12,8 @@ const member = (id: string, ...lines: string[]): MemberFacts => ({
   metrics: lines.length > 0 ? new Metrics(lines.join('\n')) : undefined,
 });
 const LEADER = ['etcd_server_has_leader 1', 'etcd_server_is_leader 1'];
-const toneOf = (members: MemberFacts[], neverReached: string[] = []): string =>
-  assessHealth({ members, nowMs: 0 }, neverReached).tone;
+const toneOf = (members: MemberFacts[], neverReached: string[] = [], isStalled = false): string =>
+  assessHealth({ members, nowMs: 0 }, { neverReached, isStalled }).tone;
 
 test('health is good only without findings', () => {
   assert.equal(toneOf([member('1', ...LEADER)]), 'good');
@@ -22,6 +22,7 @@ test('health is good only without findings', () => {
     'bad',
   );
   assert.equal(toneOf([member('1', 'etcd_server_has_leader 0'), member('2')], ['m2']), 'bad');
+  assert.equal(toneOf([member('1', ...LEADER)], [], true), 'bad');
   assert.equal(toneOf([member('1')], ['m1']), 'warn');
 });
 

@@ -11,11 +11,26 @@ export interface Health {
   readonly tone: Verdict['tone'];
 }
 
-/**
- * @param neverReached the names of members that this page has never reached. While their peers are connected to them,
- * the likely cause is the browser's position, such as a port forward, and not the cluster.
- */
-export function assessHealth(facts: ClusterFacts, neverReached: readonly string[]): Health {
+export interface Observations {
+  /**
+   * The names of members that this page has never reached. While their peers are connected to them, the likely cause is
+   * the browser's position, such as a port forward, and not the cluster.
+   */
+  readonly neverReached: readonly string[];
+  /** A linearizable read has timed out. Metrics can look healthy all the same, as when a disk hangs. */
+  readonly isStalled: boolean;
+}
+
+const STALLED: Finding = {
+  check: 'stalled',
+  severity: 'critical',
+  members: [],
+  problem: 'Reads are timing out, although the member reports a leader.',
+  advice: 'The cluster may be losing its quorum, or a disk or the network may be overloaded.',
+  command: 'etcdctl endpoint health --cluster',
+};
+
+export function assessHealth(facts: ClusterFacts, { neverReached, isStalled }: Observations): Health {
   if (responding(facts).length === 0) {
     const detail = 'This page cannot read the /metrics of any member. Run etcdctl doctor.';
     const tolerance: Verdict = { tone: 'warn', title: "The cluster's health is unknown", detail };
@@ -24,6 +39,7 @@ export function assessHealth(facts: ClusterFacts, neverReached: readonly string[
   const findings = diagnose(facts).filter(
     ({ check, members }) => check !== 'member-unreachable' || !neverReached.includes(members[0]!),
   );
+  if (isStalled && findings[0]?.check !== 'quorum') findings.unshift(STALLED);
   const isCritical = findings.some(({ severity }) => severity === 'critical');
   const tone = isCritical ? 'bad' : findings.length > 0 ? 'warn' : 'good';
   return { tolerance: toleranceOf(facts), findings, tone };

@@ -16,7 +16,7 @@ function freeBytes({ metrics }: Member): number {
 export function askToDefragment({ members }: Cluster): void {
   const reachable = members.filter(({ base, isLearner }) => base !== undefined && !isLearner);
   const options = reachable.map(
-    (member) => [member.ID, `${member.name} (${formatSize(freeBytes(member))} free)`] as const,
+    (member) => [member.ID, `${member.name} (${formatSize(freeBytes(member))} reclaimable)`] as const,
   );
   ask({
     title: 'Defragment a member',
