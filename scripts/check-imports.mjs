@@ -47,7 +47,7 @@ const libraries = {
 /** The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included. */
 const serverLayers = [
   ['embed'],
-  ['bootstrap', 'console'],
+  ['bootstrap'],
   ['gateway', 'ops'],
   ['api'],
   ['dispatch'],

@@ -1,4 +1,4 @@
-// Certificate loading and verification for the server, the proxies, the client and etcdctl. See docs/TLS.md.
+// Certificate loading and verification for the server, the proxies, the client and etcdctl. See docs/SECURITY.md.
 export { Authority, type Identity, MEMBER_COMMON_NAME } from './authority.ts';
 export { type ClientTlsSettings, clientTls } from './client-tls.ts';
 export { type ClientTlsOptions, connectTls, TlsAgent } from './connect.ts';

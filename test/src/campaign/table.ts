@@ -1,4 +1,4 @@
-// What today's code has been through, as docs/RELIABILITY.md shows it.
+// The campaigns that today's code has passed, as a Markdown table.
 import type { Campaign } from './campaigns.ts';
 import type { Progress } from './progress.ts';
 import { amountOf, type PortionRecord } from './records.ts';

@@ -1,4 +1,4 @@
-// The format of one line of the audit log; see docs/AUDIT.md.
+// The format of one line of the audit log; see docs/AUTH.md.
 import { isUtf8 } from 'node:buffer';
 import { GrpcCode } from '@quorate/base';
 import type { PeerInfo } from '@quorate/wire';
