@@ -18,6 +18,25 @@ groups:
           summary: "At least half of the members of {{ $labels.job }} cannot be scraped."
           description: Writes need a majority. Restart the members, or restore a backup if their data is lost.
 
+      # Service discovery drops a deleted or pending pod, so its series end and `up` never becomes 0.
+      - alert: QuorateMemberUnreachable
+        expr: max by (job, Remote) (etcd_network_active_peers{job=~"quorate.*"}) == 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "No member of {{ $labels.job }} is connected to member {{ $labels.Remote }}."
+          description: Look for a missing or pending pod. If the member is gone for good, remove it.
+
+      - alert: QuorateClusterMissing
+        expr: >-
+          (count by (job) (last_over_time(up{job=~"quorate.*"}[1d])) unless count by (job) (up{job=~"quorate.*"}))
+          or on () absent(up{job=~"quorate.*"})
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus finds no member of {{ or $labels.job "any cluster" }}.'
+          description: Look for missing or pending pods. If the cluster was retired, silence this alert for a day.
+
       - alert: QuorateNoLeader
         expr: etcd_server_has_leader{job=~"quorate.*"} == 0
         for: 1m

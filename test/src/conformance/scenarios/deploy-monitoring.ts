@@ -1,7 +1,7 @@
 // Checks the alert rules and the dashboard with promtool, and against the metrics of a running member.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { CertificateAuthority } from '../../harness/certificates.ts';
 import { TestCluster } from '../../harness/cluster.ts';
@@ -11,8 +11,11 @@ import { check, run, type Scenario, whenOk, writeDocuments } from './scenario.ts
 const ALERTS = join(projectRoot, 'deploy/alerts.yaml');
 const DASHBOARD = join(projectRoot, 'deploy/dashboard.json');
 
-/** Values are `START` or `START+INCREASE_PER_MINUTE`. */
+/** Values are `START`, `START+INCREASE_PER_MINUTE`, or ENDS. */
 type Series = readonly [metric: string, healthy: string, faulty: string, label?: string];
+
+/** A series that ends after ten minutes, as that of a deleted pod does. */
+const ENDS = '1x10 stale';
 
 const CASES: Readonly<Record<string, readonly Series[]>> = {
   QuorateMemberDown: [['up', '1', '0']],
@@ -20,6 +23,15 @@ const CASES: Readonly<Record<string, readonly Series[]>> = {
     ['up', '1', '1', 'instance="a"'],
     ['up', '1', '0', 'instance="b"'],
     ['up', '0', '0', 'instance="c"'],
+  ],
+  QuorateMemberUnreachable: [
+    ['etcd_network_active_peers', '1', '0', 'instance="a",Remote="c"'],
+    ['etcd_network_active_peers', '0', '0', 'instance="b",Remote="c"'],
+    ['etcd_network_active_peers', '1', ENDS, 'instance="c",Remote="a"'],
+  ],
+  QuorateClusterMissing: [
+    ['up', '1', ENDS, 'instance="a"'],
+    ['up', ENDS, ENDS, 'instance="b"'],
   ],
   QuorateNoLeader: [['etcd_server_has_leader', '1', '0']],
   QuorateFrequentElections: [['etcd_server_leader_changes_seen_total', '9', '0+1']],
@@ -53,7 +65,7 @@ function ruleTest(alert: string): object {
     input_series: series.flatMap(([metric, healthy, faulty, label = '']) =>
       Object.entries({ healthy, faulty }).map(([state, values]) => ({
         series: `${metric}{job="quorate-${state}",${label}}`,
-        values: `${values.includes('+') ? values : `${values}+0`}x20`,
+        values: values === ENDS ? ENDS : `${values.includes('+') ? values : `${values}+0`}x20`,
       })),
     ),
     promql_expr_test: [
@@ -66,23 +78,36 @@ function ruleTest(alert: string): object {
   };
 }
 
-/** What remains of a query without its labels, ranges and function names. */
+/** Prometheus was restarted, or has never found a member, so it has no history to compare with. */
+const NO_SERIES_TEST = {
+  promql_expr_test: [
+    {
+      expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+      eval_time: '20m',
+      exp_samples: [{ labels: '{alertname="QuorateClusterMissing"}', value: 1 }],
+    },
+  ],
+};
+
+/** What remains of a query without its labels, ranges, operators and function names. */
 function metricsOf(query: string): string[] {
-  return query.replace(/\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(/g, ' ').match(/[a-z]\w+/g) ?? [];
+  return query.replace(/\{.*?\}|\[.*?\]|\w+ (by|on) \(.*?\)|\bunless\b|\w+\(/g, ' ').match(/[a-z]\w+/g) ?? [];
 }
 
-/** Scrapes a member that has a certificate, backups, an alarm and a v2 key, since some metrics need them. */
+/** Scrapes a member that has a certificate, backups, an archive, a peer, an alarm and a v2 key, since some metrics need them. */
 async function scrape(): Promise<string> {
   const names = { commonName: 'member', alternativeNames: ['IP:127.0.0.1'] };
   const { cert, key } = new CertificateAuthority('.', 'ca').issue('member', names);
   const args = [
     '--backup-dir=backups',
+    `--archive-url=file://${resolve('archive')}`,
     `--cert-file=${cert}`,
     `--key-file=${key}`,
     '--listen-metrics-urls=https://127.0.0.1:2381',
   ];
   const member = await (await TestCluster.start({ kinds: ['ours'], args })).leader();
   await member.v2('PUT', '/greeting?value=hello');
+  await member.call('cluster/member/add', { peerURLs: ['http://127.0.0.1:2390'], isLearner: true });
   await member.call('maintenance/alarm', {
     action: 'ACTIVATE',
     alarm: 'CORRUPT',
@@ -115,7 +140,7 @@ export const monitoring: Scenario = {
     ]);
 
     check('each alert fires for a faulty cluster and not for a healthy one');
-    const tests = alerts.map(({ alert }) => ruleTest(alert));
+    const tests = [...alerts.map(({ alert }) => ruleTest(alert)), NO_SERIES_TEST];
     await run('promtool', ['test', 'rules', writeDocuments('tests.yaml', { rule_files: [ALERTS], tests })]);
 
     check('a member exports every metric that they use');
