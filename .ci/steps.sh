@@ -35,7 +35,7 @@ go_tools() {
 conda_tools() {
   if command -v micromamba >/dev/null; then
     micromamba create -y -q -p "$tools/conda" --override-channels -c conda-forge \
-      kubernetes-server=1.34 kubernetes-client=1.34 docker-compose=5 etcd=3.3.10
+      kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4 docker-compose=5 etcd=3.3.10
   else
     skip 'micromamba is needed to install Kubernetes, docker-compose and etcd 3.3'
   fi

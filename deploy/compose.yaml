@@ -19,6 +19,7 @@ x-member: &member
 
 x-settings: &settings
   ETCD_DATA_DIR: /var/lib/quorate/data
+  ETCD_SELF_HEAL: "true"
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: quorate-1=http://quorate-1:2380,quorate-2=http://quorate-2:2380,quorate-3=http://quorate-3:2380

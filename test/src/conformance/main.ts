@@ -5,6 +5,7 @@
 // `e2e [--only REGEXP]` runs etcd 3.4's suite.
 // `etcd37 [--only REGEXP] [--tools go|quorate] [--jobs N]` runs etcd 3.7's suites; it is long and runs only when named.
 // So do `robustness [--only REGEXP]`, which is etcd's robustness suite, and `deploy`, `kubernetes`, `patroni` and `etcd33`: see scenarios/suites.ts.
+// For those, `--only REGEXP` selects scenarios by title.
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { startGoMember } from '../harness/go-member.ts';
@@ -101,7 +102,7 @@ if (wanted.includes('etcd37')) {
 }
 if (wanted.includes('robustness')) record(await etcdRobustness(new RegExp(options.only)));
 for (const scenario of wanted.flatMap((suite) => SCENARIO_SUITES[suite] ?? [])) {
-  record(await runScenario(scenario));
+  if (new RegExp(options.only).test(scenario.title)) record(await runScenario(scenario));
 }
 
 const checks = results.flatMap((suite) => suite.checks);

@@ -11,14 +11,14 @@ export const KUBERNETES_PROGRAMS = ['kubeadm', 'kube-apiserver', 'kubectl'];
 /** `kubectl proxy`, which adds the administrator's credentials. */
 export const API_URL = 'http://127.0.0.1:8001';
 /** kubeadm refuses 127.0.0.1, so the namespace's loopback interface gets a second address. */
-const NODE_ADDRESS = '192.0.2.1';
+export const NODE_ADDRESS = '192.0.2.1';
 const KUBECTL_FLAGS = ['--kubeconfig=super-admin.conf', '--cache-dir=kubectl-cache'];
 
 interface Probe {
   readonly httpGet: { readonly path: string; readonly port: number | string };
 }
 
-export interface Container {
+interface Container {
   readonly command: readonly string[];
   readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
   readonly startupProbe: Probe;
@@ -30,7 +30,7 @@ export function kubectl(...args: readonly string[]): Promise<string> {
   return run('kubectl', [...KUBECTL_FLAGS, ...args]);
 }
 
-export async function passProbes(container: Container, host: string): Promise<void> {
+async function passProbes(container: Container, host: string): Promise<void> {
   for (const { httpGet } of [container.startupProbe, container.livenessProbe, container.readinessProbe]) {
     const port = container.ports?.find(({ name }) => name === httpGet.port)?.containerPort ?? httpGet.port;
     await whenOk(`http://${host}:${port}${httpGet.path}`);

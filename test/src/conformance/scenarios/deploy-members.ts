@@ -1,16 +1,9 @@
-// Validates the compose file, the systemd unit and the StatefulSet, and starts members with the settings of each.
+// Validates the compose file and the systemd unit, and starts members with the settings of each.
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { command, projectRoot } from '../../harness/process.ts';
-import {
-  type Container,
-  KUBERNETES_PROGRAMS,
-  kubectl,
-  passProbes,
-  startControlPlane,
-} from './control-plane.ts';
 import { check, retry, run, type Scenario, start, stop, whenOk } from './scenario.ts';
 
 type Variables = Record<string, string>;
@@ -65,8 +58,18 @@ async function checkInstances(instances: readonly Instance[]): Promise<void> {
   check('data is on the volume and survives a restart');
   for (const member of members) await stop(member, 'SIGTERM');
   for (const { host } of instances) assert.ok(existsSync(join(host, 'data/member/wal')), host);
-  await startAll();
+  const [first] = await startAll();
   assert.equal(await etcdctl('get', 'greeting', '--print-value-only'), 'hello');
+  if (instances.length === 1) return;
+
+  check('a member whose volume is wiped rejoins');
+  const wiped = instances[0] as Instance;
+  await stop(first as ChildProcess, 'SIGKILL');
+  rmSync(wiped.host, { recursive: true });
+  startInstance(wiped, 0);
+  await whenOk(`${urls[0]}/readyz`);
+  const get = [`--endpoints=${urls[0]}`, 'get', 'greeting', '--print-value-only'];
+  assert.equal(await run(command('etcdctl'), get), 'hello');
 }
 
 interface ComposeService extends Pick<Instance, 'command' | 'environment'> {
@@ -121,77 +124,5 @@ export const systemdUnit: Scenario = {
         volume: join('/var/lib', ...values('StateDirectory')),
       },
     ]);
-  },
-};
-
-interface MemberContainer extends Container {
-  readonly image: string;
-  readonly env: readonly { name: string; value?: string; valueFrom?: { fieldRef: { fieldPath: string } } }[];
-  readonly volumeMounts: readonly [{ readonly mountPath: string }];
-}
-
-interface StatefulSet {
-  readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace: string };
-  readonly spec: {
-    replicas: number;
-    serviceName: string;
-    template: { spec: { containers: [MemberContainer] } };
-  };
-}
-
-/** Names a pod and expands its variables as Kubernetes does. */
-function podOf({ metadata, spec }: StatefulSet, ordinal: number): Instance {
-  const [container] = spec.template.spec.containers;
-  const pod = `${metadata.name}-${ordinal}`;
-  const fields: Variables = { 'metadata.name': pod, 'metadata.namespace': metadata.namespace };
-  const environment: Variables = {};
-  const expand = (text: string): string =>
-    text.replace(/\$\((\w+)\)/g, (whole, name: string) => environment[name] ?? whole);
-  for (const { name, value = '', valueFrom } of container.env) {
-    environment[name] = fields[valueFrom?.fieldRef.fieldPath ?? ''] ?? expand(value);
-  }
-  return {
-    host: `${pod}.${spec.serviceName}.${metadata.namespace}.svc`,
-    command: container.command.map(expand),
-    environment,
-    volume: container.volumeMounts[0].mountPath,
-  };
-}
-
-export const statefulSet: Scenario = {
-  title: 'deploy/kubernetes.yaml',
-  programs: KUBERNETES_PROGRAMS,
-  async run() {
-    check('kube-apiserver accepts it under the restricted Pod Security Standard');
-    const { apiServer, member } = await startControlPlane();
-    await kubectl('create', 'namespace', 'store');
-    await kubectl('label', 'namespace', 'store', 'pod-security.kubernetes.io/warn=restricted');
-    const flags = [
-      '--namespace=store',
-      '--dry-run=server',
-      '--validate=strict',
-      '--warnings-as-errors',
-      '--output=json',
-    ];
-    const { items }: { items: StatefulSet[] } = JSON.parse(
-      await kubectl('apply', '-f', join(projectRoot, this.title), ...flags),
-    );
-    for (const child of [apiServer, member]) await stop(child, 'SIGKILL');
-    const set = items.find(({ kind }) => kind === 'StatefulSet');
-    assert.ok(set);
-    const [container] = set.spec.template.spec.containers;
-
-    check("the image tag is the package's version");
-    assert.equal(
-      container.image,
-      `quorate:${JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8')).version}`,
-    );
-
-    const pods = Array.from({ length: set.spec.replicas }, (_, ordinal) => podOf(set, ordinal));
-    await checkInstances(pods);
-
-    check('the probes pass');
-    for (const { host } of pods) await passProbes(container, host);
   },
 };

@@ -7,9 +7,11 @@ import { temporaryDirectory } from '../../harness/process.ts';
 import type { CheckResult, SuiteResult } from '../report.ts';
 import { isInstalled, runCommand } from '../run-command.ts';
 import { dockerfile } from './deploy-dockerfile.ts';
-import { compose, statefulSet, systemdUnit } from './deploy-members.ts';
+import { compose, systemdUnit } from './deploy-members.ts';
 import { monitoring } from './deploy-monitoring.ts';
 import { etcd33 } from './etcd33.ts';
+import { chart } from './helm/chart.ts';
+import { helmLifecycle } from './helm/lifecycle.ts';
 import { kubernetes } from './kubernetes.ts';
 import { patroni } from './patroni.ts';
 import { CHECK_PREFIX, type Scenario } from './scenario.ts';
@@ -18,7 +20,7 @@ const SCENARIO_TIMEOUT_MS = 900_000;
 const LOG_TAIL_CHARACTERS = 1500;
 
 export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
-  deploy: [dockerfile, compose, systemdUnit, statefulSet, monitoring],
+  deploy: [dockerfile, compose, systemdUnit, monitoring, chart, ...helmLifecycle],
   kubernetes: [kubernetes],
   patroni: [patroni],
   etcd33: [etcd33],

@@ -1,0 +1,18 @@
+{{- with .Values.tls.issuerRef }}
+{{- $name := $.Release.Name }}
+{{- $service := printf "%s.%s" $name $.Release.Namespace }}
+{{- $pods := printf "*.%s-peers.%s.svc" $name $.Release.Namespace }}
+{{- $zone := print "." $.Values.clusterDomain }}
+{{- $hosts := list $pods (print $pods $zone) $name $service (print $service ".svc") (print $service ".svc" $zone) "localhost" -}}
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: {{ quote $name }}
+spec:
+  secretName: {{ include "quorate.tlsSecret" $ }}
+  issuerRef: {{ toJson . }}
+  dnsNames: {{ concat $hosts ($.Values.extraHosts | default list) | toJson }}
+  ipAddresses: [127.0.0.1]
+  usages: [digital signature, server auth, client auth]
+  privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
+{{- end }}

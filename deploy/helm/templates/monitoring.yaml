@@ -1,0 +1,25 @@
+{{- if .Values.monitoring.enabled }}
+{{- $job := printf "quorate/%s/%s" .Release.Namespace .Release.Name -}}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ quote .Release.Name }}
+  labels: {{ toJson .Values.monitoring.labels }}
+spec:
+  selector:
+    matchLabels: {app.kubernetes.io/name: {{ .Release.Name }}-peers}
+  endpoints:
+    - port: metrics
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: {{ quote $job }}}
+        # A pod's address changes when it is replaced, and its name does not.
+        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ quote .Release.Name }}
+  labels: {{ toJson .Values.monitoring.labels }}
+spec:
+  {{- .Files.Get "alerts.yaml" | replace "job=~\"quorate.*\"" (printf "job=%q" $job) | fromYaml | toYaml | nindent 2 }}
+{{- end }}

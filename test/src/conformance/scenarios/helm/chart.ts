@@ -1,0 +1,106 @@
+// What the chart renders, and which values it refuses. No cluster is involved.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse, parseAllDocuments } from 'yaml';
+import { projectRoot } from '../../../harness/process.ts';
+import { check, run, type Scenario, writeDocuments } from '../scenario.ts';
+import { CHART, helm } from './deployment.ts';
+
+/** Returns a function that reads a dotted path in the rendered object of a kind, optionally named as `Kind/name`. */
+async function render(values: object, release = 'db'): Promise<(object: string, path: string) => unknown> {
+  const text = await helm('template', release, CHART, `--values=${writeDocuments('values.json', values)}`);
+  // Kubernetes reads YAML 1.1, in which an unquoted `no` is a boolean.
+  const objects = parseAllDocuments(text, { version: '1.1' }).map((document) => document.toJS());
+  return (object, path) => {
+    const found = objects.find((one) => [one?.kind, `${one?.kind}/${one?.metadata.name}`].includes(object));
+    return path.split('.').reduce((value, key) => value?.[key], found);
+  };
+}
+
+const MEMBER = 'spec.template.spec.containers.0';
+
+const REFUSED: readonly (readonly [values: object, message: RegExp])[] = [
+  [{ replicas: 2 }, /replicas/],
+  [{ replicas: 0 }, /replicas/],
+  [{ replicaCount: 3 }, /replicaCount/],
+  [{ tls: { enabled: true } }, /enabled/],
+  [{ tls: { secretName: 'a', issuerRef: { name: 'b' } } }, /not both/],
+  [{ tls: { issuerRef: { kind: 'Issuer' } } }, /name/],
+  [{ image: { tag: 'a"\n' } }, /tag/],
+  [{ extraHosts: ['a,*'] }, /extraHosts/],
+  [{ extraArgs: ['--force-new-cluster'] }, /force-new-cluster/],
+  [{ archive: { url: 'file:///tmp', secretName: 'a' } }, /url/],
+  [{ archive: { url: 's3://bucket' } }, /secretName/],
+  [{ archive: { claimName: 'a', recipients: ['AGE-SECRET-KEY-1'] } }, /recipients/],
+  [{ resources: { limits: { memory: '1.5G' } } }, /memory/],
+];
+
+export const chart: Scenario = {
+  title: 'deploy/helm: values',
+  programs: ['helm', 'promtool'],
+  async run() {
+    check("it passes `helm lint`, has the package's version, and the generated files are current");
+    await helm('lint', '--strict', CHART);
+    const { version } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8'));
+    const metadata = parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'));
+    assert.deepEqual([metadata.version, metadata.appVersion], [version, version]);
+    await run(process.execPath, [join(projectRoot, 'scripts/generate-deploy.mjs'), '--check']);
+
+    check('bad values are refused by name');
+    for (const [values, message] of REFUSED) await assert.rejects(render(values), message);
+    await assert.rejects(render({}, 'a.b'), /release name/);
+
+    check("users' text stays text");
+    const text = 'a: "b" #{{ .Release.Name }}\n- $(POD) \\';
+    const labels = { on: 'no', note: text };
+    const named = await render(
+      {
+        extraArgs: [`--initial-cluster-token=${text}`],
+        archive: { url: 's3://b/$(POD)?endpoint=http://s3:80&region=a', secretName: '010' },
+        podAnnotations: labels,
+        nodeSelector: labels,
+        resources: { limits: { memory: '1500Mi' } },
+      },
+      'no',
+    );
+    assert.deepEqual((named('StatefulSet/no', `${MEMBER}.command`) as string[]).slice(-3), [
+      '--archive-url=s3://b/$$(POD)?endpoint=http://s3:80&region=a',
+      '--archive-retention=72h',
+      '--initial-cluster-token=a: "b" #{{ .Release.Name }}\n- $$(POD) \\',
+    ]);
+    assert.equal(named('StatefulSet', `${MEMBER}.envFrom.0.secretRef.name`), '010');
+    assert.equal(named('StatefulSet', `${MEMBER}.env.3.value`), '--max-old-space-size=750');
+    assert.deepEqual(named('StatefulSet', 'spec.template.metadata.annotations'), labels);
+    assert.deepEqual(named('Job', 'spec.template.spec.nodeSelector'), labels);
+
+    check("cert-manager's certificate names the pods and the Service, and is the one that is mounted");
+    const read = await render({
+      tls: { issuerRef: { name: 'ca' } },
+      extraHosts: ['db.example.com'],
+      monitoring: { enabled: true },
+    });
+    for (const host of ['*.db-peers.store.svc', 'db', 'db.store.svc.cluster.local', 'db.example.com'])
+      assert.ok((read('Certificate', 'spec.dnsNames') as string[]).includes(host), host);
+    for (const kind of ['StatefulSet', 'Job'])
+      assert.equal(
+        read(kind, 'spec.template.spec.volumes.0.secret.secretName'),
+        read('Certificate', 'spec.secretName'),
+      );
+
+    check("the ServiceMonitor selects the members, and the alerts select only this release's job");
+    assert.deepEqual(
+      read('ServiceMonitor', 'spec.selector.matchLabels'),
+      read('Service/db-peers', 'metadata.labels'),
+    );
+    assert.equal(
+      read('ServiceMonitor', 'spec.endpoints.0.port'),
+      read('Service/db-peers', 'spec.ports.1.name'),
+    );
+    const job = read('ServiceMonitor', 'spec.endpoints.0.relabelings.0.replacement');
+    const rules = read('PrometheusRule', 'spec') as { groups: [{ rules: { expr: string }[] }] };
+    await run('promtool', ['check', 'rules', writeDocuments('rules.yaml', rules)]);
+    for (const { expr } of rules.groups[0].rules)
+      assert.ok(expr.includes(`job="${job}"`) && !expr.includes('job=~'), expr);
+  },
+};

@@ -1,0 +1,182 @@
+// The release "quorate" on a real control plane, with a client that writes throughout. Outside a deliberate outage, the
+// scenario fails if a pod is stopped whose vote the quorum needs, or if writes stall.
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { type ClientOptions, EtcdClient } from '@quorate/client';
+import type { Member } from '@quorate/proto';
+import { eventually, sleep } from '../../../harness/cluster.ts';
+import { projectRoot } from '../../../harness/process.ts';
+import { KUBERNETES_PROGRAMS, kubectl, startControlPlane } from '../control-plane.ts';
+import { retry, run, start } from '../scenario.ts';
+import { api, listPods, NAMESPACE, type Pod } from './api.ts';
+import { Kubelet } from './kubelet.ts';
+
+export const CHART = join(projectRoot, 'deploy/helm');
+export const DEPLOYMENT_PROGRAMS = [...KUBERNETES_PROGRAMS, 'kube-controller-manager', 'nsenter'];
+export const RELEASED = join(
+  process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache/tools'),
+  'quorate-0.2',
+);
+/** The image whose programs are those of the last release. Any other image runs this checkout. */
+export const RELEASED_IMAGE = 'quorate:released';
+
+const CONTROLLERS =
+  'statefulset,deployment,replicaset,job,disruption,serviceaccount,garbagecollector,pvc-protection';
+const MAX_MEMBERS = 5;
+const WRITE_INTERVAL_MS = 100;
+const REQUEST_TIMEOUT_MS = 5_000;
+/** Several elections on a loaded machine. */
+const MAX_STALL_MS = 30_000;
+const SETTLE_TIMEOUT_MS = 300_000;
+
+type Access = Pick<ClientOptions, 'tls' | 'username' | 'password'>;
+
+export const podNames = (count: number): string[] =>
+  Array.from({ length: count }, (_, at) => `quorate-${at}`);
+
+export const inNamespace = (...args: string[]): Promise<string> =>
+  kubectl(`--namespace=${NAMESPACE}`, ...args);
+
+export function helm(...args: string[]): Promise<string> {
+  const env = {
+    HELM_CACHE_HOME: resolve('helm'),
+    HELM_CONFIG_HOME: resolve('helm'),
+    HELM_DATA_HOME: resolve('helm'),
+  };
+  return run('helm', [`--namespace=${NAMESPACE}`, ...args], {
+    env: { ...env, KUBECONFIG: resolve('super-admin.conf') },
+  });
+}
+
+export class Deployment {
+  readonly kubelet = new Kubelet({
+    binOf: (image) => join(image === RELEASED_IMAGE ? RELEASED : projectRoot, 'bin'),
+    beforeStop: (pod) => this.#checkQuorumWithout(pod),
+  });
+  readonly client: EtcdClient;
+  readonly #access: Access;
+  readonly #acknowledged: string[] = [];
+  #isOutage = true;
+
+  constructor(access: Access = {}) {
+    this.#access = access;
+    this.client = this.connect(podNames(MAX_MEMBERS));
+  }
+
+  /** Starts Kubernetes with an empty namespace, and the writer. */
+  async start(): Promise<void> {
+    await startControlPlane();
+    const flags = ['--kubeconfig=super-admin.conf', '--leader-elect=false', '--secure-port=0'];
+    start('kube-controller-manager', ['kube-controller-manager', ...flags, `--controllers=${CONTROLLERS}`]);
+    await kubectl('create', 'namespace', NAMESPACE);
+    await kubectl('label', 'namespace', NAMESPACE, 'pod-security.kubernetes.io/enforce=restricted');
+    await retry(() => api('GET', 'serviceaccounts/default'));
+    await this.kubelet.start();
+    void this.#write();
+  }
+
+  connect(pods: readonly string[], access = this.#access): EtcdClient {
+    const scheme = this.#access.tls === undefined ? 'http' : 'https';
+    const endpoints = pods.map((pod) => `${scheme}://${pod}.quorate-peers.${NAMESPACE}.svc:2379`);
+    return new EtcdClient({ endpoints, timeoutMs: REQUEST_TIMEOUT_MS, ...access });
+  }
+
+  async members(): Promise<readonly Member[]> {
+    return (await retry(() => this.client.cluster.memberList({ linearizable: true }))).members;
+  }
+
+  /** Permits the loss of the quorum until the next `settle`. */
+  beginOutage(): void {
+    this.#isOutage = true;
+  }
+
+  /** Waits for further acknowledged writes. */
+  async progress(): Promise<void> {
+    const wanted = this.#acknowledged.length + 10;
+    await retry(() => assert.ok(this.#acknowledged.length >= wanted, 'writes are not acknowledged'));
+  }
+
+  /** Waits until exactly these pods are current, ready and voting, then looks for every acknowledged write on each. */
+  async settle(replicas: number): Promise<void> {
+    const names = podNames(replicas);
+    await eventually('the release did not settle', SETTLE_TIMEOUT_MS, async () => {
+      await sleep(1000);
+      const { metadata, status } = await api<{
+        metadata: { generation: number };
+        status: { observedGeneration: number; updateRevision: string };
+      }>('GET', 'statefulsets/quorate');
+      assert.equal(status.observedGeneration, metadata.generation);
+      const pods = (await this.memberPods()).map(({ metadata: { name, labels } }) => [
+        name,
+        labels['controller-revision-hash'],
+        this.kubelet.isServing(name),
+      ]);
+      assert.deepEqual(
+        pods,
+        names.map((name) => [name, status.updateRevision, true]),
+      );
+      const members = (await this.members()).map(({ name, isLearner }) => (isLearner ? 'learner' : name));
+      assert.deepEqual(members.sort(), names);
+      return true;
+    });
+    await this.progress();
+    this.#isOutage = false;
+    const expected = [...this.#acknowledged];
+    for (const name of names) {
+      const client = this.connect([name]);
+      const { kvs } = await retry(() =>
+        client.kv.range({ key: Buffer.from('w/'), rangeEnd: Buffer.from('w0') }),
+      );
+      client.close();
+      const stored = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
+      assert.deepEqual(
+        expected.filter((key) => !stored.has(key)),
+        [],
+        `${name} lacks acknowledged writes`,
+      );
+    }
+  }
+
+  /** The UIDs of these pods, which change when a pod is replaced; undefined for a pod that is being deleted. */
+  async uids(...names: string[]): Promise<(string | undefined)[]> {
+    const pods = (await this.memberPods()).filter(({ metadata }) => !metadata.deletionTimestamp);
+    return names.map((name) => pods.find(({ metadata }) => metadata.name === name)?.metadata.uid);
+  }
+
+  /** Waits until this is the last line that a rollout pod has logged. */
+  async rolloutSays(text: string): Promise<void> {
+    await retry(() => {
+      const logs = readdirSync('.').filter((name) => name.startsWith('quorate-rollout-'));
+      assert.ok(
+        logs.some((name) => readFileSync(name, 'utf8').endsWith(`${text}\n`)),
+        text,
+      );
+    });
+  }
+
+  async memberPods(): Promise<Pod[]> {
+    return (await listPods()).filter(({ spec }) => spec.subdomain !== undefined);
+  }
+
+  async #checkQuorumWithout({ metadata, spec }: Pod): Promise<void> {
+    if (this.#isOutage || spec.subdomain === undefined) return;
+    const voters = (await this.members()).filter(({ isLearner }) => !isLearner).map(({ name }) => name);
+    const serving = voters.filter((name) => this.kubelet.isServing(name));
+    assert.ok(2 * serving.length > voters.length, `stopping ${metadata.name} leaves ${serving} of ${voters}`);
+  }
+
+  async #write(): Promise<void> {
+    let progressMs = performance.now();
+    for (let count = 0; ; count++) {
+      const isAcknowledged = await this.client.kv.put(`w/${count}`, '').then(
+        () => true,
+        () => false,
+      );
+      if (isAcknowledged) this.#acknowledged.push(`w/${count}`);
+      if (isAcknowledged || this.#isOutage) progressMs = performance.now();
+      assert.ok(performance.now() - progressMs < MAX_STALL_MS, 'writes have stalled');
+      await sleep(WRITE_INTERVAL_MS);
+    }
+  }
+}

@@ -1,0 +1,185 @@
+// A stand-in for the scheduler and the kubelets: it runs each pod's command, probes it and reports its status. Every pod name
+// has a node of its own. An unexpected exit, a failed liveness probe or an ignored SIGTERM fails the scenario.
+import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
+import { sleep } from '../../../harness/cluster.ts';
+import { api, listPods, type Pod, type Probe } from './api.ts';
+import { createPodNetwork, Sandbox } from './sandbox.ts';
+
+/** Also the interval of probes, whose thresholds are applied as durations. */
+const SYNC_INTERVAL_MS = 500;
+const RESTART_DELAY_MS = 1_000;
+
+export interface KubeletOptions {
+  /** The directory of an image's programs. */
+  binOf(image: string): string;
+  /** Called when a running pod has been deleted, before it gets SIGTERM. */
+  beforeStop(pod: Pod): Promise<void>;
+}
+
+export class Kubelet {
+  /** Pod names whose container may exit by itself. */
+  readonly mayCrash = new Set<string>();
+  readonly failedNodes = new Set<string>();
+  readonly options: KubeletOptions;
+  readonly #workers = new Map<string, PodWorker>();
+
+  constructor(options: KubeletOptions) {
+    this.options = options;
+  }
+
+  async start(): Promise<void> {
+    await createPodNetwork();
+    void this.#sync();
+  }
+
+  /** Kills the pod's process. Nothing is reported or started on the node until it leaves `failedNodes`. */
+  failNode(name: string): void {
+    this.failedNodes.add(name);
+    this.#worker(name)?.kill();
+  }
+
+  /** Whether the process runs, has passed its readiness probe and is not being stopped. */
+  isServing(name: string): boolean {
+    return this.#worker(name)?.isServing() ?? false;
+  }
+
+  /** What the node controller does some time after a node has failed. */
+  async markUnready(name: string): Promise<void> {
+    await this.#worker(name)?.report({ started: true, ready: false });
+  }
+
+  #worker(name: string): PodWorker | undefined {
+    return [...this.#workers.values()].findLast(({ pod }) => pod.metadata.name === name);
+  }
+
+  async #sync(): Promise<void> {
+    for (; ; await sleep(SYNC_INTERVAL_MS)) {
+      for (const pod of await listPods()) {
+        const known = this.#workers.get(pod.metadata.uid);
+        if (known !== undefined) known.pod = pod;
+        else {
+          const worker = new PodWorker(this, pod);
+          this.#workers.set(pod.metadata.uid, worker);
+          void worker.run();
+        }
+      }
+    }
+  }
+}
+
+interface ContainerState {
+  readonly started: boolean;
+  readonly ready: boolean;
+}
+
+class PodWorker {
+  pod: Pod;
+  readonly #kubelet: Kubelet;
+  readonly #sandbox: Sandbox;
+  #child: ChildProcess | undefined;
+  #reported: ContainerState | undefined;
+
+  constructor(kubelet: Kubelet, pod: Pod) {
+    this.pod = pod;
+    this.#kubelet = kubelet;
+    this.#sandbox = new Sandbox(pod);
+  }
+
+  kill(): void {
+    this.#child?.kill('SIGKILL');
+  }
+
+  isServing(): boolean {
+    return this.#child?.killed === false && this.#reported?.ready === true && !this.#isDeleted();
+  }
+
+  async run(): Promise<void> {
+    const { metadata, spec } = this.pod;
+    const { name, uid } = metadata;
+    await api('POST', `pods/${name}/binding`, { metadata: { name }, target: { name: `node-${name}` } });
+    await this.#whileNodeIsDown();
+    await this.#sandbox.create();
+    while (!this.#isDeleted()) {
+      const child = await this.#sandbox.start(this.#kubelet.options.binOf(spec.containers[0].image));
+      await this.#supervise(child);
+      await this.#whileNodeIsDown();
+      const isJob = spec.restartPolicy === 'Never';
+      const phase = child.exitCode === 0 ? 'Succeeded' : 'Failed';
+      await this.report({ started: false, ready: false }, isJob ? phase : 'Running');
+      if (isJob) break;
+      assert.ok(child.killed || this.#kubelet.mayCrash.has(name), `${name} exited with ${child.exitCode}`);
+      if (!this.#isDeleted()) await sleep(RESTART_DELAY_MS);
+    }
+    await this.#sandbox.destroy();
+    if (this.#isDeleted())
+      await api('DELETE', `pods/${name}`, { gracePeriodSeconds: 0, preconditions: { uid } });
+  }
+
+  async report(state: ContainerState, phase = 'Running'): Promise<void> {
+    const previous = this.#reported;
+    if (phase === 'Running' && previous?.started === state.started && previous.ready === state.ready) return;
+    this.#reported = state;
+    const [{ name, image }] = this.pod.spec.containers;
+    const ready = { type: 'Ready', status: state.ready ? 'True' : 'False', lastTransitionTime: new Date() };
+    const status = {
+      phase,
+      podIP: this.#sandbox.address,
+      containerStatuses: [{ name, image, ...state }],
+      ...(previous?.ready === state.ready ? {} : { conditions: [ready] }),
+    };
+    await api('PATCH', `pods/${this.pod.metadata.name}/status`, { status });
+  }
+
+  /** Resolves when the process has exited. */
+  async #supervise(child: ChildProcess): Promise<void> {
+    this.#child = child;
+    const { metadata, spec } = this.pod;
+    const [{ startupProbe, livenessProbe, readinessProbe }] = spec.containers;
+    const hasExpired = (probe: Probe | undefined, sinceMs: number): boolean =>
+      probe !== undefined &&
+      performance.now() - sinceMs > 1000 * probe.periodSeconds * probe.failureThreshold;
+    let [started, liveMs, readyMs, stopMs] = [false, performance.now(), Number.NEGATIVE_INFINITY, 0];
+    for (; child.exitCode === null && child.signalCode === null; await sleep(SYNC_INTERVAL_MS)) {
+      if (child.killed) {
+        const isLate = stopMs > 0 && performance.now() - stopMs > 1000 * spec.terminationGracePeriodSeconds;
+        assert.ok(!isLate, `${metadata.name} ignores SIGTERM`);
+      } else if (this.#isDeleted()) {
+        await this.#kubelet.options.beforeStop(this.pod);
+        child.kill('SIGTERM');
+        stopMs = performance.now();
+      } else {
+        const liveness: Probe | undefined = started ? livenessProbe : startupProbe;
+        if (await this.#passes(liveness)) [started, liveMs] = [true, performance.now()];
+        assert.ok(!hasExpired(liveness, liveMs), `${metadata.name} fails its liveness probe`);
+        if (started && (await this.#passes(readinessProbe))) readyMs = performance.now();
+        if (!child.killed) await this.report({ started, ready: !hasExpired(readinessProbe, readyMs) });
+      }
+    }
+    this.#child = undefined;
+  }
+
+  async #passes(probe: Probe | undefined): Promise<boolean> {
+    if (probe === undefined) return true;
+    try {
+      const response = await fetch(
+        `http://${this.#sandbox.address}:${probe.httpGet.port}${probe.httpGet.path}`,
+        {
+          signal: AbortSignal.timeout(1000 * probe.timeoutSeconds),
+        },
+      );
+      await response.text();
+      return response.ok;
+    } catch {
+      return false;
+    }
+  }
+
+  #isDeleted(): boolean {
+    return this.pod.metadata.deletionTimestamp !== undefined;
+  }
+
+  async #whileNodeIsDown(): Promise<void> {
+    while (this.#kubelet.failedNodes.has(this.pod.metadata.name)) await sleep(SYNC_INTERVAL_MS);
+  }
+}
