@@ -164,3 +164,34 @@ test('recover rebuilds a cluster from its best survivor, and the old members sta
   assert.match(await added.v2('GET', '/late'), /"value":"2"/);
   await cluster.equalHashes();
 });
+
+test('a member says when its flags contradict its data, and a forgotten --force-new-cluster evicts nobody', async (t) => {
+  const cluster = await start(t, 1);
+  const [first] = three(cluster);
+  const restart = async (...flags: string[]): Promise<void> => {
+    await first.end('SIGTERM');
+    first.log = '';
+    first.start(flags);
+  };
+  const elsewhere = 'http://127.0.0.1:1';
+  await restart(
+    '--force-new-cluster',
+    `--initial-advertise-peer-urls=${elsewhere}`,
+    `--initial-cluster=m1=${elsewhere}`,
+  );
+  await cluster.healthy();
+  assert.match(first.log, /stored peer URLs of this member differ/);
+  assert.match(first.log, /--initial-cluster names members that the stored cluster lacks/);
+
+  const second = await cluster.add('ours');
+  await restart('--force-new-cluster');
+  await exits(first, /--force-new-cluster has already acted.*remove the flag/);
+  await restart();
+  await cluster.healthy();
+  assert.equal((await first.members()).length, 2);
+
+  await restart('--force-new-cluster');
+  await exits(second, /restored or recovered without this member/);
+  await cluster.healthy();
+  assert.equal((await first.members()).length, 1);
+});

@@ -43,6 +43,18 @@ test('a data directory that 0.1 left in a crash opens whole, and is upgraded', a
   assert.equal(await utl('verify', '--data-dir', member.dataDir), 'OK: store format 2, revisions: 8\n');
 });
 
+/** Waits until three members have one adopted history and equal digests. */
+function agreedHistory({ members }: TestCluster): Promise<string> {
+  return eventually('one history and equal digests', 60_000, async () => {
+    const pages = await Promise.all(
+      members.map(async ({ clientURL }) => (await fetch(`${clientURL}/metrics`)).text()),
+    );
+    if (!pages.every((page) => page.includes('quorate_digest_peers{result="equal"} 2'))) return undefined;
+    const ids = new Set(pages.map((page) => /history_id="(\w+)",kind="adopted"/.exec(page)?.[1]));
+    return ids.size === 1 ? [...ids][0] : undefined;
+  });
+}
+
 /** Upgrades three members one by one under writes, with snapshots both ways. `whileOld` runs before the first. */
 async function rollingUpgrade(
   t: TestContext,
@@ -125,9 +137,15 @@ test(
   needs('0.2'),
   async (t) => {
     const { cluster, a, start, expectAllData } = await rollingUpgrade(t, '0.2');
+    const adopted = await agreedHistory(cluster);
     await a.end('SIGTERM');
     start(a, 'old');
     await cluster.healthy();
     await expectAllData();
+    await a.put('rolled', 'back');
+    await a.end('SIGTERM');
+    start(a, 'new');
+    assert.equal(await agreedHistory(cluster), adopted);
+    for (const { log } of cluster.members) assert.doesNotMatch(log, /rejected a peer|data differs/);
   },
 );

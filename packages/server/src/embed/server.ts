@@ -1,9 +1,11 @@
 // A whole server in this process: one instance, and the next one when its member has to begin anew.
 
-import { FatalError } from '@quorate/base';
+import { FatalError, nodeDisk } from '@quorate/base';
 import { isWriterThreadInstalled } from '@quorate/storage';
+import { forgetForce, recordForce } from '../bootstrap/forgotten-force.ts';
 import { formatGoDuration, type ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
+import { dataPaths } from '../datadir/data-dir.ts';
 import type { Logger } from '../log/logger.ts';
 import { createMetrics } from '../ops/metrics.ts';
 import { SnapshotReceiveCounters } from '../peer/snapshot/receive-counters.ts';
@@ -104,7 +106,10 @@ async function startInstances(options: StartOptions): Promise<EmbeddedServer> {
     settings = { ...config, forceNewCluster: false };
     return started;
   };
+  const paths = dataPaths(config.dataDir, config.walDir);
+  if (config.forceNewCluster !== true) forgetForce(nodeDisk, paths);
   let current = await start();
+  if (config.forceNewCluster === true) recordForce(nodeDisk, paths, logger);
   // A member that was sent a snapshot has everything on disk, and begins anew with it.
   const renew = async (): Promise<void> => {
     await current.stop(RENEWAL_CLOSE_TIMEOUT_MS);

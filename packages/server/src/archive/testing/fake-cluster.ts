@@ -27,6 +27,8 @@ export class FakeCluster {
   readonly #random = seededRandom(1);
   /** Stalls a member's base upload after its first part. */
   readonly readsWaitFor = new Map<bigint, Promise<void>>();
+  /** The history ID that each member has learned. */
+  readonly histories = new Map<bigint, string>();
   members: FakeMember[] = [];
   /** Entry n has the text `texts[n - 1]` and leads to revision n. */
   texts: string[] = [];
@@ -58,7 +60,7 @@ export class FakeCluster {
         memberId,
         clusterId: 7n,
         settings: { maxLearners: 1, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
-        history: () => '0',
+        history: () => this.histories.get(memberId) ?? '0',
         leaderId: () => this.leaderId,
         isSuspect: () => false,
         catchUp: async () => {},

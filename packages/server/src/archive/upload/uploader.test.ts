@@ -37,6 +37,20 @@ test('a new leader continues the span without a new base', async () => {
   assert.equal(cluster.names(/manifest/).length, 1);
 });
 
+test('a cluster that adopts a history ID begins one span under it, also while some members lack the ID', async () => {
+  const cluster = await trio();
+  cluster.histories.set(1n, 'abc');
+  await cluster.run(10);
+  await expectWhole(cluster, 2);
+  cluster.leaderId = 3n;
+  await cluster.run(10);
+  await expectWhole(cluster, 2);
+  assert.deepEqual(
+    cluster.names(/^heads/).map((name) => name.split('-').at(-1)),
+    ['0', 'abc'],
+  );
+});
+
 test('under a leader without an archive, one follower takes over within 5 s', async () => {
   const cluster = await trio();
   cluster.leaderId = 9n;
