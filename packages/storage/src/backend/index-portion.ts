@@ -1,12 +1,12 @@
 // What the index needs of stored revisions, in columns: made where the records are read (the writer thread, while the
 // main thread puts the portion before into the index) and handed over without an object per record.
-import { crc32c } from '@quorate/base';
 import { KeyValueReader } from '../mvcc/key-value.ts';
+import { recordDigest } from '../mvcc/record-digest.ts';
 import { indexPortionKeyBytes } from './limits.ts';
 
 /** Numbers of a record in `numbers`: main, create revision, version. */
 export const portionNumbers = 3;
-/** Numbers of a record in `marks`: subMark (sub times two, plus one for a tombstone), end of the key, lease halves, CRC. */
+/** Numbers of a record in `marks`: subMark (sub times two, plus one for a tombstone), end of the key, lease halves, digest. */
 export const portionMarks = 5;
 
 /** A run of revisions, ascending. */
@@ -60,7 +60,7 @@ export class IndexPortionWriter {
     marks[mark + 1] = keysEnd;
     marks[mark + 2] = reader.leaseLow | 0;
     marks[mark + 3] = reader.leaseHigh | 0;
-    marks[mark + 4] = tombstone ? 0 : crc32c(value, 0, start, end);
+    marks[mark + 4] = tombstone ? 0 : recordDigest(value, start, end);
     this.count++;
   }
 

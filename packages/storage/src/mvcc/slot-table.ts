@@ -124,7 +124,7 @@ export class SlotTable {
     (this.ints[slot >>> PAGE_BITS] as Int32Array)[(base << 1) + MOD_SUB_MARK] = subMark;
   }
 
-  /** CRC-32C of the key's newest KeyValue; 0 for a dead key. */
+  /** `recordDigest` of the key's newest KeyValue; 0 for a dead key. */
   checksum(slot: number): number {
     return (this.checksums[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] as number;
   }

@@ -1,7 +1,7 @@
 // The writes of one log entry. Index, record and backend are changed at once; the revision moves when the txn ends.
 // A sliced txn keeps its records from the backend until then.
 
-import { assert, crc32c } from '@quorate/base';
+import { assert } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { PendingRevisions } from '../backend/pending-revisions.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
@@ -11,6 +11,7 @@ import { eventStepCount } from './limits.ts';
 import type { RangeReader } from './range.ts';
 import { rangeBound } from './range.ts';
 import type { RecordArena } from './record-arena.ts';
+import { recordDigest } from './record-digest.ts';
 import type { RecordReader } from './record-reader.ts';
 import { none } from './slot-table.ts';
 import {
@@ -111,7 +112,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     const bytes = arena.buffer;
     const end = writeKeyValue(bytes, start, key, slots.create(slot), main, version, value, lease);
     arena.finish(start, end, slot);
-    slots.setChecksum(slot, crc32c(bytes, 0, start, end) | 0);
+    slots.setChecksum(slot, recordDigest(bytes, start, end));
     this.append(sub << 1, bytes, start, end);
     if (lease !== 0n || slots.hasLease(slot)) this.changeLease(slot, key, lease);
     if (this.watched) {
