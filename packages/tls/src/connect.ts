@@ -32,8 +32,10 @@ export interface ClientContext {
 
 type ConnectOptions = ConnectionOptions & Pick<ClientTlsOptions, 'currentContext' | 'verifyServer'>;
 
-export function clientContext(options: SecureContextOptions): ClientContext {
-  const bundles = options.ca ? [options.ca].flat().map((pem) => Buffer.from(pem).toString()) : undefined;
+export function clientContext(options: ConnectionOptions): ClientContext {
+  // Loading the system's roots blocks the process for some 100 ms, and is of no use without verification.
+  const ca = options.ca || (options.rejectUnauthorized === false ? [] : undefined);
+  const bundles = ca ? [ca].flat().map((pem) => Buffer.from(pem).toString()) : undefined;
   const trust = new TrustStore(bundles, 'serverAuth');
   return { trust, secureContext: createSecureContext({ ...options, ca: trust.ca }) };
 }

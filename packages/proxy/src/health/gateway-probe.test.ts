@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import fs, { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
+import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -43,6 +44,22 @@ test('a member that requires a client certificate passes by starting a handshake
   assert.deepEqual([await check(), connections], ['healthy', 1]);
   server.removeAllListeners('connection').on('connection', (socket) => socket.resume());
   assert.equal(await check(), 'unhealthy');
+});
+
+test("a check does not load the system's roots, which can take longer than its timeout", async (t) => {
+  const roots = join(directory, 'roots.pem');
+  const { env } = process;
+  const read = t.mock.method(fs, 'readFileSync');
+  process.env = { ...env, SSL_CERT_FILE: roots };
+  syncBuiltinESMExports();
+  t.after(() => {
+    process.env = env;
+    read.mock.restore();
+    syncBuiltinESMExports();
+  });
+  const server = createHttpsServer({ ...tls, requestCert: true, rejectUnauthorized: true });
+  assert.equal(await (await checkOf(t, server))(), 'healthy');
+  assert.ok(!read.mock.calls.some((call) => call.arguments[0] === roots));
 });
 
 test('a closed port is not mistaken for a frozen member', async (t) => {

@@ -51,7 +51,7 @@ function probeTlsHello({ target }: Endpoint): Promise<ProbeResult> {
     read: () => {},
     write: (bytes, _, done) => socket.write(bytes, () => done()),
   });
-  const client = connectTls({ socket: outbound }).on('error', () => {});
+  const client = connectTls({ socket: outbound, rejectUnauthorized: false }).on('error', () => {});
   return new Promise((resolve) => {
     const timer = setTimeout(() => {
       resolve('unhealthy');
