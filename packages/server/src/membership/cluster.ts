@@ -141,8 +141,14 @@ export class Cluster {
         this.#v2.create(`${REMOVED_MEMBERS}/${utf8Text(key)}`, false, '', permanent, NO_TIME),
       );
     }
+    const version = this.storedVersion();
+    if (version !== undefined) this.setVersion(version, false);
+  }
+
+  /** The version in the backend. After a restore it is that of the old cluster, until the log sets one. */
+  storedVersion(): string | undefined {
     const version = this.#backend.get('cluster', CLUSTER_VERSION_KEY);
-    if (version !== undefined) this.setVersion(utf8Text(version), false);
+    return version === undefined ? undefined : utf8Text(version);
   }
 
   /** After `recover`, for a backend that may name the members of another cluster. */

@@ -17,13 +17,11 @@ import { attributesPath } from '../../membership/cluster.ts';
 import { encodeAttributes } from '../../membership/cluster-member.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import { V2_SYNC_MS } from '../limits.ts';
-import type { Requests } from '../requests/requests.ts';
 import type { Counters } from '../statistics.ts';
 import { VersionMonitor, type VersionMonitorOptions } from './version-monitor.ts';
 
 export interface HousekeepingOptions extends VersionMonitorOptions {
   readonly leadership: Leadership;
-  readonly requests: Requests;
   readonly lessor: Lessor;
   readonly counters: Counters;
   readonly clock: Clock;
@@ -77,7 +75,11 @@ export class Housekeeping {
   tick(nowMs: number): void {
     if (this.#stopped) return;
     this.#publish();
-    if (!this.#options.leadership.isLocal) return;
+    const { isLocal, leaderId } = this.#options.leadership;
+    if (!isLocal) {
+      this.#versions.tickAsFollower(nowMs, leaderId);
+      return;
+    }
     if (nowMs >= this.#nextSyncMs) {
       this.#nextSyncMs = nowMs + V2_SYNC_MS;
       this.#expireV2Keys();

@@ -1,5 +1,5 @@
 // The leader's control of the cluster version: raises it to the lowest member version, lowers it for a downgrade, and completes
-// a finished downgrade.
+// a finished downgrade. A follower proposes a version only under a restored Go leader.
 import { ClusterVersionSetRequest, V2Request } from '@quorate/proto';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
@@ -14,8 +14,12 @@ import {
 } from '../../membership/version.ts';
 import { decideVersion, isDowngraded } from '../../membership/version-decision.ts';
 import { VERSION_MONITOR_MS } from '../limits.ts';
+import type { Requests } from '../requests/requests.ts';
 import type { MemberSettings } from '../settings.ts';
 import type { Submit } from './quota-alarm.ts';
+
+/** From this version on, Go etcd reads the cluster version from its backend. */
+const STORED_VERSION_SINCE: Version = { major: 3, minor: 6 };
 
 export interface VersionMonitorOptions {
   readonly logger: Logger;
@@ -23,6 +27,7 @@ export interface VersionMonitorOptions {
   readonly transport: PeerTransport | undefined;
   readonly settings: MemberSettings;
   readonly submit: Submit;
+  readonly requests: Requests;
 }
 
 export class VersionMonitor {
@@ -31,6 +36,7 @@ export class VersionMonitor {
   #inFlight = false;
   #nextMs = 0;
   #nextDowngradeMs = 0;
+  #unversioned: { readonly leaderId: bigint; readonly sinceMs: number } | undefined;
 
   constructor(options: VersionMonitorOptions) {
     this.#options = options;
@@ -51,9 +57,32 @@ export class VersionMonitor {
     }
   }
 
+  /**
+   * To be called while this member follows. A Go leader keeps the snapshot's version through a restore and never writes it to
+   * the log, so this member, which waits for one, proposes that same version. The leader gets one interval to raise it first.
+   */
+  tickAsFollower(nowMs: number, leaderId: bigint): void {
+    const { cluster, transport, requests } = this.#options;
+    if (cluster.version !== undefined) return;
+    if (this.#unversioned?.leaderId !== leaderId) this.#unversioned = { leaderId, sinceMs: nowMs };
+    if (nowMs < this.#unversioned.sinceMs + VERSION_MONITOR_MS) return;
+    this.#unversioned = undefined;
+    const stored = parseVersion(cluster.storedVersion() ?? '');
+    const leader = parseVersion(transport?.versionOf(leaderId) ?? '');
+    if (stored === undefined || leader === undefined || compareVersions(leader, STORED_VERSION_SINCE) < 0)
+      return;
+    requests.readBarrier({
+      cancelled: false,
+      ready: () => {
+        if (cluster.version === undefined && !this.#inFlight) this.#propose(stored);
+      },
+      failed: () => {},
+    });
+  }
+
   /** Changes the cluster version if it should be another one. */
   update(): void {
-    const { cluster, submit, logger } = this.#options;
+    const { cluster } = this.#options;
     if (this.#inFlight) return;
     const { enabled, targetVersion } = cluster.downgradeInfo();
     const next = decideVersion({
@@ -61,7 +90,11 @@ export class VersionMonitor {
       lowest: this.#lowestVersion(),
       target: enabled ? parseVersion(targetVersion) : undefined,
     });
-    if (next === undefined) return;
+    if (next !== undefined) this.#propose(next);
+  }
+
+  #propose(next: Version): void {
+    const { cluster, submit, logger } = this.#options;
     const ver = clusterVersionText(next);
     logger.info(
       cluster.version === undefined ? 'setting up initial cluster version' : 'updating cluster version',
