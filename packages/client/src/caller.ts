@@ -9,6 +9,7 @@ import { MAX_ATTEMPTS, MAX_LOGINS, RESEND_AFTER_MS, RETRY_PAUSE_MS } from './lim
 import { isReadOnly } from './methods.ts';
 import {
   asNotApplied,
+  errorReason,
   hasReason,
   isRejection,
   NotAppliedError,
@@ -54,6 +55,7 @@ export class Caller {
   readonly #tokens: TokenSource;
   /** Frozen and reused, so that the channel encodes it once and HPACK indexes the token. */
   #usualMetadata: Readonly<Record<string, string>> = Object.freeze({});
+  #lastChannel: GrpcChannel | undefined;
   readonly #streams = new WeakMap<ClientStream, Route>();
 
   constructor(connection: Connection, credentials: Credentials, defaultTimeoutMs: number | undefined) {
@@ -144,8 +146,8 @@ export class Caller {
   /** Prepares for the next stream, which may need a new token or another member. */
   streamEnded(stream: ClientStream, status: Pick<CallStatus, 'code' | 'message'>): void {
     this.discardStaleToken(stream, status);
-    const channel = this.#streams.get(stream)?.channel;
-    if (channel !== undefined) this.#answered(channel, status);
+    const route = this.#streams.get(stream);
+    if (route !== undefined) this.#answered(route, status);
   }
 
   /** Discards the stream's token if the status blames it, and returns whether it does. */
@@ -202,9 +204,11 @@ export class Caller {
       : performance.now() + timeoutMs;
   }
 
-  #answered(channel: GrpcChannel, { code }: Pick<CallStatus, 'code'>): void {
-    // A member without a quorum says "unavailable" only after seconds: most calls have given up by then.
-    if (code === GrpcCode.Unavailable || code === GrpcCode.DeadlineExceeded) this.connection.leave(channel);
+  #answered({ channel, metadata }: Route, status: Pick<CallStatus, 'code' | 'message'>): void {
+    // A member without a quorum says "unavailable" only after seconds: most calls have timed out by then.
+    const isOutage = status.code === GrpcCode.Unavailable || status.code === GrpcCode.DeadlineExceeded;
+    if (isOutage && metadata['token'] !== undefined) this.#tokens.renewSoon();
+    if (isOutage || errorReason(status) === 'notSupportedForLearner') this.connection.leave(channel);
   }
 
   async #call<Request, Response>(
@@ -237,7 +241,8 @@ export class Caller {
         } catch (error) {
           if (!(error instanceof GrpcError)) throw error;
           mayBeApplied ||= !readOnly && !isRejection(error);
-          if (!this.#mayRetry(error, attempt, { ...settings, repeatable }, route)) throw error;
+          const mayMove = dedicated === undefined && this.connection.hasAlternative;
+          if (!this.#mayRetry(error, attempt, { ...settings, repeatable, mayMove }, route)) throw error;
         }
         await pause();
       }
@@ -283,8 +288,14 @@ export class Caller {
     });
   }
 
-  #mayRetry(error: GrpcError, attempt: number, settings: CallSettings, { metadata }: Route): boolean {
+  #mayRetry(
+    error: GrpcError,
+    attempt: number,
+    settings: CallSettings & { readonly mayMove: boolean },
+    { metadata }: Route,
+  ): boolean {
     if (attempt >= MAX_ATTEMPTS || settings.signal?.aborted === true) return false;
+    if (settings.mayMove && hasReason(error, 'notSupportedForLearner')) return true;
     if (!this.#tokens.isStale(error))
       return error.code === GrpcCode.Unavailable && settings.repeatable === true;
     // UserAdd gives the same error for an empty name, which no login fixes.
@@ -294,16 +305,17 @@ export class Caller {
   }
 
   async #send(
-    { channel, metadata }: Route,
+    route: Route,
     path: string,
     bytes: Uint8Array,
     deadlineMs: number,
     signal?: AbortSignal,
   ): Promise<Uint8Array> {
+    const { channel, metadata } = route;
     try {
       return await channel.unary(path, bytes, { metadata, timeoutMs: remainingMs(deadlineMs), signal });
     } catch (error) {
-      if (error instanceof GrpcError) this.#answered(channel, error);
+      if (error instanceof GrpcError) this.#answered(route, error);
       throw error;
     }
   }
@@ -315,6 +327,10 @@ export class Caller {
       try {
         const channel = dedicated ?? (await this.connection.ready(deadlineMs, settings.signal));
         mayRepeat = dedicated === undefined && attempt < MAX_LOGINS;
+        if (dedicated === undefined && channel !== this.#lastChannel) {
+          if (this.#lastChannel !== undefined) this.#tokens.renewSoon();
+          this.#lastChannel = channel;
+        }
         const token = await this.#tokens.get(
           (name, password) => this.#login(channel, { name, password }, deadlineMs),
           deadlineMs,

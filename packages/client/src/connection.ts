@@ -115,6 +115,11 @@ export class Connection {
     return this.#address?.endpoint.text;
   }
 
+  /** Whether there is more than one address to choose from. */
+  get hasAlternative(): boolean {
+    return this.#book.addresses.length > 1;
+  }
+
   /** Whether the channel's member failed its last health check. */
   isUnhealthy(channel: GrpcChannel): boolean {
     return this.#health.get(channel)?.failure !== undefined;

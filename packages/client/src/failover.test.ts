@@ -5,7 +5,7 @@ import dns from 'node:dns';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { errors } from '@quorate/base';
+import { type EtcdError, errors } from '@quorate/base';
 import { connectGrpc } from '@quorate/wire';
 import { type ClientOptions, type ConnectionEvent, EtcdClient, type RequestTrace, Session } from './index.ts';
 import { FakeMember, type FakeStore } from './testing/fake-member.ts';
@@ -80,6 +80,54 @@ describe('failover', { concurrency: true, timeout: 60_000 }, () => {
     assert.deepEqual([members[1].calls.size, members[2].calls.get('Put')], [0, undefined]);
     client.close();
     await write;
+  });
+
+  it('leaves a learner, and reports it if there is no other endpoint', async (t) => {
+    const [learner, voter] = [await start(t), await start(t)];
+    learner.failures.push(...Array<EtcdError>(200).fill(errors.notSupportedForLearner));
+    const client = connect(t, [learner.endpoint]);
+    await assert.rejects(client.put('a', '1'), { reason: 'notSupportedForLearner' });
+    assert.equal(learner.calls.get('Put'), 1);
+    client.setEndpoints([learner.endpoint, voter.endpoint]);
+    await client.put('a', '1');
+    assert.equal(voter.calls.get('Put'), 1);
+  });
+
+  it('keeps a registration waiting until its learner is promoted', async (t) => {
+    const member = await start(t);
+    member.failures.push(errors.notSupportedForLearner);
+    await using registration = connect(t, [member.endpoint]).keepRegistered('a', '1');
+    await Promise.race([registration.done, until(() => registration.claim !== undefined)]);
+  });
+
+  it('logs in again after a restore, where Go etcd would wait for the index in the old token', async (t) => {
+    const before = await start(t);
+    before.tokens = new Set();
+    const client = connect(t, [before.endpoint], { username: 'ann', password: 'secret' });
+    await client.get('a');
+    const after = new FakeMember();
+    Object.assign(after, { tokens: new Set(), issued: 10, awaitsUnknownTokens: true });
+    before.stop();
+    await after.start(before.port);
+    t.after(() => after.stop());
+    await client.get('a', { timeoutMs: 20_000 });
+
+    // Behind a proxy the connection stays open, and only a timeout shows the fault.
+    after.tokens?.clear();
+    await assert.rejects(client.get('a', { timeoutMs: 50 }), { reason: 'deadlineExceeded' });
+    await client.get('a', { timeoutMs: 20_000 });
+    assert.equal(after.issued, 12);
+  });
+
+  it('keeps its token if it cannot log in again, as without a quorum', async (t) => {
+    const member = await start(t);
+    member.tokens = new Set();
+    const client = connect(t, [member.endpoint], { username: 'ann', password: 'secret' });
+    await client.get('a');
+    member.failures.push(errors.timeout, errors.timeout);
+    await client.get('a');
+    await client.get('a');
+    assert.deepEqual([member.issued, member.failures], [1, []]);
   });
 
   for (const [name, writes] of [

@@ -93,6 +93,8 @@ export const MAX_V2_BODY_BYTES = 1024 * 1024 * 1024;
 export const DEFAULT_ENDPOINT = '127.0.0.1:2379';
 /** Consecutive logins on behalf of one request or watch before the failure is reported. */
 export const MAX_LOGINS = 10;
+/** How long requests wait for a new token after an outage, before they use the old one. */
+export const TOKEN_RENEWAL_PATIENCE_MS = 1_500;
 
 /** Unconsumed events of one watch iterator; beyond this the watch pauses. */
 export const MAX_WATCH_BUFFER_BYTES = 4 * 1024 * 1024;

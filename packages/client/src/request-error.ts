@@ -66,6 +66,13 @@ const REJECTION_REASONS: ReadonlySet<ErrorReason> = new Set([
   'tooManyRequests',
   'unhealthy',
   'memberNotEnoughStarted',
+  // etcd 3.4 sends it as UNAVAILABLE.
+  'notSupportedForLearner',
+]);
+const TRANSIENT_REJECTIONS: ReadonlySet<ErrorReason> = new Set([
+  'noLeader',
+  'tooManyRequests',
+  'notSupportedForLearner',
 ]);
 
 /** Whether the status proves that the server did not apply the request. */
@@ -78,10 +85,7 @@ export function isRejection(status: GrpcError): boolean {
 
 /** Whether a request failed because of an outage, so that it may succeed later. */
 export function isTransient(error: unknown): boolean {
-  return (
-    error instanceof RequestError &&
-    (!isRejection(error) || error.reason === 'noLeader' || error.reason === 'tooManyRequests')
-  );
+  return error instanceof RequestError && (!isRejection(error) || TRANSIENT_REJECTIONS.has(error.reason));
 }
 
 /** Whether a watch ended because the events it needs are gone, so that its owner must read the current state. */

@@ -2,6 +2,7 @@
 import { GrpcCode, systemClock } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
 import { onAbort } from './abort.ts';
+import { TOKEN_RENEWAL_PATIENCE_MS } from './limits.ts';
 import { errorReason, hasReason } from './request-error.ts';
 
 /** A user name and password, or a token issued elsewhere. */
@@ -18,6 +19,9 @@ export class TokenSource {
   readonly #credentials: Credentials;
   #token: string | undefined;
   #pending: Promise<string | undefined> | undefined;
+  #shouldRenew = false;
+  /** Resolves when a renewal has ended, or is overdue. */
+  #renewal: Promise<void> | undefined;
 
   constructor(credentials: Credentials) {
     this.#credentials = credentials;
@@ -27,7 +31,14 @@ export class TokenSource {
   /** The token; undefined without credentials or while auth is disabled. Concurrent callers share one login. */
   get(login: Login, deadlineMs: number, signal: AbortSignal | undefined): Promise<string | undefined> {
     const { username, password = '' } = this.#credentials;
-    if (this.#token !== undefined || username === undefined) return Promise.resolve(this.#token);
+    if (username === undefined) return Promise.resolve(this.#token);
+    if (this.#token !== undefined) {
+      if (this.#shouldRenew && this.#pending === undefined)
+        this.#renew(login(username, password), deadlineMs);
+      const token = this.#token;
+      return this.#renewal?.then(() => this.#token ?? token) ?? Promise.resolve(token);
+    }
+    this.#shouldRenew = false;
     this.#pending ??= this.#store(login(username, password));
     const pending = this.#pending;
     // The login may belong to a request with a later deadline.
@@ -59,6 +70,30 @@ export class TokenSource {
   /** Discards a rejected token, unless it has been replaced already or cannot be. */
   invalidate(token: string | undefined): void {
     if (this.#token === token && this.#credentials.username !== undefined) this.#token = undefined;
+  }
+
+  /**
+   * Logs in again before the next request, but keeps the token if that fails. Go etcd holds a request until it has applied the
+   * log index in its simple token, which after a restore may never happen. A JWT has no such index.
+   */
+  renewSoon(): void {
+    this.#shouldRenew = this.#token !== undefined && this.#token.split('.').length < 3;
+  }
+
+  #renew(login: Promise<string>, deadlineMs: number): void {
+    this.#shouldRenew = false;
+    const pending = this.#store(login);
+    this.#pending = pending;
+    this.#renewal = new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        this.#renewal = undefined;
+        resolve();
+      };
+      const halfLeftMs = Math.max(0, deadlineMs - performance.now()) / 2;
+      const timer = systemClock.setTimer(Math.min(TOKEN_RENEWAL_PATIENCE_MS, halfLeftMs), end);
+      pending.then(end, end);
+    });
   }
 
   async #store(login: Promise<string>): Promise<string | undefined> {

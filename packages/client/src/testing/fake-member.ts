@@ -147,6 +147,8 @@ export class FakeMember {
   #leaderless = false;
   /** Turns token checking on; holds the valid tokens. */
   tokens: Set<string> | undefined;
+  /** Leaves unary calls with an unknown token without a response, as a restored Go etcd does. */
+  awaitsUnknownTokens = false;
   issued = 0;
   readonly leases = new Map<bigint, number>();
   /** Leaves renewals of leases without an answer. */
@@ -277,7 +279,7 @@ export class FakeMember {
     const name = method.path.replace(/^.*\//, '');
     router.unary(method.path, (call: UnaryCall, bytes) => {
       this.calls.set(name, (this.calls.get(name) ?? 0) + 1);
-      if (this.withoutQuorum) return;
+      if (this.withoutQuorum || (this.awaitsUnknownTokens && this.#tokenFailure(call))) return;
       const request = method.request.decode(Buffer.from(bytes));
       const carryOut = (): void => {
         const refusal = this.failures.shift() ?? this.#tokenFailure(call);
