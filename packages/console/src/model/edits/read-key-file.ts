@@ -46,7 +46,9 @@ class Parser {
     const [error] = errors;
     if (error !== undefined) {
       const problem =
-        error.code === 'MULTIPLE_DOCS' ? 'the file holds more than one document' : error.message;
+        error.code === 'MULTIPLE_DOCS'
+          ? 'the file holds more than one document'
+          : escapeBytes(fromText(error.message));
       throw new KeyFileError(`line ${this.#lines.linePos(error.pos[0]).line}: ${problem}`);
     }
     if (isBlank(contents)) return undefined;

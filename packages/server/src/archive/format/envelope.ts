@@ -33,3 +33,20 @@ export function unseal(name: string, object: Uint8Array): Buffer {
   if (header[2] !== name) throw damaged(name, `is misplaced: it was written as ${header[2]}`);
   return bytes.subarray(header[0].length, end);
 }
+
+/** The fields of a value that may not be an object. */
+export const fieldsOf = (value: unknown): Record<string, unknown> => Object(value);
+
+export const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
+
+export const malformed = (name: string): ArchiveError =>
+  damaged(name, 'has a valid checksum but is malformed');
+
+/** @throws ArchiveError DAMAGED */
+export function parseJsonBody(name: string, body: Buffer): Record<string, unknown> {
+  try {
+    return fieldsOf(JSON.parse(body.toString()));
+  } catch {
+    throw malformed(name);
+  }
+}

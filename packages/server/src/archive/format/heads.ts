@@ -2,9 +2,9 @@
 // coordinate through it, and a restore learns from it that the newest objects are missing.
 import { hex64 } from '@quorate/base';
 import type { ObjectStore } from '../stores/object-store.ts';
-import { seal, unseal } from './envelope.ts';
+import { malformed, parseJsonBody, seal, unseal } from './envelope.ts';
 import { parseSpanName, type SpanName } from './names.ts';
-import type { Point } from './records.ts';
+import { isPoint, type Point } from './records.ts';
 
 const HEADS = 'heads';
 
@@ -26,10 +26,12 @@ export function writeHead(store: ObjectStore, folder: string, head: Head): Promi
 export async function readHead(store: ObjectStore, folder: string): Promise<Head | undefined> {
   const object = await store.get(headName(folder));
   if (object === undefined) return undefined;
-  const head = JSON.parse(unseal(headName(folder), object).toString()) as Omit<Head, 'uploader'> & {
-    uploader: string;
-  };
-  return { ...head, uploader: BigInt(`0x${head.uploader}`) };
+  const name = headName(folder);
+  const { point, uploader, object: log } = parseJsonBody(name, unseal(name, object));
+  const hasUploader = typeof uploader === 'string' && /^[0-9a-f]{1,16}$/.test(uploader);
+  if (!isPoint(point) || !hasUploader || (log !== undefined && typeof log !== 'string'))
+    throw malformed(name);
+  return { point, uploader: BigInt(`0x${uploader}`), object: log };
 }
 
 /** The span of a head's name. */

@@ -89,6 +89,11 @@ export function baseObjectName(stem: string, kind: BaseObject['kind'], part: num
 }
 
 export function parseObjectName(name: string): LogObject | BaseObject | undefined {
+  const object = matchObjectName(name);
+  return Number.isSafeInteger(object?.wallMs) && Number.isSafeInteger(object?.revision) ? object : undefined;
+}
+
+function matchObjectName(name: string): LogObject | BaseObject | undefined {
   const log = LOG.exec(name);
   if (log !== null) {
     return {

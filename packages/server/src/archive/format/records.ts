@@ -2,7 +2,8 @@
 // length (4 bytes), the entry type (1), and the term, the revision after the entry and the time (6 each).
 import { crc32c } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
-import type { Mark } from './names.ts';
+import { fieldsOf, isCount, malformed } from './envelope.ts';
+import type { LogObject, Mark } from './names.ts';
 
 export const RECORD_HEADER_BYTES = 23;
 const [TYPE, TERM, REVISION, TIME] = [4, 5, 11, 17];
@@ -18,6 +19,12 @@ export interface Point extends Mark {
    * refounded cluster has another fingerprint at the same index and term.
    */
   readonly fingerprint: number;
+}
+
+export function isPoint(value: unknown): value is Point {
+  const { index, term, revision, fingerprint, wallMs } = fieldsOf(value);
+  const isTime = typeof wallMs === 'number' && !Number.isNaN(new Date(wallMs).getTime());
+  return isTime && [index, term, revision, fingerprint].every(isCount);
 }
 
 /** Consecutive records, and the point before the first. */
@@ -90,6 +97,10 @@ export function encodeLogBody(fingerprint: number, records: readonly Uint8Array[
   return [header, ...records];
 }
 
-export function decodeLogBody(body: Buffer, firstIndex: number): RecordRun {
+/** @throws ArchiveError DAMAGED, unless the body holds exactly the records that the object's name promises */
+export function decodeLogBody(body: Buffer, { name, firstIndex, index }: LogObject): RecordRun {
+  let [at, count] = [4, 0];
+  for (; at + RECORD_HEADER_BYTES <= body.length; at = endOf(body, at)) count++;
+  if (at !== body.length || count === 0 || firstIndex + count - 1 !== index) throw malformed(name);
   return { after: { index: firstIndex - 1, fingerprint: body.readUInt32LE() }, bytes: body.subarray(4) };
 }

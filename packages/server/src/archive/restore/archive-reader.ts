@@ -3,7 +3,7 @@ import { ArchiveError, damaged } from '../archive-error.ts';
 import { type Base, lastMark, logsAfter, readCatalog, type Span } from '../catalog.ts';
 import { unseal } from '../format/envelope.ts';
 import { type Head, headName, listHeads, readHead } from '../format/heads.ts';
-import type { Manifest } from '../format/manifest.ts';
+import { type Manifest, parseManifest } from '../format/manifest.ts';
 import { baseObjectName, ENCRYPTED, type Mark } from '../format/names.ts';
 import { decodeLogBody, type LogRecord, type Point, readRecords, splitRun } from '../format/records.ts';
 import { READ_AHEAD_OBJECTS } from '../limits.ts';
@@ -56,7 +56,7 @@ export class ArchiveReader {
 
   async manifest({ manifest, stem }: Base): Promise<Manifest> {
     if (manifest === undefined) throw missing(`${stem}.manifest`);
-    return JSON.parse((await this.read(manifest.name)).toString()) as Manifest;
+    return parseManifest(manifest, await this.read(manifest.name));
   }
 
   /** The v2 store and then the bbolt file. No part holds some of both. */
@@ -72,8 +72,9 @@ export class ArchiveReader {
     let reached = from;
     let at = 0;
     for await (const body of this.#readAll(logs.map(({ name }) => name))) {
-      const { name, firstIndex, index } = logs[at++] as (typeof logs)[number];
-      const whole = decodeLogBody(body, firstIndex);
+      const log = logs[at++] as (typeof logs)[number];
+      const { name, firstIndex, index } = log;
+      const whole = decodeLogBody(body, log);
       const run = firstIndex > reached.index ? whole : splitRun(whole, reached.index);
       if (run.after.fingerprint !== reached.fingerprint) {
         throw damaged(name, `belongs to another log: it differs at index ${reached.index}`);

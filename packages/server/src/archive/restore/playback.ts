@@ -1,5 +1,5 @@
 // Loads a base and replays the log after it, up to a planned point.
-import { ArchiveError } from '../archive-error.ts';
+import { ArchiveError, damaged } from '../archive-error.ts';
 import type { Base } from '../catalog.ts';
 import type { Manifest } from '../format/manifest.ts';
 import { describeMark, type Mark } from '../format/names.ts';
@@ -120,7 +120,9 @@ async function readBase(reader: ArchiveReader, { clusterId }: ReadSpan, base: Ba
   const parts = reader.parts(base);
   const v2: Buffer[] = [];
   for (let sizeBytes = 0; sizeBytes < manifest.v2Bytes; sizeBytes += (v2.at(-1) as Buffer).length) {
-    v2.push((await parts.next()).value as Buffer);
+    const part = await parts.next();
+    if (part.done === true) throw damaged(`${base.stem}.manifest`, 'names more data than its parts hold');
+    v2.push(part.value);
   }
   return { clusterId, manifest, v2: Buffer.concat(v2), store: parts };
 }
