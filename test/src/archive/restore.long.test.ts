@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
 import { archiveSupport } from '@quorate/server';
 import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { startGrpcProxy } from '../proxy/fixtures.ts';
 import { goCtl } from '../snapshot/tools.ts';
 import { archived, identityOf, restored, run, scratch } from './tools.ts';
 
@@ -75,6 +76,11 @@ test('a restore equals the original, and undo reads the archive after a compacti
     '/app/',
     `--archive-url=${url}`,
   ];
+  const proxy = await startGrpcProxy(t, member.clientURL, '--namespace=/other');
+  assert.match(
+    await run('etcdctl', [`--endpoints=${proxy.url}`, ...undo.slice(1), '--span=1', '--rev=31', '--yes'], 1),
+    /needs a member's endpoint/,
+  );
   assert.match(await run('etcdctl', undo), new RegExp(`--rev ${before.revision} .*10 keys`));
   assert.match(
     await run('etcdctl', [...undo, '--time', time, '--yes']),

@@ -15,6 +15,9 @@ export function withArchiveHistory<Result>(
   use: (history: ArchiveHistory) => Promise<Result>,
 ): Promise<Result> {
   return reportingErrors(async () => {
+    // A gRPC proxy lists no cluster ID. With a namespace, its keys are not those of the archive.
+    if (clusterId === 0n)
+      throw new ExitError(ExitCode.Error, "--archive-url needs a member's endpoint, not a gRPC proxy's");
     const archive = await openArchive(flags.string('archive-url'), flags);
     const spans = archive.spans.filter((span) => flags.changed('span') || span.clusterId === clusterId);
     if (spans.length === 0)

@@ -37,6 +37,7 @@ export async function planUndo(live: KeyHistory, past: KeyHistory, request: Undo
   const first = await past.events(prefixRange(prefix), revision + 1, current.revision, (event) => {
     changes.add(event);
     if (event.kind === 'delete') deletions.set(event.key, event.revision);
+    else deletions.delete(event.key);
   });
   if (first > revision + 1) throw new Error(`revision ${revision} has been compacted`);
   const until = request.until ?? changes.all()[0]?.lastRevision ?? revision;
