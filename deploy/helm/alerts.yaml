@@ -62,6 +62,22 @@ groups:
           summary: "Member {{ $labels.server_id }} has the {{ $labels.alarm_type }} alarm."
           description: The cluster refuses writes. For NOSPACE, delete keys or raise the quota. For CORRUPT, read the log of that member.
 
+      - alert: QuorateMembersDiffer
+        expr: quorate_digest_peers{job=~"quorate.*", result="different"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} and a peer hold different data."
+          description: Run etcdctl doctor, and replace the member that differs if it does not resync.
+
+      - alert: QuorateForeignHistory
+        expr: quorate_history_foreign_peers{job=~"quorate.*"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps out a member that has another history."
+          description: That member was restored separately or missed a restore. Its log says what to do.
+
       - alert: QuorateQuotaNearlyFull
         expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~"quorate.*"} / (etcd_server_quota_backend_bytes > 0) > 0.9
         for: 10m

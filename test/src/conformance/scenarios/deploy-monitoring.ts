@@ -36,6 +36,11 @@ const CASES: Readonly<Record<string, readonly Series[]>> = {
   QuorateNoLeader: [['etcd_server_has_leader', '1', '0']],
   QuorateFrequentElections: [['etcd_server_leader_changes_seen_total', '9', '0+1']],
   QuorateAlarm: [['etcd_debugging_server_alarms', '0', '1']],
+  QuorateMembersDiffer: [
+    ['quorate_digest_peers', '2', '1', 'result="equal"'],
+    ['quorate_digest_peers', '0', '1', 'result="different"'],
+  ],
+  QuorateForeignHistory: [['quorate_history_foreign_peers', '0', '1']],
   QuorateQuotaNearlyFull: [
     ['etcd_mvcc_db_total_size_in_use_in_bytes', '80', '95'],
     ['etcd_server_quota_backend_bytes', '100', '100'],
