@@ -27,8 +27,8 @@ export const scanGraceMs = 5_000;
 /** After reading this many revisions at the start the memory map's pages are given back. */
 export const releaseMemoryRevisions = 100_000;
 
-/** Unsynced watchers looked at in one slice, as etcd's maxWatchersPerSync. */
-export const maxWatchersPerSync = 512;
+/** Unsynced watchers that share one reading of the history. etcd's maxWatchersPerSync is 512. */
+export const maxWatchersPerSync = 2048;
 /** Pause between rounds over unsynced watchers while some stay unsynced, as etcd. */
 export const watchResyncMs = 100;
 /** Revisions read from history in one slice of a catch-up. */

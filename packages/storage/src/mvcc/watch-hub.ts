@@ -95,6 +95,8 @@ export class StoreWatchHub implements WatchHub {
   private readonly history: EventReader;
   /** The rest of the catch-up under way: one revision may take many slices. */
   private catchingUp: Generator<void, void> | undefined;
+  /** The watchers of the last step of the catch-up. Building their set costs more than matching a step's events against it. */
+  private lastStep: { readonly watchers: HubWatcher[]; readonly set: WatcherSet<HubWatcher> } | undefined;
   /** The sliced txn under way, and the watchers that became synced too late to see all of it. */
   private sliced: { readonly events: LargeRevision<HubWatcher>; readonly late: Set<HubWatcher> } | undefined;
   /** Groups with gathered events. */
@@ -349,6 +351,18 @@ export class StoreWatchHub implements WatchHub {
       if (this.catchingUp.next().done === true || this.unsynced.size === 0) this.catchingUp = undefined;
     } while (this.unsynced.size > 0 && this.clock.nowMs() < untilMs);
     if (this.unsynced.size > 0) this.scheduleSync();
+    else this.lastStep = undefined;
+  }
+
+  /** A step that is abandoned leaves events in its set, so only a completed step puts it back into `lastStep`. */
+  private takeSetOf(watchers: readonly HubWatcher[]): WatcherSet<HubWatcher> {
+    const last = this.lastStep;
+    this.lastStep = undefined;
+    if (last?.watchers.length === watchers.length && last.watchers.every((one, at) => one === watchers[at]))
+      return last.set;
+    const set = new WatcherSet<HubWatcher>(this.random);
+    for (const watcher of watchers) set.add(watcher);
+    return set;
   }
 
   /** Brings some of the unsynced watchers a step forward. Yields between the portions of a large revision. */
@@ -372,16 +386,16 @@ export class StoreWatchHub implements WatchHub {
     }
     if (batch.length === 0) return;
     const { events, through } = this.history.read(from);
-    const members = new WatcherSet<HubWatcher>(this.random);
+    const due = batch.filter((watcher) => watcher.next <= through);
+    const members = this.takeSetOf(due);
     const nowMs = this.clock.nowMs();
     const isTurnOver = nowMs >= this.turnUntilMs;
-    if (isTurnOver) this.turnUntilMs = nowMs + watchTurnMs;
-    for (const watcher of batch) {
-      if (isTurnOver) {
+    if (isTurnOver) {
+      this.turnUntilMs = nowMs + watchTurnMs;
+      for (const watcher of batch) {
         this.unsynced.delete(watcher);
         this.unsynced.add(watcher);
       }
-      if (watcher.next <= through) members.add(watcher);
     }
     const large = new LargeRevision(members);
     if (events === undefined) {
@@ -399,6 +413,7 @@ export class StoreWatchHub implements WatchHub {
     const { touched } = this;
     this.touched = [];
     for (const group of touched) this.deliverToGroup(group, through + 1);
+    if (events !== undefined) this.lastStep = { watchers: due, set: members };
     for (const watcher of batch) {
       if (watcher.state !== WatchState.unsynced) continue;
       if (watcher.next <= through) watcher.next = through + 1;
