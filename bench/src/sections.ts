@@ -51,9 +51,9 @@ export const sections: readonly Section[] = [
   {
     id: 'slow-disk',
     title: 'Tail latency on a slow disk',
-    note: 'Three plaintext members; `strace` delays every sync by 5 ms.',
+    note: 'Three plaintext members; a seccomp filter delays every sync by 5 ms.',
     baseline,
-    needs: 'strace',
+    needs: 'go',
     workloads: [slowDisk],
   },
   {

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mutualTlsFlags, tlsPem } from './certificates.ts';
-import { type Contender, programOf } from './programs.ts';
+import { buildGo, type Contender, programOf } from './programs.ts';
 
 export interface Setup {
   readonly flags?: readonly string[];
@@ -18,7 +18,7 @@ export interface Setup {
   readonly nodeFlags?: readonly string[];
   /** On the client and the peer ports. */
   readonly mutualTls?: boolean;
-  /** Delays every sync by this long, with `strace`. */
+  /** Delays every sync by this long. */
   readonly syncDelayMs?: number;
   /** The member has started when this path responds. Default: `/health`. */
   readonly readyPath?: string;
@@ -105,11 +105,8 @@ function memberFlags(port: number, ports: readonly number[], scheme: string): st
   ];
 }
 
-/** With `-D` the member keeps the process ID, and with `--seccomp-bpf` other system calls run at full speed. */
 function slowDiskCommand(delayMs: number): string[] {
-  const calls = 'fsync,fdatasync,msync';
-  const inject = `--inject=${calls}:delay_exit=${delayMs * 1000}`;
-  return ['strace', '-D', '-f', '--seccomp-bpf', '--output=/dev/null', `--trace=${calls}`, inject];
+  return [buildGo('bench/loadgen/slowdisk', 'slowdisk') as string, `${delayMs}ms`];
 }
 
 /** Starts a member of the cluster whose client ports are `ports`, and waits until it is healthy. */
