@@ -21,6 +21,7 @@ export function slowRequestLog({ thresholdMs, clock, logger }: SlowRequestsOptio
   let unreported = 0;
   let reportedMs = Number.NEGATIVE_INFINITY;
   return {
+    thresholdMs,
     wants(durationMs) {
       if (durationMs <= thresholdMs) return false;
       if (clock.nowMs() - reportedMs >= REPORT_INTERVAL_MS) return true;

@@ -21,7 +21,7 @@ export const maxPrefixDepth = 6;
 export const maxTxnPrefixes = 16;
 
 /** Above this many requests and watch responses a second, only a sample of about this size is recorded. */
-export const samplesPerSecond = 1000;
+export const samplesPerSecond = 200;
 /** Requests of these sizes are always recorded. */
 export const largeRequestBytes = 32 * 1024;
 export const largeRequestKeys = 100;

@@ -69,6 +69,7 @@ export interface SlowRequest extends Source {
 }
 
 export interface SlowRequestLog {
+  readonly thresholdMs: number;
   /** Whether a request that took so long is to be logged now. */
   wants(durationMs: number): boolean;
   write(request: SlowRequest): void;
@@ -147,6 +148,8 @@ export class ActivityRecorder {
   #periods: Period[] = [];
   #current: Period | undefined;
   #currentEndsMs = 0;
+  /** A request that takes no longer is neither logged nor one of the current period's slowest. */
+  #usualMs = -1;
 
   constructor({ clock, random, slowRequestLog }: RecorderOptions) {
     this.clock = clock;
@@ -163,12 +166,19 @@ export class ActivityRecorder {
   /** Records a request that has ended. */
   request(request: MeteredRequest): void {
     const endedMs = this.clock.nowMs();
+    const isLarge =
+      request.bytesIn + request.bytesOut >= largeRequestBytes || request.keysScanned >= largeRequestKeys;
+    const isUsual = endedMs - request.startedMs <= this.#usualMs && endedMs < this.#currentEndsMs;
+    if (request.weight > 0 || isLarge || !isUsual) this.#record(request, endedMs, isLarge);
+  }
+
+  /** Separate from `request`, which stays small enough to be inlined. */
+  #record(request: MeteredRequest, endedMs: number, isLarge: boolean): void {
     const durationMs = endedMs - request.startedMs;
     const { bytesIn, bytesOut } = request;
     const { slowest } = this.#periodAt(endedMs);
     const isSlowest = request.isRanked && durationMs > (slowest[maxSlowestRequests - 1]?.durationMs ?? -1);
     const isLogged = request.isUnary && this.#slowRequestLog?.wants(durationMs) === true;
-    const isLarge = bytesIn + bytesOut >= largeRequestBytes || request.keysScanned >= largeRequestKeys;
     // These are picked regardless of the sample, so each stands only for itself.
     const weight = isSlowest || isLarge || isLogged ? 1 : request.weight;
     if (weight === 0) return;
@@ -184,7 +194,9 @@ export class ActivityRecorder {
     if (!isSlowest) return;
     const at = slowest.findIndex((other) => other.durationMs < durationMs);
     slowest.splice(at === -1 ? slowest.length : at, 0, slow);
-    slowest.length = Math.min(slowest.length, maxSlowestRequests);
+    if (slowest.length > maxSlowestRequests) slowest.pop();
+    const fastestMs = slowest[maxSlowestRequests - 1]?.durationMs ?? -1;
+    this.#usualMs = Math.min(fastestMs, this.#slowRequestLog?.thresholdMs ?? fastestMs);
   }
 
   /** Like `weigh`, for a part of a response that is sent after its request was recorded, such as watch events. */
@@ -224,6 +236,7 @@ export class ActivityRecorder {
     if (this.#current !== undefined && nowMs < this.#currentEndsMs) return this.#current;
     const number = Math.floor((nowMs - this.#startedMs) / periodMs);
     this.#current = { number, tables: createTables(maxRowsPerPeriod), slowest: [], isSampled: false };
+    this.#usualMs = -1;
     this.#currentEndsMs = this.#startedMs + (number + 1) * periodMs;
     this.#periods = [...this.#periods.filter((old) => old.number >= number - completePeriods), this.#current];
     return this.#current;
