@@ -13,10 +13,12 @@ test('a page is returned whatever its status; a hung server and another scheme a
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close());
   const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  assert.equal(await httpGet(`http://${host}/health`, {}), '/health undefined');
-  assert.equal(await httpGet(`http://a:b%40@${host}/metrics`, undefined), `/metrics Basic ${btoa('a:b@')}`);
-  await assert.rejects(httpGet(`http://${host}/hang`, undefined, 20), {
+  const get = async (endpoint: string, path: string, timeoutMs = 0): Promise<string> =>
+    (await httpGet(endpoint, path, { tls: {}, timeoutMs })).text;
+  assert.equal(await get(`http://${host}`, '/health'), '/health undefined');
+  assert.equal(await get(`http://a:b%40@${host}`, '/metrics'), `/metrics Basic ${btoa('a:b@')}`);
+  await assert.rejects(get(`http://a:b@${host}`, '/hang', 20), {
     message: `Get "http://${host}/hang": i/o timeout`,
   });
-  await assert.rejects(httpGet(`unix://${host}/health`, undefined), /Protocol "unix:" not supported/);
+  await assert.rejects(get(`ftp://${host}`, '/health'), /unknown scheme/);
 });

@@ -1,35 +1,56 @@
-// One HTTP GET to a member, for the pages that have no RPC: `/health` and `/metrics`.
-import { urlToHttpOptions } from 'node:url';
+/** One HTTP GET to a member, for pages that have no RPC, with what the exchange reveals about its clock and certificate. */
+import { isIPv6, type OnReadOpts, type Socket } from 'node:net';
+import { unescape as percentDecode } from 'node:querystring';
+import { TLSSocket } from 'node:tls';
+import { parseEndpoint } from '@quorate/client';
 import { type ClientTlsOptions, dialHttp1, fetchHttp1, Http1Pool } from '@quorate/wire';
 
-export const MAX_PAGE_BYTES = 64 * 1024 * 1024;
+const MAX_PAGE_BYTES = 64 * 1024 * 1024;
+const USER_INFO = /(?<=^https?:\/\/)([^/]*)@/i;
 
-/**
- * Returns the response body, whatever the status. `tls` applies to `https` URLs only.
- * @param timeoutMs 0 means no limit
- */
+export interface GetSettings {
+  /** For an endpoint without a scheme, it also selects TLS. */
+  readonly tls: ClientTlsOptions | undefined;
+  /** 0 means no limit. */
+  readonly timeoutMs: number;
+}
+
+export interface Page {
+  readonly status: number;
+  readonly text: string;
+  readonly clockOffsetMs: readonly [least: number, most: number] | undefined;
+  readonly certificateExpiryMs: number | undefined;
+}
+
+/** Resolves whatever the status. A user and password in the endpoint are sent as Basic credentials. */
 export async function httpGet(
-  text: string,
-  tls: ClientTlsOptions | undefined,
-  timeoutMs = 0,
-): Promise<string> {
-  const url = new URL(text);
-  const secure = url.protocol === 'https:';
-  if (!secure && url.protocol !== 'http:')
-    throw new Error(`Protocol "${url.protocol}" not supported. Expected "http:"`);
-  const { hostname, auth } = urlToHttpOptions(url);
-  const target = { host: hostname ?? '', port: Number(url.port || (secure ? 443 : 80)) };
-  const pool = new Http1Pool({
-    authority: url.host,
-    dial: (onread) => dialHttp1(target, secure ? { ...tls } : undefined, onread),
-    maxIdle: 0,
-    idleTimeoutMs: 0,
-  });
-  const headers = { Authorization: auth ? `Basic ${Buffer.from(auth).toString('base64')}` : undefined };
-  const response = await fetchHttp1(
+  endpoint: string,
+  path: string,
+  { tls, timeoutMs }: GetSettings,
+): Promise<Page> {
+  const url = endpoint.replace(USER_INFO, '');
+  const { target, host, secure = tls !== undefined } = parseEndpoint(url);
+  let certificateExpiryMs: number | undefined;
+  const dial = (onread: OnReadOpts): Socket => {
+    const socket = dialHttp1(target, secure ? { ...tls } : undefined, onread);
+    return socket.once('secureConnect', () => {
+      if (socket instanceof TLSSocket) certificateExpiryMs = Date.parse(socket.getPeerCertificate().valid_to);
+    });
+  };
+  const authority = 'port' in target ? `${isIPv6(host) ? `[${host}]` : host}:${target.port}` : host;
+  const pool = new Http1Pool({ authority, dial, maxIdle: 0, idleTimeoutMs: 0 });
+  const user = USER_INFO.exec(endpoint)?.[1];
+  const Authorization = user ? `Basic ${Buffer.from(percentDecode(user)).toString('base64')}` : undefined;
+  const sentAtMs = Date.now();
+  const { status, headers, text } = await fetchHttp1(
     pool,
-    { method: 'GET', path: url.pathname + url.search, headers },
-    { timeoutMs, timeoutMessage: `Get ${JSON.stringify(text)}: i/o timeout`, maxBytes: MAX_PAGE_BYTES },
+    { method: 'GET', path, headers: { Authorization } },
+    { timeoutMs, timeoutMessage: `Get ${JSON.stringify(url + path)}: i/o timeout`, maxBytes: MAX_PAGE_BYTES },
   );
-  return response.text;
+  // The Date header is rounded down to a second.
+  const date = Date.parse(headers['date'] ?? '');
+  const clockOffsetMs = Number.isNaN(date)
+    ? undefined
+    : ([date - Date.now(), date + 1000 - sentAtMs] as const);
+  return { status, text, clockOffsetMs, certificateExpiryMs };
 }

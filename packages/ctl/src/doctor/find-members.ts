@@ -1,7 +1,7 @@
 /** Finds the members of a cluster and a URL at which each responds, with or without a quorum or a login. */
 import type { EtcdClient } from '@quorate/client';
 import type { MemberFacts } from '@quorate/console';
-import { httpProbe, type ProbeSettings } from './http-probe.ts';
+import { type GetSettings, httpGet } from '../http-get.ts';
 import { type Scrape, scrape } from './scrape.ts';
 
 export interface FoundMember extends MemberFacts {
@@ -20,7 +20,7 @@ interface ListedMember {
 async function listMembers(
   client: EtcdClient,
   url: string,
-  settings: ProbeSettings,
+  settings: GetSettings,
 ): Promise<readonly ListedMember[]> {
   try {
     const { members } = await client.cluster.memberList(
@@ -30,7 +30,7 @@ async function listMembers(
     return members.map((member) => ({ ...member, id: member.ID.toString(16) }));
   } catch (error) {
     // The v2 member list needs no login.
-    const { status, text } = await httpProbe(url, '/v2/members', settings);
+    const { status, text } = await httpGet(url, '/v2/members', settings);
     if (status !== 200) throw error;
     const { members } = JSON.parse(text) as { members: ListedMember[] };
     return members.map((one) => ({ ...one, clientURLs: one.clientURLs ?? [], peerURLs: one.peerURLs ?? [] }));
@@ -49,7 +49,7 @@ function peersOf({ metrics }: Scrape): ListedMember[] {
  */
 export async function findMembers(
   endpoints: readonly string[],
-  settings: ProbeSettings,
+  settings: GetSettings,
   clientAt: (url: string) => Promise<EtcdClient>,
   note: (text: string) => void,
 ): Promise<FoundMember[]> {

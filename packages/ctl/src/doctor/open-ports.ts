@@ -1,10 +1,10 @@
 /** Which ports of a member serve someone who has neither a password nor a certificate. The probes only read. */
 import { type ClientTlsOptions, EtcdClient, hasReason, parseEndpoint } from '@quorate/client';
 import type { OpenPort } from '@quorate/console';
+import { httpGet } from '../http-get.ts';
 import { loadTls } from '../v3/client-factory.ts';
 import type { CommandContext } from '../v3/context.ts';
 import type { FoundMember } from './find-members.ts';
-import { httpProbe } from './http-probe.ts';
 
 /** Other hosts cannot reach these. */
 const isLocal = (url: string): boolean => /^(localhost|127\.[\d.]+|::1)$/.test(parseEndpoint(url).host);
@@ -26,7 +26,7 @@ export async function findOpenPorts(
     timeoutMs,
   });
   const get = (to: string, path: string): Promise<string | undefined> =>
-    httpProbe(to, path, settingsFor(to)).then(
+    httpGet(to, path, settingsFor(to)).then(
       ({ status, text }) => (status === 200 ? text : undefined),
       () => undefined,
     );

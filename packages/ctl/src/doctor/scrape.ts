@@ -1,6 +1,7 @@
 /** A member's /metrics, which needs neither a login nor a quorum. */
 import { type MemberFacts, Metrics } from '@quorate/console';
-import { httpProbe, type ProbeSettings } from './http-probe.ts';
+import { describeTlsError } from '@quorate/tls';
+import { type GetSettings, httpGet } from '../http-get.ts';
 
 export type Scrape = Pick<MemberFacts, 'metrics' | 'error' | 'clockOffsetMs' | 'certificateExpiryMs'> & {
   readonly url: string;
@@ -9,9 +10,9 @@ export type Scrape = Pick<MemberFacts, 'metrics' | 'error' | 'clockOffsetMs' | '
 };
 
 /** Never rejects. */
-export async function scrape(url: string, settings: ProbeSettings): Promise<Scrape> {
+export async function scrape(url: string, settings: GetSettings): Promise<Scrape> {
   try {
-    const { status, text, ...observed } = await httpProbe(url, '/metrics', settings);
+    const { status, text, ...observed } = await httpGet(url, '/metrics', settings);
     const metrics = new Metrics(text);
     const id = metrics.label('etcd_server_id', 'server_id');
     if (id !== undefined) return { url, id, metrics, ...observed };
@@ -20,6 +21,13 @@ export async function scrape(url: string, settings: ProbeSettings): Promise<Scra
       error: status === 200 ? 'its /metrics are not those of a member' : `/metrics returned HTTP ${status}`,
     };
   } catch (error) {
-    return { url, error: (error as Error).message };
+    return { url, error: inPlainWords(error as Error, settings) };
   }
+}
+
+function inPlainWords(error: Error, { timeoutMs }: GetSettings): string {
+  if (error.message.includes('ECONNREFUSED')) return 'connection refused';
+  return error.message.endsWith('i/o timeout')
+    ? `no response within ${timeoutMs} ms`
+    : describeTlsError(error);
 }

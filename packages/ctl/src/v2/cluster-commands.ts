@@ -57,8 +57,9 @@ async function checkMember(context: V2Context, { id, clientURLs }: V2Member): Pr
 }
 
 async function askHealth(context: V2Context, url: string): Promise<boolean> {
-  const body = await httpGet(`${url}/health`, context.tls(), context.global.durationMs('total-timeout'));
-  const { health } = JSON.parse(body) as { health?: string | boolean };
+  const timeoutMs = context.global.durationMs('total-timeout');
+  const { text } = await httpGet(url, '/health', { tls: context.tls(), timeoutMs });
+  const { health } = JSON.parse(text) as { health?: string | boolean };
   return health === true || health === 'true';
 }
 

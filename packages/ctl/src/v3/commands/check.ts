@@ -246,10 +246,8 @@ async function cleanUp(
 /** Memory of the member's process, from its metrics. Throws ExitError if it cannot be read. */
 async function residentBytes(context: CommandContext, endpoint: string, moment: string): Promise<number> {
   const tls = context.tls();
-  const scheme = tls === undefined ? 'http' : 'https';
-  const url = `${endpoint.includes('://') ? endpoint : `${scheme}://${endpoint}`}/metrics`;
   try {
-    const text = await httpGet(url, tls);
+    const { text } = await httpGet(endpoint, '/metrics', { tls, timeoutMs: 0 });
     const value = /^process_resident_memory_bytes (\S+)$/m.exec(text)?.[1];
     if (value !== undefined) return Number(value);
     stdout.write('could not find: process_resident_memory_bytes\n');

@@ -27,8 +27,11 @@ function changeLog(): (line: string) => void {
 
 async function respondsAsReady({ status: { podIP = '' } }: Pod): Promise<boolean> {
   if (podIP === '') return false;
-  const url = `http://${isIPv6(podIP) ? `[${podIP}]` : podIP}:${PROBE_PORT}/readyz`;
-  return (await httpGet(url, undefined, PROBE_TIMEOUT_MS).catch(() => '')) === 'ok\n';
+  const url = `http://${isIPv6(podIP) ? `[${podIP}]` : podIP}:${PROBE_PORT}`;
+  const page = await httpGet(url, '/readyz', { tls: undefined, timeoutMs: PROBE_TIMEOUT_MS }).catch(
+    () => undefined,
+  );
+  return page?.text === 'ok\n';
 }
 
 /** @returns what it did or waits for */
