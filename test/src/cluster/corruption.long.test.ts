@@ -3,44 +3,12 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeDisk, seededRandom, systemClock } from '@quorate/base';
-import { LmdbBackend, openMvccStore, Snapshotter } from '@quorate/storage';
+import { nodeDisk } from '@quorate/base';
+import { Snapshotter } from '@quorate/storage';
+import { falsify, falsifyHistory, storeOf } from '../faults/falsify.ts';
 import { eventually, GatewayError, TestCluster, type TestMember } from '../harness/cluster.ts';
 
 const CHECK = ['--corrupt-check-time', '1s'];
-
-/** The key-value store of a member. */
-function storeOf(member: TestMember): string {
-  return join(member.dataDir, 'member', 'snap', 'db.lmdb');
-}
-
-/** Writes to the store of a member that is down what no log entry says. */
-async function falsify(member: TestMember, key: string, value: string): Promise<void> {
-  const failures: Error[] = [];
-  const onError = (error: Error): void => void failures.push(error);
-  const backend = new LmdbBackend({ directory: storeOf(member), clock: systemClock, onError });
-  const leases = { attach: () => {}, detach: () => {} };
-  const store = await openMvccStore({
-    backend,
-    clock: systemClock,
-    random: seededRandom(1),
-    leases,
-    onError,
-  });
-  const write = store.beginWrite();
-  write.put(Buffer.from(key), Buffer.from(value), 0n, false);
-  write.end();
-  store.close();
-  await backend.close();
-  assert.deepEqual(failures, []);
-}
-
-/** Drops a revision that has been overwritten. The digest covers only live keys, so finding this takes a hash. */
-async function falsifyHistory(member: TestMember): Promise<void> {
-  const backend = new LmdbBackend({ directory: storeOf(member), clock: systemClock, onError: assert.fail });
-  backend.deleteRevision(2, 0, false);
-  await backend.close();
-}
 
 async function corruptAlarms(member: TestMember): Promise<string[]> {
   const { alarms = [] } = (await member.call('maintenance/alarm', {})) as {

@@ -1,9 +1,12 @@
 // etcdctl doctor: each finding on a cluster that has the fault, and none on a healthy one.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
+import { falsifyHistory } from '../faults/falsify.ts';
+import { FaultyCluster } from '../faults/faulty-cluster.ts';
 import {
   type ClusterOptions,
   eventually,
@@ -79,6 +82,66 @@ test('members that are down are named, also with auth, without a login and witho
     [1, true],
     stdout,
   );
+});
+
+test('a member is named if its backups fail, or if it is cut off, lags or differs', async (t) => {
+  const faulty = new FaultyCluster(FAST);
+  t.after(() => faulty.dispose());
+  await faulty.create();
+  const [m1, , m3] = faulty.members as [TestMember, TestMember, TestMember];
+  const url = m1.clientURL;
+  const client = new EtcdClient({ endpoints: [url] });
+  t.after(() => client.close());
+  const restart = async (...args: string[]): Promise<void> => {
+    await m3.end('SIGTERM');
+    await faulty.start([m3], 'existing', args);
+  };
+
+  for (const value of ['old', 'new']) await client.kv.put('overwritten', value);
+
+  const backups = `${m3.dataDir}-backups`;
+  writeFileSync(backups, '');
+  await restart(`--backup-dir=${backups}`, '--backup-interval=2s');
+  assert.match(await expectFindings(url, ['backup:m3']), /All backups of m3 have failed/);
+  rmSync(backups);
+  await expectFindings(url, []);
+  assert.notDeepEqual(readdirSync(backups), []);
+  await eventually('a file in place of the directory', 10_000, async () => {
+    renameSync(backups, `${backups}-${performance.now()}`);
+    writeFileSync(backups, '');
+    return true;
+  });
+  assert.match(await expectFindings(url, ['backup:m3']), /The last backup of m3 is \d+ s old/);
+
+  // With this timeout it keeps its leader during the partition, and only falls behind.
+  await restart('--election-timeout=50000');
+  await faulty.partition(m3);
+  await eventually('the writes', 30_000, () =>
+    Promise.all(Array.from({ length: 1500 }, (_, at) => client.kv.put(`k${at}`, 'v'))),
+  );
+  await expectFindings(url, ['lag:m3']);
+  faulty.heal();
+
+  await restart();
+  await faulty.partition(m3);
+  await expectFindings(url, ['failure-tolerance', 'member-cut-off:m3']);
+  faulty.heal();
+  await expectFindings(url, []);
+
+  await m3.end('SIGTERM');
+  await falsifyHistory(m3);
+  assert.match(
+    await expectFindings(url, ['failure-tolerance', 'member-down:m3']),
+    /etcd --self-heal --name m3/,
+  );
+  await faulty.start([m3]);
+  await expectFindings(url, ['members-differ:m3']);
+
+  // The advice for a lost disk.
+  await m3.end('SIGKILL');
+  faulty.cluster.wipe(m3);
+  await faulty.start([m3], 'existing', ['--self-heal']);
+  await expectFindings(url, []);
 });
 
 for (const kind of ['ours', 'go'] as const) {

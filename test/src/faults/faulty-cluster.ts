@@ -15,11 +15,15 @@ interface PeerConnection {
 }
 
 export class FaultyCluster {
-  readonly cluster = new TestCluster(['--strict-reconfig-check=false']);
+  readonly cluster: TestCluster;
   readonly #listenPorts = new Map<TestMember, number>();
   readonly #relays: Server[] = [];
   readonly #connections = new Set<PeerConnection>();
   #isolated: { readonly member: TestMember; readonly id: string } | undefined;
+
+  constructor(args: readonly string[] = []) {
+    this.cluster = new TestCluster(['--strict-reconfig-check=false', ...args]);
+  }
 
   get members(): readonly TestMember[] {
     return this.cluster.members;
@@ -38,10 +42,14 @@ export class FaultyCluster {
   }
 
   /** Resolves once each of them serves a linearizable read. */
-  async start(members: readonly TestMember[], state: 'new' | 'existing' = 'existing'): Promise<void> {
+  async start(
+    members: readonly TestMember[],
+    state: 'new' | 'existing' = 'existing',
+    args: readonly string[] = [],
+  ): Promise<void> {
     for (const member of members) {
       const listen = `--listen-peer-urls=http://127.0.0.1:${this.#listenPorts.get(member)}`;
-      this.cluster.startMember(member, state, this.members, [listen]);
+      this.cluster.startMember(member, state, this.members, [listen, ...args]);
     }
     await this.serving(members);
   }

@@ -27,7 +27,7 @@ export function startBackups(
       config.walDir || config.dataDir,
     ]),
     openSnapshot: () => openSoundSnapshot(member),
-    counters: metrics.bindBackups(),
+    counters: metrics.bindBackups(settings.intervalMs),
     clock: systemClock,
     logger,
   });

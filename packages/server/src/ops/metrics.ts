@@ -34,7 +34,7 @@ export interface Metrics {
   /** Shows what is read off a running member, until it stops: its store is closed then, while the next one starts. */
   bindMember(member: MemberApi & HasAgreement, features: readonly Feature[]): void;
   /** Shows the counters of scheduled backups, and returns them. */
-  bindBackups(): BackupCounters;
+  bindBackups(intervalMs: number): BackupCounters;
   /** The same for the archive. */
   bindArchive(): ArchiveCounters;
   bindNetwork(network: NetworkView): void;
@@ -140,8 +140,8 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
         addAgreementMetrics(memberPart, member.agreement, member.membership);
       member.onStopping(() => memberPart.clear());
     },
-    bindBackups: () => {
-      backups ??= addBackupMetrics(page);
+    bindBackups: (intervalMs) => {
+      backups ??= addBackupMetrics(page, intervalMs);
       return backups;
     },
     bindArchive: () => {

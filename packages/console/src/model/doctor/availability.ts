@@ -5,10 +5,12 @@ import {
   type ClusterFacts,
   etcdctlAt,
   type Finding,
+  isQuorate,
   leaderOf,
   type MemberFacts,
   namesOf,
   responding,
+  shellWord,
 } from './facts.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
@@ -38,18 +40,56 @@ export function toleranceOf(facts: ClusterFacts): Verdict {
   return assessQuorum(members, { hasLeader: hasLeader(facts) });
 }
 
+/** Go etcd has neither `etcdutl recover` nor `--self-heal`. */
+function isAllQuorate(facts: ClusterFacts): boolean {
+  return responding(facts).length > 0 && responding(facts).every(isQuorate);
+}
+
+function quorumRemedy(
+  facts: ClusterFacts,
+  missing: readonly MemberFacts[],
+): Pick<Finding, 'advice' | 'command'> {
+  if (missing.length === 0) {
+    const advice = 'All members are running, so check the network and certificates between their peer URLs.';
+    return { advice, command: 'etcdctl member list -w table' };
+  }
+  const advice =
+    'Start the members that are down. Only if their disks are lost, stop the survivors and recover from one.';
+  return isAllQuorate(facts)
+    ? {
+        advice: `${advice} Then start it, and the others with --self-heal.`,
+        command: 'etcdutl recover --data-dir DIR',
+      }
+    : { advice, command: 'etcd --force-new-cluster --data-dir DIR ...' };
+}
+
+function downRemedy(facts: ClusterFacts, member: MemberFacts): Pick<Finding, 'advice' | 'command'> {
+  const advice = 'Start or restart it, and read its log.';
+  const removal = `etcdctl member remove ${member.id}`;
+  // Without a quorum, it can be neither replaced nor removed.
+  if (member.id === '' || toleranceOf(facts).tone === 'bad')
+    return { advice, command: etcdctlAt(member, 'endpoint health') };
+  if (!isAllQuorate(facts) || member.url === undefined)
+    return { advice: `${advice} Remove it only if it will not return.`, command: removal };
+  return {
+    advice: `${advice} If its disk is lost, add --self-heal to its flags. If it will not return, run ${removal}.`,
+    command: `etcd --self-heal --name ${member.name === member.id ? 'NAME' : shellWord(member.name)} ...`,
+  };
+}
+
 function* checkQuorum(facts: ClusterFacts): Generator<Finding> {
   const { tone, title, detail } = toleranceOf(facts);
   const problem = `${title}. ${detail}`;
   const voters = facts.members.filter(({ isLearner }) => !isLearner);
   const missing = voters.filter(({ metrics }) => metrics === undefined);
   if (tone === 'bad') {
-    const advice =
-      missing.length > 0
-        ? 'Start the members that are down. Only if their disks are lost, stop a survivor and recover from it.'
-        : 'All members are running, so check the network and certificates between their peer URLs.';
-    const command = missing.length > 0 ? 'etcdutl recover --data-dir DIR' : 'etcdctl member list -w table';
-    yield { check: 'quorum', severity: 'critical', members: namesOf(missing), problem, advice, command };
+    yield {
+      check: 'quorum',
+      severity: 'critical',
+      members: namesOf(missing),
+      problem,
+      ...quorumRemedy(facts, missing),
+    };
   } else if (tone === 'warn' && voters.length > 1) {
     // A single member is a deliberate choice; two members double the risk of an outage.
     const isComplete = voters.length === 2 && missing.length === 0;
@@ -65,7 +105,7 @@ function* checkQuorum(facts: ClusterFacts): Generator<Finding> {
 }
 
 function* checkMember(facts: ClusterFacts, member: MemberFacts): Generator<Finding> {
-  const { id, name, url, metrics, error = 'no response' } = member;
+  const { name, url, metrics, error = 'no response' } = member;
   const about = { severity: 'warning', members: [name] } as const;
   if (metrics === undefined && isConnected(facts, member)) {
     yield {
@@ -81,8 +121,7 @@ function* checkMember(facts: ClusterFacts, member: MemberFacts): Generator<Findi
       check: 'member-down',
       problem:
         url === undefined ? `${name} was added but has never started.` : `${name} is down: ${url}: ${error}.`,
-      advice: 'Start or restart it, and read its log. Remove it only if it will not return.',
-      command: id === '' ? etcdctlAt(member, 'endpoint health') : `etcdctl member remove ${id}`,
+      ...downRemedy(facts, member),
     };
   } else if (isCutOff(facts, member)) {
     yield {

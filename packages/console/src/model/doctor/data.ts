@@ -5,6 +5,7 @@ import {
   type ClusterFacts,
   etcdctlAt,
   type Finding,
+  isQuorate,
   leaderOf,
   type MemberFacts,
   namesOf,
@@ -24,8 +25,12 @@ const FSYNC_LIMITS = [
   { share: 0.5, syncs: 10, seconds: 0.02, label: 'Half of the' },
   { share: 0.99, syncs: 500, seconds: 0.25, label: 'One in a hundred' },
 ] as const;
-/** Members do not publish their interval, so this allows for a daily backup. */
-const BACKUP_AGE_SECONDS = 25 * 3600;
+/** Assumed for a member that does not publish its interval. */
+const BACKUP_INTERVAL_SECONDS = 24 * 3600;
+/** A backup may be late by one interval, but no more than this. */
+const BACKUP_DELAY_SECONDS = 3600;
+/** Unless a backup has failed, a large store gets this long to write one, however short the interval is. */
+const BACKUP_DURATION_SECONDS = 600;
 const ARCHIVE_LAG_SECONDS = 30;
 
 /** The groups of members that agree on a value, largest first. */
@@ -126,9 +131,7 @@ function* checkQuota(member: RespondingMember): Generator<Finding> {
   const size = metrics.sum('etcd_mvcc_db_total_size_in_bytes');
   const inUse = metrics.sum('etcd_mvcc_db_total_size_in_use_in_bytes');
   // Go etcd counts the whole file against the quota, and Quorate up to 0.2 the pages in use.
-  const counted = metrics.label('etcd_server_go_version', 'server_go_version')?.startsWith('node')
-    ? metrics.sum('quorate_quota_backend_used_bytes') || inUse
-    : size;
+  const counted = isQuorate(member) ? metrics.sum('quorate_quota_backend_used_bytes') || inUse : size;
   if (quota <= 0 || counted < QUOTA_WARNING_SHARE * quota) return;
   const isFragmented = inUse < counted / 2;
   yield {
@@ -175,8 +178,14 @@ function* checkBackups(
   // The time of the backup comes from the member's clock.
   const ageSeconds = (nowMs + (clockOffsetMs?.[0] ?? 0)) / 1000 - (last?.value ?? 0);
   const hasNone = last?.value === 0;
-  const isLate = ageSeconds > BACKUP_AGE_SECONDS;
-  if (last !== undefined && (hasNone ? metrics.sum('quorate_backup_failures_total') > 0 : isLate)) {
+  const hasFailed = metrics.sum('quorate_backup_failures_total') > 0;
+  const intervalSeconds = metrics.sum('quorate_backup_interval_seconds') || BACKUP_INTERVAL_SECONDS;
+  const delaySeconds = Math.max(
+    Math.min(intervalSeconds, BACKUP_DELAY_SECONDS),
+    hasFailed ? 0 : BACKUP_DURATION_SECONDS,
+  );
+  const isLate = ageSeconds > intervalSeconds + delaySeconds;
+  if (last !== undefined && (hasNone ? hasFailed : isLate)) {
     yield {
       ...about,
       check: 'backup',

@@ -60,6 +60,10 @@ export function leaderOf(facts: ClusterFacts): RespondingMember | undefined {
   return responding(facts).find(({ metrics }) => metrics.sum('etcd_server_is_leader') > 0);
 }
 
+export function isQuorate({ metrics }: RespondingMember): boolean {
+  return metrics.label('etcd_server_go_version', 'server_go_version')?.startsWith('node') === true;
+}
+
 export const namesOf = (members: readonly MemberFacts[]): string[] => members.map(({ name }) => name);
 
 /** Members choose their own names and URLs, and commands are pasted into a shell. */
