@@ -1,4 +1,4 @@
-// The README shows real output: every command in its console blocks is run and must print what stands there.
+// The README shows real output: the commands under "Use" run here, and its cluster in tutorial.long.test.ts.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -7,17 +7,10 @@ import { test } from 'node:test';
 import { freePort, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
 import { consoleExamples } from './console-blocks.ts';
 
-/** Ids depend on the peer URL, which a test cannot share with a running member. */
-function withoutIds(text: string): string {
-  return text
-    .replace(/"(cluster_id|member_id)":"?\d+"?/g, '"$1":N')
-    .replace(/^[0-9a-f]{15,16}, started, .*$/gm, 'MEMBER')
-    .trimEnd();
-}
-
 test('the commands of the README print what it shows', async () => {
-  const found = consoleExamples(readFileSync(join(projectRoot, 'README.md'), 'utf8'));
-  assert.ok(found.length >= 8, 'the README has examples');
+  const page = readFileSync(join(projectRoot, 'README.md'), 'utf8');
+  const found = consoleExamples(page.slice(page.indexOf('\n## Use\n')));
+  assert.ok(found.length >= 5, 'the README has examples');
   const directory = temporaryDirectory();
   const member = await startMember({
     dataDir: join(directory.path, 'data'),
@@ -32,7 +25,7 @@ test('the commands of the README print what it shows', async () => {
         encoding: 'utf8',
         env: { ...process.env, ETCDCTL_ENDPOINTS: address },
       });
-      assert.equal(withoutIds(stdout + stderr), withoutIds(output), command);
+      assert.equal((stdout + stderr).trimEnd(), output.trimEnd(), command);
     }
   } finally {
     await member.end('SIGTERM');

@@ -1,4 +1,4 @@
-// Runs the commands of the tutorial and the proxies page exactly as written, in a private network.
+// Runs the commands of the README's cluster, the tutorial and the proxies page exactly as written, in a private network.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -34,9 +34,10 @@ function patternOf(output: string): RegExp {
   );
 }
 
-for (const name of ['TUTORIAL.md', 'PROXIES.md']) {
+for (const name of ['README.md', 'docs/TUTORIAL.md', 'docs/PROXIES.md']) {
   test(`the commands of ${name} print what it shows`, { skip }, (t) => {
-    const page = readFileSync(join(projectRoot, 'docs', name), 'utf8');
+    // readme.test.ts runs the rest of the README.
+    const [page = ''] = readFileSync(join(projectRoot, name), 'utf8').split('\n## Use\n');
     const examples = consoleExamples(page);
     assert.ok(examples.length > 0);
     const directory = temporaryDirectory();
@@ -48,14 +49,17 @@ for (const name of ['TUTORIAL.md', 'PROXIES.md']) {
     ];
     const { stdout } = spawnSync(...isolated('bash', ['-c', script.join('\n')]), {
       cwd: directory.path,
-      env: { PATH: `${join(projectRoot, 'bin')}:${dirname(process.execPath)}:${process.env['PATH']}` },
+      env: {
+        PATH: `${join(projectRoot, 'bin')}:${dirname(process.execPath)}:${process.env['PATH']}`,
+        TMPDIR: directory.path,
+      },
       stdio: ['ignore', 'pipe', 'inherit'],
       encoding: 'utf8',
       timeout: TIMEOUT_MS,
       killSignal: 'SIGKILL',
     });
     const outputs = stdout
-      .replace(/^bash: .*Terminated.*\n/gm, '')
+      .replace(/^bash: .*(Terminated|Killed).*\n/gm, '')
       .split(`${SEPARATOR}\n`)
       .slice(0, -1);
     const mismatches = examples
