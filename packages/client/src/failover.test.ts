@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { type EtcdError, errors } from '@quorate/base';
 import { connectGrpc } from '@quorate/wire';
 import { type ClientOptions, type ConnectionEvent, EtcdClient, type RequestTrace, Session } from './index.ts';
+import { waitForEvent } from './keyspace/watcher.ts';
 import { FakeMember, type FakeStore } from './testing/fake-member.ts';
 import { Relay } from './testing/relay.ts';
 import { hasOrderedProgress } from './watch-progress.ts';
@@ -117,6 +118,13 @@ describe('failover', { concurrency: true, timeout: 60_000 }, () => {
     await assert.rejects(client.get('a', { timeoutMs: 50 }), { reason: 'deadlineExceeded' });
     await client.get('a', { timeoutMs: 20_000 });
     assert.equal(after.issued, 12);
+  });
+
+  it('ends a wait for an event after a revision that a restore has taken back', async (t) => {
+    const client = connect(t, [(await start(t)).endpoint]);
+    const signal = AbortSignal.timeout(10_000);
+    await waitForEvent(client, { key: Buffer.from('a') }, 1000, signal, () => true);
+    assert.equal(signal.aborted, false);
   });
 
   it('keeps its token if it cannot log in again, as without a quorum', async (t) => {

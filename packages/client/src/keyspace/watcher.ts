@@ -2,6 +2,7 @@
 import { type Event, EventType } from '@quorate/proto';
 import type { EtcdClient } from '../client.ts';
 import { isHistoryLost } from '../request-error.ts';
+import { advance } from '../watch-position.ts';
 import { WatchReader, type WatchReaderOptions } from '../watch-reader.ts';
 import type { KeyRange, Scope } from './scope.ts';
 
@@ -64,8 +65,10 @@ export async function waitForEvent(
   signal: AbortSignal,
   matches: (event: Event) => boolean,
 ): Promise<void> {
+  // The cluster may have been restored since that revision was read, and would accept the watch in silence.
+  const after = advance(undefined, { clusterId: 0n, revision });
   try {
-    for await (const { events } of follow(client, range, { startRevision: revision + 1, signal })) {
+    for await (const { events } of follow(client, range, { startRevision: revision + 1, after, signal })) {
       if (events.some(matches)) return;
     }
   } catch (error) {
