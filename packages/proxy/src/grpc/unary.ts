@@ -110,7 +110,7 @@ export class UnaryForwarder {
         this.#pendingBytes -= cost;
         if (!forwarded.isRead) invalidate(this.#cache, method, request);
         if (error === null) this.#onResponse(forwarded, channel, response as Uint8Array);
-        else this.#onError(forwarded, abandonment ?? error);
+        else this.#onError(forwarded, channel, abandonment ?? error);
       };
       const handle = channel.call(method.path, request, onResult, {
         metadata: identity.metadata,
@@ -128,12 +128,14 @@ export class UnaryForwarder {
     }
   }
 
-  #onError(forwarded: Forwarded, { code, message }: GrpcError): void {
+  #onError(forwarded: Forwarded, channel: GrpcChannel, { code, message }: GrpcError): void {
     const { call, isRead } = forwarded;
-    const unavailable =
-      code === GrpcCode.Unavailable || message === 'etcdserver: rpc not supported for learner';
+    const unavailable = code === GrpcCode.Unavailable;
+    // A learner has not applied the request, so a write can be sent again too.
+    const isLearner = message === 'etcdserver: rpc not supported for learner';
+    if (isLearner) this.#upstream.connection.leave(channel);
     if (unavailable || call.cancelled || code === GrpcCode.DeadlineExceeded) this.#upstream.suspect();
-    if (unavailable && isRead && ++forwarded.attempts < READ_ATTEMPTS) this.#send(forwarded);
+    if ((isLearner || (unavailable && isRead)) && ++forwarded.attempts < READ_ATTEMPTS) this.#send(forwarded);
     else call.fail(code, message);
   }
 
@@ -144,6 +146,7 @@ export class UnaryForwarder {
         this.#upstream.connection.leave(channel);
         this.#onError(
           forwarded,
+          channel,
           new GrpcError(
             GrpcCode.Unavailable,
             `grpcproxy: the member has not reached revision ${forwarded.minRevision}`,
