@@ -79,6 +79,7 @@ test('whatever could be misread is an error with its line', () => {
     '  a: 1\nb: 2': /^line 4: unknown field "b"/,
     '  a: 1\n---\nkeys:': /^line 4: the file holds more than one document/,
     '  a: "cut off': /^line 3: /,
+    '  a: 1\n  b:\u00a02\n  c: 3': /^line 4: .*: " {2}b:\\xc2\\xa02"$/,
   };
   for (const [body, message] of Object.entries(cases)) assert.throws(() => values(body), { message }, body);
   assert.throws(() => read('prefix: /a/\nkeys:\n  /b: 1'), /line 3: the key "\/b" is outside the prefix/);

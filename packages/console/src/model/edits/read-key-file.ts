@@ -6,6 +6,7 @@ import { type Bytes, escapeBytes, fromText } from '../bytes.ts';
 /** Parsing takes about 30 times the file's size in memory. */
 export const MAX_KEY_FILE_BYTES = 128 * 1024 * 1024;
 
+const EXCERPT_LENGTH = 60;
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const QUOTE_ADVICE = 'put the text in single quotes';
 
@@ -49,7 +50,12 @@ class Parser {
         error.code === 'MULTIPLE_DOCS'
           ? 'the file holds more than one document'
           : escapeBytes(fromText(error.message));
-      throw new KeyFileError(`line ${this.#lines.linePos(error.pos[0]).line}: ${problem}`);
+      const { line } = this.#lines.linePos(error.pos[0]);
+      // The library's messages do not tell that the cause is a Markdown fence or a no-break space.
+      const start = this.#lines.lineStarts[line - 1] ?? 0;
+      const [excerpt = ''] = text.slice(start, start + EXCERPT_LENGTH).split('\n', 1);
+      const shown = error.code === 'MULTIPLE_DOCS' ? '' : `: "${escapeBytes(fromText(excerpt))}"`;
+      throw new KeyFileError(`line ${line}: ${problem}${shown}`);
     }
     if (isBlank(contents)) return undefined;
     const fields = this.#fields(contents);
