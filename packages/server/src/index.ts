@@ -14,6 +14,7 @@ export { startChecks } from './corruption/checks.ts';
 export type { MemberFlags, MemberTlsOptions, StartOptions } from './embed/member-settings.ts';
 export { type EmbeddedServer, startServer } from './embed/server.ts';
 export { type RunningMember, startMember } from './embed/start-member.ts';
+export * as healSupport from './heal-support.ts';
 export { createLogger, type Logger, type LogLevel, type LogOptions, silentLogger } from './log/logger.ts';
 export { Member } from './member/member.ts';
 export type { MemberOptions } from './member/options.ts';

@@ -282,6 +282,10 @@ test('three members find each other by SRV records', { skip: skipDns() }, async 
       peerPort: ports[at] as number,
     }));
     await withMembers(options, checkCluster);
+    await withMembers(
+      options.map((one) => ({ ...one, args: [...args, '--self-heal'] })),
+      checkCluster,
+    );
     const stranger = await startDiscovered({ name: 'x', args, wrapper });
     assert.equal(await stranger.ended, 1);
     assert.match(stranger.output(), /cannot find local etcd member \\?"x\\?" in SRV records/);

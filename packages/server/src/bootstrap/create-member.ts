@@ -55,6 +55,7 @@ async function assemble(startup: Startup): Promise<Member> {
   // No closure may capture the log, here or in the steps: its snapshot and entries would stay in memory as long as the member runs.
   const { wal, memberId, clusterId, remotes } = opened;
   startup.cleanups.push(() => wal.close());
+  options.origin?.onOpened?.({ memberId, clusterId });
   const history = openHistory(startup, opened);
 
   const { state, log } = await restoreState(startup, opened, snapshotter);

@@ -1,6 +1,6 @@
 // What --self-heal asks of the other members, and what it tells the member that it starts.
 import { FatalError } from '@quorate/base';
-import type { FoundedCluster } from '@quorate/storage';
+import type { FoundedCluster, History } from '@quorate/storage';
 import type { ClusterMember } from './cluster-member.ts';
 import type { MemberPromoteChange } from './member-api.ts';
 
@@ -25,6 +25,7 @@ export interface MemberStanding {
   readonly kind: 'member';
   readonly clusterId: bigint;
   readonly members: readonly ClusterMember[];
+  readonly history: History | undefined;
   /** True after a linearizable read. Undefined for Go etcd and Quorate 0.2, which do not say. */
   readonly hasQuorum: boolean | undefined;
   /** It has founded the cluster, and has not seen an election yet. */
@@ -45,10 +46,13 @@ export interface AttestedPromotion extends MemberPromoteChange {
   readonly isCaughtUp: true;
 }
 
-/** The identity of a member whose WAL has no entries yet. */
-export interface NewIdentity {
+export interface OpenedIdentity {
   readonly memberId: bigint;
   readonly clusterId: bigint;
+}
+
+/** The identity of a member whose WAL has no entries yet. */
+export interface NewIdentity extends OpenedIdentity {
   /** Set if the member founds the cluster. */
   readonly founding: FoundedCluster | undefined;
   /** The members of the cluster that it joins. */
@@ -60,9 +64,11 @@ export interface MemberOrigin {
   /** Undefined for a restart, which then fails with `UnusableData` unless the WAL has entries. */
   readonly identity: NewIdentity | undefined;
   readonly foundedWith: readonly string[];
+  /** Called when the WAL is open. */
+  readonly onOpened?: (identity: OpenedIdentity) => void;
 }
 
-export type DataTrouble = 'blank' | 'damaged log' | 'damaged store' | 'removed';
+export type DataTrouble = 'blank' | 'damaged log' | 'damaged store' | 'removed' | 'superseded';
 
 /** The member cannot go on with its data, but a new member could take its place. */
 export class UnusableData extends FatalError {

@@ -116,8 +116,7 @@ export class RealHealNetwork implements HealNetwork {
     }
   }
 
-  /** Closes idle connections. The network can be used again. */
-  close(): void {
+  disconnect(): void {
     this.#client.close();
   }
 }

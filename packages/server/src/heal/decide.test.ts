@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { foundCluster } from '@quorate/storage';
+import { foundCluster, type History } from '@quorate/storage';
 import { type MemberStanding, type Standing, UnusableData } from '../contracts/healing.ts';
-import { decide, type Observation, type Peer } from './decide.ts';
+import { decide, judgeStart, type Observation, type Peer } from './decide.ts';
 
 const url = (name: string): string[] => [`http://${name}:2380`];
 const plan = foundCluster(new Map(['a', 'b', 'c'].map((name) => [name, url(name)])), 'token', 'a');
@@ -12,6 +12,7 @@ const member = (fields: Partial<MemberStanding> = {}): MemberStanding => ({
   kind: 'member',
   clusterId: plan.clusterId,
   members: plan.members,
+  history: undefined,
   hasQuorum: true,
   isPristine: false,
   foundedWith: [],
@@ -29,7 +30,7 @@ function seeing(b: Standing, c: Standing, rest: Partial<Observation> = {}, more:
     { role: 'founder', urls: url('c'), standing: c },
     ...more,
   ];
-  const own = { name: 'a', token: 'a', unusable: undefined, plan };
+  const own = { name: 'a', token: 'a', unusable: undefined, history: undefined, plan };
   return { ...own, peers, previous: peers, hasListened: true, archive: 'empty', ...rest };
 }
 
@@ -115,4 +116,45 @@ test('an archive that holds data prevents founding, but not joining', () => {
   assert.equal(outcome(seeing(empty('b'), empty('c'), { archive: 'unknown' })), 'inspect archive');
   assert.match(outcome(seeing(empty('b'), empty('c'), { archive: 'holds data' })), /^exit.*archive restore/);
   assert.equal(outcome(seeing(member(), member(), { archive: 'holds data' })), REPLACES_A);
+});
+
+const history = (id: string, ...ancestors: string[]): History => ({
+  kind: 'recovered',
+  origin: id,
+  id,
+  ancestors,
+  beganMs: 1,
+});
+const [old, next, other] = [history('1'), history('2', '1'), history('3')];
+
+test('data is set aside only for a cluster that continues its history', () => {
+  const own = { unusable: new UnusableData('superseded', 'superseded'), history: old };
+  assert.equal(outcome(seeing(member({ history: next }), member({ history: old }), own)), REPLACES_A);
+  assert.match(
+    outcome(seeing(member({ history: next, hasQuorum: false }), member({ history: old }), own)),
+    /^wait/,
+  );
+  for (const unusable of [own.unusable, damaged])
+    assert.match(
+      outcome(seeing(member({ history: other }), silent, { ...own, unusable })),
+      /^exit.*leaves it alone/,
+    );
+  assert.match(
+    outcome(seeing(member({ history: old }), member({ history: other }))),
+    /^wait.*different clusters/,
+  );
+});
+
+test('a member that does not become ready learns from a quorum that it never will', () => {
+  const verdict = (standing: Standing, memberId = plan.local.id): string | undefined => {
+    const error = judgeStart({ memberId, clusterId: plan.clusterId, history: old, peerURLs: url('a') }, [
+      standing,
+    ]);
+    return error instanceof UnusableData ? error.trouble : error && 'exit';
+  };
+  assert.equal(verdict(member({ history: old })), undefined);
+  assert.equal(verdict(member({ history: old }), 7n), 'removed');
+  assert.equal(verdict(member({ history: old, hasQuorum: undefined }), 7n), undefined);
+  assert.equal(verdict(member({ history: next })), 'superseded');
+  assert.equal(verdict(member({ history: other }), 7n), 'exit');
 });

@@ -1,8 +1,13 @@
 // What a member without usable data does next, as a pure function of what it has observed. DESIGN.md gives the reasons.
-import { hex64 } from '@quorate/base';
-import type { FoundedCluster } from '@quorate/storage';
+import { FatalError, hex64 } from '@quorate/base';
+import { compareHistories, type FoundedCluster, type History } from '@quorate/storage';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
-import type { MemberStanding, Standing, UnusableData } from '../contracts/healing.ts';
+import {
+  type MemberStanding,
+  type OpenedIdentity,
+  type Standing,
+  UnusableData,
+} from '../contracts/healing.ts';
 
 export interface Peer {
   readonly urls: readonly string[];
@@ -20,6 +25,8 @@ export interface Observation {
   readonly token: string;
   /** Why this member's data cannot be used. Undefined if it has none. */
   readonly unusable: UnusableData | undefined;
+  /** The history of that data, if it is known. */
+  readonly history: History | undefined;
   /** The cluster that the configuration describes, or the reason why this member cannot found one. */
   readonly plan: FoundedCluster | string;
   readonly peers: readonly Peer[];
@@ -40,6 +47,8 @@ export type Decision =
 
 /** The name of members that were given none. It identifies nobody. */
 const DEFAULT_NAME = 'default';
+const UNRELATED =
+  'The running cluster does not continue the history of this data, so --self-heal leaves it alone. To join that cluster, empty the data directory';
 const AGAIN: Decision = { action: 'survey again' };
 
 const wait = (reason: string): Decision => ({ action: 'wait', reason });
@@ -56,8 +65,12 @@ export function decide(seen: Observation): Decision {
   const running = others.filter(isRunning);
   const invitation = invitationToFound(seen, running);
   if (invitation !== undefined) return invitation;
-  const quorate = withQuorum(running);
-  if (quorate.length > 0) return join(seen, quorate);
+  // A cluster that has a successor is about to stop.
+  const quorate = withQuorum(running).filter(({ standing }) => !hasSuccessor(standing.history, running));
+  const joinable = quorate.filter(({ standing }) => mayReplaceData(seen, standing));
+  if (joinable.length > 0) return join(seen, joinable);
+  if (quorate.length > 0 && !hasSuccessor(seen.history, running))
+    return { action: 'exit', reason: `${seen.unusable?.message}. ${UNRELATED}` };
   const { unusable } = seen;
   // Nobody can replace a lone member, and the next start may be able to resync a damaged store.
   if (unusable !== undefined && (others.length === 0 || unusable.trouble === 'damaged store'))
@@ -81,6 +94,45 @@ export function withQuorum(peers: readonly Peer[]): RunningPeer[] {
   const quorate = running.filter(({ standing }) => standing.hasQuorum ?? majorityResponds(standing));
   const accepting = quorate.filter(({ standing }) => standing.acceptsChanges);
   return [...accepting, ...quorate.filter((peer) => !accepting.includes(peer))];
+}
+
+/** Why a member that is not ready never will be. Only a linearizable member list counts. */
+export function judgeStart(
+  own: OpenedIdentity & { readonly history: History | undefined; readonly peerURLs: readonly string[] },
+  standings: readonly Standing[],
+): FatalError | undefined {
+  for (const standing of standings) {
+    if (standing.kind !== 'member' || standing.hasQuorum !== true) continue;
+    const relation = compareHistories(own.history, standing.history);
+    const cluster = `cluster ${hex64(standing.clusterId)}`;
+    const isSameId = standing.clusterId === own.clusterId;
+    if (relation === 'successor')
+      return new UnusableData('superseded', `${cluster} was restored or recovered without this member`);
+    if (relation === 'unrelated') {
+      // A restored member without an ID may be waiting for its peers to be restored too.
+      const isExpected =
+        isSameId || standing.members.some(({ peerURLs }) => sharesUrl(peerURLs, own.peerURLs));
+      if (isExpected && own.history?.id !== undefined)
+        return new FatalError(`${cluster} has another history. ${UNRELATED}`);
+    } else if (
+      relation !== 'predecessor' &&
+      isSameId &&
+      !standing.members.some(({ id }) => id === own.memberId)
+    )
+      return new UnusableData('removed', `member ${hex64(own.memberId)} was removed from ${cluster}`);
+  }
+  return undefined;
+}
+
+function hasSuccessor(history: History | undefined, running: readonly RunningPeer[]): boolean {
+  return running.some(({ standing }) => compareHistories(history, standing.history) === 'successor');
+}
+
+/** Whether that cluster continues the history of this member's data. */
+function mayReplaceData({ unusable, history }: Observation, standing: MemberStanding): boolean {
+  const relation = compareHistories(history, standing.history);
+  if (unusable?.trouble === 'superseded') return relation === 'successor';
+  return relation !== 'unrelated' && relation !== 'predecessor';
 }
 
 function isSelf({ token }: Observation, { role, standing }: Peer): boolean {
@@ -109,8 +161,11 @@ function invitationToFound(
 }
 
 function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
-  const { clusterId, members } = quorate[0]!.standing;
-  const rival = quorate.find(({ standing }) => standing.clusterId !== clusterId);
+  const { clusterId, history, members } = quorate[0]!.standing;
+  const rival = quorate.find(
+    ({ standing }) =>
+      standing.clusterId !== clusterId || compareHistories(history, standing.history) === 'unrelated',
+  );
   if (rival !== undefined) {
     return wait(`${quorate[0]!.urls} and ${rival.urls} belong to different clusters; stop the wrong one`);
   }
@@ -146,6 +201,8 @@ function found(seen: Observation, others: readonly Peer[]): Decision {
   const tokens = founders.flatMap(({ standing }) => (standing.kind === 'waiting' ? [standing.token] : []));
   if (new Set(tokens).size + founders.filter(isRunning).length !== plan.members.length - 1)
     return wait('several peer URLs of the initial cluster lead to the same process');
+  // The responses of one survey are from different moments. Two equal surveys prove a moment at which all of them held.
+  if (!seen.hasListened || !others.every((peer) => isUnchanged(peer, seen.previous))) return AGAIN;
   if (archive === 'unknown') return { action: 'inspect archive' };
   if (archive === 'holds data') {
     const reason =
@@ -153,8 +210,6 @@ function found(seen: Observation, others: readonly Peer[]): Decision {
       'or change --archive-url to found an empty cluster';
     return { action: 'exit', reason };
   }
-  // The responses of one survey are from different moments. Two equal surveys prove a moment at which all of them held.
-  if (!seen.hasListened || !others.every((peer) => isUnchanged(peer, seen.previous))) return AGAIN;
   return { action: 'found', cluster: plan, foundedWith: tokens };
 }
 

@@ -1,8 +1,10 @@
 // Surveys the peers until a member without usable data can found a cluster or join one, and carries out the decision.
-// It keeps nothing on disk: after a crash at any step, the next start finds that step's result in the member list.
-import { FatalError, hex64 } from '@quorate/base';
+// After a crash at any step, the next start finds that step's result in the member list.
+import { DiskError, FatalError, hex64 } from '@quorate/base';
+import { type History, readHistory } from '@quorate/storage';
 import type { MemberOrigin, UnusableData } from '../contracts/healing.ts';
 import { type Decision, decide, type Observation, type Peer, sharesUrl } from './decide.ts';
+import { knownPeers, rememberPeers } from './known-peers.ts';
 import { CALLER_MEMORY_MS, LISTEN_MS, MAX_LEARNED_PEERS } from './limits.ts';
 import { hasData, setAside } from './local-data.ts';
 import type { HealParts, Seeds } from './parts.ts';
@@ -16,7 +18,7 @@ import { Patience } from './patience.ts';
 export async function findPlace(
   parts: HealParts,
   unusable: UnusableData | undefined,
-  signal?: AbortSignal,
+  signal: AbortSignal,
 ): Promise<MemberOrigin> {
   const { disk, paths, clock, logger } = parts;
   const isBlank = unusable === undefined || unusable.trouble === 'blank';
@@ -31,10 +33,14 @@ export async function findPlace(
 class Search {
   readonly #parts: HealParts;
   readonly #unusable: UnusableData | undefined;
+  readonly #history: History | undefined;
   readonly #token: string;
   readonly #patience: Patience;
   /** Members that have dialled this one, by their peer URLs, and when they last did. */
   readonly #callers = new Map<string, number>();
+  /** The peer URLs of the members that peers have listed most recently. They are asked even when those peers fall silent. */
+  #known: readonly (readonly string[])[];
+  #remembered = '';
   #seeds: Seeds | undefined;
   #peers: readonly Peer[] = [];
   #archive: Observation['archive'];
@@ -43,12 +49,14 @@ class Search {
   constructor(parts: HealParts, unusable: UnusableData | undefined) {
     this.#parts = parts;
     this.#unusable = unusable;
+    this.#history = unusable && readHistory(parts.disk, parts.paths.memberDir)?.history;
+    this.#known = knownPeers(parts.disk, parts.paths);
     this.#token = Buffer.from(parts.random.fill(new Uint8Array(16))).toString('hex');
     this.#patience = new Patience(parts);
     this.#archive = parts.archiveHoldsData === undefined ? 'empty' : 'unknown';
   }
 
-  async run(signal: AbortSignal | undefined): Promise<MemberOrigin> {
+  async run(signal: AbortSignal): Promise<MemberOrigin> {
     const close = await this.#parts.network.listen({
       standing: () => {
         const plan = this.#plan();
@@ -63,13 +71,15 @@ class Search {
     const listeningSinceMs = this.#patience.waitedMs;
     try {
       for (;;) {
-        signal?.throwIfAborted();
+        signal.throwIfAborted();
         try {
           const seen = await this.#survey(this.#patience.waitedMs - listeningSinceMs >= LISTEN_MS);
-          const origin = signal?.aborted ? undefined : await this.#act(decide(seen));
+          const origin = signal.aborted ? undefined : await this.#act(decide(seen), signal);
           if (origin !== undefined) return origin;
         } catch (error) {
           if (error instanceof FatalError) throw error;
+          if (error instanceof DiskError)
+            throw new FatalError(`cannot access data directory: ${error.message}`, { cause: error });
           await this.#patience.wait((error as Error).message);
         }
       }
@@ -104,12 +114,8 @@ class Search {
     ];
     for (const [key, atMs] of this.#callers)
       if (clock.nowMs() - atMs > CALLER_MEMORY_MS) this.#callers.delete(key);
-    const listed = previous.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
     const limit = targets.length + MAX_LEARNED_PEERS;
-    for (const urls of [
-      ...listed.map((one) => one.peerURLs),
-      ...[...this.#callers.keys()].map((key) => key.split(',')),
-    ]) {
+    for (const urls of [...this.#known, ...[...this.#callers.keys()].map((key) => key.split(','))]) {
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
         targets.push({ role: 'learned', urls });
     }
@@ -117,11 +123,20 @@ class Search {
       targets.map(async (target) => ({ ...target, standing: await network.ask(target.urls) })),
     );
     this.#peers = peers;
-    const own = { name, token: this.#token, unusable: this.#unusable, plan: this.#plan() };
+    const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
+    if (listed.length > 0)
+      this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
+    const own = {
+      name,
+      token: this.#token,
+      unusable: this.#unusable,
+      history: this.#history,
+      plan: this.#plan(),
+    };
     return { ...own, peers, previous, hasListened, archive: this.#archive };
   }
 
-  async #act(decision: Decision): Promise<MemberOrigin | undefined> {
+  async #act(decision: Decision, signal: AbortSignal): Promise<MemberOrigin | undefined> {
     switch (decision.action) {
       case 'found': {
         const { cluster: founding, foundedWith } = decision;
@@ -132,7 +147,7 @@ class Search {
       case 'join':
         return this.#join(decision);
       case 'inspect archive':
-        this.#archive = (await this.#inspectArchive()) ? 'holds data' : 'empty';
+        this.#archive = (await this.#inspectArchive(signal)) ? 'holds data' : 'empty';
         return undefined;
       case 'survey again':
         await this.#patience.pause();
@@ -149,21 +164,23 @@ class Search {
     }
   }
 
-  async #inspectArchive(): Promise<boolean> {
+  async #inspectArchive(signal: AbortSignal): Promise<boolean> {
     try {
-      return (await this.#parts.archiveHoldsData?.()) === true;
+      return (await this.#parts.archiveHoldsData?.(signal)) === true;
     } catch (error) {
       throw new Error(`cannot tell whether the archive holds data: ${(error as Error).message}`);
     }
   }
 
   async #join({ via, replaces }: Extract<Decision, { action: 'join' }>): Promise<MemberOrigin> {
-    const { network, logger } = this.#parts;
+    const { network, logger, disk, paths } = this.#parts;
     const { ownUrls } = this.#seeds as Seeds;
     const peer = via[this.#attempts++ % via.length]!;
     const failed = (what: string) => (error: Error) => {
       throw new Error(`cannot ${what}: ${error.message}`);
     };
+    if (this.#remembered !== String(this.#known)) rememberPeers(disk, paths, this.#known);
+    this.#remembered = String(this.#known);
     // First, so that the quorum never counts both identities.
     for (const id of replaces) {
       await network

@@ -13,5 +13,7 @@ export const LISTEN_MS = 1500;
 export const CALLER_MEMORY_MS = 10_000;
 /** Peers in one survey, beyond those in the configuration. */
 export const MAX_LEARNED_PEERS = 32;
-/** Times that one process sets data aside. A disk that damages every copy would otherwise fill up. */
-export const MAX_HEALS = 3;
+/** While a member is not ready, it asks at this interval whether the cluster has moved on without it. */
+export const START_WATCH_INTERVAL_MS = 3000;
+/** Failed starts in a row after which the process exits. A disk that damages every copy would otherwise fill up. */
+export const MAX_ATTEMPTS = 4;

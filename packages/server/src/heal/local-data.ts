@@ -3,6 +3,7 @@ import { type Disk, DiskError, FatalError, joinPath, makeDirectoryDurable } from
 import { StoreDamageError, Wal, WalError } from '@quorate/storage';
 import { UnusableData } from '../contracts/healing.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
+import { WrongHistoryError } from '../membership/wrong-history.ts';
 
 const list = (disk: Disk, path: string): string[] => (disk.stat(path) === undefined ? [] : disk.list(path));
 
@@ -15,6 +16,12 @@ export function hasData(disk: Disk, paths: DataPaths): boolean {
 export function asUnusable(error: unknown): UnusableData | undefined {
   if (error instanceof UnusableData) return error;
   if (!(error instanceof FatalError)) return undefined;
+  if (error instanceof WrongHistoryError) {
+    if (error.reason === 'lost-data') return new UnusableData('damaged log', error.message);
+    // Whether the others' history is a successor is checked before the data is set aside.
+    const isBehind = error.reason === 'superseded' || error.reason === 'outvoted';
+    return isBehind ? new UnusableData('superseded', error.message) : undefined;
+  }
   if (error instanceof StoreDamageError) return new UnusableData('damaged store', error.message);
   const cause = error instanceof WalError ? error : error.cause;
   if (!(cause instanceof WalError) || ['DISK', 'POISONED', 'EXISTS'].includes(cause.code)) return undefined;

@@ -33,6 +33,8 @@ export interface HealNetwork {
   change(via: RunningPeer, change: RosterChange): Promise<readonly ClusterMember[]>;
   /** Locks the data directory and opens the ports. @returns the function that undoes it @throws FatalError (rejects) */
   listen(reception: Reception): Promise<() => void>;
+  /** Closes idle connections. The network can be used again. */
+  disconnect(): void;
 }
 
 export interface HealParts {
@@ -48,5 +50,5 @@ export interface HealParts {
   readonly logger: Logger;
   readonly network: HealNetwork;
   /** Undefined without an archive. @throws Error (rejects) if the archive cannot be listed */
-  readonly archiveHoldsData: (() => Promise<boolean>) | undefined;
+  readonly archiveHoldsData: ((signal: AbortSignal) => Promise<boolean>) | undefined;
 }

@@ -1,12 +1,13 @@
 // What a running member does for a peer that runs --self-heal. It knows no HTTP, so the simulator calls it too.
 import { type Clock, errors } from '@quorate/base';
+import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { AttestedPromotion, MemberStanding, RosterChange } from '../../contracts/healing.ts';
 import type { MemberApi, MembershipResult, RaftOp, ReadSink } from '../../contracts/member-api.ts';
 import { QUORUM_WAIT_MS } from '../limits.ts';
 
 export interface HealingService extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges'> {
-  readonly member: MemberApi & { isPristine(): boolean };
+  readonly member: MemberApi & HasAgreement & { isPristine(): boolean };
 }
 
 /** Responses to a promotion that come from the leader's own check, or from apply. */
@@ -26,6 +27,7 @@ export async function standingOf(
     kind: 'member',
     clusterId,
     members: membership.members(),
+    history: member.agreement?.history(),
     hasQuorum,
     isPristine: member.isPristine(),
     ...settings,

@@ -1,5 +1,6 @@
 // Both sides of the peer routes of --self-heal: `GET /self-heal` reports a process's standing, and `POST` changes the membership.
 import { hex64 } from '@quorate/base';
+import { parseHistory } from '@quorate/storage';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberStanding, RosterChange, Standing, WaitingStanding } from '../../contracts/healing.ts';
@@ -87,6 +88,7 @@ async function inferStanding(client: PeerHttpClient, url: string): Promise<Membe
     kind: 'member',
     clusterId,
     members,
+    history: undefined,
     hasQuorum,
     isPristine,
     foundedWith: [],
@@ -127,6 +129,7 @@ function parseStanding(value: Fields): Standing {
     kind,
     clusterId: idOf(value['clusterId']),
     members: parseMembers(value['members']),
+    history: parseHistory(value['history']),
     hasQuorum: value['hasQuorum'] === true,
     isPristine: value['isPristine'] === true,
     foundedWith: stringsOf(value['foundedWith']),
