@@ -71,6 +71,8 @@ simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 300; }
 
 archive_simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 12 --settings '{"archive":true}'; }
 
+heal_simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 25 --settings '{"selfHeal":true}'; }
+
 mutations() { offline nice -n 19 npm run --silent simulate -- --mutations; }
 
 robustness() {

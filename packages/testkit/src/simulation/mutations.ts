@@ -1,5 +1,6 @@
 // Deliberate bugs that the simulator must catch. Each replaces one piece of text in a scratch copy of the build. A text that
 // is no longer found fails too, so that the list stays current.
+import { HEAL_MUTATIONS } from './healing/mutations.ts';
 import { LEASE_STORM, ROT, SNAPSHOT_STORM } from './mutation-settings.ts';
 import type { Profile } from './profiles.ts';
 import { RAFT_MUTATIONS } from './raft-mutations.ts';
@@ -19,6 +20,7 @@ export interface Mutation {
 
 export const MUTATIONS: readonly Mutation[] = [
   ...RAFT_MUTATIONS,
+  ...HEAL_MUTATIONS,
   {
     name: 'a longer log wins a vote whatever its last term',
     file: 'raft/dist/log.js',

@@ -82,6 +82,17 @@ export interface OperationWeights {
 
 export type OperationKind = keyof OperationWeights;
 
+/** What happens to a cluster that runs --self-heal; see `healing/incidents.ts`. */
+export type Incident =
+  | 'wipe'
+  | 'damage'
+  | 'scale'
+  | 'revive'
+  | 'recover'
+  | 'recoverTooEarly'
+  | 'restore'
+  | 'refound';
+
 /** The settings other than the profile and the weights. */
 export interface RunSettings {
   readonly members: number;
@@ -133,6 +144,10 @@ export interface RunSettings {
   readonly corruptCheckMs: number;
   /** Whether members upload to an archive, which is then restored and compared. */
   readonly archive: boolean;
+  /** Whether the members run --self-heal. Such a run has incidents in place of the faults and operations. */
+  readonly selfHeal: boolean;
+  /** The incidents in order, on `members` founders. If there are none, the seed draws both. */
+  readonly incidents: readonly Incident[];
   /** `--quota-backend-bytes`; 0: etcd's default, which is never reached. */
   readonly quotaBytes: number;
   /** Share of restarts with other flags than the first start. */
@@ -274,6 +289,8 @@ function drawMixed(seed: number): SimSettings {
     faultLengthMs: 5000,
     restartMeanMs: draw.pick([30, 300, 2000, 5000]),
     archive: false,
+    selfHeal: false,
+    incidents: [],
     corruptCheckMs: more.pick([0, 0, 1000, 5000]),
     v2Watchers: more.pick([0, 0, 1, 3]),
     quotaBytes: more.pick([0, 0, 0, 0, 30_000, 60_000]),

@@ -12,7 +12,13 @@ import {
   type PeerReceiver,
   type TransportCluster,
 } from '@quorate/server';
-import { MemoryBackend, type MemoryBackendOptions, Snapshotter, Wal } from '@quorate/storage';
+import {
+  type BackendOptions,
+  MemoryBackend,
+  type MemoryBackendOptions,
+  Snapshotter,
+  Wal,
+} from '@quorate/storage';
 import { SimDisk, type SimOperation } from '../sim-disk.ts';
 import type { SimLoss } from '../sim-disk-content.ts';
 import { Draw } from './draw.ts';
@@ -28,7 +34,7 @@ export interface NodeWorld {
   readonly seed: number;
   readonly settings: SimSettings;
   readonly scheduler: Scheduler;
-  readonly log: RevisionLog;
+  readonly log: Pick<RevisionLog, 'attach'>;
   readonly initialCluster: string;
   readonly archive: { onApplied(node: SimNode): MemberOptions['onApplied'] } | undefined;
   inquirer(node: SimNode): ClusterInquirer;
@@ -51,6 +57,13 @@ export interface NodeWorld {
   wentDown(node: SimNode): void;
   /** The process has ended by itself, or could not start. */
   ended(node: SimNode, error: unknown): void;
+}
+
+/** Everything that a machine has stored. */
+export interface DiskImage {
+  readonly disk: SimDisk;
+  readonly backend: MemoryBackend | undefined;
+  readonly staged: { readonly index: number; readonly store: MemoryBackend } | undefined;
 }
 
 export type NodeState = 'down' | 'starting' | 'up' | 'stopping';
@@ -96,7 +109,7 @@ export class SimNode {
   readonly #diskDraw: Draw;
   #backend: MemoryBackend | undefined;
   /** A store that came with a leader's snapshot, durable, to be taken once the log names the snapshot. */
-  #staged: { readonly index: number; readonly store: MemoryBackend } | undefined;
+  #staged: DiskImage['staged'];
   #replaced = false;
 
   constructor(index: number, world: NodeWorld) {
@@ -128,9 +141,27 @@ export class SimNode {
     assert(this.state === 'down', 'the process has ended');
     this.disk = this.#emptyDisk();
     this.isRotten = false;
+    this.forgetStore();
+  }
+
+  /** The store is not on the simulated disk, so it does not go when its directory does. */
+  forgetStore(): void {
     this.#backend = undefined;
     this.#staged = undefined;
     this.memberId = 0n;
+  }
+
+  /** What `wipe` would discard. */
+  image(): DiskImage {
+    return { disk: this.disk, backend: this.#backend, staged: this.#staged };
+  }
+
+  /** Puts back what this machine had earlier. */
+  mount({ disk, backend, staged }: DiskImage): void {
+    this.wipe();
+    this.disk = disk;
+    this.#backend = backend;
+    this.#staged = staged;
   }
 
   get isUp(): boolean {
@@ -144,7 +175,7 @@ export class SimNode {
 
   start(overrides: Partial<MemberOptions> = {}) {
     assert(this.state === 'down', 'a process starts once');
-    const { settings, seed, log, initialCluster } = this.#world;
+    const { settings, seed, initialCluster } = this.#world;
     const { joining } = this;
     this.state = 'starting';
     this.starts++;
@@ -181,17 +212,7 @@ export class SimNode {
       },
       onApplied: this.#world.archive?.onApplied(this),
       createRaftNode: (config) => this.#world.createRaftNode(this, config),
-      openBackend: (_path, backendOptions) => {
-        const given: MemoryBackendOptions = {
-          ...backendOptions,
-          commitDurationMs: settings.backendCommitDurationMs,
-        };
-        this.#backend = this.#backend === undefined ? new MemoryBackend(given) : this.#backend.crash(given);
-        if (this.#staged !== undefined) this.#backend = this.#settleStaged(this.#backend, given);
-        keepFigures(this.#backend, this.clock);
-        log.attach(this.#backend, this.name);
-        return this.#backend;
-      },
+      openBackend: (path, backendOptions) => this.openBackend(path, backendOptions),
       createTransport: (receiver, cluster) => {
         this.receiver = receiver;
         return this.#world.createTransport(this, receiver, cluster);
@@ -222,6 +243,17 @@ export class SimNode {
         if (current() && !this.disk.crashed) this.#end(error);
       },
     );
+  }
+
+  /** The store as the last process left it. */
+  openBackend(_path: string, options: BackendOptions): MemoryBackend {
+    const { settings, log } = this.#world;
+    const given: MemoryBackendOptions = { ...options, commitDurationMs: settings.backendCommitDurationMs };
+    this.#backend = this.#backend === undefined ? new MemoryBackend(given) : this.#backend.crash(given);
+    if (this.#staged !== undefined) this.#backend = this.#settleStaged(this.#backend, given);
+    keepFigures(this.#backend, this.clock);
+    log.attach(this.#backend, this.name);
+    return this.#backend;
   }
 
   /** Ends the process on a failure it has told of. To be called between events. */

@@ -1,4 +1,5 @@
 // One run: a seed in, a result out.
+import { HealWorld } from './healing/heal-world.ts';
 import { inMacrotask } from './microtasks.ts';
 import { drawSettings, type GivenSettings } from './settings.ts';
 import { type SimResult, World } from './world.ts';
@@ -30,7 +31,9 @@ export async function simulate(seed: number, options: SimulateOptions = {}): Pro
   };
   process.on('unhandledRejection', onStray);
   try {
-    const result = await inMacrotask(() => new World(seed, settings, options.onTrace).run());
+    const result = await inMacrotask(() =>
+      new (settings.selfHeal ? HealWorld : World)(seed, settings, options.onTrace).run(),
+    );
     // Rejections that nobody handled are told at the end of the turn.
     await new Promise((resolve) => setImmediate(resolve));
     const stray = strays.find((reason) => !isPowerLoss(reason));

@@ -1,0 +1,94 @@
+// What a process that runs --self-heal sees of the simulated network. Its peers respond with the product's own code.
+import { type ClusterMember, healSupport } from '@quorate/server';
+import { foundCluster } from '@quorate/storage';
+import { machineAt } from '../sim-node.ts';
+import type { HealWorld } from './heal-world.ts';
+import type { Machine } from './machine.ts';
+
+/** Type number for what is not a Raft message. */
+const REQUEST = -1;
+const STANDING_TIMEOUT_MS = 2000;
+const CHANGE_TIMEOUT_MS = 10_000;
+
+export class SimHealNetwork implements healSupport.HealNetwork {
+  readonly #world: HealWorld;
+  readonly #machine: Machine;
+
+  constructor(world: HealWorld, machine: Machine) {
+    this.#world = world;
+    this.#machine = machine;
+  }
+
+  async seeds(): Promise<healSupport.Seeds> {
+    const { name, url } = this.#machine.node;
+    const { founders } = this.#world;
+    const others = [...founders].flatMap(([other, urls]) => (other === name ? [] : [urls]));
+    const plan = founders.has(name)
+      ? foundCluster(founders, 'simulation', name)
+      : 'this member is not listed';
+    return { ownUrls: [url], others, plan };
+  }
+
+  ask(peerURLs: readonly string[]): Promise<healSupport.Standing> {
+    return this.#request(peerURLs, STANDING_TIMEOUT_MS, async ({ reception, node, foundedWith }) => {
+      if (reception !== undefined) return reception.standing();
+      if (node.member === undefined) throw new Error('connection refused');
+      return healSupport.standingOf({ member: node.member, foundedWith, acceptsChanges: true }, node.clock);
+    }).catch((error: Error) => ({ kind: 'silent', reason: error.message }));
+  }
+
+  change(via: healSupport.RunningPeer, change: healSupport.RosterChange): Promise<readonly ClusterMember[]> {
+    const world = this.#world;
+    world.incidents.changing(this.#machine, change);
+    return this.#request(via.urls, CHANGE_TIMEOUT_MS, async ({ node, lineage }) => {
+      if (node.member === undefined) throw new Error('connection refused');
+      const members = await healSupport.changeRoster(node.member, change);
+      for (const { id } of members) if (lineage !== undefined) world.addedTo.set(id, lineage);
+      return members;
+    });
+  }
+
+  async listen(reception: healSupport.Reception): Promise<() => void> {
+    const machine = this.#machine;
+    const lock = healSupport.lockDataDir(machine.node.disk, machine.paths);
+    machine.reception = reception;
+    return () => {
+      machine.reception = undefined;
+      lock.release();
+    };
+  }
+
+  disconnect(): void {}
+
+  #request<T>(
+    urls: readonly string[],
+    timeoutMs: number,
+    serve: (target: Machine) => Promise<T>,
+  ): Promise<T> {
+    const { network, scheduler, machines } = this.#world;
+    const { clock, node } = this.#machine;
+    const { life } = clock;
+    const target = machines[machineAt(urls[0]!)!]!;
+    return new Promise((resolve, reject) => {
+      const timer = clock.setTimer(timeoutMs, () => reject(new Error('no response')));
+      const respond = (deliver: () => void): void => {
+        network.carry(target.node.index, node.index, scheduler.nowMs, REQUEST, () => {
+          timer.cancel();
+          if (clock.life === life) clock.defer(deliver);
+        });
+      };
+      // A request, unlike a Raft message, is not duplicated.
+      let hasArrived = false;
+      network.carry(node.index, target.node.index, scheduler.nowMs, REQUEST, () => {
+        if (hasArrived) return;
+        hasArrived = true;
+        this.#world.onNode(target.node, () => {
+          serve(target).then(
+            (value) => respond(() => resolve(value)),
+            (error: Error) => respond(() => reject(error)),
+          );
+        });
+      });
+    });
+  }
+}

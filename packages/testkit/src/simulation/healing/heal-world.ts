@@ -1,0 +1,274 @@
+// A run with the setting `selfHeal`: five machines with one command line each, a writer, and incidents. Unlike `World`, it may
+// hold several logs one after the other, so its checkers belong to a `Lineage`.
+import { AssertionError, crc32c, utf8Bytes } from '@quorate/base';
+import { type Config, type Message, RawNode } from '@quorate/raft';
+import type { PeerReceiver, PeerTransport, TransportCluster } from '@quorate/server';
+import { SimCrash } from '../../sim-disk.ts';
+import { Draw } from '../draw.ts';
+import { drainMicrotasks } from '../microtasks.ts';
+import { keyOfRecord, op, put, range } from '../requests.ts';
+import { Scheduler } from '../scheduler.ts';
+import type { SimSettings } from '../settings.ts';
+import { SimInquirer } from '../sim-inquirer.ts';
+import { SimNetwork } from '../sim-network.ts';
+import { addressOf, machineAt, type NodeWorld, type SimNode } from '../sim-node.ts';
+import { SimTransport, type TransportWorld } from '../sim-transport.ts';
+import type { Report, Violation } from '../violation.ts';
+import type { SimResult } from '../world.ts';
+import { Incidents } from './incidents.ts';
+import type { Lineage } from './lineage.ts';
+import { Machine } from './machine.ts';
+import { Troubles } from './troubles.ts';
+
+const MACHINES = 5;
+/** Virtual time within which a cluster without trouble must have healed. */
+const PATIENCE_MS = 90_000;
+const POLL_MS = 250;
+const WRITE_MEAN_MS = 200;
+/** As often as the real transport redials. */
+const DIAL_MS = 500;
+const TRACE_LINES = 4000;
+
+export class HealWorld implements NodeWorld, TransportWorld {
+  readonly seed: number;
+  readonly settings: SimSettings;
+  readonly scheduler = new Scheduler();
+  readonly draw: Draw;
+  readonly network: SimNetwork;
+  readonly machines: readonly Machine[];
+  /** Everybody's --initial-cluster. */
+  readonly founders: ReadonlyMap<string, readonly string[]>;
+  /** The log to which each member ID was added. */
+  readonly addedTo = new Map<bigint, Lineage>();
+  readonly incidents: Incidents;
+  readonly troubles: Troubles;
+  readonly log = { attach: (): void => {} };
+  readonly initialCluster = '';
+  readonly archive = undefined;
+  readonly #owners = new Map<bigint, SimNode>();
+  readonly #counts = new Map<string, number>();
+  readonly #timeline: string[] = [];
+  readonly #onTrace: ((line: string) => void) | undefined;
+  #violation: Violation | undefined;
+  #isUnsettled = false;
+
+  constructor(seed: number, drawn: SimSettings, onTrace?: (line: string) => void) {
+    this.seed = seed;
+    this.draw = new Draw(seed, 'self-heal');
+    // Requests here stand for TCP connections, which lose little. Founding relies on pre-votes; see heal/DESIGN.md.
+    const fixed = { preVote: true, otherSettings: 0, quotaBytes: 0, loss: Math.min(drawn.loss, 0.01) };
+    this.settings = { ...drawn, ...fixed };
+    this.#onTrace = onTrace;
+    this.network = new SimNetwork(MACHINES, this.scheduler, new Draw(seed, 'network'), this.settings);
+    this.machines = Array.from({ length: MACHINES }, (_, index) => new Machine(index, this));
+    const founders = this.machines.slice(
+      0,
+      drawn.incidents.length > 0 ? drawn.members : this.draw.pick([1, 3, 3, 3, 5]),
+    );
+    this.founders = new Map(founders.map(({ node }) => [node.name, [node.url]]));
+    this.incidents = new Incidents(this);
+    this.troubles = new Troubles(this);
+  }
+
+  readonly report: Report = (checker, message) => {
+    this.#violation ??= { checker, message, atMs: this.scheduler.nowMs };
+  };
+
+  count(name: string): void {
+    this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1);
+  }
+
+  trace(who: string, text: string): void {
+    const line = `${this.scheduler.nowMs.toFixed(2).padStart(11)} ${who.padEnd(8)} ${text}`;
+    this.#onTrace?.(line);
+    this.#timeline.push(line);
+  }
+
+  /** Runs to the end or to the first violation. To be called in a macrotask. */
+  run(): SimResult {
+    let isOver = false;
+    this.after(0, () => {
+      this.#write(0);
+      this.#dial();
+      const end = (): void => {
+        isOver = true;
+      };
+      this.incidents.run().then(end, (error: unknown) => this.#caught(error));
+    });
+    while (!isOver && this.#violation === undefined) {
+      try {
+        this.scheduler.next(Number.MAX_VALUE)?.run();
+        drainMicrotasks();
+      } catch (error) {
+        if (!(error instanceof SimCrash)) this.#caught(error);
+      }
+      while (this.#isUnsettled) this.#settle();
+    }
+    return {
+      seed: this.seed,
+      violation: this.#violation,
+      virtualMs: this.scheduler.nowMs,
+      events: this.scheduler.executed,
+      counts: this.#counts,
+      digest: crc32c(utf8Bytes(this.#timeline.join('\n'))),
+      timeline: this.#timeline.slice(-TRACE_LINES),
+    };
+  }
+
+  pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => this.after(delayMs, resolve));
+  }
+
+  /** Waits until there is no problem. If it stays, the checker reports it. */
+  async until(checker: string, problem: () => string | undefined): Promise<void> {
+    const deadlineMs = this.scheduler.nowMs + PATIENCE_MS;
+    for (let found = problem(); found !== undefined; found = problem()) {
+      if (this.scheduler.nowMs > deadlineMs) this.report(checker, found);
+      await this.pause(POLL_MS);
+    }
+  }
+
+  /** Waits until every machine in service votes in the current log. @returns the acknowledged keys, which each of them has */
+  async healthy(): Promise<readonly string[]> {
+    const machines = this.machines.filter(({ isEnabled }) => isEnabled);
+    const { lineage } = this.incidents;
+    const earlier = lineage.acknowledged.length;
+    const disorder = (): string | undefined => {
+      const odd = machines.find(({ isServing, lineage: own, node: { member } }) => {
+        const members = member?.membership.members() ?? [];
+        const isVoting = members.length === machines.length && members.every(({ isLearner }) => !isLearner);
+        return !isServing || own !== lineage || !isVoting || member?.agreement.history()?.id === undefined;
+      });
+      if (odd !== undefined) return `${odd.node.name} has not healed: ${odd.lastWords}`;
+      return lineage.acknowledged.length > earlier ? undefined : 'no write succeeds';
+    };
+    await this.until('liveness', disorder);
+    const keys = [...lineage.acknowledged];
+    const applied = ({ node }: Machine): number => node.member?.appliedIndex() ?? 0;
+    const index = Math.max(...machines.map(applied));
+    // The pause lets syncs complete.
+    await this.pause(1000);
+    await this.until(
+      'liveness',
+      () => disorder() ?? machines.find((one) => applied(one) < index)?.node.name.concat(' lags'),
+    );
+    for (const { node } of machines) {
+      const stored = new Set(node.member?.range(range('key', 'kez')).kvs.map(keyOfRecord));
+      const lost = keys.find((key) => !stored.has(key));
+      if (lost !== undefined) this.report('acknowledged-lost', `${node.name} lacks ${lost}`);
+    }
+    return keys;
+  }
+
+  #write(number: number): void {
+    this.after(this.draw.exponential(WRITE_MEAN_MS), () => this.#write(number + 1));
+    const { node, isServing, lineage } = this.draw.pick(this.machines);
+    if (!isServing) return;
+    const done = (): void => {
+      if (node.disk.crashed) return;
+      lineage?.acknowledged.push(`key${number}`);
+      this.count('writes acknowledged');
+    };
+    this.onNode(node, () =>
+      node.member?.propose(op('put', put(`key${number}`, '')), { cancelled: false, done, failed() {} }),
+    );
+  }
+
+  /** Members dial the peers that they know, and so reveal their cluster to a process that waits there. */
+  #dial(): void {
+    this.after(DIAL_MS, () => this.#dial());
+    for (const { node } of this.machines) {
+      const { member } = node;
+      for (const { peerURLs } of member?.membership.members() ?? []) {
+        const index = machineAt(peerURLs[0]!)!;
+        if (!this.network.isCut(node.index, index))
+          this.machines[index]!.reception?.dialled(member!.clusterId, [addressOf(node.index)]);
+      }
+    }
+  }
+
+  #settle(): void {
+    this.#isUnsettled = false;
+    for (const machine of this.machines) {
+      if (machine.node.disk.crashed) machine.kill();
+      else if (machine.node.needsSettling) machine.node.settle();
+    }
+    drainMicrotasks();
+  }
+
+  #caught(error: unknown): void {
+    this.report(error instanceof AssertionError ? 'assertion' : 'exception', String((error as Error).stack));
+  }
+
+  // ------------------------------------------------------------------------------------- NodeWorld, TransportWorld
+
+  machine(index: number): SimNode | undefined {
+    return this.machines[index]?.node;
+  }
+
+  inquirer(node: SimNode): SimInquirer {
+    return new SimInquirer(this, node);
+  }
+
+  createTransport(
+    node: SimNode,
+    receiver: PeerReceiver,
+    { memberId, remotes }: TransportCluster,
+  ): PeerTransport {
+    node.memberId = memberId;
+    this.#owners.set(memberId, node);
+    const others = remotes.flatMap(({ id }) => (id === memberId ? [] : [id]));
+    return new SimTransport(this, node, receiver, others);
+  }
+
+  createRaftNode(_node: SimNode, config: Config): RawNode {
+    return new RawNode(config);
+  }
+
+  /** The machine at that member's peer URL, whatever runs there now. */
+  nodeOf(memberId: bigint): SimNode | undefined {
+    for (const { node } of this.#owners.has(memberId) ? [] : this.machines) {
+      const url = node.member?.membership.member(memberId)?.peerURLs[0];
+      if (url !== undefined) this.#owners.set(memberId, this.machines[machineAt(url)!]!.node);
+    }
+    return this.#owners.get(memberId);
+  }
+
+  onNode(node: SimNode, run: () => void): void {
+    this.scheduler.at(node.clock.worldMs, node.clock, run);
+  }
+
+  after(delayMs: number, run: () => void): void {
+    this.scheduler.after(delayMs, run);
+  }
+
+  sending({ index }: SimNode, message: Message): void {
+    this.machines[index]!.lineage?.sending(message);
+  }
+
+  started(node: SimNode): void {
+    const machine = this.machines[node.index]!;
+    machine.lineage?.states.follow(node);
+    machine.memberStarted();
+  }
+
+  applied(node: SimNode): void {
+    this.machines[node.index]!.lineage?.states.applied(node);
+  }
+
+  wentDown({ index }: SimNode): void {
+    this.machines[index]!.memberWentDown();
+  }
+
+  ended({ index }: SimNode, error: unknown): void {
+    this.machines[index]!.memberFailed(error);
+  }
+
+  unsettled(): void {
+    this.#isUnsettled = true;
+  }
+
+  walSynced(): void {}
+
+  connectionsBroke(): void {}
+}

@@ -1,0 +1,332 @@
+// What happens to the disks, what the operator does about it, and what --self-heal may do in response. Each incident begins
+// with a healthy cluster, and must end with one that holds every acknowledged write.
+import { hex64 } from '@quorate/base';
+import { type healSupport, recoverSupport } from '@quorate/server';
+import { op } from '../requests.ts';
+import type { Incident } from '../settings.ts';
+import type { DiskImage } from '../sim-node.ts';
+import type { HealWorld } from './heal-world.ts';
+import { Lineage } from './lineage.ts';
+import type { Machine } from './machine.ts';
+
+const ALL: readonly Incident[] = [
+  ...(['wipe', 'wipe', 'damage', 'scale', 'revive', 'revive'] as const),
+  ...(['recover', 'recover', 'recoverTooEarly', 'restore', 'refound'] as const),
+];
+const INCIDENTS_PER_RUN = 5;
+const TROUBLE_MS = 8000;
+/** Long enough for a member to do what it must not. */
+const STALEMATE_MS = 7000;
+
+/** A disk that was taken out of a machine. */
+interface OldDisk {
+  readonly machine: Machine;
+  readonly image: DiskImage;
+  readonly lineage: Lineage;
+  readonly keys: readonly string[];
+}
+
+export class Incidents {
+  /** The log that the operator wants to continue. */
+  lineage: Lineage;
+  archiveHoldsData = false;
+  readonly #world: HealWorld;
+  readonly #oldDisks: OldDisk[] = [];
+  /** Machines that have a reason to take a new identity, and those that have one to exit. */
+  readonly #lost = new Set<Machine>();
+  readonly #mayExit = new Set<Machine>();
+  #mayFound = true;
+  /** The keys that every member had when the cluster was last healthy. */
+  #replicated: readonly string[] = [];
+
+  constructor(world: HealWorld) {
+    this.#world = world;
+    this.lineage = new Lineage(world.report);
+  }
+
+  async run(): Promise<void> {
+    const { draw, settings } = this.#world;
+    await this.#found();
+    const drawn = Array.from({ length: INCIDENTS_PER_RUN }, () => draw.pick(ALL));
+    for (const incident of settings.incidents.length > 0 ? settings.incidents : drawn) {
+      // A cluster of one has nothing to heal from.
+      if (this.#enabled().length === 1) await this.scale().then(() => this.#healed());
+      this.#world.trace('operator', incident);
+      this.#world.count(`incident ${incident}`);
+      await this[incident]();
+      await this.#healed();
+    }
+  }
+
+  // ------------------------------------------------------------------------------------------------------ checks
+
+  /** A process is about to start a member with a new identity. @returns the log that it will belong to */
+  identified(
+    machine: Machine,
+    { memberId, founding }: NonNullable<healSupport.MemberOrigin['identity']>,
+  ): Lineage {
+    const { report, addedTo } = this.#world;
+    const { name } = machine.node;
+    const lineage = (founding === undefined && addedTo.get(memberId)) || this.lineage;
+    if (lineage.promised.has(memberId))
+      report('identity-reused', `${name} starts empty as ${hex64(memberId)}, which has voted`);
+    if (founding !== undefined && !this.#mayFound)
+      report('refounded', `${name} founds a cluster, but one exists`);
+    if (!this.#lost.has(machine))
+      report('needless-replacement', `${name} takes a new identity, but its data was usable`);
+    return lineage;
+  }
+
+  changing(machine: Machine, change: healSupport.RosterChange): void {
+    const { node } = machine;
+    this.#world.count(`requests to ${change.kind}`);
+    if (change.kind !== 'addLearner' && this.#world.nodeOf(change.id) !== node)
+      this.#world.report(
+        'removed-by-mistake',
+        `${node.name} asks to ${change.kind} another machine's member`,
+      );
+    this.#world.troubles.stepped(machine);
+  }
+
+  exited(machine: Machine): void {
+    if (!this.#mayExit.has(machine))
+      this.#world.report('unexpected-end', `${machine.node.name}: ${machine.lastWords}`);
+  }
+
+  async #healed(): Promise<void> {
+    await this.#world.pause(this.#world.troubles.remainingMs);
+    this.#replicated = await this.#world.healthy();
+    this.#lost.clear();
+    this.#mayExit.clear();
+    this.#mayFound = false;
+    this.archiveHoldsData = true;
+  }
+
+  /** Waits, and expects that each of the machines has told the operator what to do. */
+  async #expectAdvice(machines: readonly Machine[], advice: RegExp): Promise<void> {
+    await this.#world.pause(STALEMATE_MS);
+    for (const machine of machines)
+      await this.#world.until('advice', () =>
+        advice.test(machine.lastWords) ? undefined : `${machine.node.name} does not say ${advice}`,
+      );
+  }
+
+  // --------------------------------------------------------------------------------------------------- incidents
+
+  /** Crashes or a wiped disk, but not both: together they can cost a cluster that is being founded its quorum. */
+  async #found(): Promise<void> {
+    const { draw, troubles, founders, machines } = this.#world;
+    const all = machines.filter((machine) => machine.isEnabled || founders.has(machine.node.name));
+    this.#mayFound = true;
+    this.archiveHoldsData = false;
+    const hasTroubles = draw.chance(0.5);
+    if (hasTroubles) troubles.last(TROUBLE_MS);
+    for (const machine of all) {
+      this.#lost.add(machine);
+      machine.enable();
+      await this.#world.pause(draw.exponential(300));
+    }
+    if (!hasTroubles && founders.size > 1) {
+      await this.#world.pause(draw.between(1000, 2500));
+      const machine = draw.pick(all);
+      machine.kill();
+      machine.node.wipe();
+    }
+    await this.#healed();
+  }
+
+  /** A minority loses its disks, and may be cut off from the others when it starts. */
+  async wipe(): Promise<void> {
+    const { draw, troubles } = this.#world;
+    for (const machine of this.#minority()) {
+      this.#takeDisk(machine);
+      if (troubles.remainingMs > 0 && draw.chance(0.4)) troubles.isolate(machine, STALEMATE_MS);
+    }
+  }
+
+  async damage(): Promise<void> {
+    const machines = this.#minority();
+    for (const machine of machines) {
+      const { disk } = machine.node;
+      const { walDir } = machine.paths;
+      machine.kill();
+      this.#lost.add(machine);
+      disk.reboot('keep-all');
+      // In the metadata record, which no start can take for a torn write.
+      disk.rot(`${walDir}/${disk.list(walDir).findLast((name) => name.endsWith('.wal'))}`, 40, 0x10);
+    }
+    await this.#expectSetAside(machines);
+  }
+
+  /** Grows to five members, or stops those that --initial-cluster omits and removes them. They return on their old data. */
+  async scale(): Promise<void> {
+    const { machines, troubles, founders } = this.#world;
+    const spare = machines.filter(({ isEnabled }) => !isEnabled).slice(0, 2);
+    if (spare.length > 0) {
+      troubles.last(TROUBLE_MS);
+      for (const machine of spare) {
+        this.#lost.add(machine);
+        // One whose log was abandoned is a case for `revive`.
+        if (machine.lineage !== undefined && !this.lineage.continues(machine.lineage)) machine.node.wipe();
+        machine.enable();
+      }
+      return;
+    }
+    for (const machine of machines.slice(Math.max(3, founders.size))) {
+      const id = machine.node.memberId;
+      machine.disable();
+      const { node } = machines[0]!;
+      while (node.member?.membership.isRemoved(id) !== true) {
+        node.member?.propose(op('memberRemove', { id }), { cancelled: false, done() {}, failed() {} });
+        await this.#world.pause(500);
+      }
+    }
+  }
+
+  /** A machine boots from one of its earlier disks. */
+  async revive(): Promise<void> {
+    const { draw } = this.#world;
+    const candidates = this.#oldDisks.filter(({ machine }) => machine.isEnabled && this.#hasSeeds(machine));
+    if (candidates.length === 0) return this.wipe();
+    const old = draw.pick(candidates);
+    const { machine } = old;
+    this.#mount(old);
+    if (this.lineage.continues(old.lineage)) {
+      this.#world.troubles.last(TROUBLE_MS);
+      return this.#expectSetAside([machine]);
+    }
+    this.#world.count('unrelated disks');
+    this.#lost.delete(machine);
+    this.#mayExit.add(machine);
+    await this.#expectAdvice([machine], /leaves it alone|data is unchanged|founded its cluster again/);
+    machine.kill();
+    machine.node.wipe();
+    this.#lost.add(machine);
+  }
+
+  /** A majority loses its disks. */
+  async recover(): Promise<void> {
+    const [survivor, ...others] = this.#shuffled();
+    const wiped = others.slice(0, this.#world.draw.whole((others.length >> 1) + 1, others.length));
+    for (const machine of wiped) this.#takeDisk(machine);
+    await this.#expectAdvice(
+      wiped.filter((one) => this.#hasSeeds(one)),
+      /etcdutl recover/,
+    );
+    await this.#recoverOn(survivor!, this.lineage, this.#replicated);
+  }
+
+  /** The other members are alive and have a quorum. */
+  async recoverTooEarly(): Promise<void> {
+    await this.#recoverOn(this.#shuffled()[0]!, this.lineage, this.#replicated);
+  }
+
+  /** Every disk is lost, and the archive is not. An earlier disk stands in for what a restore writes. */
+  async restore(): Promise<void> {
+    const all = this.#enabled();
+    for (const machine of all) {
+      this.#takeDisk(machine);
+      this.#mayExit.add(machine);
+    }
+    await this.#expectAdvice(all.slice(0, 1), /archive restore|does not respond/);
+    const backups = this.#oldDisks.filter(({ machine }) => this.#world.founders.has(machine.node.name));
+    const backup = this.#world.draw.pick(backups);
+    this.#mount(backup);
+    await this.#recoverOn(backup.machine, backup.lineage, backup.keys);
+  }
+
+  /** Every disk is lost, and so is the archive. */
+  async refound(): Promise<void> {
+    for (const machine of this.#enabled()) this.#takeDisk(machine);
+    this.lineage = new Lineage(this.#world.report);
+    await this.#found();
+  }
+
+  // ------------------------------------------------------------------------------------------------------- steps
+
+  async #recoverOn(machine: Machine, parent: Lineage, keys: readonly string[]): Promise<void> {
+    const { node } = machine;
+    const world = this.#world;
+    machine.disable();
+    const { disk, clock, logger } = node;
+    const openBackend = node.openBackend.bind(node);
+    const options = { disk, clock, logger, random: world.draw.random, dataDir: '/data', openBackend };
+    const recover = () =>
+      recoverSupport.recoverMember({ ...options, walSegmentBytes: 4096, bumpRevision: 1000 });
+    if (world.draw.chance(0.5)) {
+      disk.crashAt = disk.operations + world.draw.whole(1, 80);
+      recover().catch(() => {});
+      await world.pause(1000);
+      if (disk.crashed) world.count('crashes in recover');
+      clock.kill();
+      disk.reboot('random');
+      disk.crashAt = 0;
+    }
+    await recover();
+    this.lineage = machine.lineage = new Lineage(world.report, parent, keys);
+    for (const other of this.#enabled()) this.#lost.add(other);
+    this.#lost.delete(machine);
+    machine.enable();
+    if (world.founders.size > 1) world.troubles.last(TROUBLE_MS);
+  }
+
+  async #expectSetAside(machines: readonly Machine[]): Promise<void> {
+    await this.#healed();
+    for (const { node } of machines) {
+      const kept = node.disk.list('/data').filter((name) => name.startsWith('member.set-aside-'));
+      if (!kept.some((name) => node.disk.stat(`/data/${name}/wal`) !== undefined))
+        this.#world.report('data-deleted', `${node.name} has not kept its old data`);
+    }
+  }
+
+  /** Picks the victims of an incident, and starts the troubles. */
+  #minority(): Machine[] {
+    const { draw, troubles } = this.#world;
+    const machines = this.#enabled();
+    const victims: Machine[] = [];
+    for (let left = Math.min(draw.whole(1, 2), (machines.length - 1) >> 1); left > 0; left--)
+      victims.push(draw.pick(machines.filter((one) => !victims.includes(one))));
+    // A member whose list names only itself depends on being dialled.
+    if (victims.every((one) => this.#hasSeeds(one))) troubles.last(TROUBLE_MS);
+    return victims;
+  }
+
+  #takeDisk(machine: Machine): void {
+    machine.kill();
+    this.#oldDisks.push({
+      machine,
+      image: machine.node.image(),
+      lineage: this.lineage,
+      keys: this.#replicated,
+    });
+    machine.node.wipe();
+    machine.lastWords = '';
+    this.#lost.add(machine);
+  }
+
+  #mount(old: OldDisk): void {
+    const { machine } = old;
+    this.#oldDisks.splice(this.#oldDisks.indexOf(old), 1);
+    machine.kill();
+    machine.node.mount(old.image);
+    machine.lineage = old.lineage;
+    machine.lastWords = '';
+    this.#lost.add(machine);
+  }
+
+  #hasSeeds({ node }: Machine): boolean {
+    return [...this.#world.founders.keys()].some((name) => name !== node.name);
+  }
+
+  #enabled(): Machine[] {
+    return this.#world.machines.filter(({ isEnabled }) => isEnabled);
+  }
+
+  /** The machines in service, a founder first: the others look only for founders. */
+  #shuffled(): Machine[] {
+    const { draw, founders, machines } = this.#world;
+    const first = machines[draw.whole(0, founders.size - 1)]!;
+    const others = this.#enabled().filter((one) => one !== first);
+    return [first, ...(draw.chance(0.5) ? others : others.reverse())];
+  }
+}

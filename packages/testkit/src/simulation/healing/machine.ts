@@ -1,0 +1,176 @@
+// A machine whose process is the product's `Healer`, under a supervisor that restarts it. The member that the process starts
+// is a `SimNode`, which may end and start again while the process lives.
+import { AssertionError, type FatalError } from '@quorate/base';
+import { healSupport, type MemberLogger } from '@quorate/server';
+import { Draw } from '../draw.ts';
+import { SimClock } from '../sim-clock.ts';
+import { SimNode } from '../sim-node.ts';
+import { SimHealNetwork } from './heal-network.ts';
+import type { HealWorld } from './heal-world.ts';
+import type { Lineage } from './lineage.ts';
+
+/** A call of the healer's `start`, until its member has ended. */
+interface Attempt {
+  readonly origin: healSupport.MemberOrigin;
+  ready(): void;
+  failed(error: unknown): void;
+}
+
+export class Machine {
+  readonly node: SimNode;
+  /** The clock of the process. */
+  readonly clock: SimClock;
+  readonly paths: healSupport.DataPaths = healSupport.dataPaths('/data', undefined);
+  /** The log that its data belongs to. */
+  lineage: Lineage | undefined;
+  /** Set while the process waits without a member. */
+  reception: healSupport.Reception | undefined;
+  /** Whether the supervisor restarts it. */
+  isEnabled = false;
+  isRunning = false;
+  isServing = false;
+  /** What the process last waited for or exited with. */
+  lastWords = '';
+  readonly #world: HealWorld;
+  #attempt: Attempt | undefined;
+  #processes = 0;
+
+  constructor(index: number, world: HealWorld) {
+    this.#world = world;
+    this.node = new SimNode(index, world);
+    this.clock = new SimClock(world.scheduler, 1);
+  }
+
+  get foundedWith(): readonly string[] {
+    return this.#attempt?.origin.foundedWith ?? [];
+  }
+
+  enable(): void {
+    this.isEnabled = true;
+    this.#boot();
+  }
+
+  disable(): void {
+    this.isEnabled = false;
+    this.kill();
+  }
+
+  /** Ends the process, as SIGKILL or a loss of power does. */
+  kill(): void {
+    const { node } = this;
+    if (!this.isRunning) return;
+    this.isRunning = this.isServing = false;
+    this.#attempt = this.reception = undefined;
+    this.clock.kill();
+    if (node.disk.crashed) node.settle();
+    else if (node.state === 'down') node.disk.endProcess();
+    else node.kill();
+    if (node.disk.crashed) node.reboot(this.#world.draw.pick(['lose-all', 'keep-all', 'random']));
+    node.disk.crashAt = 0;
+    this.#world.scheduler.after(50 + this.#world.draw.exponential(500), () => this.#boot());
+  }
+
+  memberStarted(): void {
+    const attempt = this.#attempt;
+    this.node.member?.onReady(() => {
+      this.isServing = true;
+      attempt?.ready();
+    });
+  }
+
+  memberFailed(error: unknown): void {
+    const attempt = this.#attempt;
+    this.#attempt = undefined;
+    attempt?.failed(error);
+  }
+
+  /** Unless a failure is reported next, the member has ended to install a snapshot. */
+  memberWentDown(): void {
+    const attempt = this.#attempt;
+    this.isServing = false;
+    this.clock.defer(() => {
+      if (attempt !== undefined && attempt === this.#attempt) this.node.start({ origin: attempt.origin });
+    });
+  }
+
+  #boot(): void {
+    if (this.isRunning || !this.isEnabled) return;
+    const { node, clock, paths } = this;
+    const world = this.#world;
+    const { life } = clock;
+    const exit = (error: unknown): void => {
+      if (clock.life !== life || node.disk.crashed) return;
+      this.lastWords = (error as Error).message;
+      world.trace(node.name, `exited: ${this.lastWords}`);
+      if (error instanceof AssertionError) world.report('assertion', String(error.stack));
+      world.incidents.exited(this);
+      this.kill();
+    };
+    this.isRunning = true;
+    const parts = {
+      name: node.name,
+      peerURLs: [node.url],
+      mayFound: true,
+      paths,
+      disk: node.disk,
+      clock,
+      random: new Draw(world.seed, `healer ${node.name}`, this.#processes++).random,
+      logger: this.#logger(),
+      network: new SimHealNetwork(world, this),
+      archiveHoldsData: async () => world.incidents.archiveHoldsData,
+    };
+    const start = this.#startMember.bind(this);
+    new healSupport.Healer(parts, { start, onFatal: exit, whenRemoved: 'wait' }).run().catch(exit);
+  }
+
+  #startMember(
+    origin: healSupport.MemberOrigin,
+    signal: AbortSignal,
+    onFatal: (error: FatalError) => void,
+  ): Promise<healSupport.Started> {
+    const { node } = this;
+    if (origin.identity !== undefined) {
+      this.lineage = this.#world.incidents.identified(this, origin.identity);
+      node.forgetStore();
+    }
+    const stop = async (): Promise<void> => {
+      this.#attempt = undefined;
+      node.kill();
+    };
+    return new Promise((resolve, reject) => {
+      let member = node.member;
+      const started = {
+        get member() {
+          member = node.member ?? member;
+          return member!;
+        },
+        wasDialledBy: (id: bigint) => this.#world.nodeOf(id)?.isUp === true,
+        stop,
+      };
+      const attempt: Attempt = {
+        origin,
+        ready: () => {
+          member = node.member;
+          resolve(started);
+        },
+        failed: (error) => (member === undefined ? reject(error) : onFatal(error as FatalError)),
+      };
+      signal.addEventListener('abort', () => {
+        if (member === undefined && this.#attempt === attempt)
+          stop().then(() => reject(signal.reason), reject);
+      });
+      this.#attempt = attempt;
+      node.start({ origin });
+    });
+  }
+
+  #logger(): MemberLogger {
+    const { logger } = this.node;
+    const line: MemberLogger['info'] = (message, fields) => {
+      logger.info(message, fields);
+      if (typeof fields?.['reason'] === 'string') this.lastWords = fields['reason'];
+      else this.#world.troubles.stepped(this);
+    };
+    return { debug() {}, info: line, warn: line, error: line };
+  }
+}

@@ -1,0 +1,103 @@
+// A deliberate bug for each rule of --self-heal; see server/src/heal/DESIGN.md.
+import type { Mutation } from '../mutations.ts';
+import type { Incident } from '../settings.ts';
+
+function mutation(
+  name: string,
+  file: string,
+  find: string,
+  replace: string,
+  ...incidents: Incident[]
+): Mutation {
+  const provoke = {
+    seeds: 20,
+    settings: { selfHeal: true, members: name.includes('sole founder') ? 1 : 3, incidents },
+  };
+  return {
+    name: `self-heal: ${name}`,
+    file: `server/dist/heal/${file}.js`,
+    find,
+    replace,
+    profile: 'mixed',
+    provoke,
+  };
+}
+
+const FOUND = "{ action: 'found', cluster: seen.plan, foundedWith: [] }";
+
+export const HEAL_MUTATIONS: readonly Mutation[] = [
+  mutation(
+    'a member with data does not restart',
+    'healer',
+    '&& hasData(parts.disk, parts.paths)',
+    '&& false',
+    'wipe',
+  ),
+  mutation('empty members never found a cluster', 'decide', '!seen.hasListened ||', 'true ||', 'wipe'),
+  mutation(
+    'silent peers mean a new cluster',
+    'decide',
+    'if (missing.length > 0)',
+    `if (missing.length > 0) return ${FOUND}; if (false)`,
+    'wipe',
+  ),
+  mutation(
+    'a wiped founder takes its old ID',
+    'decide',
+    'standing.foundedWith.includes(token) &&',
+    '',
+    'wipe',
+  ),
+  mutation(
+    'the former identity stays',
+    'find-place',
+    'for (const id of replaces)',
+    'for (const id of [])',
+    'wipe',
+  ),
+  mutation(
+    'the learner is not promoted',
+    'healer',
+    'await promote(parts, started, attempt.signal);',
+    '',
+    'wipe',
+  ),
+  mutation('a damaged WAL ends the process', 'local-data', '!(cause instanceof WalError)', 'true', 'damage'),
+  mutation(
+    'old data is deleted',
+    'local-data',
+    'disk.rename(memberDir, ',
+    'disk.removeTree(memberDir, ',
+    'damage',
+  ),
+  mutation(
+    'a cluster without a quorum is founded again',
+    'decide',
+    'if (established !== undefined)',
+    `if (established !== undefined && typeof seen.plan !== 'string') return ${FOUND}; if (established)`,
+    'recover',
+  ),
+  mutation(
+    'data of a predecessor is not set aside',
+    'decide',
+    "return relation === 'successor';",
+    'return false;',
+    'recoverTooEarly',
+  ),
+  mutation(
+    'data of an unrelated history is set aside',
+    'decide',
+    'import { compareHistories }',
+    "const compareHistories = (a, b) => compare(a, b).replace('unrelated', 'successor'); import { compareHistories as compare }",
+    'refound',
+    'revive',
+  ),
+  mutation('the archive is ignored', 'decide', "if (archive === 'holds data')", 'if (false)', 'restore'),
+  mutation(
+    'a sole founder ignores who dials it',
+    'find-place',
+    'this.#callers.set(key, this.#parts.clock.nowMs());',
+    '{}',
+    'wipe',
+  ),
+];
