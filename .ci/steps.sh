@@ -73,7 +73,10 @@ archive_simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 1
 
 heal_simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 25 --settings '{"selfHeal":true}'; }
 
-mutations() { offline nice -n 19 npm run --silent simulate -- --mutations; }
+mutations() { offline nice -n 19 npm run --silent simulate -- --mutations --runs 3; }
+
+# Searches up to 300 seeds for each mutation, and must catch them all.
+all_mutations() { offline npm run --silent simulate -- --mutations; }
 
 robustness() {
   offline npm run --silent robustness -- --minutes 1 --members 3

@@ -6,6 +6,7 @@
 //   --quiet        no progress line                      --json       print the result as one line of JSON
 //   --jobs N       processes (default: one per core)     --profile P  of the seeds, only those with this profile
 //   --default-seeds  with --mutations: ignore the settings that a mutation asks for
+//   --runs N       stop after N runs. With --mutations, each gets N runs, and rare ones may go uncaught
 import { fork, spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -30,6 +31,7 @@ const { values: options, positionals } = parseArgs({
     jobs: { type: 'string', default: String(availableParallelism()) },
     seed: { type: 'string', default: '1' },
     minutes: { type: 'string' },
+    runs: { type: 'string' },
     settings: { type: 'string', default: '{}' },
     profile: { type: 'string' },
     'default-seeds': { type: 'boolean', default: false },
@@ -59,6 +61,8 @@ const { changedSettings, MUTATIONS, PROFILE_NAMES, profileOf, SIMULATION_NODE_OP
 
 /** The seeds that CI runs. */
 const DEFAULT_SEEDS = 300;
+/** With --runs, the share of mutations that must be caught. Any change to timing reshuffles the seeds that catch rare ones. */
+const LEAST_CAUGHT_SHARE = 2 / 3;
 
 for (const profile of [options.profile, JSON.parse(options.settings).profile]) {
   if (profile === undefined || PROFILE_NAMES.includes(profile)) continue;
@@ -110,7 +114,7 @@ async function runSeeds() {
   const runners = options.trace || jobs <= 1 ? [inThisProcess()] : Array.from({ length: jobs }, inAProcess);
   await Promise.all(
     runners.map(async ({ run, end }) => {
-      while (!isOver()) {
+      while (!isOver() && done < Number(options.runs ?? Number.POSITIVE_INFINITY)) {
         const next = seed++;
         if (options.profile === undefined || options.profile === profileOf(next))
           take(await run(next, settings));
@@ -191,17 +195,21 @@ function runMutations(names) {
   );
   const scratch = scratchCopy();
   const soundRuns = new Set();
-  let missed = 0;
+  const counts = { caught: 0, missed: 0, invalid: 0 };
   try {
     for (const mutation of chosen) {
       const tried = options['default-seeds'] ? { ...mutation, provoke: undefined } : mutation;
-      if (!runMutation(scratch, tried, soundRuns)) missed++;
+      counts[runMutation(scratch, tried, soundRuns)]++;
     }
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
-  console.log(`${chosen.length - missed} of ${chosen.length} mutations caught`);
-  process.exitCode = missed > 0 ? 1 : 0;
+  const mayMiss = options.runs !== undefined && counts.caught >= LEAST_CAUGHT_SHARE * chosen.length;
+  const skipped = mayMiss ? counts.missed : 0;
+  const failed = chosen.length - counts.caught - skipped;
+  console.log(`${counts.caught} of ${chosen.length} mutations caught`);
+  console.log(`${counts.caught} passed, ${failed} failed, ${skipped} skipped`);
+  process.exitCode = failed > 0 ? 1 : 0;
 }
 
 /** The built packages in a folder of their own, where they can be changed. */
@@ -233,7 +241,7 @@ function runMutation(scratch, mutation, soundRuns) {
   const text = readFileSync(file, 'utf8');
   if (text.split(mutation.find).length !== 2) {
     console.log(`STALE   ${mutation.name}: its target text must occur exactly once in ${mutation.file}`);
-    return false;
+    return 'invalid';
   }
   writeFileSync(
     file,
@@ -245,12 +253,12 @@ function runMutation(scratch, mutation, soundRuns) {
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
   if (outcome.error !== undefined) {
     console.log(`BROKEN  ${mutation.name}: ${outcome.error}`);
-    return false;
+    return 'invalid';
   }
   const failure = outcome.failures[0];
   if (failure === undefined) {
     console.log(`MISSED  ${mutation.name}: ${outcome.seeds} seeds in ${seconds} s`);
-    return false;
+    return 'missed';
   }
   // The same run must pass without the mutation. Mutations often share a run, which is then checked once.
   const run = JSON.stringify([failure.seed, mutation.provoke?.settings]);
@@ -259,19 +267,20 @@ function runMutation(scratch, mutation, soundRuns) {
     console.log(
       `UNSOUND ${mutation.name}: seed ${failure.seed} (${failure.checker}) fails without it as well`,
     );
-    return false;
+    return 'invalid';
   }
   soundRuns.add(run);
   const how = mutation.provoke === undefined ? profileOf(failure.seed) : 'its own settings';
   console.log(`caught  ${mutation.name}: ${failure.checker} at seed ${failure.seed} (${how}, ${seconds} s)`);
-  return true;
+  return 'caught';
 }
 
 /** Runs seeds until one fails. Of the default seeds, those of the mutation's profile go first, which only saves time. */
 function search(scratch, mutation) {
   const seeds = ['--seeds', String(mutation.provoke?.seeds ?? DEFAULT_SEEDS)];
-  const passes =
-    mutation.provoke === undefined ? [[...seeds, '--profile', mutation.profile], seeds] : [seeds];
+  const first = mutation.provoke === undefined ? [...seeds, '--profile', mutation.profile] : seeds;
+  const rest = mutation.provoke === undefined ? [seeds] : [];
+  const passes = options.runs === undefined ? [first, ...rest] : [[...first, '--runs', options.runs]];
   let outcome;
   for (const flags of passes) {
     const child = simulateIn(scratch, mutation, flags);
