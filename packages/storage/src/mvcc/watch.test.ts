@@ -5,6 +5,7 @@ import { type Clock, seededRandom } from '@quorate/base';
 import fc from 'fast-check';
 import { IntervalTree } from './interval-tree.ts';
 import { decodeKeyValue } from './key-value.ts';
+import { maxWatchersPerSync } from './limits.ts';
 import {
   bytes,
   fromKey,
@@ -688,7 +689,7 @@ test('many watchers that are behind catch up while writes go on', async () => {
   };
   const store = await openTestStore(manual, memoryBackend(manual), { clock });
   for (let n = 0; n < 5000; n++) put(store, ['a', '']);
-  const watchers = Array.from({ length: 1100 }, () =>
+  const watchers = Array.from({ length: 2 * maxWatchersPerSync + 76 }, () =>
     store.watchHub.watch({ ...watchQuery('b', noEnd), startRevision: 2 }, new TestSink()),
   );
   let turns = 0;
