@@ -79,7 +79,7 @@ groups:
           description: That member was restored separately or missed a restore. Its log says what to do.
 
       - alert: QuorateQuotaNearlyFull
-        expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~"quorate.*"} / (etcd_server_quota_backend_bytes > 0) > 0.9
+        expr: (quorate_quota_backend_used_bytes{job=~"quorate.*"} or etcd_mvcc_db_total_size_in_use_in_bytes{job=~"quorate.*"}) / (etcd_server_quota_backend_bytes > 0) > 0.9
         for: 10m
         labels: {severity: warning}
         annotations:

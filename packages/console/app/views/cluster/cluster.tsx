@@ -16,10 +16,12 @@ import { Findings } from './findings.tsx';
 
 function storageOf(member: Member): { used: number; quota: number; share: number } {
   const { metrics } = member;
-  // Go etcd holds its file size against the quota; Quorate counts the pages in use.
+  // Go etcd holds its file size against the quota; Quorate up to 0.2 counts the pages in use.
   const isGo = isGoEtcd(member);
   const used =
-    metrics?.sum(isGo ? 'etcd_mvcc_db_total_size_in_bytes' : 'etcd_mvcc_db_total_size_in_use_in_bytes') ?? 0;
+    (metrics?.sum('quorate_quota_backend_used_bytes') ||
+      metrics?.sum(isGo ? 'etcd_mvcc_db_total_size_in_bytes' : 'etcd_mvcc_db_total_size_in_use_in_bytes')) ??
+    0;
   const quota = metrics?.sum('etcd_server_quota_backend_bytes') ?? 0;
   return { used, quota, share: quota > 0 ? used / quota : 0 };
 }
