@@ -33,10 +33,10 @@ test('the commands of the README print what it shows', async () => {
   }
 });
 
-test('a member is embedded as the page of the API shows', async () => {
+test('a member is embedded from flags as EMBEDDING.md shows', async () => {
   const [, code = ''] =
-    /## Embedding[\s\S]*?```ts\n([\s\S]*?)```/.exec(
-      readFileSync(join(projectRoot, 'docs', 'API.md'), 'utf8'),
+    /### From flags[\s\S]*?```js\n([\s\S]*?)```/.exec(
+      readFileSync(join(projectRoot, 'docs', 'EMBEDDING.md'), 'utf8'),
     ) ?? [];
   const directory = temporaryDirectory();
   const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
