@@ -165,6 +165,36 @@ test('recover rebuilds a cluster from its best survivor, and the old members sta
   await cluster.equalHashes();
 });
 
+test('neither a recovery nor a restore of one member overrules a running quorum', async (t) => {
+  const cluster = await start(t, 3);
+  const [a, b, c] = three(cluster);
+  const [file, recovered] = [`${a.dataDir}.db`, `${a.dataDir}.recovered`];
+  const recover = () => utl('recover', '--data-dir', a.dataDir, '--yes');
+  await a.end('SIGTERM');
+  await utl('export', '--data-dir', a.dataDir, file);
+  await eventually('a write', 30_000, () => b.put('newer', '1').then(() => true));
+  await assert.rejects(recover(), /the quorum is not lost.*nothing was changed/);
+  assert.ok(!existsSync(join(a.dataDir, 'before-recover-1')));
+
+  await end([b, c]);
+  await recover();
+  await run(cluster, b, c);
+  await isKeptOut(cluster, a, /was recovered, but a majority of its former cluster is running/);
+  copy(a.dataDir, recovered);
+
+  cluster.wipe(a);
+  const place = ['--name', a.name, '--data-dir', a.dataDir, '--initial-advertise-peer-urls', a.peerURL];
+  await utl('snapshot', 'restore', file, ...place, '--initial-cluster', `${a.name}=${a.peerURL}`);
+  await isKeptOut(cluster, a, /was restored, but a majority of its former cluster is running/);
+  assert.equal(await c.get('newer'), '1');
+
+  await b.end('SIGKILL');
+  copy(recovered, a.dataDir);
+  await run(cluster, a);
+  await exits(c, /restored or recovered without this member/);
+  assert.ok(!existsSync(join(a.dataDir, 'member', 'former-peers')));
+});
+
 test('a member says when its flags contradict its data, and a forgotten --force-new-cluster evicts nobody', async (t) => {
   const cluster = await start(t, 1);
   const [first] = three(cluster);

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { hex64, nodeDisk, systemClock, systemRandom } from '@quorate/base';
 import { recoverSupport, silentLogger } from '@quorate/server';
-import { scanStoreFile, storeFilePath } from '@quorate/storage';
+import { StoreView, scanStoreFile, storeFilePath } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { confirm } from '../cli/confirm.ts';
 import { badArgs } from '../cli/exit.ts';
@@ -42,6 +42,8 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
     }
     const member = held[survivors.indexOf(chosen)] as StoppedMember;
     await scanStoreFile(storeFilePath(member.storeDirectory), () => {});
+    if (!chosen.isRecovering)
+      await recoverSupport.checkQuorumIsLost(chosen.memberId, await memberRecords(member));
     stdout.write(planOf(chosen, survivors));
     if (!flags.bool('yes')) confirm(`Recover ${dataDir}?`);
     member.releaseWal();
@@ -61,6 +63,16 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
   } finally {
     clearInterval(keepAlive);
     for (const { release } of held) release();
+  }
+}
+
+async function memberRecords({ storeDirectory }: StoppedMember): Promise<Uint8Array[]> {
+  const view = new StoreView(storeDirectory);
+  try {
+    view.pin();
+    return Array.from(view.entries('members'), ([, value]) => Uint8Array.from(value));
+  } finally {
+    await view.close();
   }
 }
 
@@ -95,7 +107,7 @@ function planOf(chosen: Survivor, survivors: readonly Survivor[]): string {
     unseen.length > 0
       ? `Writes after index ${lastIndex} that only ${unseen.map(hex64).join(', ')} had are lost.`
       : '',
-    'Stop the other members first: until they reach this one, a quorum of them would keep serving the old data.',
+    'Stop the other members first. It does not start while it can reach a running majority of them.',
   ];
   return lines.map((line) => line && `${line}\n`).join('');
 }

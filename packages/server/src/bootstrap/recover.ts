@@ -15,12 +15,14 @@ import {
 } from '../datadir/recovery-record.ts';
 import { supersededPath } from '../datadir/superseded.ts';
 import type { MemberOptions } from '../member/options.ts';
+import { storedMembers } from '../membership/cluster.ts';
 import { withV2Snapshot } from '../snapshot/rebuild-v2.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import { openHistory } from './open-history.ts';
 import type { OpenedLog } from './open-log.ts';
 import { checkBackend, openBackend } from './open-store.ts';
 import { openReplayState } from './replay-state.ts';
+import { recordFormerPeers } from './running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
 
 /** Entries that are applied before the store may commit. */
@@ -111,6 +113,7 @@ async function rewrite(
     const lastIndex = found.contents.entries.at(-1)?.index ?? found.snapshot?.metadata.index ?? 0;
     const history = openHistory({ options, paths }, found);
     writeRecoveryRecord(disk, paths, record);
+    recordFormerPeers(disk, paths, storedMembers(backend));
     if ((history.current?.id ?? '') === record.from) history.recover();
     // An entry that is not known to be committed may have been acknowledged all the same.
     log = forceNewCluster({ logger, name: '', peerURLs: [] }, found, lastIndex, false, { recover: () => {} });

@@ -5,6 +5,7 @@ import { LmdbBackend } from '@quorate/storage';
 import { createServer, GrpcRouter, type HttpHandler, type Listener, type WireServer } from '@quorate/wire';
 import { registerV3 } from '../api/v3/register.ts';
 import { createMember } from '../bootstrap/create-member.ts';
+import { checkFirstStart } from '../bootstrap/running-quorum.ts';
 import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { Asking } from '../corruption/ask-all.ts';
@@ -39,7 +40,7 @@ import { clientUrlsOf } from './console-pages.ts';
 import { ensureAuth, readRootPassword } from './initial-auth.ts';
 import { connectionErrorLog, listenAll } from './listeners.ts';
 import { memberOptions } from './member-options.ts';
-import { warnAboutMembership } from './membership-warning.ts';
+import { listedIn, warnAboutMembership } from './membership-warning.ts';
 import { warnAboutOpenApi } from './open-api-warning.ts';
 import { PeerNetwork } from './peer-network.ts';
 import { type Archiving, prepareArchive } from './start-archive.ts';
@@ -295,16 +296,19 @@ export async function startInstance(
           isVerified: true,
           onDamage: (error) => damage.found(error),
         }),
-      ...(config.initialCorruptCheck
-        ? {
-            beforeStart: (starting) =>
-              checkInitially(starting, {
-                ask: network.askHash,
-                timeoutMs: hashTimeoutMs,
-                logger: logger.named('server/corruption'),
-              }),
-          }
-        : {}),
+      beforeStart: async (starting) => {
+        await checkFirstStart(
+          { disk: nodeDisk, paths: dataPaths(config.dataDir, config.walDir), inquirer: network.inquirer },
+          starting.members,
+          [...listedIn(config.initialCluster).values()].flat(),
+        );
+        if (!config.initialCorruptCheck) return;
+        await checkInitially(starting, {
+          ask: network.askHash,
+          timeoutMs: hashTimeoutMs,
+          logger: logger.named('server/corruption'),
+        });
+      },
       onReplaced,
       onFatal: (error) => {
         if (isServing && damage.recoversFrom(error)) return;

@@ -45,7 +45,7 @@ export async function warnAboutMembership(
 }
 
 /** A restart does not validate the flag. */
-function listedIn(text: string): InitialCluster {
+export function listedIn(text: string): InitialCluster {
   try {
     return parseInitialCluster(text);
   } catch {
