@@ -15,7 +15,7 @@ function refuseCommonName(leaf: X509Certificate): void {
   const name = commonName(leaf);
   if (!name) return;
   throw new FatalError(
-    `cert has non empty Common Name (${name}): members would treat every client as that user; use a --cert without one`,
+    `cert has non empty Common Name (${name}): members would treat every client as that user; use a --cert without one, such as "etcdutl certs --proxy" issues`,
   );
 }
 

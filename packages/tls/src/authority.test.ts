@@ -37,6 +37,15 @@ test('a renewal keeps the CA, the keys and the earlier hosts', async (t) => {
   assert.equal(statSync(authority.path('ca', 'key')).mode & 0o077, 0);
 });
 
+test('the certificate of a proxy names no user, also after a renewal', async (t) => {
+  const { authority, certificate } = open(t);
+  await authority.issue([{ name: 'a+b', isProxy: true }], 1);
+  await assert.rejects(authority.issue([{ name: 'a+b' }], 1), /belongs to a proxy/);
+  assert.equal((await authority.issue([], 30))[0]?.role, 'proxy');
+  assert.deepEqual({ ...certificate('a+b').toLegacyObject().subject }, { OU: 'a+b' });
+  assert.deepEqual(certificate('a+b').keyUsage, ['1.3.6.1.5.5.7.3.2']);
+});
+
 test('bad input changes no file', async (t) => {
   const { authority, files } = open(t);
   await authority.issue([{ name: 'alice' }], 1);

@@ -23,9 +23,19 @@ export interface Identity {
   readonly name: string;
   /** The names and addresses of a member. Undefined for a client. */
   readonly hosts?: readonly string[] | undefined;
+  /** A client whose certificate has no common name, so that it names no user. */
+  readonly isProxy?: boolean | undefined;
+}
+
+type Role = 'member' | 'proxy' | 'client';
+
+function roleOf({ hosts, isProxy }: Omit<Identity, 'name'>): Role {
+  if (hosts !== undefined) return 'member';
+  return isProxy === true ? 'proxy' : 'client';
 }
 
 export interface IssuedCertificate extends Identity {
+  readonly role: Role;
   readonly isRenewal: boolean;
   readonly notAfter: Date;
 }
@@ -86,13 +96,17 @@ export class Authority {
     for (const identity of wanted as readonly Identity[]) {
       const { name } = identity;
       const earlier = this.#read(name, caCertificate);
-      if (identities.length > 0 && earlier !== undefined && !earlier.hosts !== !identity.hosts) {
-        throw new TlsError(`${this.path(name, 'crt')} belongs to a ${earlier.hosts ? 'member' : 'client'}`);
-      }
-      const isMember = (identity.hosts ?? earlier?.hosts) !== undefined;
+      const role = roleOf(earlier ?? identity);
+      if (identities.length > 0 && role !== roleOf(identity))
+        throw new TlsError(`${this.path(name, 'crt')} belongs to a ${role}`);
+      const isMember = role === 'member';
       const hosts = isMember ? [...(earlier?.hosts ?? []), ...(identity.hosts ?? []), ...LOCAL_HOSTS] : [];
       const key = earlier?.key ?? generateKey();
-      const subject = isMember ? { OU: name, CN: MEMBER_COMMON_NAME } : { CN: name };
+      const subject = {
+        member: { OU: name, CN: MEMBER_COMMON_NAME },
+        proxy: { OU: name },
+        client: { CN: name },
+      }[role];
       const usages = isMember ? (['serverAuth', 'clientAuth'] as const) : (['clientAuth'] as const);
       const certificate = await issueCertificate({ subject, key, notAfter, isCa: false, usages, hosts }, ca);
       if (earlier === undefined) files.push([this.path(name, 'key'), key]);
@@ -100,6 +114,7 @@ export class Authority {
       issued.push({
         name,
         hosts: isMember ? [...new Set(hosts)] : undefined,
+        role,
         isRenewal: !!earlier,
         notAfter,
       });
@@ -145,14 +160,18 @@ export class Authority {
   }
 
   /** An earlier certificate of this name. One that was made by other means is refused, because renewal would change it. */
-  #read(name: string, ca: X509Certificate): { key: KeyObject; hosts: string[] | undefined } | undefined {
+  #read(name: string, ca: X509Certificate): (Omit<Identity, 'name'> & { key: KeyObject }) | undefined {
     const certFile = this.path(name, 'crt');
     if (!existsSync(certFile)) return undefined;
     const { cert, key } = readKeyPair(certFile, this.path(name, 'key'));
     const certificate = new X509Certificate(cert);
     const isMember = commonName(certificate) === MEMBER_COMMON_NAME;
     const isClient = commonName(certificate) === name && certificate.subjectAltName === undefined;
-    if (!certificate.verify(ca.publicKey) || !(isMember || isClient)) {
+    const isProxy =
+      certificate.toLegacyObject().subject?.OU === name &&
+      !commonName(certificate) &&
+      certificate.subjectAltName === undefined;
+    if (!certificate.verify(ca.publicKey) || !(isMember || isClient || isProxy)) {
       throw new TlsError(
         `${certFile} was not issued by this command with this CA; move it out of the directory`,
       );
@@ -160,6 +179,10 @@ export class Authority {
     const { X509Certificate: Parsed, SubjectAlternativeNameExtension } = x509();
     const names =
       new Parsed(certificate.raw).getExtension(SubjectAlternativeNameExtension)?.names.items ?? [];
-    return { key: createPrivateKey(key), hosts: isMember ? names.map(({ value }) => value) : undefined };
+    return {
+      key: createPrivateKey(key),
+      hosts: isMember ? names.map(({ value }) => value) : undefined,
+      isProxy,
+    };
   }
 }

@@ -27,17 +27,18 @@ function flagLines(authority: Authority, { name, hosts }: Identity): string[] {
 
 export async function certs({ args, flags }: Invocation): Promise<void> {
   if (args.length > 0)
-    throw badArgs(`unexpected argument ${JSON.stringify(args[0])}; repeat --member or --client`);
+    throw badArgs(`unexpected argument ${JSON.stringify(args[0])}; repeat --member, --client or --proxy`);
   if (flags.string('dir') === '') throw badArgs('--dir is required');
   if (flags.int('days') < 1) throw badArgs('--days must be at least 1');
   const identities = [
     ...flags.list('member').map(parseMember),
     ...flags.list('client').map((name) => ({ name })),
+    ...flags.list('proxy').map((name) => ({ name, isProxy: true })),
   ];
   const authority = new Authority(flags.string('dir'));
   for (const issued of await authority.issue(identities, flags.int('days'))) {
-    const { name, hosts, isRenewal, notAfter } = issued;
-    const subject = hosts === undefined ? `client ${name}` : `member ${name} (${hosts.join(', ')})`;
+    const { name, hosts, role, isRenewal, notAfter } = issued;
+    const subject = `${role} ${name}${hosts === undefined ? '' : ` (${hosts.join(', ')})`}`;
     stdout.write(
       `${isRenewal ? 'Renewed' : 'Issued'} ${subject} until ${notAfter.toISOString().slice(0, 10)}:\n`,
     );

@@ -163,16 +163,22 @@ To lower the version of a running cluster, use 'etcdctl downgrade'.
     },
     {
       name: 'certs',
-      synopsis: '--dir <directory> [--member <name>=<host>[,<host>...]]... [--client <name>]...',
+      synopsis:
+        '--dir <directory> [--member <name>=<host>[,<host>...]]... [--client <name>]... [--proxy <name>]...',
       summary: 'Issue or renew TLS certificates for members and clients.',
       description: `
 The first run creates a CA, which is never replaced. Running members pick up renewed files.
-Without --member and --client, every certificate in the directory is renewed.
+Without names, every certificate in the directory is renewed.
 `,
       flags: [
         flag('dir', 'string', 'Directory of ca.crt, ca.key, and NAME.crt and NAME.key for each name.'),
         flag('member', 'repeated', 'A member, and the names and addresses at which it is reached.'),
         flag('client', 'list', 'A client. With authentication enabled, this is its user name.'),
+        flag(
+          'proxy',
+          'list',
+          'A gRPC proxy, or a client that logs in with a password. Its certificate names no user.',
+        ),
         flag('days', 'int', 'Validity of the certificates.', '365'),
       ],
       load: async () => (await import('./certs.ts')).certs,
