@@ -10,7 +10,7 @@ export {
   type Space,
   type Usage,
 } from './model/activity/activity.ts';
-export { notesOn, perSecond } from './model/activity/describe.ts';
+export { formatPerSecond, notesOn, perSecond } from './model/activity/describe.ts';
 export { mergeActivity } from './model/activity/merge.ts';
 export { type Bytes, escapeBytes } from './model/bytes.ts';
 export { type ConsoleConfig, TOKEN_HEADER } from './model/config.ts';
@@ -21,6 +21,7 @@ export {
   type Finding,
   type MemberFacts,
   type OpenPort,
+  peerIdsOf,
   shellWord,
 } from './model/doctor/facts.ts';
 export * from './model/edits/commit-edits.ts';

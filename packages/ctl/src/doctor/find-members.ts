@@ -1,7 +1,8 @@
 /** Finds the members of a cluster and a URL at which each responds, with or without a quorum or a login. */
 import type { EtcdClient } from '@quorate/client';
-import type { MemberFacts } from '@quorate/console';
+import { type MemberFacts, peerIdsOf } from '@quorate/console';
 import { type GetSettings, httpGet } from '../http-get.ts';
+import { isProxyList } from '../v3/proxy-list.ts';
 import { type Scrape, scrape } from './scrape.ts';
 
 export interface FoundMember extends MemberFacts {
@@ -15,6 +16,7 @@ interface ListedMember {
   readonly clientURLs: readonly string[];
   readonly peerURLs: readonly string[];
   readonly isLearner?: boolean;
+  readonly isUnlisted?: boolean;
 }
 
 async function listMembers(
@@ -27,6 +29,7 @@ async function listMembers(
       { linearizable: false },
       { timeoutMs: settings.timeoutMs },
     );
+    if (isProxyList(members)) throw new Error(`${url} is a proxy`);
     return members.map((member) => ({ ...member, id: member.ID.toString(16) }));
   } catch (error) {
     // The v2 member list needs no login.
@@ -39,8 +42,8 @@ async function listMembers(
 
 /** Without a member list, the metrics still give the IDs of a member's peers. */
 function peersOf({ metrics }: Scrape): ListedMember[] {
-  const ids = metrics?.samples('etcd_network_known_peers').map(({ labels }) => labels['Remote'] ?? '') ?? [];
-  return ids.map((id) => ({ id, name: '', clientURLs: [], peerURLs: [] }));
+  const ids = metrics === undefined ? [] : peerIdsOf(metrics);
+  return ids.map((id) => ({ id, name: '', clientURLs: [], peerURLs: [], isUnlisted: true }));
 }
 
 /**
@@ -55,7 +58,7 @@ export async function findMembers(
 ): Promise<FoundMember[]> {
   const given = await Promise.all(endpoints.map((url) => scrape(url, settings)));
   const responded = given.filter(({ id }) => id !== undefined);
-  // A member that is cut off may have an outdated list. A proxy has no metrics, but passes the request on.
+  // A member that is cut off may have an outdated list. A proxy may have no metrics, but pass the request on.
   const source =
     responded.find(({ metrics }) => metrics?.sum('etcd_server_has_leader')) ?? responded[0] ?? given[0];
   const url = (source as Scrape).url;
@@ -67,11 +70,12 @@ export async function findMembers(
 
   const known = new Map((listed ?? responded.flatMap(peersOf)).map((member) => [member.id, member]));
   for (const { id = '', url } of responded) {
-    if (!known.has(id)) known.set(id, { id, name: url, clientURLs: [], peerURLs: [] });
+    if (known.get(id)?.isUnlisted ?? !known.has(id))
+      known.set(id, { id, name: url, clientURLs: [], peerURLs: [] });
   }
   const members = await Promise.all(
     [...known.values()].map(
-      async ({ id, name, clientURLs, peerURLs, isLearner = false }): Promise<FoundMember> => {
+      async ({ id, name, clientURLs, peerURLs, isLearner = false, isUnlisted }): Promise<FoundMember> => {
         const own = responded.filter((one) => one.id === id);
         const tried =
           own.length > 0 ? own : await Promise.all(clientURLs.map((url) => scrape(url, settings)));
@@ -79,7 +83,7 @@ export async function findMembers(
         const base = { id, name: name || id, isLearner, clientURLs, peerURLs };
         if (found !== undefined) return { ...found, ...base };
         const [first] = tried;
-        if (first === undefined) return { ...base, url: listed === undefined ? 'an unknown URL' : undefined };
+        if (first === undefined) return { ...base, url: undefined, isUnlisted };
         return {
           ...base,
           url: first.url,

@@ -31,6 +31,7 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
     // Credentials that were given for TLS endpoints are never sent to a plain-text URL that a member advertises.
     if (!isSecure(url) && endpoints.every(isSecure)) return anonymous();
     const client = openClient([url], settings.tls, credentials, flags);
+    if (credentials === undefined) return client;
     try {
       await client.authenticate({ timeoutMs: settings.timeoutMs });
       return client;

@@ -6,6 +6,12 @@ export function perSecond({ windowSeconds }: Activity, count: number): number {
   return count / Math.max(1, windowSeconds);
 }
 
+/** A single request in a minute must not read as none. */
+export function formatPerSecond(activity: Activity, count: number): string {
+  const rate = perSecond(activity, count);
+  return rate > 0 && rate < 0.1 ? '<0.1' : formatCount(rate);
+}
+
 export function notesOn({ isSampled, isV2Hidden, leases, leaseCount }: Activity): string[] {
   const unowned = leaseCount - sum(leases, ['leases']).leases;
   return [

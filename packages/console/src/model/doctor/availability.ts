@@ -15,6 +15,8 @@ import {
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
 const LAG_ENTRIES = 1000;
+/** Something responded, so the member is probably running. */
+const TLS_FAILURE = /\btls: |during the handshake/;
 
 function isConnected(facts: ClusterFacts, { id }: MemberFacts): boolean {
   const leader = leaderOf(facts);
@@ -37,7 +39,13 @@ export function toleranceOf(facts: ClusterFacts): Verdict {
     isLearner: member.isLearner,
     isUp: member.metrics === undefined ? isConnected(facts, member) : !isCutOff(facts, member),
   }));
-  return assessQuorum(members, { hasLeader: hasLeader(facts) });
+  const verdict = assessQuorum(members, { hasLeader: hasLeader(facts) });
+  // A leader proves a quorum, so some of the unlisted members must be learners.
+  if (verdict.tone === 'bad' && hasLeader(facts) && facts.members.some(({ isUnlisted }) => isUnlisted)) {
+    const detail = 'Without the member list, it is unknown which of them vote.';
+    return { tone: 'warn', title: 'The cluster has a leader, but members are down', detail };
+  }
+  return verdict;
 }
 
 /** Go etcd has neither `etcdutl recover` nor `--self-heal`. */
@@ -68,8 +76,8 @@ function downRemedy(facts: ClusterFacts, member: MemberFacts): Pick<Finding, 'ad
   const removal = `etcdctl member remove ${member.id}`;
   // Without a quorum, it can be neither replaced nor removed.
   if (member.id === '' || toleranceOf(facts).tone === 'bad')
-    return { advice, command: etcdctlAt(member, 'endpoint health') };
-  if (!isAllQuorate(facts) || member.url === undefined)
+    return { advice, command: member.isUnlisted ? 'etcdctl doctor' : etcdctlAt(member, 'endpoint health') };
+  if (!isAllQuorate(facts) || (member.url === undefined && !member.isUnlisted))
     return { advice: `${advice} Remove it only if it will not return.`, command: removal };
   return {
     advice: `${advice} If its disk is lost, add --self-heal to its flags. If it will not return, run ${removal}.`,
@@ -106,8 +114,21 @@ function* checkQuorum(facts: ClusterFacts): Generator<Finding> {
 
 function* checkMember(facts: ClusterFacts, member: MemberFacts): Generator<Finding> {
   const { name, url, metrics, error = 'no response' } = member;
-  const about = { severity: 'warning', members: [name] } as const;
-  if (metrics === undefined && isConnected(facts, member)) {
+  const severity = responding(facts).length === 0 ? 'critical' : 'warning';
+  const about = { severity, members: [name] } as const;
+  if (member.isUnlisted) {
+    if (isConnected(facts, member)) return;
+    const problem = `Member ${name} is down, or cut off from the others.`;
+    yield { ...about, check: 'member-down', problem, ...downRemedy(facts, member) };
+  } else if (metrics === undefined && TLS_FAILURE.test(error)) {
+    yield {
+      ...about,
+      check: 'tls',
+      problem: `The TLS connection to ${name === url ? url : `${name} at ${url}`} failed: ${error}.`,
+      advice: "The member may be healthy. Check --cacert, --cert and --key, and the member's certificate.",
+      command: etcdctlAt(member, '--cacert CA --cert CERT --key KEY doctor'),
+    };
+  } else if (metrics === undefined && isConnected(facts, member)) {
     yield {
       ...about,
       check: 'member-unreachable',
@@ -120,7 +141,9 @@ function* checkMember(facts: ClusterFacts, member: MemberFacts): Generator<Findi
       ...about,
       check: 'member-down',
       problem:
-        url === undefined ? `${name} was added but has never started.` : `${name} is down: ${url}: ${error}.`,
+        url === undefined
+          ? `${name} was added but has never started.`
+          : `${name} is down: ${name === url ? '' : `${url}: `}${error}.`,
       ...downRemedy(facts, member),
     };
   } else if (isCutOff(facts, member)) {

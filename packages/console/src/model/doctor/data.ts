@@ -44,7 +44,41 @@ function groups(members: readonly MemberFacts[], pick: (member: MemberFacts) => 
 const describeGroups = (parts: readonly MemberFacts[][]): string =>
   parts.map((part) => namesOf(part).join(', ')).join(' versus ');
 
-function* checkAgreement({ members }: ClusterFacts): Generator<Finding> {
+/** Members compare digests of both stores themselves, which needs no login and includes v2 keys. */
+function* checkDigests(facts: ClusterFacts): Generator<Finding> {
+  const peers = ({ metrics }: RespondingMember, result: string): number =>
+    metrics.sum('quorate_digest_peers', (labels) => labels['result'] === result);
+  const witnesses = responding(facts).filter((member) => peers(member, 'different') > 0);
+  if (witnesses.length === 0) return;
+  const members = namesOf(witnesses.filter((member) => peers(member, 'different') > peers(member, 'equal')));
+  yield {
+    check: 'members-differ',
+    severity: 'critical',
+    members,
+    problem: `The data of ${members.join(', ') || 'a member'} differs from that of other members.`,
+    advice:
+      'A member that the majority outvotes resyncs by itself. If it does not, save a snapshot of each and replace it.',
+    command: 'etcdctl alarm list',
+  };
+}
+
+function* checkHistories(facts: ClusterFacts): Generator<Finding> {
+  const members = namesOf(
+    responding(facts).filter(({ metrics }) => metrics.sum('quorate_history_foreign_peers') > 0),
+  );
+  if (members.length === 0) return;
+  yield {
+    check: 'foreign-history',
+    severity: 'warning',
+    members,
+    problem: `A peer with another history is kept out by ${members.join(', ')}.`,
+    advice: 'It was restored separately or missed a restore. The log line "rejected a peer" says what to do.',
+    command: 'etcdctl endpoint status --cluster -w table',
+  };
+}
+
+function* checkAgreement(facts: ClusterFacts): Generator<Finding> {
+  const { members } = facts;
   const clusters = groups(members, ({ clusterId }) => clusterId);
   if (clusters.length > 1) {
     yield {
@@ -69,12 +103,24 @@ function* checkAgreement({ members }: ClusterFacts): Generator<Finding> {
       advice: 'Save a snapshot of each, then replace the member that differs from the majority.',
       command: 'etcdctl endpoint hashkv --cluster -w table',
     };
+    return;
   }
+  yield* checkDigests(facts);
 }
 
-function compactCommand({ metrics }: RespondingMember, keptRevisions: number): string {
+/** It discards at least half of the history. Undefined if there is none, because the command would then fail. */
+function compactCommand({ metrics }: RespondingMember, keptRevisions: number): string | undefined {
   const revision = metrics.sum('etcd_debugging_mvcc_current_revision');
-  return `etcdctl compaction ${Math.max(1, revision - keptRevisions)}`;
+  const history = revision - Math.max(1, metrics.sum('etcd_debugging_mvcc_compact_revision'));
+  if (history <= 0) return undefined;
+  return `etcdctl compaction ${revision - Math.min(keptRevisions, Math.floor(history / 2))}`;
+}
+
+/** Only a Quorate member can rank the prefixes. */
+function spaceAdvice(facts: ClusterFacts): string {
+  return responding(facts).some(isQuorate)
+    ? ' etcdctl top --space --cluster shows what fills the store.'
+    : '';
 }
 
 function alarmsOf({ metrics, statusErrors = [] }: RespondingMember): { type: string; id: string }[] {
@@ -99,10 +145,12 @@ function* checkAlarms(facts: ClusterFacts, witness: RespondingMember): Generator
       members,
       problem: `The ${type} alarm is raised for ${members.join(', ') || 'a member'}, so the cluster rejects writes.`,
       advice: isFull
-        ? 'Delete keys that are not needed, then discard the history and free its space.'
+        ? `Delete keys that are not needed, then discard the history and free its space.${spaceAdvice(facts)}`
         : 'A Quorate member resyncs by itself if a majority agrees. Otherwise replace it, then disarm the alarm.',
       command: isFull
-        ? `${compactCommand(witness, 0)} && etcdctl defrag --cluster && etcdctl alarm disarm`
+        ? [compactCommand(witness, 0), 'etcdctl defrag --cluster', 'etcdctl alarm disarm']
+            .filter(Boolean)
+            .join(' && ')
         : 'etcdctl endpoint hashkv --cluster -w table',
     };
   }
@@ -121,11 +169,11 @@ function* checkCompaction(witness: RespondingMember): Generator<Finding> {
     problem: `The history of ${formatCount(revision)} revisions has never been compacted, and grows with every write.`,
     advice:
       'Start the members with --auto-compaction-retention=1h, unless a client such as Kubernetes compacts.',
-    command: compactCommand(witness, KEPT_REVISIONS),
+    command: `etcdctl compaction ${revision - KEPT_REVISIONS}`,
   };
 }
 
-function* checkQuota(member: RespondingMember): Generator<Finding> {
+function* checkQuota(facts: ClusterFacts, member: RespondingMember): Generator<Finding> {
   const { name, metrics } = member;
   const quota = metrics.sum('etcd_server_quota_backend_bytes');
   const size = metrics.sum('etcd_mvcc_db_total_size_in_bytes');
@@ -141,8 +189,10 @@ function* checkQuota(member: RespondingMember): Generator<Finding> {
     problem: `${name} uses ${formatSize(counted)} of its ${formatSize(quota)} quota. Writes fail when it is full.`,
     advice: isFragmented
       ? 'Most of that is free pages, which defragmentation returns.'
-      : 'Discard old history, delete keys, or raise --quota-backend-bytes.',
-    command: isFragmented ? etcdctlAt(member, 'defrag') : compactCommand(member, KEPT_REVISIONS),
+      : `Discard old history, delete keys, or raise --quota-backend-bytes.${spaceAdvice(facts)}`,
+    command: isFragmented
+      ? etcdctlAt(member, 'defrag')
+      : (compactCommand(member, KEPT_REVISIONS) ?? 'etcdctl del --prefix PREFIX'),
   };
 }
 
@@ -211,10 +261,11 @@ export function* checkData(facts: ClusterFacts): Generator<Finding> {
   const witness = leaderOf(facts) ?? responding(facts)[0];
   if (witness === undefined) return;
   yield* checkAgreement(facts);
+  yield* checkHistories(facts);
   yield* checkAlarms(facts, witness);
   yield* checkCompaction(witness);
   for (const member of responding(facts)) {
-    yield* checkQuota(member);
+    yield* checkQuota(facts, member);
     yield* checkDisk(member);
     yield* checkBackups(member, facts.nowMs);
   }

@@ -90,3 +90,58 @@ test('the next command for lost members is one that the cluster has', () => {
   assert.equal(commands('node22', 2)[0], 'etcdutl recover --data-dir DIR');
   assert.equal(commands('go1.24', 2)[0], 'etcd --force-new-cluster --data-dir DIR ...');
 });
+
+test('members that only a peer knows count by their connections, and may be learners', () => {
+  const checks = (values: Record<string, number>, ...names: string[]) => {
+    const peers = names.map((name) =>
+      member(name, {}, { isUnlisted: true, url: undefined, metrics: undefined }),
+    );
+    return diagnose({ members: [member('a', values), ...peers], nowMs: 0 }).map(({ check }) => check);
+  };
+  const [b, c] = ['b', 'c'].map((id) => ({ [`etcd_network_active_peers{Remote="${id}"}`]: 1 }));
+  assert.deepEqual(checks({ ...b, ...c }, 'b', 'c'), []);
+  assert.deepEqual(checks({ ...b }, 'b', 'c'), ['failure-tolerance', 'member-down']);
+  assert.deepEqual(checks({}, 'b'), ['failure-tolerance', 'member-down']);
+  assert.deepEqual(checks({ etcd_server_has_leader: 0 }, 'b'), ['quorum', 'member-down']);
+});
+
+test('a failed TLS handshake is not taken for a member that is down, and a total outage is critical', () => {
+  const verdict = (error: string) =>
+    diagnose({ members: [member('a', {}, { id: '', metrics: undefined, error })], nowMs: 0 }).map(
+      ({ check, severity }) => `${check} ${severity}`,
+    );
+  assert.deepEqual(verdict('remote error: tls: certificate required'), ['tls critical']);
+  assert.deepEqual(verdict('tls: failed to verify certificate: x509: expired'), ['tls critical']);
+  assert.deepEqual(verdict('connection refused'), ['member-down critical']);
+});
+
+test('a suggested compaction discards history, and is never one that would fail', () => {
+  const commands = (revision: number, compacted: number) => {
+    const full = member('a', {
+      etcd_debugging_mvcc_current_revision: revision,
+      etcd_debugging_mvcc_compact_revision: compacted,
+      etcd_server_quota_backend_bytes: 100,
+      etcd_mvcc_db_total_size_in_bytes: 100,
+      etcd_mvcc_db_total_size_in_use_in_bytes: 100,
+      'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': 1,
+    });
+    return diagnose({ members: [full], nowMs: 0 }).map(({ command }) => command.split(' && ')[0]);
+  };
+  assert.deepEqual(commands(301, 0), ['etcdctl compaction 301', 'etcdctl compaction 151']);
+  assert.deepEqual(commands(5100, 5000), ['etcdctl compaction 5100', 'etcdctl compaction 5050']);
+  assert.deepEqual(commands(9000, 5000), ['etcdctl compaction 9000', 'etcdctl compaction 8000']);
+  assert.deepEqual(commands(5000, 5000), ['etcdctl defrag --cluster', 'etcdctl del --prefix PREFIX']);
+});
+
+test("the members' own comparisons of data and history are reported", () => {
+  const digests = (equal: number, different: number) => ({
+    'quorate_digest_peers{result="equal"}': equal,
+    'quorate_digest_peers{result="different"}': different,
+  });
+  const leader = member('a', digests(1, 1));
+  assert.deepEqual(findings(member('c', digests(2, 0))), []);
+  assert.deepEqual(findings(member('c', digests(0, 2)), leader), ['members-differ:c']);
+  const hash = { scope: '0', value: 2 };
+  assert.deepEqual(findings(member('c', digests(0, 2), { hash }), leader), ['members-differ:c']);
+  assert.deepEqual(findings(member('c', { quorate_history_foreign_peers: 1 })), ['foreign-history:c']);
+});

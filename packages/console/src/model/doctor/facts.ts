@@ -7,6 +7,8 @@ export interface MemberFacts {
   readonly id: string;
   readonly name: string;
   readonly isLearner: boolean;
+  /** Known only from a peer's metrics, as behind a proxy. Its URL is unknown, and it may be a learner. */
+  readonly isUnlisted?: boolean | undefined;
   /** The URL that responded, or else one that was tried. Undefined for a member that has never started. */
   readonly url: string | undefined;
   /** Undefined if the member did not respond. */
@@ -62,6 +64,12 @@ export function leaderOf(facts: ClusterFacts): RespondingMember | undefined {
 
 export function isQuorate({ metrics }: RespondingMember): boolean {
   return metrics.label('etcd_server_go_version', 'server_go_version')?.startsWith('node') === true;
+}
+
+/** The hex IDs of a member's peers, for when there is no member list. */
+export function peerIdsOf(metrics: Metrics): string[] {
+  const known = metrics.samples('etcd_network_known_peers').filter(({ value }) => value > 0);
+  return known.flatMap(({ labels }) => labels['Remote'] ?? []);
 }
 
 export const namesOf = (members: readonly MemberFacts[]): string[] => members.map(({ name }) => name);
