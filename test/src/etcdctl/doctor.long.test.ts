@@ -15,6 +15,7 @@ import {
   type TestMember,
 } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
+import { startGrpcProxy } from '../proxy/fixtures.ts';
 import { canTraceSyncs, SyncTracer } from '../robustness/sync-trouble.ts';
 
 /** The test machine's own disk must not be a finding. */
@@ -57,16 +58,23 @@ async function start(t: TestContext, options: ClusterOptions) {
   return { cluster, client, members: cluster.members as [TestMember, TestMember, TestMember] };
 }
 
-test('members that are down are named, also with auth, without a login and without a quorum', async (t) => {
+test('members that are down are named, also through a proxy, with auth, without a login and without a quorum', async (t) => {
   const { client, members } = await start(t, { kinds: ['ours', 'ours', 'ours'], args: FAST });
   const [m1, m2, m3] = members;
   await expectFindings(m1.clientURL, []);
+  const proxy = await startGrpcProxy(t, m1.clientURL);
+  assert.match(await expectFindings(proxy.url, []), /3 of 3 voting members are up.* is a proxy/);
+  assert.match(
+    (await run('etcdctl', `--endpoints=${proxy.url}`, 'top', '--once', '--cluster')).stderr,
+    /a proxy/,
+  );
   await client.auth.userAdd({ name: 'root', password: 'secret' });
   await client.auth.userGrantRole('root', 'root');
   await client.auth.enable();
   m3.signal('SIGSTOP');
   const open = 'open-v2-port';
   await expectFindings(m1.clientURL, ['failure-tolerance', 'member-down:m3', open]);
+  await expectFindings(proxy.url, ['failure-tolerance', 'member-down']);
   await m2.end('SIGKILL');
   await expectFindings(
     m1.clientURL,
@@ -212,4 +220,5 @@ test('expiring certificates and an open port are reported', async (t) => {
   );
   const expected = ['certificate:m1', 'open-v3-port:m1', 'open-v2-port:m1'];
   await expectFindings(url, expected, `--cacert=${file('ca.crt')}`);
+  assert.doesNotMatch(await expectFindings(url, ['tls']), /login|is down/);
 });

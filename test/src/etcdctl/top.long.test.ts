@@ -187,7 +187,7 @@ test('it needs the root role, and v2 keys need the v2 root role', async () => {
   await client.auth.userGrantRole('root', 'root');
   await client.auth.enable();
   for (const mode of ['--once', '--space']) {
-    assert.match((await etcdctl('top', mode, '--user=ann:pw')).stderr, /permission denied/);
+    assert.match((await etcdctl('top', mode, '--user=ann:pw')).stderr, /permission denied.*root role/);
     assert.equal((await etcdctl('top', mode)).code, 1);
   }
   find((await top('--user=root:pw')).users, { name: 'ann', errors: 2 });
@@ -197,7 +197,8 @@ test('it needs the root role, and v2 keys need the v2 root role', async () => {
 test('a member responds without a quorum, and a frozen one is named', async () => {
   m2.signal('SIGSTOP');
   await m3.end('SIGKILL');
-  const { code, stdout } = await etcdctl('top', '--once', '--cluster');
-  assert.equal(code, 1);
-  assert.match(stdout, /^Last \d+ s: .*\nm2: .*\nm3: .*PREFIX\n/s);
+  const { code, stdout, stderr } = await etcdctl('top', '--once', '--cluster');
+  // Standard error would write over the live view.
+  assert.deepEqual([code, stderr], [1, '']);
+  assert.match(stdout, /^Last \d+ s: .*\nm2: .*\nm3: no connection: .*PREFIX\n/s);
 });

@@ -1,10 +1,17 @@
 /** Asks members for their activity, each on its own, so that a frozen one delays none of the others. */
-import { type CallSettings, type EtcdClient, GrpcCode, hasCode } from '@quorate/client';
+import {
+  type CallSettings,
+  describeError,
+  type EtcdClient,
+  GrpcCode,
+  hasCode,
+  hasReason,
+} from '@quorate/client';
 import { type Activity, readActivity } from '@quorate/console';
 import { TopResponse, toJson } from '@quorate/proto';
-import { ExitCode } from '../cli/exit.ts';
+import { badArgs, ExitCode } from '../cli/exit.ts';
 import type { CommandContext } from '../v3/context.ts';
-import { explainError } from '../v3/explain-error.ts';
+import { isProxyList } from '../v3/proxy-list.ts';
 
 export interface Target {
   readonly name: string;
@@ -31,15 +38,26 @@ export async function findTargets(context: CommandContext): Promise<Target[]> {
     ExitCode.Error,
     (message) => `failed to list the members: ${message}`,
   );
+  if (isProxyList(members))
+    throw badArgs('--cluster needs the endpoint of a member, because a proxy does not list the members');
   return members
     .map(({ ID, name, clientURLs }) => ({ name: name || ID.toString(16), urls: clientURLs }))
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
 
+/** Prints nothing, because the live view owns the terminal. */
+function reasonOf(error: unknown): string {
+  const { message } = error as Error;
+  if (message.startsWith('no connection: '))
+    return message.replace(/^no connection: .*desc = ("?)(.*)\1$/, 'no connection: $2');
+  const needsRoot = hasReason(error, 'permissionDenied') || hasReason(error, 'userEmpty');
+  return describeError(error) + (needsRoot ? '; top needs a user with the root role' : '');
+}
+
 export function failureOf(name: string, error: unknown): Report {
   return hasCode(error, GrpcCode.Unimplemented)
     ? { name, state: 'unsupported', error: 'no data; Go etcd and Quorate 0.2 or earlier do not collect it' }
-    : { name, state: 'failed', error: explainError(error) };
+    : { name, state: 'failed', error: reasonOf(error) };
 }
 
 /** Never rejects. */

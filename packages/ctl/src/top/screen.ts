@@ -66,7 +66,7 @@ export class Screen {
     const lines = [summaryOf(activity), ...notes, `\x1b[2m${keys}\x1b[0m`];
     const maxRows = rowsThatFit(tables, height - lines.length);
     for (const table of tables) {
-      const [header, ...rows] = linesOf(table, maxRows);
+      const [header, ...rows] = linesOf(table, maxRows, process.stdout.columns || 80);
       lines.push(`\x1b[7m${header}\x1b[0m`, ...rows);
     }
     stdout.write(

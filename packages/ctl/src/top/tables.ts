@@ -2,6 +2,7 @@
 import {
   type Activity,
   formatCount,
+  formatPerSecond,
   formatSize,
   type Measure,
   perSecond,
@@ -16,7 +17,12 @@ export interface Table {
   /** So many columns, from the left, hold numbers. */
   readonly numberColumns: number;
   readonly rows: readonly (readonly string[])[];
+  /** The headers of the columns that a narrow terminal omits, in this order. */
+  readonly optional?: readonly string[];
 }
+
+/** The least room for the last column, which names the key. */
+const NAME_WIDTH = 28;
 
 const withApi = (api: string, name: string): string => (api === 'v2' ? `v2 ${name}` : name);
 
@@ -24,18 +30,19 @@ export function summaryOf(activity: Activity): string {
   const { total, windowSeconds, watcherCount, leaseCount } = activity;
   const rate = (count: number): number => perSecond(activity, count);
   return (
-    `Last ${Math.round(windowSeconds)} s: ${formatCount(rate(total.requests))} requests/s, ` +
+    `Last ${Math.round(windowSeconds)} s: ${formatPerSecond(activity, total.requests)} requests/s, ` +
     `${formatSize(rate(total.bytesIn))}/s in, ${formatSize(rate(total.bytesOut))}/s out, ` +
     `${plural(total.errors, 'error')}, ${plural(watcherCount, 'watcher')}, ${plural(leaseCount, 'lease')}`
   );
 }
 
 export function activityTables(activity: Activity, sortBy: Measure): Table[] {
-  const count = (total: number): string => formatCount(perSecond(activity, total));
+  const count = (total: number): string => formatPerSecond(activity, total);
   const size = (total: number): string => formatSize(perSecond(activity, total));
   const usage = (title: string, rows: readonly Usage[]): Table => ({
     header: ['REQ/S', 'WRITES/S', 'IN/S', 'OUT/S', 'SCANNED/S', 'ERRORS', title],
     numberColumns: 6,
+    optional: [sortBy === 'writes' ? 'SCANNED/S' : 'WRITES/S'],
     rows: rank(rows, sortBy).map((row) => [
       ...[count(row.requests), count(row.writes), size(row.bytesIn), size(row.bytesOut)],
       ...[count(row.keysScanned), formatCount(row.errors), withApi(row.api, row.name)],
@@ -49,6 +56,7 @@ export function activityTables(activity: Activity, sortBy: Measure): Table[] {
     {
       header: ['SLOWEST', 'AGO', 'IN', 'OUT', 'SCANNED', 'MEMBER', 'CLIENT', 'USER', 'REQUEST'],
       numberColumns: 5,
+      optional: ['IN', 'AGO', 'MEMBER', 'SCANNED', 'OUT'],
       rows: activity.slowest.map((row) => [
         ...[`${formatCount(row.durationMs)} ms`, `${Math.round(row.ageMs / 1000)} s`],
         ...[formatSize(row.bytesIn), formatSize(row.bytesOut), formatCount(row.keysScanned)],
@@ -59,6 +67,7 @@ export function activityTables(activity: Activity, sortBy: Measure): Table[] {
     {
       header: ['WATCHERS', 'LAG', 'BUFFERED', 'MEMBER', 'CLIENT', 'USER', 'RANGE'],
       numberColumns: 3,
+      optional: ['BUFFERED', 'MEMBER'],
       rows: activity.watchers.map((row) => [
         ...[formatCount(row.count), formatCount(row.lag), formatSize(row.bufferedBytes)],
         ...[row.member, row.client, row.user, withApi(row.api, row.range)],
@@ -90,8 +99,12 @@ export function spaceTable({ total, prefixes }: Space): Table {
   };
 }
 
-/** The header and at most `maxRows` rows. */
-export function linesOf({ header, numberColumns, rows }: Table, maxRows: number): string[] {
+/** The header and at most `maxRows` rows, for a terminal that is `maxWidth` characters wide. */
+export function linesOf(
+  { header, numberColumns, rows, optional = [] }: Table,
+  maxRows: number,
+  maxWidth = Number.POSITIVE_INFINITY,
+): string[] {
   const lines = [header, ...rows.slice(0, maxRows)];
   const widths = header.map((_, column) =>
     Math.max(column < numberColumns ? 8 : 0, ...lines.map((cells) => cells[column]?.length ?? 0)),
@@ -100,7 +113,12 @@ export function linesOf({ header, numberColumns, rows }: Table, maxRows: number)
     if (column === header.length - 1) return cell;
     return column < numberColumns ? cell.padStart(widths[column] ?? 0) : cell.padEnd(widths[column] ?? 0);
   };
-  return lines.map((cells) => cells.map(pad).join('  '));
+  let shown = [...header.keys()];
+  for (const title of optional) {
+    const width = shown.slice(0, -1).reduce((sum, column) => sum + (widths[column] ?? 0) + 2, NAME_WIDTH);
+    if (width > maxWidth) shown = shown.filter((column) => header[column] !== title);
+  }
+  return lines.map((cells) => shown.map((column) => pad(cells[column] ?? '', column)).join('  '));
 }
 
 /** The most rows of each table with which all fit into `height` lines, headers included. At least one. */

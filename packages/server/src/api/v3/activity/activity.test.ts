@@ -38,6 +38,11 @@ test('a space scan can list the children of one prefix', async () => {
   assert.equal((await failure(router, Space, { prefix: Buffer.alloc(2000) })).code, GrpcCode.InvalidArgument);
 });
 
+test('the record of a revision bump is not counted as a key', async (t) => {
+  t.mock.method(kv, 'storedRecords', () => [[{ key: Buffer.alloc(0), sizeBytes: 0, isLive: true }]]);
+  assert.deepEqual((await call(router, Space, {})).prefixes, []);
+});
+
 test('a space scan runs in slices, one at a time, and stops when its client leaves', async (t) => {
   let portions = 0;
   const endless = t.mock.method(kv, 'storedRecords', function* () {

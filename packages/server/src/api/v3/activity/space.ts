@@ -21,6 +21,8 @@ export function* reportSpace(
   const prefixes = new HeavyHitters(maxWorkingRows, children ? undefined : parentOfPrefix);
   for (const portion of store.storedRecords()) {
     for (const { key, sizeBytes, isLive } of portion) {
+      // A restore that bumps the revision stores a record without a key.
+      if (key.length === 0) continue;
       if (prefix.length > 0 && !equalBytes(key.subarray(0, prefix.length), prefix)) continue;
       const name = children ? childOf(key, prefix.length) : prefixOfKey(shortName(key));
       prefixes.add(name, isLive ? [1, 1, sizeBytes, 0] : [0, 1, 0, sizeBytes]);
