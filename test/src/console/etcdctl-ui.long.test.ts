@@ -6,8 +6,9 @@ import { after, test } from 'node:test';
 import type { Browser } from 'playwright-core';
 import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
 import { CertificateAuthority } from '../harness/certificates.ts';
-import { hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
+import { hasGoEtcd, NEWER_GO_ETCD, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { freePort, startMember, temporaryDirectory } from '../harness/process.ts';
+import { startGrpcProxy } from '../proxy/fixtures.ts';
 import { ConsolePage, launchBrowser, startEtcdctlUi, withoutBrowser } from './browser.ts';
 
 let browser: Browser | undefined;
@@ -153,3 +154,36 @@ for (const [kind, isInstalled] of [
     await ui.page.close();
   });
 }
+
+test('a mixed cluster, through a Go member and through a proxy with a namespace', {
+  skip: withoutBrowser || (NEWER_GO_ETCD === undefined && 'needs a newer Go etcd'),
+}, async (t) => {
+  const cluster = await TestCluster.start({
+    kinds: ['ours', 'newer-go', 'newer-go'],
+    args: ['--unsafe-no-fsync'],
+  });
+  t.after(() => cluster.dispose());
+  const [ours, go] = cluster.members as [TestMember, TestMember];
+  for (const value of ['x'.repeat(100_000), '']) await ours.put('team/churn/k', value);
+  const openAt = async (endpoint: string): Promise<ConsolePage> => {
+    const { url, stop } = await startEtcdctlUi([`--endpoints=${endpoint}`]);
+    t.after(stop);
+    return open(url);
+  };
+
+  const proxied = await openAt((await startGrpcProxy(t, ours.clientURL, '--namespace=team/')).url);
+  await proxied.sees('3 of 3 voting members are up');
+  await proxied.sees('No problems found');
+  await proxied.capture('proxy');
+  await proxied.go('keys');
+  await proxied.sees('Not reported through a proxy');
+  await proxied.page.getByRole('row', { name: /^churn\/ 1 / }).waitFor();
+  await proxied.sees(/^Live$/);
+  assert.deepEqual(proxied.errors, []);
+  await proxied.page.close();
+
+  const ui = await openAt(go.clientURL);
+  await ui.go('keys');
+  await ui.page.getByRole('row', { name: /^team\/ .* 98 KiB/ }).waitFor();
+  await ui.page.close();
+});

@@ -10,7 +10,7 @@ import {
 import { mergeActivity } from '../../src/model/activity/merge.ts';
 import type { Bytes } from '../../src/model/bytes.ts';
 import { MAINTENANCE_TIMEOUT_MS, PROBE_TIMEOUT_MS } from '../limits.ts';
-import type { Member } from './cluster.ts';
+import { type Member, quorateBase } from './cluster.ts';
 import { call } from './gateway.ts';
 import { ApiError, isKind } from './http.ts';
 import { isGoEtcd } from './scrape.ts';
@@ -68,8 +68,10 @@ export async function readClusterActivity(
   };
 }
 
-/** Scans the member's whole store. With a folder, the rows are its children; otherwise prefixes of any depth. */
+/** Scans a Quorate member's whole store. With a folder, the rows are its children; otherwise prefixes of any depth. */
 export async function measureSpace(signal: AbortSignal, folder?: Bytes): Promise<Space> {
   const request = folder === undefined ? {} : { prefix: btoa(folder), children: true };
-  return readSpace(await callActivity(SPACE_PATH, request, { signal, timeoutMs: MAINTENANCE_TIMEOUT_MS }));
+  const base = quorateBase();
+  const options = { base, signal, timeoutMs: MAINTENANCE_TIMEOUT_MS };
+  return readSpace(await callActivity(SPACE_PATH, request, options));
 }

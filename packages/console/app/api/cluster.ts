@@ -1,12 +1,13 @@
 // Polls the member list and each member's /metrics, and fails over when the current member cannot serve.
+import { peerIdsOf } from '../../src/model/doctor/facts.ts';
 import { hexId } from '../../src/model/format.ts';
 import { ALL_KEYS } from '../../src/model/key-range.ts';
 import { type Interval, increase, type Metrics, quantile } from '../../src/model/metrics.ts';
 import { CHART_POINTS, POLL_INTERVAL_MS, PROBE_TIMEOUT_MS } from '../limits.ts';
 import { isVisible, Shared } from '../state.ts';
 import { call, type Header, needsSignIn } from './gateway.ts';
-import { endpoint, HOME, isKind, sleep } from './http.ts';
-import { hasLeader, type Scrape, scrapeMember } from './scrape.ts';
+import { ApiError, endpoint, HOME, isKind, sleep } from './http.ts';
+import { hasLeader, isGoEtcd, type Scrape, scrapeAt, scrapeMember } from './scrape.ts';
 import { session } from './session.ts';
 
 interface ListedMember {
@@ -15,6 +16,14 @@ interface ListedMember {
   readonly clientURLs?: readonly string[];
   readonly peerURLs?: readonly string[];
   readonly isLearner?: boolean;
+  /** Known only from the metrics of the member behind a proxy. */
+  readonly isUnlisted?: boolean;
+}
+
+interface MemberList {
+  readonly header: Header;
+  readonly members: readonly ListedMember[];
+  readonly isProxied?: boolean;
 }
 
 export interface Member extends ListedMember, Scrape {
@@ -41,6 +50,8 @@ export interface Point {
 export interface Cluster {
   readonly header: Header;
   readonly members: readonly Member[];
+  /** Requests pass through a gRPC proxy, which may add a namespace to their keys. */
+  readonly isProxied: boolean;
   /** The member that requests go to. */
   readonly current: Member | undefined;
   /** False if the current member reports that it has no leader. */
@@ -52,6 +63,13 @@ export interface Cluster {
 }
 
 export const cluster = new Shared<{ readonly data?: Cluster | undefined; readonly error?: Error }>({});
+
+/** If requests go to Go etcd, a Quorate member for those that Go etcd cannot serve. */
+export function quorateBase(): string | undefined {
+  const { current, members = [] } = cluster.value.data ?? {};
+  if (current === undefined || !isGoEtcd(current)) return undefined;
+  return members.find((member) => member.base && member.isUp && !member.isLearner && !isGoEtcd(member))?.base;
+}
 
 const probe = { timeoutMs: PROBE_TIMEOUT_MS };
 /** Probes that this user may not make. Repeating them would fill the audit log. */
@@ -68,8 +86,8 @@ async function tryCall<T>(method: string, request: object): Promise<{ response?:
   }
 }
 
-function basesOf({ ID, clientURLs = [] }: ListedMember): readonly string[] {
-  return session.value.relay ? [`${HOME}/members/${ID}`] : clientURLs;
+function basesOf({ ID, clientURLs = [], isUnlisted }: ListedMember): readonly string[] {
+  return session.value.relay && !isUnlisted ? [`${HOME}/members/${ID}`] : clientURLs;
 }
 
 async function timeRead(): Promise<{ readMs?: number | undefined; isStalled?: boolean }> {
@@ -104,12 +122,23 @@ function measure(previous: Cluster, members: readonly Member[], timeSeconds: num
   };
 }
 
+/** A gRPC proxy lists proxies, which have no IDs. It passes on the status and metrics of one member. */
+async function listMembers(): Promise<MemberList> {
+  const list = await call<Partial<MemberList>>('cluster/member/list', {}, probe);
+  if (list.members?.some(({ ID }) => ID)) return list as MemberList;
+  const [{ header }, { metrics }] = await Promise.all([
+    call<{ header: Header }>('maintenance/status', {}, probe),
+    scrapeAt(endpoint.value),
+  ]);
+  if (metrics === undefined) throw new ApiError('unavailable', 'The proxy returns no metrics of a member.');
+  const peers = peerIdsOf(metrics)
+    .map((id) => ({ ID: BigInt(`0x${id}`).toString(), isUnlisted: true }))
+    .filter(({ ID }) => ID !== header.member_id);
+  return { header, members: [{ ID: header.member_id, clientURLs: [] }, ...peers], isProxied: true };
+}
+
 async function readCluster(previous: Cluster | undefined): Promise<Cluster> {
-  const { header, members: listed } = await call<{ header: Header; members: ListedMember[] }>(
-    'cluster/member/list',
-    {},
-    probe,
-  );
+  const { header, members: listed, isProxied = false } = await listMembers();
   const timeSeconds = Date.now() / 1000;
   const [{ response: status }, ...scraped] = await Promise.all([
     tryCall<{ leader?: string; errors?: string[] }>('maintenance/status', {}),
@@ -149,6 +178,7 @@ async function readCluster(previous: Cluster | undefined): Promise<Cluster> {
   return {
     header,
     members,
+    isProxied,
     current: members.find(({ ID }) => ID === header.member_id),
     hasLeader: isLed,
     isStalled,

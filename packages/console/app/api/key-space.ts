@@ -4,11 +4,10 @@ import type { KeyEvent, KeySpace } from '../../src/model/edits/key-space.ts';
 import { RECENT_REVISIONS } from '../../src/model/edits/plan-undo.ts';
 import { encodeRange } from '../../src/model/key-range.ts';
 import { MAX_PAGE_KEYS, REQUEST_TIMEOUT_MS } from '../limits.ts';
-import { cluster } from './cluster.ts';
+import { quorateBase } from './cluster.ts';
 import { call, gatewayError, type Header, type RangeResponse, stream } from './gateway.ts';
 import { unreachable } from './http.ts';
 import type { Entry } from './key-store.ts';
-import { isGoEtcd } from './scrape.ts';
 import { session } from './session.ts';
 import {
   isUnchanged,
@@ -21,9 +20,7 @@ import {
 
 /** A page cannot repeat a progress request, which Go etcd needs. `etcdctl ui` repeats it for the page. */
 function historyBase(): string | undefined {
-  const { current, members = [] } = cluster.value.data ?? {};
-  if (session.value.relay || current === undefined || !isGoEtcd(current)) return undefined;
-  return members.find((member) => member.base && member.isUp && !member.isLearner && !isGoEtcd(member))?.base;
+  return session.value.relay ? undefined : quorateBase();
 }
 
 /**

@@ -43,3 +43,16 @@ test('open ports are plain-text URLs that other hosts can reach', () => {
   assert.deepEqual(kinds('http://localhost', false), []);
   assert.deepEqual(kinds('http://127.0.0.1', true), ['v2']);
 });
+
+test('Go etcd without a v2 API has no open v2 port', () => {
+  const count = (runtime: string, version: string): number => {
+    const metrics = new Metrics(
+      `etcd_server_go_version{server_go_version="${runtime}"} 1\netcd_server_version{server_version="${version}"} 1`,
+    );
+    return inferOpenPorts({ clientURLs: ['http://m1:2379'], metrics }, { v3: true, v2: false }).length;
+  };
+  assert.deepEqual(
+    [count('go1.25', '3.7.5'), count('go1.19', '3.4.23'), count('node22', '3.7.0')],
+    [0, 1, 1],
+  );
+});

@@ -2,6 +2,7 @@
 import { toleranceOf } from './doctor/availability.ts';
 import { diagnose } from './doctor/diagnose.ts';
 import { type ClusterFacts, type Finding, type OpenPort, responding } from './doctor/facts.ts';
+import type { Metrics } from './metrics.ts';
 import type { Verdict } from './quorum.ts';
 
 export interface Health {
@@ -53,9 +54,19 @@ export interface AuthState {
 
 const LOCAL_URL = /^http:\/\/(localhost|127\.[\d.]+|\[::1\])(:|$)/;
 
+/** Go etcd has no v2 API from 3.6. */
+function mayServeV2(metrics: Metrics | undefined): boolean {
+  const isGo = metrics?.label('etcd_server_go_version', 'server_go_version')?.startsWith('go');
+  return !isGo || /^3\.[0-5]\./.test(metrics?.label('etcd_server_version', 'server_version') ?? '');
+}
+
 /** A browser cannot connect without its certificate, so only plain-text URLs are known to be open. */
 export function inferOpenPorts(
-  member: { readonly clientURLs?: readonly string[]; readonly peerURLs?: readonly string[] },
+  member: {
+    readonly clientURLs?: readonly string[];
+    readonly peerURLs?: readonly string[];
+    readonly metrics?: Metrics | undefined;
+  },
   auth: AuthState,
 ): OpenPort[] {
   const [clients = [], peers = []] = [member.clientURLs, member.peerURLs].map((urls) =>
@@ -67,6 +78,7 @@ export function inferOpenPorts(
   if (auth.v3 === false && remoteUrl !== undefined) ports.push({ kind: 'v3', url: remoteUrl });
   // Whoever enables v3 authentication means to protect the member, even on a local port.
   const v2Url = remoteUrl ?? (auth.v3 ? clients[0] : undefined);
-  if (auth.v2 === false && v2Url !== undefined) ports.push({ kind: 'v2', url: v2Url });
+  if (auth.v2 === false && v2Url !== undefined && mayServeV2(member.metrics))
+    ports.push({ kind: 'v2', url: v2Url });
   return ports;
 }

@@ -8,9 +8,9 @@ import {
   rank,
   type Usage,
 } from '../../../src/model/activity/activity.ts';
-import { perSecond } from '../../../src/model/activity/describe.ts';
+import { formatPerSecond, perSecond } from '../../../src/model/activity/describe.ts';
 import { unescapeBytes } from '../../../src/model/bytes.ts';
-import { formatCount, formatSize } from '../../../src/model/format.ts';
+import { formatSize } from '../../../src/model/format.ts';
 import { link } from '../../state.ts';
 import { Choice, Picker } from '../../ui/controls.tsx';
 import { Badge, Bar, Card } from '../../ui/layout.tsx';
@@ -29,10 +29,8 @@ export const MEASURE_NAMES: Readonly<Record<Measure, string>> = {
 };
 
 export function formatRate(activity: Activity, usage: Usage, measure: Measure): string {
-  const rate = perSecond(activity, usage[measure]);
-  if (measure === 'bytesIn' || measure === 'bytesOut') return `${formatSize(rate)}/s`;
-  // A single error in a minute must not read as none.
-  return `${rate > 0 && rate < 0.1 ? '<0.1' : formatCount(rate)}/s`;
+  const isSize = measure === 'bytesIn' || measure === 'bytesOut';
+  return `${isSize ? formatSize(perSecond(activity, usage[measure])) : formatPerSecond(activity, usage[measure])}/s`;
 }
 
 function Name({ usage: { name, api }, group }: { readonly usage: Usage; readonly group: Group }): VNode {

@@ -41,7 +41,10 @@ function Certificate({ member }: { readonly member: Member }): VNode {
   if (expiries.length === 0) {
     return (
       <span class="muted">
-        {member.clientURLs?.some((url) => url.startsWith('https:')) ? 'Not reported' : 'No TLS'}
+        {member.clientURLs?.some((url) => url.startsWith('http:')) &&
+        !member.clientURLs.some((url) => url.startsWith('https:'))
+          ? 'No TLS'
+          : 'Not reported'}
       </span>
     );
   }
@@ -55,7 +58,7 @@ function Certificate({ member }: { readonly member: Member }): VNode {
 }
 
 function Role({ member }: { readonly member: Member }): VNode {
-  if (member.clientURLs === undefined) return <Badge tone="warn">Not started</Badge>;
+  if (member.clientURLs === undefined && !member.isUnlisted) return <Badge tone="warn">Not started</Badge>;
   if (!member.isUp) return <Badge tone="bad">{member.metrics ? 'No leader' : 'Down'}</Badge>;
   if (member.isLeader) return <Badge tone="info">Leader</Badge>;
   return <Badge>{member.isLearner ? 'Learner' : 'Follower'}</Badge>;

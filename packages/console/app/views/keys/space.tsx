@@ -59,7 +59,9 @@ async function* readValues({ store, prefix }: SpaceProps, signal: AbortSignal): 
 /** @returns the reason if there is no ranking */
 async function askMember({ prefix, trigger }: SpaceProps, signal: AbortSignal): Promise<Ranking | string> {
   if (refused === session.value) return NEEDS_ROOT;
-  while (cluster.value.data === undefined && !signal.aborted) await sleep(POLL_INTERVAL_MS / 10);
+  while (!cluster.value.data && !cluster.value.error && !signal.aborted) await sleep(POLL_INTERVAL_MS / 10);
+  // A member ranks full keys, which a proxy's namespace would not match.
+  if (cluster.value.data?.isProxied) return 'Not reported through a proxy';
   const storeBytes = cluster.value.data?.current?.metrics?.sum('etcd_mvcc_db_total_size_in_use_in_bytes');
   if (trigger !== null && (storeBytes === undefined || storeBytes > AUTOMATIC_SCAN_BYTES))
     return 'Choose Measure space';
