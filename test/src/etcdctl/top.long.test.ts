@@ -1,6 +1,6 @@
 // etcdctl top on one cluster: what it counts, who may see it, and members that cannot respond.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { after, test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
@@ -9,6 +9,7 @@ import { connectGrpc } from '@quorate/wire';
 import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
+import { startGrpcProxy } from '../proxy/fixtures.ts';
 
 const cluster = await TestCluster.start({
   kinds: ['ours', 'ours', hasGoEtcd ? 'go' : 'ours'],
@@ -142,6 +143,23 @@ test('--cluster adds up the members, and names those without data', async () => 
     members.map(({ state }: Row) => state),
     ['ok', 'ok', hasGoEtcd ? 'unsupported' : 'ok'],
   );
+});
+
+test('a proxy passes the reports on, unless it has a namespace', async (t) => {
+  const [plain, namespaced] = await Promise.all([
+    startGrpcProxy(t, m1.clientURL),
+    startGrpcProxy(t, m1.clientURL, '--namespace=team/'),
+  ]);
+  const topAt = (url: string, mode: string) =>
+    spawnSync(process.execPath, [command('etcdctl'), `--endpoints=${url}`, 'top', mode], {
+      encoding: 'utf8',
+    });
+  assert.match(topAt(plain.url, '--space').stdout, /\/both\//);
+  for (const mode of ['--once', '--space']) {
+    const { status, stdout, stderr } = topAt(namespaced.url, mode);
+    assert.deepEqual([status, stdout], [1, '']);
+    assert.match(stderr, /--namespace .* connect to a member/);
+  }
 });
 
 test('the live view follows its keys, and restores the terminal', { skip: noTerminal }, async (t) => {

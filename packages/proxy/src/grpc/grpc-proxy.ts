@@ -1,5 +1,5 @@
 // The gRPC proxy (`etcd grpc-proxy start`): gives every v3 RPC its handler, and serves health and metrics over HTTP.
-import { systemClock } from '@quorate/base';
+import { GrpcCode, systemClock } from '@quorate/base';
 import { parseEndpoint } from '@quorate/client';
 import { type AnyMethodInfo, MemberListResponse, services } from '@quorate/proto';
 import {
@@ -34,6 +34,9 @@ export interface GrpcProxyOptions extends MembershipOptions {
 
 /** The services whose keys `--namespace` applies to. Role permissions name full keys. */
 const NAMESPACED: ReadonlySet<string> = new Set(['KV', 'Watch', 'Lease', 'Lock', 'Election']);
+
+const ACTIVITY_REFUSED =
+  'a proxy with --namespace does not serve activity or space reports, which name the keys of all namespaces; connect to a member';
 
 /** Serve `grpc` and `http` with `createServer` of @quorate/wire. */
 export class GrpcProxy {
@@ -97,6 +100,8 @@ export class GrpcProxy {
 
   #unaryHandler(method: AnyMethodInfo, namespace: Namespace): UnaryHandler {
     const { advertiseClientUrl, resolverPrefix } = this.#options;
+    if (this.#options.namespace && Object.values<AnyMethodInfo>(services.Activity).includes(method))
+      return (call) => call.fail(GrpcCode.FailedPrecondition, ACTIVITY_REFUSED);
     if (method !== services.Cluster.MemberList || !(advertiseClientUrl || resolverPrefix))
       return this.#unary.handler(method, namespace);
     return (call) => {
