@@ -32,6 +32,8 @@ interface Peer {
   dueMs: number;
   /** Since when it has called this member a duplicate. */
   duplicateSinceMs: number | undefined;
+  /** The last process that sent under its ID, but was not the one that had responded. */
+  suspect?: { readonly instance: string; readonly sinceMs: number };
 }
 
 export class HistoryWatch {
@@ -105,7 +107,7 @@ export class HistoryWatch {
       peer.dueMs = Math.min(peer.dueMs, peer.askedMs + REPORT_RETRY_MS);
     }
     if (rejection === undefined) return undefined;
-    this.#warn(own, sender, rejection);
+    if (rejection !== 'duplicate' || this.#isConfirmedCopy(sender)) this.#warn(own, sender, rejection);
     const isKnown = cluster.member(sender.memberId) !== undefined || cluster.isRemoved(sender.memberId);
     if (!isKnown && rejection === 'unrelated') this.#stop(verdictOnUnknown(own, sender, clock.wallMs()));
     return rejection;
@@ -209,6 +211,14 @@ export class HistoryWatch {
     if (response.report.memberId !== memberId || response.report.instance === instance) return false;
     const sinceMs = this.#context.transport?.activeSinceMs(memberId);
     return sinceMs !== undefined && sinceMs <= response.askedMs;
+  }
+
+  /** A member that has just restarted looks like its own copy until it is asked again. */
+  #isConfirmedCopy({ memberId, instance }: PeerReport): boolean {
+    const peer = this.#peerOf(memberId);
+    if (peer.suspect?.instance !== instance)
+      peer.suspect = { instance, sinceMs: this.#context.clock.nowMs() };
+    return peer.response !== undefined && peer.response.askedMs > peer.suspect.sinceMs;
   }
 
   /** A member with earlier data first proves that its log continues, by publishing through it. */
