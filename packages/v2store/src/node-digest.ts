@@ -3,12 +3,25 @@
 import type { ExpireTime } from './expire-time.ts';
 import type { TreeNode } from './node.ts';
 
-const DATA_PREFIXES = ['/1/', '/2/users/', '/2/roles/'];
+const DATA_DIRECTORIES = ['/1', '/2/users', '/2/roles'];
+const FNV_OFFSET = 0x811c9dc5 | 0;
 const FNV_PRIME = 0x01000193;
 
-export function nodeDigest({ path, value, children, expiration }: TreeNode): number {
-  if (!DATA_PREFIXES.some((prefix) => path.startsWith(prefix))) return 0;
-  const named = Math.imul(withText(0x811c9dc5 | 0, path), FNV_PRIME);
+/**
+ * The hash of a node's path, continued from its parent's: reading each whole path would make a deep one quadratic.
+ * Undefined for a node that the digest leaves out.
+ */
+export function pathDigest(parent: TreeNode | undefined, name: string): number | undefined {
+  if (parent === undefined) return undefined;
+  const start =
+    parent.pathDigest ??
+    (DATA_DIRECTORIES.includes(parent.path) ? withText(FNV_OFFSET, parent.path) : undefined);
+  return start === undefined ? undefined : withText(withText(start, '/'), name);
+}
+
+export function nodeDigest({ pathDigest: path, value, children, expiration }: TreeNode): number {
+  if (path === undefined) return 0;
+  const named = Math.imul(path, FNV_PRIME);
   const hash = withTime(children === undefined ? withText(named, value) : ~named, expiration);
   // Shares are added, so the high bits must reach the low ones.
   return Math.imul(hash ^ (hash >>> 15), FNV_PRIME);

@@ -4,6 +4,7 @@
 import { NodeView } from './event.ts';
 import { type ExpireTime, ttlSeconds } from './expire-time.ts';
 import { charsPerNode } from './limits.ts';
+import { pathDigest } from './node-digest.ts';
 import { compareUtf8, isHiddenName } from './path.ts';
 import { nodeBytes } from './size.ts';
 
@@ -27,6 +28,7 @@ export class TreeNode {
   heapIndex = -1;
   /** What this node costs, without its children. */
   readonly sizeBytes: number;
+  readonly pathDigest: number | undefined;
 
   constructor(
     path: string,
@@ -47,6 +49,7 @@ export class TreeNode {
     this.modifiedIndex = modifiedIndex;
     this.expiration = expiration;
     this.sizeBytes = nodeBytes(parent?.sizeBytes, name, value);
+    this.pathDigest = pathDigest(parent, name);
   }
 }
 
