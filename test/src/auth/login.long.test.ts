@@ -60,7 +60,8 @@ for (const kind of ['simple', 'jwt']) {
     const unconfirmed = (await root.login('root')).watch(prefix('k'));
     assert.equal((await unconfirmed.next()).canceled, false);
     other.signal('SIGCONT');
-    await eventually('a quorum', 60_000, () => root.call(Auth.UserList));
+    // A write, because a read can succeed under a leader that is about to step down.
+    await eventually('a quorum', 60_000, () => root.put('unwatched').then(() => true));
     await root.call(Auth.RoleAdd, { name: 'unrelated' });
     await (await root.login('root')).put('k');
     for (const watch of [confirmed, unconfirmed]) assert.equal((await watch.next()).events.length, 1);
