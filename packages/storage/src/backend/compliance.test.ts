@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { crc32c, latin1Key, systemClock } from '@quorate/base';
 import { encodeKeyValue } from '../mvcc/key-value.ts';
 import { ManualClock } from '../mvcc/testing/fixtures.ts';
+import { pageBytes } from '../testing/page-size.ts';
 import { portionMarks, portionNumbers } from './index-portion.ts';
 import { indexPortionKeyBytes, indexPortionRecords } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
@@ -319,15 +320,16 @@ for (const make of [memorySubject, lmdbSubject]) {
   withSubject('large values take no more of the quota than in a bbolt file', async (subject) => {
     const backend = subject.open();
     let main = 2;
-    for (const valueBytes of [2100, 4200, 6000, 8300, 100_000]) {
+    const halfPage = pageBytes / 2;
+    for (const valueBytes of [2100, 4200, 6000, 8300, 100_000].map((bytes) => (bytes * pageBytes) / 4096)) {
       const [first, before] = [main, backend.size().quotaBytes];
       while (main < first + 200) append(backend, main++, 0, false, 'x'.repeat(valueBytes));
       await backend.forceCommit();
       const perRecord = (backend.size().quotaBytes - before) / 200;
-      // bbolt writes at least two records to each run of 4 KiB pages.
-      assert.ok(perRecord <= Math.ceil(valueBytes / 2048) * 2048, `${valueBytes}: ${perRecord}`);
+      // bbolt writes at least two records to each run of pages, which have the system's size too.
+      assert.ok(perRecord <= Math.ceil(valueBytes / halfPage) * halfPage, `${valueBytes}: ${perRecord}`);
       assert.ok(backend.size().quotaBytes >= (backend.size().bytesInUse * 2) / 3);
-      assert.ok(perRecord >= valueBytes - 4096);
+      assert.ok(perRecord >= valueBytes - pageBytes);
       for (let at = first; at < main; at++) backend.deleteRevision(at, 0, false);
       await backend.forceCommit();
     }
