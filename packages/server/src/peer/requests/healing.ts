@@ -12,19 +12,15 @@ import type { PeerPortParts } from '../port-parts.ts';
 import { fetchMembers } from './cluster-inquirer.ts';
 import { createHashAsker } from './hash.ts';
 import { changeRoster, standingOf } from './healing-service.ts';
+import { toPeerJson } from './peer-json.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-
-/** IDs are written in hexadecimal. */
-function toJson(value: unknown): string {
-  return JSON.stringify(value, (_key, field: unknown) => (typeof field === 'bigint' ? hex64(field) : field));
-}
 
 export function respondWithStanding(
   response: HttpResponse,
   standing: WaitingStanding | MemberStanding,
 ): void {
-  respond(response, 200, JSON_TYPE, toJson(standing));
+  respond(response, 200, JSON_TYPE, toPeerJson(standing));
 }
 
 export function serveHealing(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
@@ -52,8 +48,10 @@ export function serveHealing(parts: PeerPortParts, request: HttpRequest, respons
     }
     changeRoster(member, change).then(
       (members) => {
-        logger.info('changed the membership for a peer that runs --self-heal', { change: toJson(change) });
-        respond(response, 200, JSON_TYPE, toJson(members));
+        logger.info('changed the membership for a peer that runs --self-heal', {
+          change: toPeerJson(change),
+        });
+        respond(response, 200, JSON_TYPE, toPeerJson(members));
       },
       (error: Error) => fail(response, 503, error.message),
     );
@@ -108,7 +106,7 @@ export async function requestChange(
     url,
     path: HEAL_PATH,
     headers: { 'Content-Type': JSON_TYPE, 'X-Etcd-Cluster-ID': hex64(clusterId) },
-    body: Buffer.from(toJson(change)),
+    body: Buffer.from(toPeerJson(change)),
     timeoutMs: CLUSTER_QUESTION_TIMEOUT_MS,
     atMostOnce: true,
   });

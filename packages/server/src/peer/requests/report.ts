@@ -1,11 +1,11 @@
 // Peer reports on the wire: JSON, in a header of every Raft request and as the body of `GET /members/history`.
-import { hex64 } from '@quorate/base';
 import { parseHistory } from '@quorate/storage';
 import { type DigestReport, type PeerReport, REJECTIONS } from '../../contracts/peer-report.ts';
 import type { PeerAnswer } from '../http/client.ts';
+import { toPeerJson } from './peer-json.ts';
 
 export function encodeReport(report: PeerReport): string {
-  return JSON.stringify(report, (_key, value: unknown) => (typeof value === 'bigint' ? hex64(value) : value));
+  return toPeerJson(report);
 }
 
 /** Undefined if it is invalid. Unknown fields are ignored, so that later releases can add some. */
