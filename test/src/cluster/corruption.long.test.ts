@@ -68,7 +68,7 @@ test('the digests find a wrong v3 or v2 value without any flag, and the member r
   });
 });
 
-test('a follower with a wrong revision is named, refuses to give it out, and gets its store anew', async (t) => {
+test('a follower with a wrong revision is named, refuses to serve it, and resyncs its store', async (t) => {
   const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'], args: CHECK });
   t.after(() => cluster.dispose());
   const { leader, follower, id } = await falsifiedFollower(cluster, falsifyHistory);

@@ -6,7 +6,7 @@ import type { HealParts } from './parts.ts';
 import { Patience } from './patience.ts';
 
 export interface Learner {
-  /** Read anew for each attempt, because installing a snapshot replaces the member. */
+  /** Read again for each attempt, because installing a snapshot replaces the member. */
   readonly member: Pick<MemberApi, 'memberId' | 'clusterId' | 'membership' | 'isLearner'>;
   /** Whether that member has connected to this one's peer URL. */
   wasDialledBy(id: bigint): boolean;
