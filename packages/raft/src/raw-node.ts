@@ -46,6 +46,10 @@ export type SnapshotOutcome = 'finished' | 'failed';
 
 const NO_HARD_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
 
+function isForwardedRequest({ type }: Message): boolean {
+  return type === MessageType.MsgProp || type === MessageType.MsgReadIndex;
+}
+
 /**
  * One raft node, single-threaded and synchronous. Calls that had no effect return a Refusal, undefined otherwise.
  * After `ready()` the application must call `advance()` before the next `ready()`, unless storage writes are
@@ -250,15 +254,15 @@ export class RawNode {
   }
 
   /**
-   * Takes the output that need not wait for the writes of the current Ready: read indexes, and a leader's messages,
-   * which assert nothing about its own persisted log. Returns undefined if there is none or this node is not the
-   * leader.
+   * Takes the output that need not wait for the writes of the current Ready: read indexes, a leader's messages and a
+   * follower's forwarded requests, which assert nothing about its own persisted log. Returns undefined if there is none.
    */
   takeUrgent(): Pick<Ready, 'messages' | 'readStates'> | undefined {
     const raft = this.#raft;
-    const { messages, readStates } = raft;
-    if (!raft.isLeader() || (messages.length === 0 && readStates.length === 0)) return undefined;
-    raft.messages = [];
+    const { readStates } = raft;
+    const messages = raft.isLeader() ? raft.messages : raft.messages.filter(isForwardedRequest);
+    if (messages.length === 0 && readStates.length === 0) return undefined;
+    raft.messages = raft.isLeader() ? [] : raft.messages.filter((message) => !isForwardedRequest(message));
     raft.readStates = [];
     return { messages, readStates };
   }

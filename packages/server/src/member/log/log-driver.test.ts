@@ -24,6 +24,7 @@ test('work that waits for an idle WAL also runs after a failed sync', () => {
       return ready as unknown as Ready;
     },
     advance() {},
+    takeUrgent() {},
     takeStableCommitted() {},
   };
   let ended: (error: unknown) => void = () => assert.fail('nothing is being synced');
@@ -40,7 +41,6 @@ test('work that waits for an idle WAL also runs after a failed sync', () => {
   const hooks = {
     synced: ignore,
     softState: ignore,
-    resumed: ignore,
     failed: (e: unknown) => failures.push(e),
   };
   const driver = new LogDriver({

@@ -33,8 +33,6 @@ export interface LogDriverHooks {
   replaced(): void;
   /** A sync has ended, all entries up to `lastIndex` are in the log. */
   synced(durationMs: number, lastIndex: number): void;
-  /** An asynchronous sync has finished, so the queued requests can be proposed. */
-  resumed(): void;
   /** The log cannot be written: nothing may be acknowledged any more. */
   failed(error: unknown): void;
 }
@@ -87,7 +85,7 @@ export class LogDriver {
     this.#commitNotifier.followerAwaits(id, index);
   }
 
-  /** Whether a sync is under way: proposals wait, so that they make one batch. */
+  /** Whether an asynchronous sync is under way. */
   get isSyncing(): boolean {
     return this.#syncing;
   }
@@ -107,7 +105,7 @@ export class LogDriver {
     if (this.#pumping || this.#stopped) return;
     this.#pumping = true;
     try {
-      if (this.#syncing) this.#relay();
+      if (this.#syncing || !this.#policy.inline) this.#relay();
       if (!this.#policy.inline) this.#applyStable();
       while (!this.#syncing && !this.#stopped && this.node.hasReady()) this.#turn(this.node.ready());
       if (!this.#stopped) this.#commitNotifier.pumped();
@@ -191,10 +189,9 @@ export class LogDriver {
     }
   }
 
-  /** A leader's heartbeats, and the report that it has stepped down, do not wait for the current sync. */
+  /** A leader's messages, a follower's requests, and the report of a new role do not wait for a slow sync. */
   #relay(): void {
     this.#reportSoftState();
-    if (this.#reportedRole !== Role.leader) return;
     const urgent = this.node.takeUrgent();
     if (urgent === undefined) return;
     if (urgent.messages.length > 0) this.#transport?.send(urgent.messages, 'now');
@@ -263,7 +260,6 @@ export class LogDriver {
     if (error !== undefined) return;
     this.pump();
     if (!this.#syncing) this.#saveCommitSoon();
-    this.#hooks.resumed();
   }
 
   // Called once the Ready's entries and hard state are durable.

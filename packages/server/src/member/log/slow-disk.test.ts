@@ -1,8 +1,9 @@
-// Apply during asynchronous syncs, which the tests end one at a time.
+// Proposals and apply during asynchronous syncs, which the tests end one at a time.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type DiskCallback, nodeDisk } from '@quorate/base';
+import { MessageType } from '@quorate/raft';
 import { Wal } from '@quorate/storage';
 import type { Member } from '../member.ts';
 import { putOp, request } from '../testing/fixtures.ts';
@@ -21,15 +22,15 @@ async function slowTrio(t: TestContext) {
   for (const member of trio.members) trio.at(member).syncAsync = (done) => syncs.set(member, done);
   const endSync = async (...members: Member[]): Promise<void> => {
     for (const member of members) {
-      const done = syncs.get(member) as DiskCallback;
+      const done = syncs.get(member);
       syncs.delete(member);
-      done(undefined);
+      done?.(undefined);
     }
     await trio.clock.turns(10);
   };
   const acknowledged: string[] = [];
-  const put = async (key: string): Promise<void> => {
-    request(leader, putOp(key, '')).then(
+  const put = async (key: string, member = leader): Promise<void> => {
+    request(member, putOp(key, '')).then(
       () => acknowledged.push(key),
       () => {},
     );
@@ -72,4 +73,31 @@ test('a committed write is applied only by members that have synced it', async (
   const { directory } = await trio.restart(leader);
   const { hardState, entries } = Wal.read(nodeDisk, join(directory, 'member', 'wal'), { index: 0, term: 0 });
   assert.equal(hardState.commit, entries.at(-1)?.index);
+});
+
+for (const role of ['leader', 'follower']) {
+  test(`a ${role} that syncs others' writes without a pause serves its own clients too`, async (t) => {
+    const { leader, followers, acknowledged, put, endSync, release } = await slowTrio(t);
+    const [own, busy] = role === 'leader' ? [leader, followers[0]] : [followers[0], leader];
+    await put('other', busy);
+    await put('own', own);
+    for (let round = 0; round < 4; round++) {
+      await put('other', busy);
+      for (const member of [busy, busy, followers[1], own]) await endSync(member);
+    }
+    assert.ok(acknowledged.includes('own'));
+    await release();
+  });
+}
+
+test('during a sync a follower sends its requests, but acknowledges nothing', async (t) => {
+  const { trio, followers, put, release } = await slowTrio(t);
+  await put('a');
+  await put('b');
+  const sent: MessageType[] = [];
+  trio.onSend = ({ from, type }) => from === followers[0].memberId && sent.push(type);
+  followers[0].readBarrier({ cancelled: false, ready() {}, failed() {} });
+  await put('c', followers[0]);
+  assert.deepEqual(sent, [MessageType.MsgReadIndex, MessageType.MsgProp]);
+  await release();
 });
