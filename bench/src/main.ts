@@ -36,7 +36,8 @@ With these, or with a workload's name in place of a section, results are printed
   BENCH_ROWS                Regular expression that selects rows of production
   BENCH_PHASES              Phases of stalls, separated by commas
   BENCH_QUORATE             Path of another Quorate's bin/etcd
-  BENCH_NODE_FLAGS          Node.js flags for the members, such as --cpu-prof`;
+  BENCH_NODE_FLAGS          Node.js flags for the members, such as --cpu-prof
+  BENCH_STALLS              A file to which the members append each stall of 10 ms, with its cause`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -54,7 +55,9 @@ const rounds = Number(values.rounds);
 const isExperiment =
   values['no-write'] ||
   values.only !== undefined ||
-  ['BENCH_ROWS', 'BENCH_PHASES', 'BENCH_QUORATE', 'BENCH_NODE_FLAGS'].some((name) => name in process.env);
+  ['BENCH_ROWS', 'BENCH_PHASES', 'BENCH_QUORATE', 'BENCH_NODE_FLAGS', 'BENCH_STALLS'].some(
+    (name) => name in process.env,
+  );
 
 function usageError(message: string): never {
   console.error(message);

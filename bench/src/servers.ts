@@ -55,6 +55,11 @@ const LOG_TAIL_CHARACTERS = 4000;
 
 /** Node.js would spend longer on reading extra certificates than on starting the member. */
 const { NODE_EXTRA_CA_CERTS: _, BENCH_NODE_FLAGS, ...environment } = process.env;
+const STALL_PROBE = ['--import', new URL('./probes/stall-probe.js', import.meta.url).href];
+const diagnosticFlags = [
+  ...(BENCH_NODE_FLAGS?.match(/\S+/g) ?? []),
+  ...('BENCH_STALLS' in environment ? STALL_PROBE : []),
+];
 
 /** User and system time of all threads. */
 export function cpuSecondsOf(pid: number | undefined): number {
@@ -120,7 +125,7 @@ export async function startServer(
   const dataDir = mkdtempSync(join(tmpdir(), `bench-${contender}-`));
   const scheme = setup.mutualTls === true ? 'https' : 'http';
   const url = `${scheme}://127.0.0.1:${port}`;
-  const node = [process.execPath, ...(BENCH_NODE_FLAGS?.match(/\S+/g) ?? []), ...(setup.nodeFlags ?? [])];
+  const node = [process.execPath, ...diagnosticFlags, ...(setup.nodeFlags ?? [])];
   const [command = '', ...args] = [
     ...(setup.syncDelayMs === undefined ? [] : slowDiskCommand(setup.syncDelayMs)),
     ...(contender === 'quorate' ? node : []),

@@ -3,8 +3,9 @@
 //
 // A gap is the time between two looks, which are 2 ms apart on an idle loop. Beside its length the kernel tells how long the
 // thread was on a core in it and how long it waited for one, so that a stall of the program can be told from a busy machine.
-import { appendFileSync, closeSync, openSync, readSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
+import { threadTimes } from './thread-times.ts';
 
 /** What was seen between two signals, in ms. */
 export interface LoopReport {
@@ -19,44 +20,27 @@ export interface LoopReport {
 
 const LOOK_EVERY_MS = 2;
 const report: LoopReport = { gapMs: 0, gapRanMs: 0, gapWaitedMs: 0, ranMs: 0 };
-const buffer = Buffer.alloc(128);
 let lastMs = performance.now();
-let lastRan = 0;
-let lastWaited = 0;
-
-/** @returns nanoseconds on a core and nanoseconds waiting for one, of this thread */
-function schedStat(): [number, number] {
-  // Opened anew each time: an open file keeps showing what it showed first.
-  const file = openSync('/proc/thread-self/schedstat', 'r');
-  try {
-    const length = readSync(file, buffer, 0, buffer.length, 0);
-    const [ran, waited] = buffer.toString('latin1', 0, length).split(' ');
-    return [Number(ran), Number(waited)];
-  } finally {
-    closeSync(file);
-  }
-}
+let last = threadTimes();
 
 function look(): void {
   const nowMs = performance.now();
-  const [ran, waited] = schedStat();
+  const times = threadTimes();
   const gapMs = nowMs - lastMs;
-  const ranMs = (ran - lastRan) / 1e6;
+  const ranMs = times.ranMs - last.ranMs;
   if (gapMs > report.gapMs) {
     report.gapMs = gapMs;
     report.gapRanMs = ranMs;
-    report.gapWaitedMs = (waited - lastWaited) / 1e6;
+    report.gapWaitedMs = times.waitedMs - last.waitedMs;
   }
   if (ranMs > report.ranMs) report.ranMs = ranMs;
   lastMs = nowMs;
-  lastRan = ran;
-  lastWaited = waited;
+  last = times;
   setTimeout(look, LOOK_EVERY_MS).unref();
 }
 
 const { BENCH_PROBE_FILE: path } = process.env;
 if (isMainThread && path !== undefined) {
-  [lastRan, lastWaited] = schedStat();
   look();
   process.on('SIGUSR2', () => {
     appendFileSync(path, `${JSON.stringify(report)}\n`);
