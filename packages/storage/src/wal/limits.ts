@@ -19,10 +19,8 @@ export const INITIAL_WRITE_BUFFER_BYTES = 256 * 1024;
 export const READ_CHUNK_BYTES = 1024 * 1024;
 /** Zeros written synchronously at the start of a segment that could not be prepared ahead of time. */
 export const INITIAL_ZERO_BYTES = 4 * 1024 * 1024;
-/** Zeros written at a time when a segment is prepared ahead of time. */
+/** Zeros written and synced at a time when a segment is prepared. A larger flush delays the WAL's own fsync. */
 export const ZERO_CHUNK_BYTES = 1024 * 1024;
-/** Zeros written between syncs during preparation, so that no large flush delays the WAL's own fsync. */
-export const ZERO_SYNC_BYTES = 8 * 1024 * 1024;
 /** The next segment is prepared when the current one is this full. */
 export const PREPARE_AT_FRACTION = 0.5;
 /** With saves of this average size, writing zeros first costs more than the metadata updates that it avoids. */
@@ -41,4 +39,3 @@ export const MIN_SEGMENTS_KEPT = 2;
 
 assert(SECTOR_BYTES % FRAME_ALIGNMENT_BYTES === 0, 'a length field must not straddle sectors');
 assert(WRITE_BUFFER_BYTES < MAX_RECORD_BYTES && MAX_RECORD_BYTES < 2 ** 31, 'records fit a buffer');
-assert(ZERO_SYNC_BYTES % ZERO_CHUNK_BYTES === 0, 'whole chunks between syncs');

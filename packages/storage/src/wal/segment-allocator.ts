@@ -7,7 +7,6 @@ import {
   LARGE_SAVE_BYTES,
   SAVE_AVERAGE_WEIGHT,
   ZERO_CHUNK_BYTES,
-  ZERO_SYNC_BYTES,
 } from './limits.ts';
 import { checkRoom } from './read.ts';
 import type { WalWarn } from './types.ts';
@@ -121,15 +120,13 @@ export class SegmentAllocator {
     const length = Math.min(ZERO_CHUNK_BYTES, this.#segmentBytes - from);
     file.writeAsync(zeros(), 0, length, from, (writeError) => {
       const next = from + length;
-      const atEnd = next >= this.#segmentBytes;
       if (writeError !== undefined) this.#failed(writeError);
       else if (this.#closed) this.#failed(undefined);
-      else if (!atEnd && next % ZERO_SYNC_BYTES !== 0) this.#fill(file, next);
       else {
         file.dataSyncAsync((syncError) => {
           if (syncError !== undefined) this.#failed(syncError);
           else if (this.#closed) this.#failed(undefined);
-          else if (!atEnd) this.#fill(file, next);
+          else if (next < this.#segmentBytes) this.#fill(file, next);
           else {
             this.#filling = undefined;
             this.#ready = file;
