@@ -96,7 +96,10 @@ const NO_SERIES_TEST = {
 
 /** What remains of a query without its labels, ranges, operators and function names. */
 function metricsOf(query: string): string[] {
-  return query.replace(/\{.*?\}|\[.*?\]|\w+ (by|on) \(.*?\)|\bunless\b|\w+\(/g, ' ').match(/[a-z]\w+/g) ?? [];
+  return (
+    query.replace(/\{.*?\}|\[.*?\]|\w+ (by|on) \(.*?\)|\b(and|or|unless)\b|\w+\(/g, ' ').match(/[a-z]\w+/g) ??
+    []
+  );
 }
 
 /** Scrapes a member that has a certificate, backups, an archive, a peer, an alarm and a v2 key, since some metrics need them. */
