@@ -30,6 +30,13 @@ export function refounded(peer: bigint): WrongHistoryError {
   );
 }
 
+export function replacedByUnrelated(peer: bigint): WrongHistoryError {
+  return new WrongHistoryError(
+    'superseded',
+    `the cluster was founded again or restored without this member: member ${hex64(peer)} has another history, which began later. This member's data is unchanged. ${REJOIN}`,
+  );
+}
+
 export function outvoted(peers: readonly bigint[]): WrongHistoryError {
   return new WrongHistoryError(
     'outvoted',

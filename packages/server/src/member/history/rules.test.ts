@@ -124,6 +124,15 @@ test('a lone founder stops only if the cluster that it refounded still exists', 
   assert.equal(on(restored, { leaderId: 2n }), undefined);
 });
 
+test('a founder whose history is the older one is not told that it founded again', () => {
+  const later = { ...refounded, beganMs: 5000 };
+  const on = (own: History, other: History) =>
+    verdictOnUnknown(member(1n, own), member(4n, other, { leaderId: 4n }), 6000)?.reason;
+  assert.equal(on(first, later), 'superseded');
+  assert.equal(on(first, { ...later, kind: 'restored' }), 'superseded');
+  assert.equal(on(later, first), 'refounded');
+});
+
 test('a report survives the wire, and an invalid one is ignored', () => {
   const report = member(0xfffffffffffffffen, third, { rejection: 'forked' });
   assert.deepEqual(parseReport(encodeReport(report)), report);

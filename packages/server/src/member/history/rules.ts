@@ -5,6 +5,7 @@ import {
   lostData,
   outvoted,
   refounded,
+  replacedByUnrelated,
   superseded,
   type WrongHistoryError,
 } from '../../membership/wrong-history.ts';
@@ -81,7 +82,8 @@ function replaces({ history: other, leaderId }: PeerReport, { history: own }: Pe
 
 /**
  * Whether this member has refounded the cluster of a sender that it does not know, and so never asks. That cluster still
- * exists if it has a leader, or if the sender was running when this member founded its own.
+ * exists if it has a leader, or if the sender was running when this member founded its own. If the sender's history began later,
+ * this member also stops, but it is the others who began again.
  */
 export function verdictOnUnknown(
   own: PeerReport,
@@ -94,5 +96,7 @@ export function verdictOnUnknown(
   if (sender.history.id === history.id || !sender.started.includes(own.memberId)) return undefined;
   const ageMs = wallMs - history.beganMs;
   const exists = sender.leaderId !== 0n || (ageMs >= 0 && sender.uptimeMs > ageMs);
-  return exists ? refounded(sender.memberId) : undefined;
+  if (!exists) return undefined;
+  const isOlder = history.beganMs < sender.history.beganMs;
+  return isOlder ? replacedByUnrelated(sender.memberId) : refounded(sender.memberId);
 }
