@@ -99,3 +99,25 @@ test('a learner stays one when its URLs change through a member that had not hea
   await refused;
   await trio.stop();
 });
+
+for (const role of ['leader', 'follower']) {
+  test(`concurrent membership changes through the ${role} take turns, and none is dropped`, async (t) => {
+    const trio = new Trio();
+    await trio.start({ strictReconfigCheck: false, maxLearners: 3 });
+    t.after(() => trio.stop());
+    const [leader] = trio.leaders() as [Member];
+    const via = trio.members.find((member) => (member === leader) === (role === 'leader')) as Member;
+    const outcomes: unknown[] = [];
+    const add = (port: number): void =>
+      void request(via, op('memberAdd', { peerURLs: [`http://d:${port}`], isLearner: true })).then(
+        () => outcomes.push('added'),
+        (error: Error) => outcomes.push(error.message),
+      );
+    add(1);
+    add(2);
+    await trio.clock.turns(1);
+    add(3);
+    await trio.clock.advance(10_000);
+    assert.deepEqual(outcomes, ['added', 'added', 'added']);
+  });
+}

@@ -76,8 +76,8 @@ export class Proposals {
   readonly #ids: RequestIds;
   /** Not proposed yet, oldest first. */
   #queue: Proposal[] = [];
-  /** Writes that wait for a compaction. They return to the queue at each tick. */
-  readonly #waitingForSpace: Proposal[] = [];
+  /** Writes that wait for a compaction, and membership changes that wait for the previous one. They return to the queue at each tick. */
+  readonly #postponed: Proposal[] = [];
   /** Proposed here as leader, by index; proposed through another leader, by request id. */
   readonly #pending = new PendingRing();
   readonly #forwarded = new Map<bigint, Proposal>();
@@ -103,7 +103,7 @@ export class Proposals {
 
   /** Queues a client's request; false when too many wait. */
   add(op: RaftOp, sink: ResultSink, nowMs: number): boolean {
-    if (this.#queue.length + this.#waitingForSpace.length >= MAX_QUEUED_PROPOSALS) return false;
+    if (this.#queue.length + this.#postponed.length >= MAX_QUEUED_PROPOSALS) return false;
     this.#queue.push(new Proposal(op, sink, nowMs, nowMs + this.#options.settings.requestTimeoutMs));
     return true;
   }
@@ -139,6 +139,7 @@ export class Proposals {
     const entries: Entry[] = [];
     let bytes = 0;
     let taken = 0;
+    let isChanging = this.#node.isChangingMembership;
     while (taken < queue.length && entries.length < MAX_BATCH_ENTRIES && bytes < MAX_BATCH_BYTES) {
       const proposal = queue[taken] as Proposal;
       // Once committed, a membership change forces everything before it to be applied in one go.
@@ -154,8 +155,14 @@ export class Proposals {
         proposal.sink?.failed(errors.leaderChanged);
         continue;
       }
+      // Raft takes one membership change at a time, and would replace this one by an empty entry.
+      if (isChanging && isMembershipOp(proposal.op)) {
+        this.#postponed.push(proposal);
+        continue;
+      }
       const entry = this.#encode(proposal);
       if (entry === undefined) continue;
+      isChanging ||= entry.type === EntryType.EntryConfChange;
       entries.push(entry);
       proposals.push(proposal);
       bytes += entry.data.length;
@@ -197,7 +204,7 @@ export class Proposals {
 
   /** Fails requests that have timed out. Their entries may still be applied. */
   expire(nowMs: number): void {
-    if (this.#waitingForSpace.length > 0) this.#queue = this.#waitingForSpace.splice(0).concat(this.#queue);
+    if (this.#postponed.length > 0) this.#queue = this.#postponed.splice(0).concat(this.#queue);
     const queue = this.#queue;
     if (queue.length > 0 && (queue[0] as Proposal).deadlineMs <= nowMs) {
       this.#queue = queue.filter((proposal) => proposal.deadlineMs > nowMs);
@@ -217,7 +224,7 @@ export class Proposals {
 
   /** Fails all queued and pending requests. */
   abandon(error: EtcdError): void {
-    const queue = this.#waitingForSpace.splice(0).concat(this.#queue);
+    const queue = this.#postponed.splice(0).concat(this.#queue);
     this.#queue = [];
     for (const proposal of queue) this.#fail(proposal, error);
     this.#pending.takeAll((proposal) => this.#fail(proposal, error));
@@ -293,7 +300,7 @@ export class Proposals {
     const logOp = this.#toLogOp(op);
     if (!proposal.isInternal && !this.#hasSpace(logOp)) {
       if (this.#hooks.requestSpace(costOf(logOp))) {
-        this.#waitingForSpace.push(proposal);
+        this.#postponed.push(proposal);
         return undefined;
       }
       // Refused before it costs space in the log.
