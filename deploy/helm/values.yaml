@@ -21,8 +21,10 @@ tls:
   issuerRef: {}
 
 # Enables v3 authentication before the first client connects, and disables the v2 API, which it would not protect.
+# Clearing secretName does not disable it: run `etcdctl auth disable` as well, or members cannot rejoin without TLS.
 auth:
-  # A Secret with root's password. To change the password, run `etcdctl user passwd root`, update the Secret and restart the pods.
+  # A Secret with root's password, without a line break. To change it, run `etcdctl user passwd root`,
+  # update the Secret and restart the pods.
   secretName: ""
   secretKey: password
 
@@ -34,6 +36,7 @@ archive:
   secretName: ""
   # A ReadWriteMany claim that all members mount.
   claimName: ""
+  # In h, m and s.
   retention: 72h
   # age public keys.
   recipients: []
@@ -61,7 +64,7 @@ networkPolicy:
   clients: []
 
 clusterDomain: cluster.local
-# Further host names that clients use, for --host-whitelist and cert-manager's certificate.
+# Further host names and IPv4 addresses that clients use, for --host-whitelist and cert-manager's certificate.
 extraHosts: []
 # Further flags for etcd, each as --name=value.
 extraArgs: []

@@ -5,7 +5,7 @@
 
 {{/* Empty without TLS. */}}
 {{- define "quorate.tlsSecret" -}}
-{{ .Values.tls.issuerRef | empty | ternary .Values.tls.secretName (print .Release.Name "-tls") }}
+{{ .Values.tls.issuerRef | empty | ternary (.Values.tls.secretName | default "") (print .Release.Name "-tls") }}
 {{- end }}
 
 {{- define "quorate.scheme" -}}
@@ -15,6 +15,13 @@
 {{/* Text for a command line, in which Kubernetes would otherwise expand $(NAME). */}}
 {{- define "quorate.literal" -}}
 {{ replace "$" "$$" . | toJson }}
+{{- end }}
+
+{{/* The bytes in a quantity such as 1.5Gi or 500M. */}}
+{{- define "quorate.bytes" -}}
+{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $unit := regexFind "[a-zA-Z]*$" . }}
+{{- mulf (trimSuffix $unit .) (get $units $unit) | int64 }}
 {{- end }}
 
 {{/* What all pods share. */}}

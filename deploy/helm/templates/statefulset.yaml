@@ -8,8 +8,7 @@
 {{- end }}
 {{- $hosts := "NAME,NAME.$(NAMESPACE),NAME.$(NAMESPACE).svc,NAME.$(NAMESPACE).svc.ZONE,NAME.$(NAMESPACE).svc.ZONE.,NAME-peers,NAME-peers.$(NAMESPACE),$(DOMAIN),$(DOMAIN).ZONE,$(POD),$(POD).NAME-peers,$(POD).NAME-peers.$(NAMESPACE),$(POD).$(DOMAIN).ZONE" }}
 {{- $hosts = regexReplaceAllLiteral "\\bNAME\\b" $hosts $name | replace "ZONE" .Values.clusterDomain }}
-{{- $memory := .Values.resources.limits.memory }}
-{{- $memoryMiB := mul (regexFind "[0-9]+" $memory) (hasSuffix "Gi" $memory | ternary 1024 1) -}}
+{{- $memoryMiB := div (include "quorate.bytes" .Values.resources.limits.memory) 1048576 -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

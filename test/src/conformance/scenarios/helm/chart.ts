@@ -34,6 +34,18 @@ const REFUSED: readonly (readonly [values: object, message: RegExp])[] = [
   [{ archive: { url: 's3://bucket' } }, /secretName/],
   [{ archive: { claimName: 'a', recipients: ['AGE-SECRET-KEY-1'] } }, /recipients/],
   [{ resources: { limits: { memory: '1.5G' } } }, /memory/],
+  [{ resources: { limits: { memory: '512Mi' } } }, /requests.memory \(1Gi\) exceeds/],
+  [{ resources: { requests: { memory: '5G' } } }, /requests.memory \(5G\) exceeds/],
+  [{ resources: { requests: { memory: 'lots' } } }, /requests\/memory/],
+  [{ image: { repository: 'registry:5000/quorate:0.3' } }, /image.tag/],
+  [{ extraArgs: ['--snapshot-count 5'] }, /--name=value/],
+  [{ extraArgs: ['--join=http://a:2379'] }, /--join=/],
+  [{ extraArgs: ['--discovery-srv=example.com'] }, /--discovery-srv/],
+  [{ extraArgs: ['--config-file=/etcd.yaml'] }, /--config-file/],
+  [{ archive: { claimName: 'a', retention: null } }, /missing property 'retention'/],
+  ...['tls', 'auth', 'archive', 'monitoring', 'networkPolicy'].map(
+    (section) => [{ [section]: null }, new RegExp(`missing property '${section}'`)] as const,
+  ),
 ];
 
 export const chart: Scenario = {
@@ -50,6 +62,22 @@ export const chart: Scenario = {
     check('bad values are refused by name');
     for (const [values, message] of REFUSED) await assert.rejects(render(values), message);
     await assert.rejects(render({}, 'a.b'), /release name/);
+
+    check('a name that is left blank enables nothing');
+    const blank = await render({
+      tls: { secretName: null, issuerRef: null },
+      auth: { secretName: null },
+      archive: { url: null, secretName: null, claimName: null, recipients: null },
+    });
+    assert.deepEqual(blank('StatefulSet', 'spec'), (await render({}))('StatefulSet', 'spec'));
+
+    check('valid values are accepted');
+    await render({
+      image: { repository: 'registry:5000/quorate' },
+      resources: { requests: { memory: '4G' } },
+      extraArgs: ['--join-timeout=1m', '--enable-pprof'],
+      archive: { claimName: 'a', retention: 0 },
+    });
 
     check("users' text stays text");
     const text = 'a: "b" #{{ .Release.Name }}\n- $(POD) \\';
@@ -77,11 +105,12 @@ export const chart: Scenario = {
     check("cert-manager's certificate names the pods and the Service, and is the one that is mounted");
     const read = await render({
       tls: { issuerRef: { name: 'ca' } },
-      extraHosts: ['db.example.com'],
+      extraHosts: ['db.example.com', '192.0.2.7'],
       monitoring: { enabled: true },
     });
     for (const host of ['*.db-peers.store.svc', 'db', 'db.store.svc.cluster.local', 'db.example.com'])
       assert.ok((read('Certificate', 'spec.dnsNames') as string[]).includes(host), host);
+    assert.deepEqual(read('Certificate', 'spec.ipAddresses'), ['127.0.0.1', '192.0.2.7']);
     for (const kind of ['StatefulSet', 'Job'])
       assert.equal(
         read(kind, 'spec.template.spec.volumes.0.secret.secretName'),
