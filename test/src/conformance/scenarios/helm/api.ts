@@ -39,12 +39,13 @@ export interface Pod {
   readonly metadata: {
     readonly name: string;
     readonly uid: string;
-    readonly labels: Readonly<Record<string, string>>;
+    readonly labels?: Readonly<Record<string, string>>;
     readonly deletionTimestamp?: string;
   };
   readonly spec: {
     readonly containers: readonly [Container];
     readonly volumes?: readonly Volume[];
+    readonly nodeName?: string;
     readonly hostname?: string;
     readonly subdomain?: string;
     readonly restartPolicy: string;
@@ -53,6 +54,10 @@ export interface Pod {
   };
   readonly status: { readonly conditions?: readonly { type: string; status: string }[] };
 }
+
+/** Whether the Services select the pod. A copy made by `kubectl debug` has a member's host name, but not its labels. */
+export const isMember = ({ metadata }: Pod): boolean =>
+  metadata.labels?.['app.kubernetes.io/name'] === 'quorate';
 
 /** Deleting an object that is already gone succeeds. */
 export async function api<T>(method: string, path: string, body?: object): Promise<T> {

@@ -9,7 +9,7 @@ import { eventually, sleep } from '../../../harness/cluster.ts';
 import { projectRoot } from '../../../harness/process.ts';
 import { KUBERNETES_PROGRAMS, kubectl, startControlPlane } from '../control-plane.ts';
 import { retry, run, start } from '../scenario.ts';
-import { api, listPods, NAMESPACE, type Pod } from './api.ts';
+import { api, isMember, listPods, NAMESPACE, type Pod } from './api.ts';
 import { Kubelet } from './kubelet.ts';
 
 export const CHART = join(projectRoot, 'deploy/helm');
@@ -57,7 +57,10 @@ export class Deployment {
   readonly client: EtcdClient;
   readonly #access: Access;
   readonly #acknowledged: string[] = [];
+  #writes = 0;
   #isOutage = true;
+  #isWriting = false;
+  #writer: Promise<void> | undefined;
 
   constructor(access: Access = {}) {
     this.#access = access;
@@ -73,7 +76,7 @@ export class Deployment {
     await kubectl('label', 'namespace', NAMESPACE, 'pod-security.kubernetes.io/enforce=restricted');
     await retry(() => api('GET', 'serviceaccounts/default'));
     await this.kubelet.start();
-    void this.#write();
+    this.resumeWrites();
   }
 
   connect(pods: readonly string[], access = this.#access): EtcdClient {
@@ -89,6 +92,19 @@ export class Deployment {
   /** Permits the loss of the quorum until the next `settle`. */
   beginOutage(): void {
     this.#isOutage = true;
+  }
+
+  /** Begins an outage without writes. @returns the last revision */
+  async pauseWrites(): Promise<number> {
+    this.beginOutage();
+    this.#isWriting = false;
+    await this.#writer;
+    return (await retry(() => this.client.kv.put('paused', ''))).header?.revision as number;
+  }
+
+  resumeWrites(): void {
+    this.#isWriting = true;
+    this.#writer = this.#write();
   }
 
   /** Waits for further acknowledged writes. */
@@ -109,7 +125,7 @@ export class Deployment {
       assert.equal(status.observedGeneration, metadata.generation);
       const pods = (await this.memberPods()).map(({ metadata: { name, labels } }) => [
         name,
-        labels['controller-revision-hash'],
+        labels?.['controller-revision-hash'],
         this.kubelet.isServing(name),
       ]);
       assert.deepEqual(
@@ -156,11 +172,12 @@ export class Deployment {
   }
 
   async memberPods(): Promise<Pod[]> {
-    return (await listPods()).filter(({ spec }) => spec.subdomain !== undefined);
+    return (await listPods()).filter(isMember);
   }
 
-  async #checkQuorumWithout({ metadata, spec }: Pod): Promise<void> {
-    if (this.#isOutage || spec.subdomain === undefined) return;
+  async #checkQuorumWithout(pod: Pod): Promise<void> {
+    if (this.#isOutage || !isMember(pod)) return;
+    const { metadata } = pod;
     const voters = (await this.members()).filter(({ isLearner }) => !isLearner).map(({ name }) => name);
     const serving = voters.filter((name) => this.kubelet.isServing(name));
     assert.ok(2 * serving.length > voters.length, `stopping ${metadata.name} leaves ${serving} of ${voters}`);
@@ -168,12 +185,13 @@ export class Deployment {
 
   async #write(): Promise<void> {
     let progressMs = performance.now();
-    for (let count = 0; ; count++) {
-      const isAcknowledged = await this.client.kv.put(`w/${count}`, '').then(
+    while (this.#isWriting) {
+      const key = `w/${this.#writes++}`;
+      const isAcknowledged = await this.client.kv.put(key, '').then(
         () => true,
         () => false,
       );
-      if (isAcknowledged) this.#acknowledged.push(`w/${count}`);
+      if (isAcknowledged) this.#acknowledged.push(key);
       if (isAcknowledged || this.#isOutage) progressMs = performance.now();
       assert.ok(performance.now() - progressMs < MAX_STALL_MS, 'writes have stalled');
       await sleep(WRITE_INTERVAL_MS);

@@ -1,7 +1,9 @@
 // A stand-in for the scheduler and the kubelets: it runs each pod's command, probes it and reports its status. Every pod name
-// has a node of its own. An unexpected exit, a failed liveness probe or an ignored SIGTERM fails the scenario.
+// has a node of its own. An unexpected exit, a failed liveness probe or an ignored SIGTERM fails the scenario,
+// unless the process was frozen: that one is killed, as a kubelet would.
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { sleep } from '../../../harness/cluster.ts';
 import { api, listPods, type Pod, type Probe } from './api.ts';
 import { createPodNetwork, Sandbox } from './sandbox.ts';
@@ -37,6 +39,18 @@ export class Kubelet {
   failNode(name: string): void {
     this.failedNodes.add(name);
     this.#worker(name)?.kill();
+  }
+
+  /** Sends SIGSTOP: the process keeps its connections, and responds to nothing. */
+  freeze(name: string): void {
+    this.#worker(name)?.freeze();
+  }
+
+  /** What `kubectl exec` does. The command must succeed. */
+  async exec(name: string, command: readonly string[]): Promise<void> {
+    const worker = this.#worker(name);
+    assert.ok(worker, `there is no pod ${name}`);
+    await worker.exec(command);
   }
 
   /** Whether the process runs, has passed its readiness probe and is not being stopped. */
@@ -78,6 +92,7 @@ class PodWorker {
   readonly #kubelet: Kubelet;
   readonly #sandbox: Sandbox;
   #child: ChildProcess | undefined;
+  #isFrozen = false;
   #reported: ContainerState | undefined;
 
   constructor(kubelet: Kubelet, pod: Pod) {
@@ -90,18 +105,31 @@ class PodWorker {
     this.#child?.kill('SIGKILL');
   }
 
+  freeze(): void {
+    this.#isFrozen = true;
+    // `child.kill` would mark the child as killed.
+    process.kill(this.#child?.pid as number, 'SIGSTOP');
+  }
+
+  async exec(command: readonly string[]): Promise<void> {
+    const [code] = await once(await this.#sandbox.start(this.#bin(), command), 'exit');
+    assert.equal(code, 0, command.join(' '));
+  }
+
   isServing(): boolean {
-    return this.#child?.killed === false && this.#reported?.ready === true && !this.#isDeleted();
+    const isRunning = this.#child?.killed === false && !this.#isFrozen;
+    return isRunning && this.#reported?.ready === true && !this.#isDeleted();
   }
 
   async run(): Promise<void> {
     const { metadata, spec } = this.pod;
     const { name, uid } = metadata;
-    await api('POST', `pods/${name}/binding`, { metadata: { name }, target: { name: `node-${name}` } });
+    if (spec.nodeName === undefined)
+      await api('POST', `pods/${name}/binding`, { metadata: { name }, target: { name: `node-${name}` } });
     await this.#whileNodeIsDown();
     await this.#sandbox.create();
     while (!this.#isDeleted()) {
-      const child = await this.#sandbox.start(this.#kubelet.options.binOf(spec.containers[0].image));
+      const child = await this.#sandbox.start(this.#bin());
       await this.#supervise(child);
       await this.#whileNodeIsDown();
       const isJob = spec.restartPolicy === 'Never';
@@ -143,7 +171,7 @@ class PodWorker {
     for (; child.exitCode === null && child.signalCode === null; await sleep(SYNC_INTERVAL_MS)) {
       if (child.killed) {
         const isLate = stopMs > 0 && performance.now() - stopMs > 1000 * spec.terminationGracePeriodSeconds;
-        assert.ok(!isLate, `${metadata.name} ignores SIGTERM`);
+        if (isLate) this.#killStuck(`${metadata.name} ignores SIGTERM`);
       } else if (this.#isDeleted()) {
         await this.#kubelet.options.beforeStop(this.pod);
         child.kill('SIGTERM');
@@ -151,12 +179,22 @@ class PodWorker {
       } else {
         const liveness: Probe | undefined = started ? livenessProbe : startupProbe;
         if (await this.#passes(liveness)) [started, liveMs] = [true, performance.now()];
-        assert.ok(!hasExpired(liveness, liveMs), `${metadata.name} fails its liveness probe`);
+        if (hasExpired(liveness, liveMs)) this.#killStuck(`${metadata.name} fails its liveness probe`);
         if (started && (await this.#passes(readinessProbe))) readyMs = performance.now();
         if (!child.killed) await this.report({ started, ready: !hasExpired(readinessProbe, readyMs) });
       }
     }
     this.#child = undefined;
+    this.#isFrozen = false;
+  }
+
+  #killStuck(reason: string): void {
+    assert.ok(this.#isFrozen, reason);
+    this.kill();
+  }
+
+  #bin(): string {
+    return this.#kubelet.options.binOf(this.pod.spec.containers[0].image);
   }
 
   async #passes(probe: Probe | undefined): Promise<boolean> {

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
-import { CertificateAuthority } from '../../../harness/certificates.ts';
 import { command, projectRoot } from '../../../harness/process.ts';
 import { check, retry, run, type Scenario, whenOk, writeDocuments } from '../scenario.ts';
 import { api, listPods, NAMESPACE } from './api.ts';
@@ -17,6 +16,7 @@ import {
   RELEASED,
   RELEASED_IMAGE,
 } from './deployment.ts';
+import { documented, follow } from './runbook.ts';
 import { claimDirectory } from './sandbox.ts';
 
 const programs = [...DEPLOYMENT_PROGRAMS, 'helm'];
@@ -38,23 +38,27 @@ async function createPassword(): Promise<object> {
   return { secretName: 'root', secretKey: 'word' };
 }
 
-/** Creates the Secret `certificates` once Kubernetes runs. */
+/** Starts Kubernetes, and creates the Secret `certificates` as the documentation says. */
 async function startWithTls(): Promise<{
   deployment: Deployment;
   tls: Record<'ca' | 'cert' | 'key', string>;
 }> {
-  const authority = new CertificateAuthority('.', 'authority');
-  const read = (path: string): string => readFileSync(path, 'utf8');
-  const issue = (commonName: string, ...alternativeNames: string[]) => {
-    const { cert, key } = authority.issue(commonName, { commonName, alternativeNames });
-    return { ca: read(authority.cert), cert: read(cert), key: read(key) };
-  };
-  const [member, tls] = [issue('member', `DNS:*.${DOMAIN}`), issue('application')];
+  const [issue = '', ...store] = documented('etcdutl certs');
+  await run('sh', ['-c', `${join(projectRoot, 'bin')}/${issue}`]);
+  const read = (name: string): string => readFileSync(join('certificates', name), 'utf8');
+  const tls = { ca: read('ca.crt'), cert: read('app.crt'), key: read('app.key') };
   const deployment = new Deployment({ tls, ...ROOT });
   await deployment.start();
-  const stringData = { 'ca.crt': member.ca, 'tls.crt': member.cert, 'tls.key': member.key };
-  await api('POST', 'secrets', { metadata: { name: 'certificates' }, stringData });
+  await follow(deployment.kubelet, store);
   return { deployment, tls };
+}
+
+/** @returns values with TLS, authentication and the archive */
+async function allFeatures(): Promise<object> {
+  const spec = { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } };
+  await api('POST', 'persistentvolumeclaims', { metadata: { name: 'archive' }, spec });
+  const auth = await createPassword();
+  return { tls: { secretName: 'certificates' }, auth, archive: { claimName: 'archive' } };
 }
 
 async function discardVolume({ kubelet }: Deployment, pod: string): Promise<void> {
@@ -72,19 +76,20 @@ async function loseVolume(deployment: Deployment, pod: string, replicas: number)
   assert.notEqual(await idOf(), before, 'a member that lost its votes needs a new ID');
 }
 
+async function moveLeader(deployment: Deployment, to: string): Promise<void> {
+  const leader = (await deployment.members()).find(({ name }) => name === to)?.ID as bigint;
+  await retry(() =>
+    Promise.any(podNames(3).map((pod) => deployment.connect([pod]).maintenance.moveLeader(leader))),
+  );
+}
+
 const failures: Scenario = {
   title: 'deploy/helm: failures, with TLS, authentication and the archive',
-  programs: [...programs, 'openssl'],
+  programs,
   async run() {
     const { deployment, tls } = await startWithTls();
     const { kubelet } = deployment;
-    const spec = { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } };
-    await api('POST', 'persistentvolumeclaims', { metadata: { name: 'archive' }, spec });
-    const values = {
-      tls: { secretName: 'certificates' },
-      auth: await createPassword(),
-      archive: { claimName: 'archive' },
-    };
+    const values = await allFeatures();
 
     check('install: members are live but not ready while a founder is missing');
     kubelet.failNode('quorate-2');
@@ -112,6 +117,12 @@ const failures: Scenario = {
 
     check('an upgrade that would switch TLS off is refused');
     await assert.rejects(upgrade('tls.secretName='), /TLS cannot be switched/);
+
+    check('a change of the storage is refused before a scale-down removes members');
+    await assert.rejects(upgrade('replicas=1', 'storage.size=20Gi'), /storage cannot be changed/);
+    await assert.rejects(upgrade('storage.className=fast'), /storage cannot be changed/);
+    assert.equal((await deployment.members()).length, 3);
+    await upgrade('storage.size=10240Mi');
 
     check('all pods killed');
     deployment.beginOutage();
@@ -191,7 +202,7 @@ const scaling: Scenario = {
 
 const shrinking: Scenario = {
   title: 'deploy/helm: shrinking to one member, with TLS',
-  programs: [...programs, 'openssl'],
+  programs,
   async run() {
     const { deployment } = await startWithTls();
     const { kubelet } = deployment;
@@ -207,10 +218,7 @@ const shrinking: Scenario = {
     await deployment.settle(3);
 
     check('the leader and a member that is down are removed');
-    const leader = members.find(({ name }) => name === 'quorate-2')?.ID as bigint;
-    await retry(() =>
-      Promise.any(podNames(3).map((pod) => deployment.connect([pod]).maintenance.moveLeader(leader))),
-    );
+    await moveLeader(deployment, 'quorate-2');
     kubelet.failNode('quorate-1');
     // Keeps the only member from being restarted for its shorter --initial-cluster, so that writes must continue.
     await inNamespace('scale', 'deployment/quorate-rollout', '--replicas=0');
@@ -237,33 +245,87 @@ const shrinking: Scenario = {
 
 const recovery: Scenario = {
   title: 'deploy/helm: a lost quorum',
-  programs: [...programs, 'openssl'],
+  programs,
   async run() {
     const { deployment } = await startWithTls();
     const { kubelet } = deployment;
-    await install({ tls: { secretName: 'certificates' }, auth: await createPassword() });
+    await install(await allFeatures());
     await deployment.settle(3);
 
     check('two members that lose their volumes wait, and name the way out');
-    kubelet.failNode('quorate-0');
+    kubelet.failNode('quorate-2');
     // From here on, every acknowledged write is on the survivor.
     await deployment.progress();
     deployment.beginOutage();
     kubelet.failNode('quorate-1');
-    for (const pod of podNames(2)) await discardVolume(deployment, pod);
-    await retry(() => assert.match(readFileSync('quorate-0.log', 'utf8'), /etcdutl recover/));
+    for (const pod of ['quorate-1', 'quorate-2']) await discardVolume(deployment, pod);
+    await retry(() => assert.match(readFileSync('quorate-1.log', 'utf8'), /etcdutl recover/));
 
-    check('scaling to 0, `etcdutl recover` and scaling back rebuild the cluster');
-    await inNamespace('scale', 'statefulset/quorate', '--replicas=0');
-    await retry(async () => assert.equal((await deployment.memberPods()).length, 0));
-    const survivor = join(await claimDirectory('data-quorate-2'), 'data');
-    await run(command('etcdutl'), ['recover', `--data-dir=${survivor}`, '--yes']);
-    await inNamespace('scale', 'statefulset/quorate', '--replicas=3');
+    check('the runbook rebuilds the cluster');
+    await follow(kubelet, documented('etcdutl recover'));
     await deployment.settle(3);
 
     check('Helm still manages the replicas');
     await upgrade('replicas=1');
     await retry(async () => assert.equal((await deployment.members()).length, 1));
+  },
+};
+
+const restore: Scenario = {
+  title: 'deploy/helm: all volumes lost',
+  programs,
+  async run() {
+    const { deployment } = await startWithTls();
+    const { kubelet } = deployment;
+    await install(await allFeatures());
+    await deployment.settle(3);
+    const archive = `file://${await claimDirectory('archive')}`;
+    const revision = await deployment.pauseWrites();
+    await retry(async () => {
+      const spans = await run(command('etcdutl'), ['archive', 'list', archive, '--write-out=json']);
+      assert.ok(spans.includes(`"lastRevision":${revision}}`), spans);
+    });
+
+    check('the members found no empty cluster, and name the way out');
+    for (const pod of podNames(3)) {
+      kubelet.failNode(pod);
+      kubelet.mayCrash.add(pod);
+    }
+    for (const pod of podNames(3)) await discardVolume(deployment, pod);
+    await retry(() => assert.match(readFileSync('quorate-0.log', 'utf8'), /etcdutl archive restore/));
+
+    check('the runbook restores the keys and the users');
+    const commands = documented('etcdutl recover').flatMap((one) =>
+      one.includes('etcdutl recover') ? documented('archive restore') : one,
+    );
+    await follow(kubelet, commands);
+    kubelet.mayCrash.clear();
+    deployment.resumeWrites();
+    await deployment.settle(3);
+
+    check('the restored cluster archives, and heals a lost volume');
+    await loseVolume(deployment, 'quorate-0', 3);
+    assert.match(
+      await run(command('etcdutl'), ['archive', 'list', archive, '--write-out=json']),
+      /"lastRevision":1\d{9}}/,
+    );
+  },
+};
+
+const frozen: Scenario = {
+  title: 'deploy/helm: a frozen leader during a rollout',
+  programs,
+  async run() {
+    const { deployment } = await startWithTls();
+    await install(await allFeatures());
+    await deployment.settle(3);
+    await moveLeader(deployment, 'quorate-0');
+
+    check('no other member is stopped before the frozen one is replaced');
+    deployment.kubelet.freeze('quorate-0');
+    await upgrade('extraArgs={--snapshot-count=5000}');
+    await deployment.rolloutSays('waiting for quorate-0 to pass /readyz');
+    await deployment.settle(3);
   },
 };
 
@@ -294,8 +356,10 @@ const manifest: Scenario = {
 export const helmLifecycle: readonly Scenario[] = [
   failures,
   rollouts,
+  frozen,
   scaling,
   shrinking,
   recovery,
+  restore,
   manifest,
 ];

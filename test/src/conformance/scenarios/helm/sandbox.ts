@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'nod
 import { join, resolve } from 'node:path';
 import { NODE_ADDRESS } from '../control-plane.ts';
 import { run } from '../scenario.ts';
-import { api, NAMESPACE, type Pod, type Volume } from './api.ts';
+import { api, isMember, NAMESPACE, type Pod, type Volume } from './api.ts';
 
 const SUBNET = '10.244.0';
 const HOSTS_FILE_BYTES = 4096;
@@ -97,12 +97,15 @@ export class Sandbox {
       `${inside} link set eth0 up`,
       `${inside} route add ${NODE_ADDRESS} via ${SUBNET}.1`,
     );
-    if (this.#pod.spec.subdomain !== undefined) addresses.set(this.#dnsName, this.address);
+    if (isMember(this.#pod)) addresses.set(this.#dnsName, this.address);
     writeHosts();
   }
 
-  /** Starts the container with the programs in `bin`. Its output goes to POD.log. */
-  async start(bin: string): Promise<ChildProcess> {
+  /**
+   * Starts the container with the programs in `bin`. Its output goes to POD.log.
+   * @param exec a command to run in place of the container's
+   */
+  async start(bin: string, exec?: readonly string[]): Promise<ChildProcess> {
     const { metadata, spec } = this.#pod;
     const [{ command, env: variables = [], volumeMounts = [] }] = spec.containers;
     const fields: Record<string, string> = {
@@ -126,7 +129,7 @@ export class Sandbox {
     }
     const enter = [`--net=/run/netns/${this.#id}`, 'unshare', '--mount', 'sh', '-c', MOUNT_AND_RUN, '-'];
     const log = openSync(`${metadata.name}.log`, 'a');
-    const child = spawn('nsenter', [...enter, ...mounts, '--', ...command.map(expand)], {
+    const child = spawn('nsenter', [...enter, ...mounts, '--', ...(exec ?? command.map(expand))], {
       env: { ...env, PATH: `${bin}:${process.env['PATH']}` },
       stdio: ['ignore', log, log],
     });
@@ -135,7 +138,7 @@ export class Sandbox {
   }
 
   async destroy(): Promise<void> {
-    addresses.delete(this.#dnsName);
+    if (isMember(this.#pod)) addresses.delete(this.#dnsName);
     writeHosts();
     await shell(`ip link delete ${this.#id}`, `ip netns delete ${this.#id}`);
   }
