@@ -14,17 +14,17 @@ import type { Figure, Workload } from '../workload.ts';
 
 const GIGABYTES = Number(process.env['BENCH_GIGABYTES'] ?? 2);
 const ENTRIES_PER_GB = 500_000;
+const PAIRS = 4;
 const BASE_VALUE = Buffer.alloc(10_000, 'b');
 const SMALL_VALUE = Buffer.alloc(100, 's');
 
-/** Replaces `plain` with a member that archives into the directory of `plain`, which the runner removes. */
+/** Starts a second member, which archives into the directory of `plain`. The runner removes that. */
 async function withArchive<Result>(
   plain: RunningServer,
   use: (server: RunningServer, url: string) => Promise<Result>,
 ): Promise<Result> {
-  await plain.kill();
   const url = pathToFileURL(join(plain.dataDir, 'archive')).href;
-  const server = await startServer('quorate', plain.port, { flags: [`--archive-url=${url}`] });
+  const server = await startServer('quorate', plain.port + 2, { flags: [`--archive-url=${url}`] });
   return use(server, url).finally(server.dispose);
 }
 
@@ -81,12 +81,16 @@ async function measureRestore(server: RunningServer, url: string, gigabytes: num
 
 const cost: Workload = {
   name: 'archived puts',
-  what: '256-byte values, 8 connections × 64 in flight, without the archive and then with it',
-  run: async (plain, seconds) => {
-    const without = await putsPerSecond(plain, seconds);
-    const archived = await withArchive(plain, (server) => putsPerSecond(server, seconds));
-    return [{ name: 'throughput lost', unit: '%', value: 100 * (1 - archived / without) }];
-  },
+  what: '256-byte values, 8 connections × 64 in flight, on warmed members with and without the archive in turn',
+  run: (plain, seconds) =>
+    withArchive(plain, async (archiving) => {
+      const ratio = async (): Promise<number> =>
+        (await putsPerSecond(archiving, seconds)) / (await putsPerSecond(plain, seconds));
+      await ratio();
+      let sum = 0;
+      for (let pair = 0; pair < PAIRS; pair++) sum += await ratio();
+      return [{ name: 'throughput lost', unit: '%', value: 100 * (1 - sum / PAIRS) }];
+    }),
 };
 
 const restores = [GIGABYTES / 10, GIGABYTES].map(
