@@ -21,6 +21,8 @@ export const BUFFER_BYTES = 64 * MIB;
 export const SEGMENT_BYTES = 256 * 1024;
 /** The size of a full log object or base part. A single entry may exceed it. */
 export const OBJECT_BYTES = 4 * MIB;
+/** Released segments that are kept for reuse. */
+export const SPARE_SEGMENTS = (2 * OBJECT_BYTES) / SEGMENT_BYTES;
 /** Pending entries are dated in at most this many groups. */
 export const MAX_AGE_MARKS = 1000;
 

@@ -7,10 +7,19 @@ export const ARCHIVE_FORMAT = 1;
 const CHECKSUM_BYTES = 4;
 const MAX_HEADER_BYTES = 512;
 
-export function seal(name: string, body: readonly Uint8Array[]): Buffer {
-  const header = Buffer.from(`quorate-archive ${ARCHIVE_FORMAT} ${name}\n`);
-  const bytes = Buffer.concat([header, ...body, Buffer.alloc(CHECKSUM_BYTES)]);
-  const end = bytes.length - CHECKSUM_BYTES;
+/** @param allocate returns exactly so many bytes, with any contents */
+export function seal(
+  name: string,
+  body: readonly Uint8Array[],
+  allocate: (sizeBytes: number) => Buffer = Buffer.allocUnsafe,
+): Buffer {
+  const parts = [Buffer.from(`quorate-archive ${ARCHIVE_FORMAT} ${name}\n`), ...body];
+  const bytes = allocate(parts.reduce((sum, { length }) => sum + length, CHECKSUM_BYTES));
+  let end = 0;
+  for (const part of parts) {
+    bytes.set(part, end);
+    end += part.length;
+  }
   bytes.writeUInt32LE(crc32c(bytes, 0, 0, end) >>> 0, end);
   return bytes;
 }

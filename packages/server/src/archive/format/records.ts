@@ -41,13 +41,28 @@ export function writeRecord(
   revision: number,
   wallMs: number,
 ): number {
-  bytes.writeUInt32LE(entry.data.length, at);
+  writeWord(bytes, at, entry.data.length);
   bytes[at + TYPE] = entry.type;
-  bytes.writeUIntLE(entry.term, at + TERM, NUMBER_BYTES);
-  bytes.writeUIntLE(revision, at + REVISION, NUMBER_BYTES);
-  bytes.writeUIntLE(wallMs, at + TIME, NUMBER_BYTES);
+  writeNumber(bytes, at + TERM, entry.term);
+  writeNumber(bytes, at + REVISION, revision);
+  writeNumber(bytes, at + TIME, wallMs);
   bytes.set(entry.data, at + RECORD_HEADER_BYTES);
   return at + RECORD_HEADER_BYTES + entry.data.length;
+}
+
+/** Buffer's own methods spend more on checking their arguments than on writing. */
+function writeWord(bytes: Buffer, at: number, value: number): void {
+  bytes[at] = value;
+  bytes[at + 1] = value >>> 8;
+  bytes[at + 2] = value >>> 16;
+  bytes[at + 3] = value >>> 24;
+}
+
+function writeNumber(bytes: Buffer, at: number, value: number): void {
+  const high = value / 2 ** 32;
+  writeWord(bytes, at, value >>> 0);
+  bytes[at + 4] = high;
+  bytes[at + 5] = high >>> 8;
 }
 
 function endOf(bytes: Buffer, at: number): number {

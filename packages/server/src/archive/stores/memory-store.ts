@@ -16,7 +16,7 @@ export class MemoryStore implements ObjectStore {
 
   async put(name: string, bytes: Uint8Array): Promise<void> {
     await this.#before('put', name);
-    this.objects.set(name, bytes);
+    this.objects.set(name, Buffer.from(bytes));
   }
 
   async get(name: string): Promise<Uint8Array | undefined> {

@@ -1,6 +1,6 @@
 /** Where an archive lives. Names have the form `folder/file`. Every method rejects with ArchiveError UNAVAILABLE. */
 export interface ObjectStore {
-  /** Creates or replaces an object, atomically and durably. */
+  /** Creates or replaces an object, atomically and durably. Once that has succeeded, the caller may reuse `bytes`. */
   put(name: string, bytes: Uint8Array): Promise<void>;
   /** Undefined if there is no such object. */
   get(name: string): Promise<Uint8Array | undefined>;

@@ -2,16 +2,20 @@
 import type { Clock } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import { type Point, RECORD_HEADER_BYTES, splitRun, writeRecord } from '../format/records.ts';
-import { BUFFER_BYTES, CLOCK_TOLERANCE_MS, OBJECT_BYTES, SEGMENT_BYTES } from '../limits.ts';
+import { BUFFER_BYTES, CLOCK_TOLERANCE_MS, OBJECT_BYTES, SEGMENT_BYTES, SPARE_SEGMENTS } from '../limits.ts';
 
 interface Segment {
   readonly after: Point;
   readonly bytes: Buffer;
   length: number;
   lastIndex: number;
+  /** The last record with data. A later point does not depend on the records before it. */
+  anchorAt: number;
+  anchorIndex: number;
 }
 
 export interface Batch {
+  /** Views of the buffer, valid until the next `add`. */
   readonly records: readonly Buffer[];
   readonly sizeBytes: number;
   readonly last: Point;
@@ -30,6 +34,8 @@ export class EntryBuffer {
   readonly #clock: Clock;
   readonly #options: EntryBufferOptions;
   readonly #segments: Segment[] = [];
+  /** Memory of released segments. New memory would cost page faults and collections. */
+  readonly #spare: Buffer[] = [];
   #sizeBytes = 0;
   #wallMs = 0;
 
@@ -56,6 +62,10 @@ export class EntryBuffer {
     // Time goes back only when a wrong clock is corrected.
     const nowMs = Math.floor(this.#clock.wallMs());
     if (nowMs > this.#wallMs || nowMs < this.#wallMs - CLOCK_TOLERANCE_MS) this.#wallMs = nowMs;
+    if (entry.data.length > 0) {
+      segment.anchorAt = segment.length;
+      segment.anchorIndex = entry.index;
+    }
     segment.length = writeRecord(segment.bytes, segment.length, entry, revision, this.#wallMs);
     segment.lastIndex = entry.index;
   }
@@ -91,8 +101,18 @@ export class EntryBuffer {
     const after =
       this.pointAt(afterIndex) ??
       (stoppedAt?.index === afterIndex ? stoppedAt : { ...UNKNOWN, index: afterIndex });
-    const bytes = Buffer.allocUnsafeSlow(Math.max(neededBytes, segmentBytes));
-    const segment = { after, bytes, length: 0, lastIndex: afterIndex };
+    const bytes =
+      neededBytes > segmentBytes
+        ? Buffer.allocUnsafeSlow(neededBytes)
+        : (this.#spare.pop() ?? Buffer.allocUnsafeSlow(segmentBytes));
+    const segment = {
+      after,
+      bytes,
+      length: 0,
+      lastIndex: afterIndex,
+      anchorAt: 0,
+      anchorIndex: afterIndex + 1,
+    };
     this.#segments.push(segment);
     this.#sizeBytes += bytes.length;
     while (this.#sizeBytes > limitBytes && this.#segments.length > 1) this.#dropOldest();
@@ -100,11 +120,16 @@ export class EntryBuffer {
   }
 
   #dropOldest(): void {
-    this.#sizeBytes -= (this.#segments.shift() as Segment).bytes.length;
+    const { bytes } = this.#segments.shift() as Segment;
+    this.#sizeBytes -= bytes.length;
+    if (bytes.length === (this.#options.segmentBytes ?? SEGMENT_BYTES) && this.#spare.length < SPARE_SEGMENTS)
+      this.#spare.push(bytes);
   }
 }
 
-function split({ after, bytes, length }: Segment, index: number): { after: Point; bytes: Buffer } {
-  const run = { after, bytes: bytes.subarray(0, length) };
-  return index === after.index ? run : splitRun(run, index);
+function split(segment: Segment, index: number): { after: Point; bytes: Buffer } {
+  const { after, bytes, length, anchorAt, anchorIndex } = segment;
+  if (index === after.index) return { after, bytes: bytes.subarray(0, length) };
+  const [at, afterIndex] = index < anchorIndex ? [0, after.index] : [anchorAt, anchorIndex - 1];
+  return splitRun({ after: { ...after, index: afterIndex }, bytes: bytes.subarray(at, length) }, index);
 }
