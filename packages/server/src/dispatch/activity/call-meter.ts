@@ -33,7 +33,7 @@ export class V3Meter<Request> implements CallMeter, MeteredRequest {
     this.#endpoint = endpoint;
     this.caller = caller;
     this.bytesIn = bytesIn;
-    this.startedMs = endpoint.activity.clock.nowMs();
+    this.startedMs = endpoint.activity.startMs();
     this.weight = endpoint.activity.weigh(this.startedMs);
   }
 

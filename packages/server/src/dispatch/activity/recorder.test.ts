@@ -129,3 +129,18 @@ test('requests are kept for a minute, the slowest without those that wait by des
   time.nowMs += 1;
   assert.deepEqual([total('prefixes', '/a/'), recorder.window().lengthMs], [0, 60_000]);
 });
+
+test('under load, a start time is shared within a turn, but not past the end of a request', async () => {
+  const { recorder, time, send } = setUp();
+  const startAt = (nowMs: number): number => {
+    time.nowMs = nowMs;
+    return recorder.startMs();
+  };
+  assert.deepEqual([startAt(1), startAt(2)], [1, 2]);
+  for (let count = 0; count < 3 * samplesPerSecond; count++) send(['k']);
+  assert.deepEqual([startAt(3), startAt(4)], [3, 3]);
+  send(['k']);
+  assert.equal(startAt(5), 4);
+  await new Promise(setImmediate);
+  assert.equal(startAt(6), 6);
+});

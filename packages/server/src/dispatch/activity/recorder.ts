@@ -1,5 +1,5 @@
 // Keeps the last minute of requests for `etcdctl top`: sums by prefix, user, client and method, and the slowest ones.
-// A request that is not in the sample costs two clock reads and a few comparisons.
+// A request that is not in the sample costs a clock read and a few comparisons.
 import type { Clock, Random } from '@quorate/base';
 import type { PeerInfo } from '@quorate/wire';
 import { addressOf, hostOf } from '../audit-record.ts';
@@ -150,6 +150,8 @@ export class ActivityRecorder {
   #currentEndsMs = 0;
   /** A request that takes no longer is neither logged nor one of the current period's slowest. */
   #usualMs = -1;
+  /** Under load, the latest clock reading of this turn of the event loop; otherwise NaN. */
+  #turnMs = Number.NaN;
 
   constructor({ clock, random, slowRequestLog }: RecorderOptions) {
     this.clock = clock;
@@ -157,6 +159,21 @@ export class ActivityRecorder {
     this.#slowRequestLog = slowRequestLog;
     this.#startedMs = clock.nowMs();
   }
+
+  /** When a request that is read now has started. Under load, the requests that are read together share a clock reading. */
+  startMs(): number {
+    if (!Number.isNaN(this.#turnMs)) return this.#turnMs;
+    const nowMs = this.clock.nowMs();
+    if (this.#sampler.isSampling) {
+      this.#turnMs = nowMs;
+      this.clock.defer(this.#endTurn);
+    }
+    return nowMs;
+  }
+
+  readonly #endTurn = (): void => {
+    this.#turnMs = Number.NaN;
+  };
 
   /** Call it once for each request or stream message. Returns how many it stands for; 0 if it is not in the sample. */
   weigh(nowMs: number = this.clock.nowMs()): number {
@@ -166,6 +183,8 @@ export class ActivityRecorder {
   /** Records a request that has ended. */
   request(request: MeteredRequest): void {
     const endedMs = this.clock.nowMs();
+    // The time that this request took is not counted again for the next.
+    if (endedMs > this.#turnMs) this.#turnMs = endedMs;
     const isLarge =
       request.bytesIn + request.bytesOut >= largeRequestBytes || request.keysScanned >= largeRequestKeys;
     const isUsual = endedMs - request.startedMs <= this.#usualMs && endedMs < this.#currentEndsMs;

@@ -14,6 +14,11 @@ export class Sampler {
     this.#random = random;
   }
 
+  /** Whether requests are so frequent that some are left out. */
+  get isSampling(): boolean {
+    return this.#stride > 1;
+  }
+
   /** How many requests this one stands for; 0 if it is not in the sample. */
   weigh(nowMs: number): number {
     if (nowMs >= this.#secondEndsMs) {

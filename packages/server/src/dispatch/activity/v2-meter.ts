@@ -21,7 +21,7 @@ export class V2Meter implements V2Response, MeteredRequest {
     this.#activity = activity;
     this.#call = call;
     this.#response = response;
-    this.startedMs = activity.clock.nowMs();
+    this.startedMs = activity.startMs();
     this.weight = activity.weigh(this.startedMs);
   }
 
