@@ -21,7 +21,7 @@ tls:
   issuerRef: {}
 
 # Enables v3 authentication before the first client connects, and disables the v2 API, which it would not protect.
-# Clearing secretName does not disable it: run `etcdctl auth disable` as well, or members cannot rejoin without TLS.
+# To undo it, clear secretName and, after the rollout, run `etcdctl auth disable`. Clearing alone only reopens the v2 API.
 auth:
   # A Secret with root's password, without a line break. To change it, run `etcdctl user passwd root`,
   # update the Secret and restart the pods.
