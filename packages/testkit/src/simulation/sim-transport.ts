@@ -9,7 +9,7 @@ import {
   type PeerTransport,
   removedFromCluster,
 } from '@quorate/server';
-import { type BucketName, bucketNames, MemoryBackend } from '@quorate/storage';
+import { type BucketName, bucketNames, compareHistories, MemoryBackend } from '@quorate/storage';
 import type { SimNetwork } from './sim-network.ts';
 import type { SimNode } from './sim-node.ts';
 
@@ -161,9 +161,17 @@ export class SimTransport implements PeerTransport {
     if (receiver === undefined || sender === undefined) return false;
     // A stream ends with the process that admitted it.
     if (!('instance' in sender)) return sender === receiver;
-    if (receiver.admit(sender) !== undefined) return false;
+    if (this.#isFromEarlierCluster(receiver, sender) || receiver.admit(sender) !== undefined) return false;
     this.#admittedBy.add(receiver);
     return true;
+  }
+
+  /**
+   * Whether a dead process's message has reached another history, which would reject it and take it for proof that the
+   * sender is running. Over TCP it is: only a live process can connect to a member that has started since.
+   */
+  #isFromEarlierCluster(receiver: PeerReceiver, sender: PeerReport): boolean {
+    return this.#isDead && compareHistories(receiver.report().history, sender.history) === 'unrelated';
   }
 
   askReport(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void {
@@ -183,6 +191,7 @@ export class SimTransport implements PeerTransport {
     network.carry(node.index, target.index, node.clock.worldMs, QUESTION, () => {
       this.#world.onNode(target, () => {
         const receiver = target.member?.receiver;
+        if (receiver !== undefined && this.#isFromEarlierCluster(receiver, sender)) return;
         const report = receiver && { rejection: receiver.admit(sender), ...receiver.report() };
         network.carry(target.index, node.index, target.clock.worldMs, QUESTION, () => {
           if (!this.#isDead) this.#world.onNode(node, () => finish(report));
