@@ -145,6 +145,12 @@ test('data is set aside only for a cluster that continues its history', () => {
   );
 });
 
+test('a peer that has not learned its history yet does not prove that the cluster is unrelated', () => {
+  const own = { unusable: new UnusableData('superseded', 'superseded'), history: old };
+  assert.match(outcome(seeing(member(), silent, own)), /^wait.*c:2380 does not respond/);
+  assert.match(outcome(seeing(member(), member(), own)), /^exit.*leaves it alone/);
+});
+
 test('a member that does not become ready learns from a quorum that it never will', () => {
   const verdict = (standing: Standing, memberId = plan.local.id): string | undefined => {
     const error = judgeStart({ memberId, clusterId: plan.clusterId, history: old, peerURLs: url('a') }, [

@@ -70,7 +70,7 @@ export function decide(seen: Observation): Decision {
   const joinable = quorate.filter(({ standing }) => mayReplaceData(seen, standing));
   if (joinable.length > 0) return join(seen, joinable);
   if (quorate.length > 0 && !hasSuccessor(seen.history, running))
-    return { action: 'exit', reason: `${seen.unusable?.message}. ${UNRELATED}` };
+    return leaveDataAlone(seen, quorate, others);
   const { unusable } = seen;
   // Nobody can replace a lone member, and the next start may be able to resync a damaged store.
   if (unusable !== undefined && (others.length === 0 || unusable.trouble === 'damaged store'))
@@ -122,6 +122,18 @@ export function judgeStart(
       return new UnusableData('removed', `member ${hex64(own.memberId)} was removed from ${cluster}`);
   }
   return undefined;
+}
+
+/** A member that has just joined may not know its history yet. Then a peer that is silent now may still name a successor. */
+function leaveDataAlone(
+  seen: Observation,
+  quorate: readonly RunningPeer[],
+  others: readonly Peer[],
+): Decision {
+  const silent = others.filter(({ standing }) => standing.kind === 'silent');
+  if (silent.length > 0 && quorate.every(({ standing }) => standing.history?.id === undefined))
+    return wait(`no peer has reported the running cluster's history; ${describeAll(silent)}`);
+  return { action: 'exit', reason: `${seen.unusable?.message}. ${UNRELATED}` };
 }
 
 function hasSuccessor(history: History | undefined, running: readonly RunningPeer[]): boolean {
