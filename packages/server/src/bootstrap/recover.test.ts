@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Disk, nodeDisk, seededRandom, systemClock } from '@quorate/base';
@@ -86,6 +86,18 @@ test('a recovery keeps every entry, bumps the revision once, and can be repeated
     assert.deepEqual(member.agreement.history()?.ancestors, [before.history?.id]);
     await member.stop();
   }
+});
+
+test('a survivor whose last WAL record was torn by a power failure is recovered without it', async (t) => {
+  const keepAlive = setInterval(() => {}, 60_000);
+  t.after(() => clearInterval(keepAlive));
+  const place = await withoutQuorum(t);
+  const { lastIndex } = surveyMember(nodeDisk, place.directory);
+  const walDir = join(place.directory, 'member', 'wal');
+  const segment = join(walDir, readdirSync(walDir).find((name) => name.endsWith('.wal')) as string);
+  truncateSync(segment, readFileSync(segment).indexOf('uncommitted'));
+  assert.equal(surveyMember(nodeDisk, place.directory).lastIndex, lastIndex - 1);
+  assert.equal((await recover(place))?.revision, 1002);
 });
 
 test('the survivor with the newest history and then the most up-to-date log is chosen', () => {

@@ -25,7 +25,7 @@ export interface Survivor {
 /** @throws WalError, DiskError, FatalError */
 export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Survivor {
   const paths = dataPaths(dataDir, walDir);
-  const log = readMemberLog(disk, paths.walDir, paths.snapDir);
+  const log = readMemberLog(disk, paths.walDir, paths.snapDir, { ignoresTornTail: true });
   const { entries, metadata } = log.contents;
   const { nodeID: memberId, clusterID: clusterId } = WalMetadata.decode(metadata);
   const stored = readHistory(disk, paths.memberDir);

@@ -2,6 +2,7 @@
 import type { Disk } from '@quorate/base';
 import type { RaftSnapshot } from '@quorate/proto';
 import { committedIndex, Wal, type WalContents } from '../wal/index.ts';
+import type { WalReadOptions } from '../wal/read.ts';
 import { findNewestSnapshot } from './find-snapshot.ts';
 
 export interface MemberLog {
@@ -13,11 +14,16 @@ export interface MemberLog {
 }
 
 /** @throws WalError, DiskError */
-export function readMemberLog(disk: Disk, walDirectory: string, snapDirectory: string): MemberLog {
+export function readMemberLog(
+  disk: Disk,
+  walDirectory: string,
+  snapDirectory: string,
+  options?: WalReadOptions,
+): MemberLog {
   const marks = Wal.validSnapshotEntries(disk, walDirectory);
   const snapshot =
     disk.stat(snapDirectory) !== undefined ? findNewestSnapshot(disk, snapDirectory, marks) : undefined;
   const { index = 0, term = 0, confState } = snapshot?.metadata ?? {};
-  const contents = Wal.read(disk, walDirectory, { index, term });
+  const contents = Wal.read(disk, walDirectory, { index, term }, options);
   return { snapshot, contents, committed: committedIndex(contents, confState) };
 }

@@ -82,6 +82,11 @@ function notFound(directory: string, from: WalPosition): WalError {
   );
 }
 
+export interface WalReadOptions {
+  /** Reads up to a torn last record, which a start would truncate, instead of failing. */
+  readonly ignoresTornTail?: boolean;
+}
+
 /**
  * Reads everything after `from`. An entry with a repeated index replaces the earlier entry and all that followed it,
  * because a new leader truncated the log there.
@@ -92,6 +97,7 @@ export function readContents(
   directory: string,
   segments: readonly SegmentName[],
   from: WalPosition,
+  { ignoresTornTail = false }: WalReadOptions = {},
 ): { contents: WalContents; end: WalEnd } {
   const reader = new RecordReader(disk, directory, segments);
   const metadata = new MetadataCheck();
@@ -158,6 +164,8 @@ export function readContents(
         }
       }
     }
+  } catch (error) {
+    if (!(ignoresTornTail && error instanceof WalError && error.code === 'TORN_TAIL')) throw error;
   } finally {
     reader.close();
   }

@@ -35,6 +35,7 @@ import {
   repairTornTail,
   segmentPath,
   verifyLog,
+  type WalReadOptions,
 } from './read.ts';
 import { RecordWriter } from './record-writer.ts';
 import { removePrepared, SegmentAllocator } from './segment-allocator.ts';
@@ -157,10 +158,10 @@ export class Wal {
   }
 
   /** Reads a log that another process may be writing to, changing nothing. @throws WalError */
-  static read(disk: Disk, directory: string, from: WalPosition): WalContents {
+  static read(disk: Disk, directory: string, from: WalPosition, options?: WalReadOptions): WalContents {
     return guardDisk('cannot read the log', () => {
       const segments = segmentsFrom(disk, directory, from.index);
-      return readContents(disk, directory, segments, from).contents;
+      return readContents(disk, directory, segments, from, options).contents;
     });
   }
 
