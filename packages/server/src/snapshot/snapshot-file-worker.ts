@@ -50,7 +50,6 @@ async function answer(order: FileOrder): Promise<FileReply> {
     }
     case 'plan': {
       assert(view !== undefined, 'the plan comes after the pin');
-      view.checkPages();
       const plan = planStoreFile(view, order.extraMeta, order.extraBucket);
       chunks = digested(plan.databaseChunks());
       return { kind: 'planned', sizeBytes: plan.databaseBytes };

@@ -12,6 +12,12 @@ const RESET = 0x9be09bab;
 
 assert(crc32c(new Uint8Array(Uint32Array.of(RESET).buffer)) === 0, 'RESET returns the CRC to zero');
 
+/** Turns the checksum at `at` into the four bytes that end its record in a chain. */
+export function closeRecord(bytes: Uint8Array, at: number): void {
+  for (let byte = 0; byte < checksumBytes; byte++)
+    bytes[at + byte] = (bytes[at + byte] as number) ^ (RESET >>> (8 * byte));
+}
+
 export class ChecksumChain {
   /** Never overwritten, since callers keep views of it. */
   #bytes: Buffer = Buffer.alloc(0);
@@ -39,8 +45,7 @@ export class ChecksumChain {
     const start = this.#end + key.length;
     bytes.set(stored, start);
     const end = start + length - checksumBytes;
-    for (let at = 0; at < checksumBytes; at++)
-      bytes[end + at] = (bytes[end + at] as number) ^ (RESET >>> (8 * at));
+    closeRecord(bytes, end);
     this.#end = end + checksumBytes;
     return bytes.subarray(start, end);
   }

@@ -36,10 +36,6 @@ export const defragmentSliceBytes = 8 * 2 ** 20;
 export const readChunkRecords = 1_000;
 /** How often a defragmentation looks whether open snapshots have been closed. */
 export const defragmentPollMs = 20;
-/** Records are read by a run's reader until there are so many, */
-export const entryRunRecords = 4_096;
-/** or so many bytes of them. */
-export const entryRunBytes = 128 * 1024;
 /** Records that are verified together are copied into buffers of this size, */
 export const checksumChainBytes = 32 * 1024;
 /** unless they are longer than this. */

@@ -5,11 +5,9 @@
 import { closeSync, existsSync, fchmodSync, fstatSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32c } from '@quorate/base';
-import type { EntryRun } from '../entry-run.ts';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
 import type { ChecksumChain } from './checksum-chain.ts';
-import { EntryRunReader } from './entry-runs.ts';
 import { mapHeadroomBytes, maxChainedRecordBytes, maxLmdbDatabases, maxLmdbReaders } from './limits.ts';
 import {
   type LmdbDatabase,
@@ -152,7 +150,6 @@ export class LmdbEnvironment {
   readonly root: LmdbRoot;
   private readonly databases: Record<BucketName, LmdbDatabase>;
   private readonly scanner: RevisionScanner;
-  private readonly runReaders = new Map<BucketName, EntryRunReader>();
 
   /** Opens (and creates) the environment in a directory. @throws what LMDB says: not a database, no space, in use */
   constructor(directory: string, mapSizeBytes: number, options: EnvironmentOptions = {}) {
@@ -252,16 +249,6 @@ export class LmdbEnvironment {
   /** Visits up to `limit` stored revisions from a revision key on. @returns how many: 0 when there are none */
   scanRevisions(start: Uint8Array, limit: number, visit: ScanVisitor, transaction?: LmdbTransaction): number {
     return this.scanner.scan(start, limit, visit, transaction);
-  }
-
-  /** A bucket from end to end in runs, with values or without. One reading of a bucket at a time. */
-  runs(name: BucketName, transaction: LmdbTransaction, withValues: boolean): Generator<EntryRun, void, void> {
-    let reader = this.runReaders.get(name);
-    if (reader === undefined) {
-      reader = new EntryRunReader(this, name);
-      this.runReaders.set(name, reader);
-    }
-    return reader.runs(transaction, withValues);
   }
 
   /** For keys only: values go through `get`, `entries`, `put` and `append`. */

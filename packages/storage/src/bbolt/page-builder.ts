@@ -38,18 +38,22 @@ class LeafPage {
   size = PAGE_HEADER_BYTES;
   /** The first key names the page. */
   firstKey: Buffer = Buffer.alloc(0);
-  readonly #flags: number[] = [];
-  readonly #keySizes: number[] = [];
-  readonly #valueSizes: number[] = [];
+  /** As in the page: flags, position, key size and value size. Positions are set when the page is written. */
+  readonly #elementBytes = new Uint8Array(PAGE_BYTES);
+  readonly #elements = new DataView(this.#elementBytes.buffer);
   #data: Buffer = Buffer.allocUnsafe(2 * PAGE_BYTES);
   #dataLength = 0;
 
   /** Notes an element, whose key lies in `bytes` from `keyStart` on; its data is to be taken. */
   note(flags: number, bytes: Uint8Array, keyStart: number, keySize: number, valueSize: number): void {
-    if (this.count === 0) this.firstKey = Buffer.from(bytes.subarray(keyStart, keyStart + keySize));
-    this.#flags.push(flags);
-    this.#keySizes.push(keySize);
-    this.#valueSizes.push(valueSize);
+    if (this.count === 0) {
+      this.firstKey = Buffer.allocUnsafe(keySize);
+      for (let at = 0; at < keySize; at++) this.firstKey[at] = bytes[keyStart + at] as number;
+    }
+    const element = this.count * LEAF_ELEMENT_BYTES;
+    this.#elements.setUint32(element, flags, true);
+    this.#elements.setUint32(element + 8, keySize, true);
+    this.#elements.setUint32(element + 12, valueSize, true);
     this.count++;
     this.size += LEAF_ELEMENT_BYTES + keySize + valueSize;
   }
@@ -69,9 +73,6 @@ class LeafPage {
   clear(): void {
     this.count = 0;
     this.size = PAGE_HEADER_BYTES;
-    this.#flags.length = 0;
-    this.#keySizes.length = 0;
-    this.#valueSizes.length = 0;
     this.#dataLength = 0;
     if (this.#data.length > 64 * PAGE_BYTES) this.#data = Buffer.allocUnsafe(2 * PAGE_BYTES);
   }
@@ -79,19 +80,14 @@ class LeafPage {
   /** Writes header, elements and data at `at`. */
   write(into: Buffer, at: number, id: number, overflow: number): void {
     writePageHeader(into, at, id, PageFlag.leaf, this.count, overflow);
-    let element = at + PAGE_HEADER_BYTES;
-    let data = element + this.count * LEAF_ELEMENT_BYTES;
-    this.#data.copy(into, data, 0, this.#dataLength);
-    for (let one = 0; one < this.count; one++) {
-      const keySize = this.#keySizes[one] as number;
-      const valueSize = this.#valueSizes[one] as number;
-      into.writeUInt32LE(this.#flags[one] as number, element);
-      into.writeUInt32LE(data - element, element + 4);
-      into.writeUInt32LE(keySize, element + 8);
-      into.writeUInt32LE(valueSize, element + 12);
-      data += keySize + valueSize;
-      element += LEAF_ELEMENT_BYTES;
+    const elements = this.#elements;
+    const elementsSize = this.count * LEAF_ELEMENT_BYTES;
+    for (let element = 0, data = elementsSize; element < elementsSize; element += LEAF_ELEMENT_BYTES) {
+      elements.setUint32(element + 4, data - element, true);
+      data += elements.getUint32(element + 8, true) + elements.getUint32(element + 12, true);
     }
+    into.set(this.#elementBytes.subarray(0, elementsSize), at + PAGE_HEADER_BYTES);
+    this.#data.copy(into, at + PAGE_HEADER_BYTES + elementsSize, 0, this.#dataLength);
   }
 }
 
@@ -141,20 +137,21 @@ export class PageBuilder {
     this.#remember(key);
   }
 
-  /** Adds entries, with values if the sink wants bytes. What is no bucket need not be added one by one. */
+  /** Adds entries, with values if the sink wants bytes. Their order is checked in the sizing pass. */
   addRun(run: EntryRun): void {
     const { count, sizes, bytes } = run;
     const { wantsBytes } = this.#sink;
     const leaf = this.#leaf;
     let before: Uint8Array = this.#lastKey;
-    let [beforeStart, beforeEnd] = [0, before.length];
+    let beforeStart = 0;
+    let beforeEnd = before.length;
     let taken = 0;
     let at = 0;
     for (let one = 0; one < count; one++) {
       const keySize = sizes[2 * one] as number;
       const valueSize = sizes[2 * one + 1] as number;
       checkSizes(keySize, valueSize);
-      this.#checkOrder(before, beforeStart, beforeEnd, bytes, at, at + keySize);
+      if (!wantsBytes) this.#checkOrder(before, beforeStart, beforeEnd, bytes, at, at + keySize);
       if (!this.#fits(keySize, valueSize)) {
         if (wantsBytes) leaf.take(bytes.subarray(taken, at));
         taken = at;

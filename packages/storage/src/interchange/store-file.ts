@@ -2,24 +2,58 @@
 
 import { compareBytes } from '@quorate/base';
 import { isAuthRecordBucket, keyedByName } from '../backend/auth-keys.ts';
-import { type EtcdSnapshotPlan, type ExtraBucket, writeEtcdSnapshot } from '../bbolt/index.ts';
+import { type BucketName, bucketNames } from '../backend/types.ts';
+import {
+  BboltError,
+  type EtcdBucketReader,
+  type EtcdSnapshotPlan,
+  type ExtraBucket,
+  writeEtcdSnapshot,
+} from '../bbolt/index.ts';
 import { clusterVersionKey, withStorageVersion } from './storage-version.ts';
 import type { StoreView } from './store-view.ts';
 
 /** Records for the bucket `meta` that go into the file only; they take the place of the store's own. */
 export type ExtraMeta = readonly (readonly [key: Uint8Array, value: Uint8Array])[];
 
-/** Lays out the file of a pinned view; reads everything once. @throws BboltError INVALID_INPUT */
+/**
+ * Lays out the file of a pinned view. Most checksums are verified later, as the chunks are made.
+ * @throws StoreDamageError, BboltError INVALID_INPUT
+ */
 export function planStoreFile(
   view: StoreView,
   extraMeta: ExtraMeta = [],
   extraBucket?: ExtraBucket,
 ): EtcdSnapshotPlan {
-  const meta = withStorageVersion(view.entries('meta'), view.get('cluster', clusterVersionKey));
-  return writeEtcdSnapshot((bucket, pass) => {
-    if (isAuthRecordBucket(bucket)) return keyedByName(bucket, view.entries(bucket));
+  const clusterVersion = recordsOf(view, 'cluster').find(([key]) => key.equals(clusterVersionKey));
+  const meta = withStorageVersion(recordsOf(view, 'meta'), clusterVersion?.[1]);
+  const read: EtcdBucketReader = (bucket, pass) => {
+    if (isAuthRecordBucket(bucket)) return keyedByName(bucket, recordsOf(view, bucket));
     return bucket === 'meta' ? withExtra(meta, extraMeta) : view.runs(bucket, pass);
-  }, extraBucket);
+  };
+  try {
+    return writeEtcdSnapshot(read, extraBucket);
+  } catch (error) {
+    // A damaged key looks like unsorted input. Verifying the records reports it as damage.
+    if (error instanceof BboltError)
+      for (const bucket of bucketNames) for (const _ of view.runs(bucket, 'bytes'));
+    throw error;
+  }
+}
+
+/** Copies of the records of a small bucket. */
+function recordsOf(view: StoreView, bucket: BucketName): [key: Buffer, value: Buffer][] {
+  const records: [Buffer, Buffer][] = [];
+  for (const run of view.runs(bucket, 'bytes')) {
+    const bytes = Buffer.from(run.bytes);
+    for (let one = 0, key = 0; one < run.count; one++) {
+      const value = key + (run.sizes[2 * one] as number);
+      const end = value + (run.sizes[2 * one + 1] as number);
+      records.push([bytes.subarray(key, value), bytes.subarray(value, end)]);
+      key = end;
+    }
+  }
+  return records;
 }
 
 /** A bucket `meta` (a handful of records) with others in their places. */

@@ -9,8 +9,9 @@ import type { LmdbTransaction } from '../backend/lmdb-module.ts';
 import type { BucketName } from '../backend/types.ts';
 import type { LayoutPass } from '../bbolt/index.ts';
 import type { EntryRun } from '../entry-run.ts';
+import { bucketRuns } from '../pages/bucket-runs.ts';
 import { PagePacker, type PinnedState, pinState } from '../pages/packer.ts';
-import { checkPinnedPages } from '../pages/scan.ts';
+import { isDamage } from '../pages/scan.ts';
 import { readPosition, type StorePosition } from './position.ts';
 
 const firstKey = Buffer.from([0]);
@@ -21,7 +22,6 @@ const firstKey = Buffer.from([0]);
  */
 export class StoreView {
   readonly #environment: LmdbEnvironment;
-  readonly #path: string;
   readonly #file: number;
   #transaction: LmdbTransaction | undefined;
   #state: PinnedState | undefined;
@@ -29,8 +29,7 @@ export class StoreView {
   /** @throws what LMDB says when the directory holds no store */
   constructor(directory: string, mapSizeBytes = defaultMapSizeBytes) {
     this.#environment = new LmdbEnvironment(directory, mapSizeBytes);
-    this.#path = join(directory, dataFileName);
-    this.#file = openSync(this.#path, 'r');
+    this.#file = openSync(join(directory, dataFileName), 'r');
   }
 
   /** From now on the view shows what is committed at this moment. @returns where in the log that is */
@@ -52,13 +51,6 @@ export class StoreView {
     return new PagePacker(this.#file, this.#state, makePiece);
   }
 
-  /** For a store that has been open for long: finds damage that would crash a read of all records. @throws StoreDamageError */
-  checkPages(): void {
-    const state = this.#state;
-    assert(state !== undefined, 'the view is pinned before it is read');
-    for (const _ of checkPinnedPages(this.#path, this.#file, () => state));
-  }
-
   /** The value under `key`, or undefined. */
   get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
     for (const entry of this.#range(bucket, key, 1)) {
@@ -72,10 +64,19 @@ export class StoreView {
     for (const { key, value } of this.#range(bucket, firstKey, undefined)) yield [key, value];
   }
 
-  /** The same in runs: nothing is made for a record. In the pass for sizes the values are left out. */
-  runs(bucket: BucketName, pass: LayoutPass): Iterable<EntryRun> {
-    assert(this.#transaction !== undefined, 'the view is pinned before it is read');
-    return this.#environment.runs(bucket, this.#transaction, pass === 'bytes');
+  /**
+   * The same in runs, read without LMDB, which could crash on a damaged page. The pass for sizes leaves the values out and
+   * verifies no checksums.
+   * @throws StoreDamageError
+   */
+  *runs(bucket: BucketName, pass: LayoutPass): Generator<EntryRun, void, void> {
+    assert(this.#state !== undefined, 'the view is pinned before it is read');
+    const { format } = this.#environment;
+    try {
+      yield* bucketRuns(this.#file, this.#state, { bucket, format, withValues: pass === 'bytes' });
+    } catch (error) {
+      throw isDamage(error) ? this.#environment.damaged(error.message) : error;
+    }
   }
 
   async close(): Promise<void> {

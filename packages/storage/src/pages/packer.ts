@@ -10,7 +10,6 @@ import {
   branchPage,
   headBytes,
   leafPage,
-  longPage,
   longValue,
   longValuePages,
   type Meta,
@@ -29,7 +28,8 @@ import {
   writeCount,
   writeMetas,
 } from './format.ts';
-import { maxDepth, maxPinTries, pagesAhead, pieceBytes } from './limits.ts';
+import { maxDepth, maxPinTries, pieceBytes } from './limits.ts';
+import { PageFile } from './page-file.ts';
 
 /** Meta pages and the leaf of the main tree. */
 const frontPages = 3;
@@ -79,6 +79,8 @@ interface Long {
 }
 
 interface Bucket {
+  /** Of the LMDB database. */
+  readonly name: string;
   readonly tree: Tree;
   /** Where the leaf of the main tree holds its root. */
   readonly rootAt: number;
@@ -87,22 +89,17 @@ interface Bucket {
 export class PagePacker {
   /** Of the file that comes out. */
   readonly sizeBytes: number;
-  readonly #file: number;
+  readonly #file: PageFile;
   readonly #pageBytes: number;
   readonly #buckets: readonly Bucket[];
   readonly #levels: Level[] = [];
   readonly #spare: Buffer[] = [];
-  readonly #transaction: number;
   #bucket = 0;
   /** Number of the next page that comes out. */
   #next = frontPages;
   /** Number of the last branch page or leaf that came out. */
   #last = -1;
-  /** Number of the page of a tree that was read last. */
-  #lastRead = -1;
-  /** Pages `from` to `to` (excluded), read ahead. */
   readonly #makePiece: () => Buffer;
-  readonly #ahead: { readonly pages: Buffer; from: number; to: number };
   /** Long values of the leaf that came out last: page number there, pages. */
   readonly #long: Long[] = [];
   /** Page to be visited, −1: none. */
@@ -127,12 +124,10 @@ export class PagePacker {
     this.#onUsed = onUsed;
     const { pageBytes, main } = meta;
     if (main.depth !== 1) throw new PageError(`the main tree has ${main.depth} levels`);
-    this.#file = file;
+    this.#file = new PageFile(file, meta);
     this.#makePiece = makePiece;
     this.#piece = makePiece();
     this.#pageBytes = pageBytes;
-    this.#transaction = meta.transaction;
-    this.#ahead = { pages: Buffer.allocUnsafeSlow(pagesAhead * pageBytes), from: 0, to: 0 };
     const front = this.#piece.subarray(0, frontPages * pageBytes);
     const leaf = front.subarray(2 * pageBytes);
     this.#read(main.root, leaf);
@@ -258,53 +253,20 @@ export class PagePacker {
     const pageBytes = this.#pageBytes;
     const pages = Math.min(long.pages - long.at, (pieceBytes - this.#filled) / pageBytes);
     const target = this.#piece.subarray(this.#filled, this.#filled + pages * pageBytes);
-    this.#fill(long.from + long.at, target);
-    this.#onUsed?.(long.from + long.at, pages);
     if (long.at === 0) {
-      const isCommitted = readCount(target, 8) <= this.#transaction;
-      if (target.readUInt16LE(18) !== longPage || readCount(target, 0) !== long.from || !isCommitted) {
-        throw new PageError(`page ${long.from} is not an overflow page`);
-      }
+      this.#file.readLong(long.from, target);
       writeCount(target, 0, this.#next);
-    }
+    } else this.#file.fill(long.from + long.at, target);
+    this.#onUsed?.(long.from + long.at, pages);
     this.#next += pages;
     this.#filled += target.length;
     long.at += pages;
     if (long.at === long.pages) this.#long.shift();
   }
 
-  /** Reads a page of a tree; where pages follow each other, several at once. */
   #read(number: number, page: Buffer): void {
-    const pageBytes = this.#pageBytes;
-    const ahead = this.#ahead;
-    if (number === this.#lastRead + 1 && (number < ahead.from || number >= ahead.to)) {
-      const read = readSync(this.#file, ahead.pages, 0, ahead.pages.length, number * pageBytes);
-      ahead.from = number;
-      ahead.to = number + Math.floor(read / pageBytes);
-    }
-    this.#lastRead = number;
-    if (number >= ahead.from && number < ahead.to) {
-      const at = (number - ahead.from) * pageBytes;
-      ahead.pages.copy(page, 0, at, at + pageBytes);
-    } else this.#fill(number, page);
+    this.#file.read(number, page);
     this.#onUsed?.(number, 1);
-    if (readCount(page, 0) !== number)
-      throw new PageError(`page ${number} has page ID ${readCount(page, 0)}`);
-    if (!(readCount(page, 8) <= this.#transaction)) {
-      throw new PageError(`page ${number} is newer than the last commit`);
-    }
-  }
-
-  /** Reads pages, the first of which is `number`. */
-  #fill(number: number, target: Buffer): void {
-    if (!Number.isSafeInteger(number * this.#pageBytes) || number < 2)
-      throw new PageError(`there is no page ${number}`);
-    let at = 0;
-    while (at < target.length) {
-      const read = readSync(this.#file, target, at, target.length - at, number * this.#pageBytes + at);
-      if (read === 0) throw new PageError(`the file is truncated before page ${number}`);
-      at += read;
-    }
   }
 }
 
@@ -313,7 +275,7 @@ function newPiece(): Buffer {
 }
 
 /** The buckets that the only leaf of the main tree names. */
-function bucketsOf(leaf: Buffer): Bucket[] {
+export function bucketsOf(leaf: Buffer): Bucket[] {
   if (leaf.readUInt16LE(18) !== leafPage) throw new PageError('the main tree is not a leaf');
   const nodes = leaf.readUInt16LE(20) >> 1;
   const buckets: Bucket[] = [];
@@ -324,7 +286,9 @@ function bucketsOf(leaf: Buffer): Bucket[] {
     if (leaf.readUInt16LE(node + 4) !== namedTree || leaf.readUInt32LE(node) !== treeBytes) {
       throw new PageError('the main tree has a record that is not a bucket');
     }
-    buckets.push({ tree: readTree(leaf, value), rootAt: value + treeRootOffset });
+    // The binding ends names with a zero byte.
+    const name = leaf.toString('latin1', node + nodeHeadBytes, value - 1);
+    buckets.push({ name, tree: readTree(leaf, value), rootAt: value + treeRootOffset });
   }
   return buckets;
 }

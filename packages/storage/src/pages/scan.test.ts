@@ -192,7 +192,8 @@ test('every way of reading refuses a record that changed after the store was ope
     StoreDamageError,
   );
   view.pin();
-  assert.throws(() => planStoreFile(view), StoreDamageError);
+  assert.throws(() => [...planStoreFile(view).chunks()], /revision 10\.0/);
+  assert.throws(() => [...view.runs('lease', 'bytes')], StoreDamageError);
   await view.close();
   await backend.defragment();
   assert.throws(() => backend.getRevision(10, 0, false), StoreDamageError, 'a copy gets no fresh checksum');
@@ -220,10 +221,36 @@ test('a page that is zeroed after the store was opened fails lookups, hashes and
     StoreDamageError,
   );
   view.pin();
-  assert.throws(() => view.checkPages(), StoreDamageError);
+  assert.throws(() => planStoreFile(view), StoreDamageError);
   await view.close();
   await assert.rejects(backend.defragment(), StoreDamageError);
   await backend.close();
+});
+
+test('a bit that flips under a snapshot is reported as damage, or changes nothing', async (t) => {
+  const { directory, file } = await createStore(t);
+  const view = new StoreView(directory);
+  view.pin();
+  const snapshot = (): Buffer => Buffer.concat([...planStoreFile(view).databaseChunks()]);
+  const expected = snapshot();
+  const sound = readFileSync(file);
+  const descriptor = openSync(file, 'r+');
+  const random = seededRandom(1);
+  let reported = 0;
+  for (let flips = 0; flips < 1500; flips++) {
+    const at = 2 * pageBytes + random.nextBelow(sound.length - 2 * pageBytes);
+    writeSync(descriptor, Uint8Array.of((sound[at] as number) ^ (1 << random.nextBelow(8))), 0, 1, at);
+    try {
+      assert.ok(snapshot().equals(expected), `a flip at ${at} changed the snapshot`);
+    } catch (error) {
+      if (!(error instanceof StoreDamageError)) throw error;
+      reported++;
+    }
+    writeSync(descriptor, sound, at, 1, at);
+  }
+  assert.ok(reported > 100);
+  closeSync(descriptor);
+  await view.close();
 });
 
 test('a rewrite changes the format in either direction, and no hash', async (t) => {

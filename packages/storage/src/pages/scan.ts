@@ -140,7 +140,7 @@ function freeListDamage(
 }
 
 /** Buffer's own bounds checks find offsets that point outside a page; an unreadable sector is damage too. */
-function isDamage(error: unknown): error is Error {
+export function isDamage(error: unknown): error is Error {
   const { code, syscall } = error as NodeJS.ErrnoException;
   return (
     error instanceof PageError ||

@@ -1,0 +1,63 @@
+// Reads the pages of one committed state with plain file reads, and checks that each belongs to it.
+import { readSync } from 'node:fs';
+import { PageError } from './errors.ts';
+import { longPage, type Meta, readCount, readUint16 } from './format.ts';
+import { pagesAhead } from './limits.ts';
+
+export class PageFile {
+  readonly #file: number;
+  readonly #pageBytes: number;
+  readonly #transaction: number;
+  /** Pages `from` to `to` (excluded), read ahead. */
+  readonly #ahead: { readonly pages: Buffer; from: number; to: number };
+  #lastRead = -1;
+
+  constructor(file: number, { pageBytes, transaction }: Meta) {
+    this.#file = file;
+    this.#pageBytes = pageBytes;
+    this.#transaction = transaction;
+    this.#ahead = { pages: Buffer.allocUnsafeSlow(pagesAhead * pageBytes), from: 0, to: 0 };
+  }
+
+  /** Reads a branch page or a leaf. Consecutive pages are read ahead. @throws PageError */
+  read(number: number, page: Buffer): void {
+    const pageBytes = this.#pageBytes;
+    const ahead = this.#ahead;
+    if (number === this.#lastRead + 1 && (number < ahead.from || number >= ahead.to)) {
+      const read = readSync(this.#file, ahead.pages, 0, ahead.pages.length, number * pageBytes);
+      ahead.from = number;
+      ahead.to = number + Math.floor(read / pageBytes);
+    }
+    this.#lastRead = number;
+    if (number >= ahead.from && number < ahead.to) {
+      const at = (number - ahead.from) * pageBytes;
+      ahead.pages.copy(page, 0, at, at + pageBytes);
+    } else this.fill(number, page);
+    if (readCount(page, 0) !== number)
+      throw new PageError(`page ${number} has page ID ${readCount(page, 0)}`);
+    if (!(readCount(page, 8) <= this.#transaction)) {
+      throw new PageError(`page ${number} is newer than the last commit`);
+    }
+  }
+
+  /** Reads the start of an overflow value, including its page header. @throws PageError */
+  readLong(number: number, target: Buffer): void {
+    this.fill(number, target);
+    const isCommitted = readCount(target, 8) <= this.#transaction;
+    if (readUint16(target, 18) !== longPage || readCount(target, 0) !== number || !isCommitted) {
+      throw new PageError(`page ${number} is not an overflow page`);
+    }
+  }
+
+  /** Reads from the start of a page on, without checking the contents. @throws PageError */
+  fill(number: number, target: Buffer): void {
+    if (!Number.isSafeInteger(number * this.#pageBytes) || number < 2)
+      throw new PageError(`there is no page ${number}`);
+    let at = 0;
+    while (at < target.length) {
+      const read = readSync(this.#file, target, at, target.length - at, number * this.#pageBytes + at);
+      if (read === 0) throw new PageError(`the file is truncated before page ${number}`);
+      at += read;
+    }
+  }
+}
