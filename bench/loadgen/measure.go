@@ -23,6 +23,7 @@ type result struct {
 	P50Ms     float64 `json:"p50Ms"`
 	P99Ms     float64 `json:"p99Ms"`
 	P999Ms    float64 `json:"p999Ms"`
+	MaxMs     float64 `json:"maxMs"`
 	// CPU time per request, in microseconds.
 	ServerCPU    float64 `json:"serverCpuUs"`
 	GeneratorCPU float64 `json:"generatorCpuUs"`
@@ -106,5 +107,6 @@ func (r result) withPercentiles(latencies []time.Duration) result {
 	slices.Sort(latencies)
 	at := func(share float64) float64 { return latencies[int(float64(len(latencies))*share)].Seconds() * 1000 }
 	r.P50Ms, r.P99Ms, r.P999Ms = at(0.5), at(0.99), at(0.999)
+	r.MaxMs = slices.Max(latencies).Seconds() * 1000
 	return r
 }

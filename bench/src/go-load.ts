@@ -20,7 +20,7 @@ export interface Job {
   readonly first?: 'leader' | 'follower';
 }
 
-export type Latencies = Readonly<Record<'p50Ms' | 'p99Ms' | 'p999Ms', number>>;
+export type Latencies = Readonly<Record<'p50Ms' | 'p99Ms' | 'p999Ms' | 'maxMs', number>>;
 
 /** CPU times are per request; the server's is the sum over all members. */
 export type JobResult = Latencies &
@@ -28,7 +28,7 @@ export type JobResult = Latencies &
 
 /** `members` are the ones that get connections. */
 async function command(
-  cluster: RunningCluster,
+  cluster: Pick<RunningCluster, 'members'>,
   job: Job & { readonly phased?: boolean },
   members: readonly RunningServer[],
 ): Promise<[string, string[]]> {
@@ -63,9 +63,9 @@ export interface BackgroundLoad {
 
 /** Runs a job with a `rate` until it is stopped. */
 export async function backgroundLoad(
-  cluster: RunningCluster,
+  cluster: Pick<RunningCluster, 'members'>,
   job: Job,
-  members: readonly RunningServer[],
+  members = cluster.members,
 ): Promise<BackgroundLoad> {
   const child = spawn(...(await command(cluster, { ...job, phased: true }, members)), {
     stdio: ['pipe', 'pipe', 'inherit'],

@@ -116,7 +116,7 @@ export const sections: readonly Section[] = [
   {
     id: 'huge-store',
     title: 'Very large stores',
-    note: 'Three members with 500k keys and 5000 watchers per GB, under 200 puts a second.',
+    note: 'A leader with 500k keys and 5000 watchers per GB takes 200 puts a second. A second member joins and restarts as a learner, and then votes.',
     onDemand: true,
     needs: 'go',
     workloads: hugeStores,

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '@quorate/client';
-import { findLeader, type RunningServer, startServer } from '../servers.ts';
+import { type RunningServer, startServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
 import { fill } from './key-value.ts';
 import { databaseMb } from './scale.ts';
@@ -40,22 +40,20 @@ export async function post(url: string, body: object): Promise<unknown> {
 }
 
 /** Adds a learner, and waits until it has all the keys of `fill`. */
-export async function joinSeconds(
-  members: readonly RunningServer[],
+export async function addLearner(
+  leader: RunningServer,
   keys: number,
   memberFlags = flags,
-): Promise<number> {
-  const leader = await findLeader({ members });
-  const ports = members.map((member) => member.port);
-  const port = Math.max(...ports) + 2;
-  await post(`${leader.url}/v3/cluster/member/add`, {
+): Promise<{ learner: RunningServer; id: string; seconds: number }> {
+  const port = leader.port + 2;
+  const { member } = (await post(`${leader.url}/v3/cluster/member/add`, {
     peerURLs: [`http://127.0.0.1:${port + 1}`],
     isLearner: true,
-  });
+  })) as { member: { ID: string } };
   const startMs = performance.now();
   // A health check sent before the store arrives can wait for its whole timeout, which would be measured too.
   const setup = { flags: [...memberFlags, '--initial-cluster-state=existing'], readyPath: '/version' };
-  const learner = await startServer(leader.contender, port, setup, [...ports, port]);
+  const learner = await startServer(leader.contender, port, setup, [leader.port, port]);
   const range = { key: btoa('k'), range_end: btoa('l'), count_only: true, serializable: true };
   for (;;) {
     const response = await post(`${learner.url}/v3/kv/range`, range).catch(String);
@@ -64,7 +62,11 @@ export async function joinSeconds(
       throw new Error(`the new member did not catch up: ${JSON.stringify(response)}`);
     await sleep(POLL_MS);
   }
-  const seconds = (performance.now() - startMs) / 1000;
+  return { learner, id: member.ID, seconds: (performance.now() - startMs) / 1000 };
+}
+
+async function joinSeconds(leader: RunningServer, keys: number): Promise<number> {
+  const { learner, seconds } = await addLearner(leader, keys);
   await learner.dispose();
   return seconds;
 }
@@ -85,7 +87,7 @@ async function measure(server: RunningServer, keys: number): Promise<Figure[]> {
       unit: 's',
       value: await withClient(server, (client) => snapshotSeconds(client, keys * VALUE.length)),
     },
-    { name: 'new member', unit: 's', value: await joinSeconds([server], keys) },
+    { name: 'new member', unit: 's', value: await joinSeconds(server, keys) },
   ];
 }
 
