@@ -1,4 +1,4 @@
-// Reads a bucket from end to end, a leaf at a time, with plain file reads. Unlike an LMDB cursor, this needs no call into the
+// Reads a bucket from end to end with plain file reads. Unlike an LMDB cursor, this needs no call into the
 // addon for each record, maps nothing into memory, and survives a damaged page.
 import { crc32c } from '@quorate/base';
 import { closeRecord } from '../backend/checksum-chain.ts';
@@ -25,7 +25,7 @@ import {
   readUint16,
   readUint32,
 } from './format.ts';
-import { maxDepth } from './limits.ts';
+import { entryRunBytes, maxDepth } from './limits.ts';
 import { bucketsOf, nodeOf } from './packer.ts';
 import { PageFile } from './page-file.ts';
 
@@ -43,8 +43,8 @@ export function* bucketRuns(
   options: BucketRunOptions,
 ): Generator<EntryRun, void, void> {
   const pages = new PageFile(file, meta);
-  const leaf = new LeafReader(pages, meta, options);
-  const { page } = leaf;
+  const run = new RunBuilder(pages, meta, options);
+  const { page } = run;
   pages.read(meta.main.root, page);
   const name = databaseName(options.bucket, options.format);
   const tree = bucketsOf(page).find((bucket) => bucket.name === name)?.tree;
@@ -65,26 +65,33 @@ export function* bucketRuns(
       continue;
     }
     records += nodes;
-    for (let at = 0; at < nodes; ) {
-      const run = leaf.runFrom(at, nodes);
-      at += run.count;
-      yield run;
+    for (let at = run.addNodes(0, nodes); at < nodes; at = run.addNodes(at + 1, nodes)) {
+      if (run.bytes > 0) yield run.take();
+      yield run.longRun(at);
     }
+    if (run.bytes >= entryRunBytes) yield run.take();
   }
+  if (run.bytes > 0) yield run.take();
   if (records !== tree.records)
     throw new PageError(`bucket ${options.bucket} is not a tree of ${tree.records} records`);
 }
 
-/** Turns the leaf in `page` into runs. */
-class LeafReader {
+/** Gathers the records of the leaves that are read into `page`. */
+class RunBuilder {
   readonly page: Buffer;
+  /** Of the gathered nodes, as they were stored. Neither the run nor its chain is longer. */
+  bytes = 0;
   readonly #pages: PageFile;
   readonly #options: BucketRunOptions;
   readonly #storeBytes: number;
   readonly #trailerBytes: number;
-  /** A page each for the leaf, the run and the checksum chain. Within one array, a copy needs no view of its source. */
+  /** The leaf, the run and its checksum chain. Within one array, a copy needs no view of its source. */
   readonly #memory: Buffer;
+  readonly #chainStart: number;
   readonly #sizes: Uint32Array;
+  #count = 0;
+  #runEnd: number;
+  #chainEnd: number;
   #long: Buffer = Buffer.alloc(0);
 
   constructor(pages: PageFile, { pageBytes, lastPage }: Meta, options: BucketRunOptions) {
@@ -92,77 +99,94 @@ class LeafReader {
     this.#options = options;
     this.#storeBytes = (lastPage + 1) * pageBytes;
     this.#trailerBytes = options.format === 1 ? 0 : checksumBytes;
-    this.#memory = Buffer.allocUnsafeSlow(3 * pageBytes);
+    const maxRunBytes = entryRunBytes + pageBytes;
+    this.#memory = Buffer.allocUnsafeSlow(pageBytes + 2 * maxRunBytes);
     this.page = this.#memory.subarray(0, pageBytes);
-    this.#sizes = new Uint32Array(pageBytes / 2);
+    this.#runEnd = pageBytes;
+    this.#chainStart = pageBytes + maxRunBytes;
+    this.#chainEnd = this.#chainStart;
+    this.#sizes = new Uint32Array(2 * (maxRunBytes / nodeHeadBytes));
   }
 
-  /** At least one record, from node `from` on. An overflow value is a run of its own. */
-  runFrom(from: number, nodes: number): EntryRun {
+  /** Adds the leaf's nodes from `from` on. @returns `nodes`, or the node at which it stopped for `longRun` */
+  addNodes(from: number, nodes: number): number {
     const memory = this.#memory;
-    const sizes = this.#sizes;
     const trailerBytes = this.#trailerBytes;
     const { withValues } = this.#options;
     const pageBytes = this.page.length;
-    let runEnd = pageBytes;
-    let chainEnd = 2 * pageBytes;
-    let leafBytes = 0;
-    let count = 0;
-    for (; from + count < nodes; count++) {
-      const node = headBytes + readUint16(memory, headBytes + 2 * (from + count));
+    const maxBytes = this.bytes + pageBytes;
+    for (let index = from; index < nodes; index++) {
+      const node = headBytes + readUint16(memory, headBytes + 2 * index);
       const storedBytes = readUint32(memory, node);
       const flags = readUint16(memory, node + 4);
       const key = node + nodeHeadBytes;
       const keyBytes = readUint16(memory, node + 6);
       const nodeBytes = nodeHeadBytes + keyBytes + (flags === longValue ? longReferenceBytes : storedBytes);
       const valueBytes = storedBytes - trailerBytes;
-      leafBytes += nodeBytes;
-      const fits = node + nodeBytes <= pageBytes && leafBytes <= pageBytes && storedBytes <= this.#storeBytes;
+      const fits =
+        node + nodeBytes <= pageBytes &&
+        this.bytes + nodeBytes <= maxBytes &&
+        storedBytes <= this.#storeBytes;
       if (!fits || keyBytes === 0 || valueBytes < 0 || (flags !== 0 && flags !== longValue))
-        throw new PageError(`node ${from + count} of page ${readCount(memory, 0)} is invalid`);
-      sizes[2 * count] = keyBytes;
-      sizes[2 * count + 1] = valueBytes;
-      if (!withValues) {
-        for (let at = key; at < key + keyBytes; at++) memory[runEnd++] = memory[at] as number;
-        continue;
-      }
-      if (flags === longValue) {
-        if (count === 0) return this.#longRun(key, keyBytes, storedBytes);
-        break;
-      }
-      memory.copyWithin(runEnd, key, key + keyBytes + valueBytes);
-      runEnd += keyBytes + valueBytes;
-      if (trailerBytes === 0) continue;
-      memory.copyWithin(chainEnd, key, key + keyBytes + storedBytes);
-      chainEnd += keyBytes + storedBytes;
-      closeRecord(memory, chainEnd - checksumBytes);
+        throw new PageError(`node ${index} of page ${readCount(memory, 0)} is invalid`);
+      if (flags === longValue && withValues) return index;
+      this.bytes += nodeBytes;
+      this.#sizes[2 * this.#count] = keyBytes;
+      this.#sizes[2 * this.#count + 1] = valueBytes;
+      this.#count++;
+      const runBytes = withValues ? keyBytes + valueBytes : keyBytes;
+      memory.copyWithin(this.#runEnd, key, key + runBytes);
+      this.#runEnd += runBytes;
+      if (!withValues || trailerBytes === 0) continue;
+      memory.copyWithin(this.#chainEnd, key, key + runBytes + checksumBytes);
+      closeRecord(memory, this.#chainEnd + runBytes);
+      this.#chainEnd += runBytes + checksumBytes;
     }
-    if (crc32c(memory, 0, 2 * pageBytes, chainEnd) !== 0) this.#throwMismatch(from, count);
-    return { count, sizes, bytes: memory.subarray(pageBytes, runEnd) };
+    return nodes;
   }
 
-  #longRun(key: number, keyBytes: number, storedBytes: number): EntryRun {
+  /** Verifies the gathered records, and starts a new run. */
+  take(): EntryRun {
+    if (crc32c(this.#memory, 0, this.#chainStart, this.#chainEnd) !== 0) this.#throwMismatch();
+    const bytes = this.#memory.subarray(this.page.length, this.#runEnd);
+    const run = { count: this.#count, sizes: this.#sizes, bytes };
+    this.bytes = 0;
+    this.#count = 0;
+    this.#runEnd = this.page.length;
+    this.#chainEnd = this.#chainStart;
+    return run;
+  }
+
+  /** A record with an overflow value, as a run of its own. */
+  longRun(index: number): EntryRun {
     const { page } = this;
+    const node = nodeOf(page, index);
+    const key = node + nodeHeadBytes;
+    const keyBytes = readUint16(page, node + 6);
     // The value is read with its page header, and the key is then put in front of the value.
     const value = keyBytes + headBytes;
-    const end = value + storedBytes;
+    const end = value + readUint32(page, node);
     if (this.#long.length < end) this.#long = Buffer.allocUnsafeSlow(end + page.length);
     const long = this.#long;
     this.#pages.readLong(readCount(page, key + keyBytes), long.subarray(keyBytes, end));
     page.copy(long, headBytes, key, key + keyBytes);
     if (this.#trailerBytes > 0) this.#verify(long, headBytes, value, end);
+    this.#sizes[0] = keyBytes;
+    this.#sizes[1] = end - this.#trailerBytes - value;
     return { count: 1, sizes: this.#sizes, bytes: long.subarray(headBytes, end - this.#trailerBytes) };
   }
 
   /** Verifies the records of a broken chain one by one, to name the damaged one. */
-  #throwMismatch(from: number, count: number): never {
-    const { page } = this;
-    for (let at = from; at < from + count; at++) {
-      const node = nodeOf(page, at);
-      const value = node + nodeHeadBytes + readUint16(page, node + 6);
-      this.#verify(page, node + nodeHeadBytes, value, value + readUint32(page, node));
+  #throwMismatch(): never {
+    for (let index = 0, key = this.#chainStart; index < this.#count; index++) {
+      const value = key + (this.#sizes[2 * index] as number);
+      const checksum = value + (this.#sizes[2 * index + 1] as number);
+      // A second XOR restores the checksum.
+      closeRecord(this.#memory, checksum);
+      this.#verify(this.#memory, key, value, checksum + checksumBytes);
+      key = checksum + checksumBytes;
     }
-    throw new PageError(`checksum mismatch in page ${readCount(page, 0)}`);
+    throw new PageError(`checksum mismatch in bucket ${this.#options.bucket}`);
   }
 
   #verify(bytes: Buffer, key: number, value: number, end: number): void {

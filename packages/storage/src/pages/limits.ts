@@ -10,3 +10,5 @@ export const maxDepth = 32;
 export const syncEveryBytes = 32 * 2 ** 20;
 /** Pages read at once where they follow each other. */
 export const pagesAhead = 16;
+/** A run of records ends with the leaf that takes it to this size. */
+export const entryRunBytes = 64 * 1024;
