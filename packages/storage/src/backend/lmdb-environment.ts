@@ -19,6 +19,7 @@ import {
 } from './lmdb-module.ts';
 import { checkAddressSpace, initialMapBytes } from './map-size.ts';
 import { readUint64, tombstoneKeyBytes } from './revision-key.ts';
+import { RevisionReader } from './revision-reader.ts';
 import { openScanned, type ScannedStore } from './scanned-database.ts';
 import {
   checksumBytes,
@@ -150,6 +151,7 @@ export class LmdbEnvironment {
   readonly root: LmdbRoot;
   private readonly databases: Record<BucketName, LmdbDatabase>;
   private readonly scanner: RevisionScanner;
+  readonly revisions: RevisionReader;
 
   /** Opens (and creates) the environment in a directory. @throws what LMDB says: not a database, no space, in use */
   constructor(directory: string, mapSizeBytes: number, options: EnvironmentOptions = {}) {
@@ -191,6 +193,7 @@ export class LmdbEnvironment {
     }
     this.databases = databases as Record<BucketName, LmdbDatabase>;
     this.scanner = new RevisionScanner(this);
+    this.revisions = new RevisionReader(this);
   }
 
   /** Reads the marker. In a new store it is the first thing written. */
@@ -275,7 +278,8 @@ export class LmdbEnvironment {
     }
   }
 
-  private verifiedCopy(name: BucketName, key: Uint8Array, shared: Uint8Array): Uint8Array {
+  /** The value of a stored record. @throws StoreDamageError */
+  verifiedCopy(name: BucketName, key: Uint8Array, shared: Uint8Array): Uint8Array {
     const length = this.verify(name, key, shared);
     const copy = Buffer.allocUnsafe(length);
     copy.set(new Uint8Array(shared.buffer, shared.byteOffset, length));

@@ -23,6 +23,21 @@ export interface ScannedStore {
 export function openScanned(store: ScannedStore, bucket: BucketName, taker: RecordTaker): LmdbDatabase {
   const hasChecksums = store.format > 1;
   let keyCrc = 0;
+  return openUnverified(store, bucket, {
+    key: (source, start, end) => {
+      if (hasChecksums) keyCrc = crc32c(source, 0, start, end);
+      taker.key(source, start, end);
+    },
+    value: (value, length) => {
+      if (!hasChecksums) taker.value(value, length);
+      else if (hasValidChecksum(keyCrc, value, 0, length)) taker.value(value, length - checksumBytes);
+      else throw store.damaged(`checksum mismatch in bucket ${bucket}`);
+    },
+  });
+}
+
+/** Like `openScanned`, but values still end in their checksums, which the taker must verify. */
+export function openUnverified(store: ScannedStore, bucket: BucketName, taker: RecordTaker): LmdbDatabase {
   return store.root.openDB(databaseName(bucket, store.format), {
     useVersions: false,
     cache: false,
@@ -32,7 +47,6 @@ export function openScanned(store: ScannedStore, bucket: BucketName, taker: Reco
         return start + key.length;
       },
       readKey: (source: Uint8Array, start: number, end: number): number => {
-        if (hasChecksums) keyCrc = crc32c(source, 0, start, end);
         taker.key(source, start, end);
         return 0;
       },
@@ -40,9 +54,7 @@ export function openScanned(store: ScannedStore, bucket: BucketName, taker: Reco
     encoder: {
       encode: (value: Uint8Array): Uint8Array => value,
       decode: (value: Uint8Array, length: number): number => {
-        if (!hasChecksums) taker.value(value, length);
-        else if (hasValidChecksum(keyCrc, value, 0, length)) taker.value(value, length - checksumBytes);
-        else throw store.damaged(`checksum mismatch in bucket ${bucket}`);
+        taker.value(value, length);
         return 0;
       },
     },

@@ -116,14 +116,11 @@ export class StoreLayers {
     let start = encodeRevisionKey(main, sub, false);
     for (;;) {
       const limit = Math.min(readChunkRecords, maxRecords - entries.length);
-      const stored = this.environment.read('key', start, endKey, limit, maxBytes - bytes);
-      for (const { key, value } of stored) {
-        if (!add({ main: mainOf(key), sub: subOf(key), tombstone: isTombstoneKey(key), value }))
-          return entries;
-      }
+      const stored = this.environment.revisions.read(start, endKey, limit, maxBytes - bytes);
+      for (const entry of stored) if (!add(entry)) return entries;
       const last = stored[stored.length - 1];
       if (last === undefined || (stored.length < limit && !Number.isFinite(maxBytes))) break;
-      start = Buffer.concat([last.key, Buffer.alloc(1)]);
+      start = encodeRevisionKey(last.main, last.sub + 1, false);
     }
     // What is pending comes after everything stored, unless it has been committed but not yet reported.
     const lastRead = entries[entries.length - 1];

@@ -1,4 +1,5 @@
 // Reads past events from the stored revisions, in bounded portions, for watchers that catch up.
+import { asBuffer } from '@quorate/base';
 import type { Backend, RevisionEntry } from '../backend/index.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
 import { KeyValueReader } from './key-value.ts';
@@ -60,9 +61,9 @@ export class EventReader {
     const reader = this.#reader;
     const { previous } = this.#source;
     reader.parse(value);
-    const key = value.subarray(reader.keyStart, reader.keyEnd);
-    return tombstone
-      ? new StoredEvent(EventType.delete, key, main, 0, deletionKeyValue(key, main), previous)
-      : new StoredEvent(EventType.put, key, main, reader.version, value, previous);
+    const key = asBuffer(value).toString('latin1', reader.keyStart, reader.keyEnd);
+    if (!tombstone) return new StoredEvent(EventType.put, key, main, reader.version, value, previous);
+    const kv = deletionKeyValue(value.subarray(reader.keyStart, reader.keyEnd), main);
+    return new StoredEvent(EventType.delete, key, main, 0, kv, previous);
   }
 }

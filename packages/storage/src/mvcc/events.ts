@@ -1,5 +1,6 @@
 // One change as watchers see it. Made once per change, shared by all watchers; encodings are made when first asked for.
 // mvccpb.Event{EventType type=1; KeyValue kv=2; KeyValue prev_kv=3}
+import { keyFromLatin1 } from '@quorate/base';
 import { varintSize, writeVarint } from '@quorate/proto';
 import { encodeKeyValue } from './key-value.ts';
 import { EventType, type WatchEvent } from './types.ts';
@@ -14,7 +15,8 @@ export type PreviousReader = (key: Uint8Array, beforeRevision: number) => Uint8A
 
 export class StoredEvent implements WatchEvent {
   readonly type: EventType;
-  readonly key: Uint8Array;
+  /** In Latin-1, as watchers are matched. */
+  readonly key: string;
   readonly modRevision: number;
   readonly version: number;
   readonly kv: Uint8Array;
@@ -24,7 +26,7 @@ export class StoredEvent implements WatchEvent {
 
   constructor(
     type: EventType,
-    key: Uint8Array,
+    key: string,
     modRevision: number,
     version: number,
     kv: Uint8Array,
@@ -41,7 +43,7 @@ export class StoredEvent implements WatchEvent {
   }
 
   get encoded(): Uint8Array {
-    this.plain ??= encodeEvent(this.type, this.kv, undefined);
+    this.plain ??= encodeEvent(this, undefined);
     return this.plain;
   }
 
@@ -49,8 +51,8 @@ export class StoredEvent implements WatchEvent {
     if (this.withPrev === undefined) {
       // Nothing comes before a creation, not even if the txn deleted the key first: so it is in etcd.
       const isCreation = this.type === EventType.put && this.version === 1;
-      const previous = isCreation ? undefined : this.previous(this.key, this.modRevision);
-      this.withPrev = previous === undefined ? this.encoded : encodeEvent(this.type, this.kv, previous);
+      const previous = isCreation ? undefined : this.previous(keyFromLatin1(this.key), this.modRevision);
+      this.withPrev = previous === undefined ? this.encoded : encodeEvent(this, previous);
     }
     return this.withPrev;
   }
@@ -61,25 +63,39 @@ export function deletionKeyValue(key: Uint8Array, revision: number): Uint8Array 
   return encodeKeyValue(key, 0, revision, 0, noBytes, 0n);
 }
 
-function encodeEvent(type: EventType, kv: Uint8Array, previous: Uint8Array | undefined): Uint8Array {
-  const typeSize = type === EventType.put ? 0 : 2;
-  const kvSize = 1 + varintSize(kv.length) + kv.length;
-  const previousSize = previous === undefined ? 0 : 1 + varintSize(previous.length) + previous.length;
-  const bytes = Buffer.allocUnsafe(typeSize + kvSize + previousSize);
-  let at = 0;
-  if (type !== EventType.put) {
-    bytes[at] = TAG_TYPE;
-    bytes[at + 1] = type;
-    at += 2;
-  }
-  bytes[at] = TAG_KV;
-  at = writeVarint(bytes, at + 1, kv.length);
-  bytes.set(kv, at);
-  at += kv.length;
-  if (previous !== undefined) {
-    bytes[at] = TAG_PREV_KV;
-    at = writeVarint(bytes, at + 1, previous.length);
-    bytes.set(previous, at);
-  }
+/** The length of `event.encoded`, without making it. Not for runs. */
+export function plainEventSize({ type, kv }: Pick<WatchEvent, 'type' | 'kv'>): number {
+  return (type === EventType.put ? 0 : 2) + fieldSize(kv);
+}
+
+/** Writes the bytes of `event.encoded`. Not for runs. @returns the offset after them */
+export function writePlainEvent(
+  { type, kv }: Pick<WatchEvent, 'type' | 'kv'>,
+  bytes: Uint8Array,
+  at: number,
+): number {
+  if (type === EventType.put) return writeField(bytes, at, TAG_KV, kv);
+  bytes[at] = TAG_TYPE;
+  bytes[at + 1] = type;
+  return writeField(bytes, at + 2, TAG_KV, kv);
+}
+
+function encodeEvent(event: StoredEvent, previous: Uint8Array | undefined): Uint8Array {
+  const bytes = Buffer.allocUnsafe(
+    plainEventSize(event) + (previous === undefined ? 0 : fieldSize(previous)),
+  );
+  const at = writePlainEvent(event, bytes, 0);
+  if (previous !== undefined) writeField(bytes, at, TAG_PREV_KV, previous);
   return bytes;
+}
+
+function fieldSize({ length }: Uint8Array): number {
+  return 1 + varintSize(length) + length;
+}
+
+function writeField(bytes: Uint8Array, at: number, tag: number, value: Uint8Array): number {
+  bytes[at] = tag;
+  const start = writeVarint(bytes, at + 1, value.length);
+  bytes.set(value, start);
+  return start + value.length;
 }

@@ -67,13 +67,13 @@ test('events are written as the generated codec writes them, with and without pr
   const kv = encodeKeyValue(Buffer.from('k'), 2, 300, 3, Buffer.alloc(200, 1), 5n);
   const prev = encodeKeyValue(Buffer.from('k'), 2, 3, 2, Buffer.alloc(150, 2), 0n);
   for (const type of [EventType.put, EventType.delete]) {
-    const event = new StoredEvent(type, Buffer.from('k'), 300, 3, kv, () => prev);
+    const event = new StoredEvent(type, 'k', 300, 3, kv, () => prev);
     const plain = Event.create({ type, kv: KeyValue.decode(kv) });
     assert.deepEqual(Buffer.from(event.encoded), Buffer.from(Event.encode(plain)));
     const full = Event.create({ type, kv: KeyValue.decode(kv), prevKv: KeyValue.decode(prev) });
     assert.deepEqual(Buffer.from(event.encodedWithPrev), Buffer.from(Event.encode(full)));
     assert.equal(event.encoded, event.encoded);
-    const first = new StoredEvent(type, Buffer.from('k'), 300, 1, kv, () => undefined);
+    const first = new StoredEvent(type, 'k', 300, 1, kv, () => undefined);
     assert.equal(first.encodedWithPrev, first.encoded);
   }
 });

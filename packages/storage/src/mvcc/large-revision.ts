@@ -1,6 +1,5 @@
 // The events of a revision that is too large for one turn of the event loop. They are matched against the watchers and
 // encoded portion by portion, then delivered together: a watcher never sees a part of a revision.
-import { latin1Key } from '@quorate/base';
 import { varintSize, writeVarint } from '@quorate/proto';
 import type { StoredEvent } from './events.ts';
 import { eventRunBytes, minEventRunLength } from './limits.ts';
@@ -23,7 +22,7 @@ export class LargeRevision<W extends Watching> {
   add(events: readonly StoredEvent[]): void {
     const matches = new Map<WatcherGroup<W>, StoredEvent[]>();
     for (const event of events) {
-      this.#watchers.visit(latin1Key(event.key), (group) => {
+      this.#watchers.visit(event.key, (group) => {
         // Read now: a compaction may remove the previous value before the delivery.
         if (group.wantPrevious > 0) void event.encodedWithPrev;
         listOf(matches, group).push(event);

@@ -220,7 +220,7 @@ export class StoreWatchHub implements WatchHub {
   private gather(watchers: WatcherSet<HubWatcher>, events: readonly StoredEvent[]): void {
     for (const event of events) {
       this.gathering = event;
-      watchers.visit(latin1Key(event.key), this.gatherOne);
+      watchers.visit(event.key, this.gatherOne);
     }
     this.gathering = undefined;
   }

@@ -1,7 +1,7 @@
 // The writes of one log entry. Index, record and backend are changed at once; the revision moves when the txn ends.
 // A sliced txn keeps its records from the backend until then.
 
-import { assert } from '@quorate/base';
+import { assert, latin1Key } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { PendingRevisions } from '../backend/pending-revisions.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
@@ -119,7 +119,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
       this.addEvent(
         new StoredEvent(
           EventType.put,
-          index.keyOf(slot),
+          latin1Key(key),
           main,
           version,
           bytes.subarray(start, end),
@@ -268,7 +268,14 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     if (index.slots.hasLease(slot)) this.changeLease(slot, key, 0n);
     if (this.watched) {
       this.addEvent(
-        new StoredEvent(EventType.delete, key, main, 0, deletionKeyValue(key, main), this.parts.previous),
+        new StoredEvent(
+          EventType.delete,
+          latin1Key(key),
+          main,
+          0,
+          deletionKeyValue(key, main),
+          this.parts.previous,
+        ),
       );
     }
   }

@@ -1,6 +1,6 @@
 // `repeated Event events = 11` of a WatchResponse, encoded once for all watchers that receive the same events.
 import { varintSize, writeVarint } from '@quorate/proto';
-import type { WatchEvent } from '@quorate/storage';
+import { plainEventSize, type WatchEvent, writePlainEvent } from '@quorate/storage';
 import { answerTooLarge } from '../../../apply/range.ts';
 import { bytesTag } from '../encoding/protobuf-bytes.ts';
 
@@ -23,15 +23,24 @@ export function layOutEvents(
   let at = 0;
   for (let i = from; i < to; i++) {
     const event = events[i]!;
-    const encoded = withPrev ? event.encodedWithPrev : event.encoded;
-    if (event.runLength === undefined) {
+    if (!isRun(event)) {
       out[at++] = eventsTag;
-      at = writeVarint(out, at, encoded.length);
+      at = writeVarint(out, at, eventSize(event, withPrev));
+      if (!withPrev) {
+        at = writePlainEvent(event, out, at);
+        continue;
+      }
     }
+    const encoded = withPrev ? event.encodedWithPrev : event.encoded;
     out.set(encoded, at);
     at += encoded.length;
   }
   return out;
+}
+
+function eventSize(event: WatchEvent, withPrev: boolean): number {
+  if (withPrev) return event.encodedWithPrev.length;
+  return isRun(event) ? event.encoded.length : plainEventSize(event);
 }
 
 function isRun(event: WatchEvent): boolean {
@@ -47,7 +56,7 @@ export function takeAtLeast(events: readonly WatchEvent[], withPrev: boolean, by
 
 /** Bytes one event takes in the response. */
 export function eventFieldSize(event: WatchEvent, withPrev: boolean): number {
-  const { length } = withPrev ? event.encodedWithPrev : event.encoded;
+  const length = eventSize(event, withPrev);
   return event.runLength === undefined ? 1 + varintSize(length) + length : length;
 }
 
