@@ -102,14 +102,17 @@ async function measure(
   return [...all.values()];
 }
 
-function conditions(goVersion: string | undefined): Pick<SectionResult, 'date' | 'software' | 'machine'> {
+function conditions(
+  goVersion: string | undefined,
+): Pick<SectionResult, 'date' | 'commit' | 'software' | 'machine'> {
   const git = (...args: string[]): string | undefined =>
     spawnSync('git', [...args, '--', 'packages'], { cwd: root, encoding: 'utf8' }).stdout?.trim();
   const commit = `${git('log', '-1', '--format=%h') || 'unknown'}${git('status', '--short') ? ', modified' : ''}`;
   const memory = `${Math.round(totalmem() / 2 ** 30)} GiB`;
   return {
     date: new Date().toISOString().slice(0, 10),
-    software: `Quorate ${QUORATE_VERSION} (commit ${commit})${goVersion === undefined ? '' : `, Go etcd ${goVersion}`}`,
+    commit,
+    software: `Quorate ${QUORATE_VERSION}${goVersion === undefined ? '' : `, Go etcd ${goVersion}`}`,
     machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()}), ${memory}, Node.js ${process.versions.node}`,
   };
 }

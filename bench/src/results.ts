@@ -15,7 +15,8 @@ export interface Series {
 
 export interface SectionResult {
   readonly date: string;
-  /** Versions and the commit. */
+  readonly commit: string;
+  /** The versions of Quorate and Go etcd. */
   readonly software: string;
   readonly machine: string;
   readonly command: string;

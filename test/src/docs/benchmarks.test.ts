@@ -20,7 +20,15 @@ test('a lower rate and a higher cost are shown as losses, by their medians', () 
     { row: 'fast', name: 'p99', unit: 'ms', quorate: [1], go: [4] },
   ];
   const results = {
-    'cold-start': { series, date: '', software: '', machine: '', command: '', workloads: [] },
+    'cold-start': {
+      series,
+      date: '',
+      commit: 'abc1234',
+      software: '',
+      machine: '',
+      command: '',
+      workloads: [],
+    },
   };
   const page = renderPage(results);
   assert.ok(
