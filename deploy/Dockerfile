@@ -1,4 +1,4 @@
-# From the root of a checkout: docker build -f deploy/Dockerfile -t quorate:0.2.0 .
+# From the root of a checkout: docker build -f deploy/Dockerfile -t quorate:0.3.0 .
 FROM node:26-slim AS build
 WORKDIR /usr/src/quorate
 COPY . .

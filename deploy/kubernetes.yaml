@@ -100,7 +100,7 @@ spec:
       containers:
         - name: rollout
           # Build deploy/Dockerfile, push it to your registry and name it here.
-          image: "quorate:0.2.0"
+          image: "quorate:0.3.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -151,7 +151,7 @@ spec:
       containers:
         - name: quorate
           # Build deploy/Dockerfile, push it to your registry and name it here.
-          image: "quorate:0.2.0"
+          image: "quorate:0.3.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
