@@ -297,3 +297,9 @@ test('the default client URL may be advertised by a member that listens on it un
 test('a negative batch limit, with which Go etcd starts, selects the default', () => {
   assert.equal(read('backend-batch-limit: -1').backendBatchLimit, 10_000);
 });
+
+test('a quota above the largest tested store logs a warning', () => {
+  const warnings = (bytes: number): string => load([`--quota-backend-bytes=${bytes}`]).warnings;
+  assert.doesNotMatch(warnings(20 * 2 ** 30), /quota-backend-bytes/);
+  assert.match(warnings(20 * 2 ** 30 + 1), /--quota-backend-bytes exceeds the recommended 20 GiB/);
+});

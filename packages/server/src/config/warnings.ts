@@ -53,7 +53,7 @@ function* risky(settings: Settings, config: ServerConfig): Generator<string> {
     yield `no data-dir provided, using default data-dir ./${config.dataDir}`;
   }
   if (config.maxRequestBytes > 10 * 1024 ** 2) yield '--max-request-bytes exceeds the recommended 10 MiB';
-  if (config.quotaBackendBytes > 8 * 1024 ** 3) yield '--quota-backend-bytes exceeds the recommended 8 GiB';
+  if (config.quotaBackendBytes > 20 * 1024 ** 3) yield '--quota-backend-bytes exceeds the recommended 20 GiB';
   if (config.unsafeNoFsync) yield '--unsafe-no-fsync is set: a machine crash loses acknowledged writes';
   const listensOnDefault = config.listenClientUrls.some(servesDefaultClientUrl);
   if (
