@@ -5,7 +5,7 @@ import { archive } from './workloads/archive.ts';
 import { authV2, authV3 } from './workloads/auth.ts';
 import { clusterIdle, failover } from './workloads/cluster.ts';
 import { hugeStores } from './workloads/huge-store.ts';
-import { get, put, putOneClient, range, txn } from './workloads/key-value.ts';
+import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
 import { coldStart, mainThread, production, watchers } from './workloads/production.ts';
@@ -134,7 +134,7 @@ export const sections: readonly Section[] = [
     title: 'One plaintext member',
     note: "Quorate's best case: 128-byte values, 256 requests in flight, no TLS, no replication, and a client that batches its writes.",
     baseline,
-    workloads: [put, putOneClient, get, range, txn, watch, start],
+    workloads: [put, putLarge, putOneClient, get, range, txn, watch, start],
   },
   {
     id: 'v2',

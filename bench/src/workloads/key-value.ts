@@ -1,4 +1,4 @@
-// Small v3 requests to one plaintext member.
+// v3 requests to one plaintext member.
 import { Compare, PutRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
 import { grpcLoad, type LoadResult, type LoadShape, openChannels } from '../load.ts';
 import type { Figure, Workload } from '../workload.ts';
@@ -59,6 +59,16 @@ export const put: Workload = {
         },
       ),
     ),
+};
+
+export const putLarge: Workload = {
+  name: 'put 512 KiB',
+  what: '4 connections × 2 in flight, random keys out of 1 M',
+  run: async ({ port }, seconds) => {
+    const value = Buffer.alloc(512 * 1024, 'v');
+    const request = (): Uint8Array => PutRequest.encode(PutRequest.create({ key: randomKey(1e6), value }));
+    return rate(await grpcLoad(port, PUT, request, { connections: 4, inFlight: 2, seconds }));
+  },
 };
 
 export const putOneClient: Workload = {
