@@ -1,7 +1,7 @@
 // `etcdctl backup` of API 2: the copy starts as a cluster of its own, with the keys of both APIs.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
@@ -70,5 +70,19 @@ test('a backup beside a running member leaves its files alone', async () => {
 
   const copy = await start(at('beside'), ['--force-new-cluster']);
   assert.equal(await ctl('2', copy, 'get', '/two'), 'of API 2');
+  await copy.end('SIGTERM');
+});
+
+test('a backup leaves out a write that the member has not finished', async () => {
+  const source = await start(at('torn'));
+  await ctl('2', source, 'set', '/two', 'acknowledged');
+  await ctl('2', source, 'set', '/two', 'unfinished');
+  await source.end('SIGKILL');
+  const segment = join(at('torn'), 'member', 'wal', '0000000000000000-0000000000000000.wal');
+  truncateSync(segment, readFileSync(segment).indexOf('unfinished'));
+
+  await ctl('2', undefined, 'backup', '--data-dir', at('torn'), '--backup-dir', at('whole'));
+  const copy = await start(at('whole'), ['--force-new-cluster']);
+  assert.equal(await ctl('2', copy, 'get', '/two'), 'acknowledged');
   await copy.end('SIGTERM');
 });

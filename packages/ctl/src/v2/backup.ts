@@ -70,7 +70,9 @@ function directories(dataDir: string, walDir: string, flag: string): Directories
 
 async function copy(source: Directories, target: Directories, withV3: boolean): Promise<void> {
   mkdirSync(target.snap, { recursive: true, mode: DIRECTORY_MODE });
-  const { snapshot, contents, committed } = readMemberLog(nodeDisk, source.wal, source.snap);
+  const { snapshot, contents, committed } = readMemberLog(nodeDisk, source.wal, source.snap, {
+    ignoresTornTail: true,
+  });
   if (snapshot !== undefined) new Snapshotter(nodeDisk, target.snap).save(snapshot);
   const { metadata, hardState } = contents;
   const kept = withoutCluster(contents.entries, withV3);
