@@ -25,6 +25,10 @@ function cLibrary(): Library {
   return library;
 }
 
+export function isCLibraryLoaded(): boolean {
+  return library !== undefined;
+}
+
 /** The function with this C prototype, such as `int close(int)`. */
 export function cFunction(prototype: string): CFunction {
   const found = functions.get(prototype) ?? cLibrary().func(prototype);

@@ -1,7 +1,7 @@
 // What init systems, containers and monitors expect of a command's process. Only the commands use this, not the libraries.
 import { closeSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
-import { cAddress, cErrorCode, cFunction } from './c-library.ts';
+import { cAddress, cErrorCode, cFunction, isCLibraryLoaded } from './c-library.ts';
 
 /** Makes `ps`, `pgrep` and `pidof` show the command's name instead of `node`. This overwrites /proc/self/cmdline. */
 export function nameProcess(name: string): void {
@@ -34,6 +34,16 @@ export function exitOnSignalsAsPid1(): void {
   TERMINATING_SIGNALS.forEach(install);
   // Node.js restores the default action when the last listener is removed.
   process.on('removeListener', install);
+}
+
+/**
+ * Like `process.exit`, but a failure skips C's exit handlers. The one of `koffi` syncs standard error, and deadlocks if that
+ * fails. A command whose log is on the disk that has just failed would never exit, and a member would keep its ports.
+ */
+export function exitProcess(code: number): never {
+  if (code !== 0 && process.platform !== 'win32' && isCLibraryLoaded())
+    process.once('exit', () => cFunction('void _exit(int)')(code));
+  process.exit(code);
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The `etcdctl` command. */
-import { exitOnSignalsAsPid1, nameProcess } from '@quorate/base';
+import { exitOnSignalsAsPid1, exitProcess, nameProcess } from '@quorate/base';
 import { commandArguments } from './cli/argument-bytes.ts';
 import { runEtcdctl } from './etcdctl.ts';
 
@@ -8,4 +8,4 @@ const args = commandArguments();
 nameProcess('etcdctl');
 exitOnSignalsAsPid1();
 // Open connections and timers would keep the process alive after the command is done.
-process.exit(await runEtcdctl(args));
+exitProcess(await runEtcdctl(args));

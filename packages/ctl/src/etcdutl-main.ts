@@ -1,5 +1,5 @@
 /** The `etcdutl` command. */
-import { exitOnSignalsAsPid1, nameProcess } from '@quorate/base';
+import { exitOnSignalsAsPid1, exitProcess, nameProcess } from '@quorate/base';
 import { commandArguments } from './cli/argument-bytes.ts';
 import { runEtcdutl } from './etcdutl/run.ts';
 
@@ -8,4 +8,4 @@ const args = commandArguments();
 nameProcess('etcdutl');
 exitOnSignalsAsPid1();
 // Threads of a store that was opened would keep the process alive after the command is done.
-process.exit(await runEtcdutl(args));
+exitProcess(await runEtcdutl(args));

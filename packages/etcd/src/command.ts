@@ -1,5 +1,5 @@
 // The `etcd` command: chooses between a member, the proxies and the discovery service.
-import { exitOnSignalsAsPid1, FatalError, nameProcess } from '@quorate/base';
+import { exitOnSignalsAsPid1, exitProcess, FatalError, nameProcess } from '@quorate/base';
 import {
   commandSupport,
   createLogger,
@@ -29,7 +29,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (SUBCOMMANDS.includes(args[0] ?? '')) {
     const { runSubcommand } = await import('./subcommands.ts');
     const code = await runSubcommand(args);
-    if (code !== 0) process.exit(code);
+    if (code !== 0) exitProcess(code);
     return;
   }
   const command = loadCommand(args, process.env);
@@ -52,5 +52,5 @@ exitOnSignalsAsPid1();
 main(process.argv.slice(2)).catch((error: unknown) => {
   logEarlyFailure(error);
   process.stderr.write(`${describe(error)}\n`);
-  process.exit(error instanceof SettingsError ? error.exitCode : exitCodeOf(error));
+  exitProcess(error instanceof SettingsError ? error.exitCode : exitCodeOf(error));
 });

@@ -1,5 +1,5 @@
 // The life cycle of the process, whatever it serves: signals, fatal errors, exit codes and systemd notification.
-import { AssertionError, FatalError } from '@quorate/base';
+import { AssertionError, exitProcess, FatalError } from '@quorate/base';
 import { commandSupport, createLogger, SettingsError } from '@quorate/server';
 import { tuneV8 } from './v8-tuning.ts';
 
@@ -52,7 +52,7 @@ export async function runService(
 ): Promise<void> {
   const die = (error: unknown): void => {
     logFailure(logger, error);
-    process.exit(exitCodeOf(error));
+    exitProcess(exitCodeOf(error));
   };
   process.on('uncaughtException', die);
   process.on('unhandledRejection', die);
