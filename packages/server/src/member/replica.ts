@@ -93,6 +93,7 @@ export class Replica {
       confState: (state) => this.leading.leadership.confState(state),
       synced: (_durationMs, lastIndex) => this.leading.diskWatch.synced(lastIndex),
       readStates: (states) => this.queues.reads.confirm(states),
+      resumed: () => this.queues.requests.flush(),
       takeProposal: ({ index, term }) => this.queues.proposals.take(index, term),
       takeForwarded: (id) => this.queues.proposals.takeForwarded(id),
       requestSpace: () => this.upkeep.space.requestSpace(0),

@@ -33,6 +33,8 @@ export interface LogDriverHooks {
   replaced(): void;
   /** A sync has ended, all entries up to `lastIndex` are in the log. */
   synced(durationMs: number, lastIndex: number): void;
+  /** An asynchronous sync has finished, so the queued requests can be proposed. */
+  resumed(): void;
   /** The log cannot be written: nothing may be acknowledged any more. */
   failed(error: unknown): void;
 }
@@ -85,7 +87,7 @@ export class LogDriver {
     this.#commitNotifier.followerAwaits(id, index);
   }
 
-  /** Whether an asynchronous sync is under way. */
+  /** Whether a sync is under way: proposals wait, so that they make one batch. */
   get isSyncing(): boolean {
     return this.#syncing;
   }
@@ -258,6 +260,8 @@ export class LogDriver {
     this.#whenIdle = [];
     for (const item of work) item();
     if (error !== undefined) return;
+    // Before the next sync starts: other members' entries may keep this one syncing without a pause.
+    this.#hooks.resumed();
     this.pump();
     if (!this.#syncing) this.#saveCommitSoon();
   }

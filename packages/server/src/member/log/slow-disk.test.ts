@@ -90,14 +90,17 @@ for (const role of ['leader', 'follower']) {
   });
 }
 
-test('during a sync a follower sends its requests, but acknowledges nothing', async (t) => {
-  const { trio, followers, put, release } = await slowTrio(t);
+test("a follower's requests do not wait for its next sync, but its acknowledgements do", async (t) => {
+  const { trio, leader, followers, put, endSync, release } = await slowTrio(t);
   await put('a');
   await put('b');
+  await endSync(leader);
   const sent: MessageType[] = [];
   trio.onSend = ({ from, type }) => from === followers[0].memberId && sent.push(type);
   followers[0].readBarrier({ cancelled: false, ready() {}, failed() {} });
   await put('c', followers[0]);
-  assert.deepEqual(sent, [MessageType.MsgReadIndex, MessageType.MsgProp]);
+  assert.deepEqual(sent.splice(0), [MessageType.MsgReadIndex]);
+  await endSync(followers[0]);
+  assert.deepEqual(sent, [MessageType.MsgAppResp, MessageType.MsgProp]);
   await release();
 });

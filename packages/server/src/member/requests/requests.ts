@@ -103,8 +103,8 @@ export class Requests {
     if (this.#lifecycle.isOver) return;
     // Reads first: they need not wait for this turn's sync.
     this.#reads.flush();
-    // Also during a sync, because a busy member is never without one. Raft collects the entries for the next.
-    const hasMore = this.#proposals.flush();
+    // During a sync, proposals accumulate for the next batch.
+    const hasMore = !this.#driver.isSyncing && this.#proposals.flush();
     this.#driver.pump();
     if (hasMore) this.scheduleFlush();
   }
