@@ -43,9 +43,9 @@ export class StreamAccess<Request> {
   }
 
   /** Reports the final decision on a message to the audit log, the tracer and the activity recorder. */
-  record(request: Request, denial: EtcdError | undefined): void {
+  record(request: Request, sizeBytes: number, denial: EtcdError | undefined): void {
     this.caller.isAuthorized = denial === undefined;
-    const meter = new V3Meter(this.#metered, this.caller, this.#method.codec.request.encodedSize(request));
+    const meter = new V3Meter(this.#metered, this.caller, sizeBytes);
     meter.source = { request };
     meter.ended(denial?.code ?? GrpcCode.OK);
     this.#policy.observe(this.#method, this.#stream, this.caller, meter.source)?.(outcomeOf(denial));

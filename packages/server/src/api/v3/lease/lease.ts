@@ -213,7 +213,7 @@ class KeepAliveStream implements LeaderBound {
       return;
     }
     const denial = this.#access.check(request);
-    this.#access.record(request, denial);
+    this.#access.record(request, bytes.length, denial);
     if (denial !== undefined) {
       this.abort(denial);
       return;

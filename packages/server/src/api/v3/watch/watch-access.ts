@@ -52,12 +52,12 @@ export class WatchAccess {
   }
 
   /** A denial may only mean that this member lags behind a grant, so it is confirmed after a read index. */
-  create(request: ExactWatchRequest, create: ExactWatchCreateRequest): void {
+  create(request: ExactWatchRequest, create: ExactWatchCreateRequest, sizeBytes: number): void {
     const denial = this.#access.check(request);
     const size = create.key.length + create.rangeEnd.length + create.filters.length;
     // An unknown caller cannot make the member hold a large request.
     if (denial === undefined || (size > usualRequestBytes && this.#access.isUnknown)) {
-      this.#decide(request, create, denial);
+      this.#decide(request, create, sizeBytes, denial);
       return;
     }
     this.#isWaiting = true;
@@ -66,7 +66,7 @@ export class WatchAccess {
       await this.#access.identifyIfAnonymous();
       if (this.#isClosed) return;
       this.#isWaiting = false;
-      this.#decide(request, create, this.#access.check(request));
+      this.#decide(request, create, sizeBytes, this.#access.check(request));
       this.#watches.resume();
     };
     this.#context.member.readBarrier({ cancelled: false, ready: decide, failed: decide });
@@ -77,8 +77,13 @@ export class WatchAccess {
     this.#unsubscribe();
   }
 
-  #decide(request: ExactWatchRequest, create: ExactWatchCreateRequest, denial: EtcdError | undefined): void {
-    this.#access.record(request, denial);
+  #decide(
+    request: ExactWatchRequest,
+    create: ExactWatchCreateRequest,
+    sizeBytes: number,
+    denial: EtcdError | undefined,
+  ): void {
+    this.#access.record(request, sizeBytes, denial);
     if (denial === undefined) this.#watches.create(create);
     else this.#watches.refuse(cancelReasonOf(denial));
   }
@@ -96,6 +101,7 @@ export class WatchAccess {
       if (denial === undefined) continue;
       this.#access.record(
         ExactWatchRequest.create({ createRequest: ExactWatchCreateRequest.create(range) }),
+        0,
         denial,
       );
       this.#watches.cancel(id, cancelReasonOf(denial));

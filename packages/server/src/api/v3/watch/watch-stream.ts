@@ -146,7 +146,8 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource {
       this.abort(undecodable(thrown, 'stream'));
       return;
     }
-    if (request.createRequest !== undefined) this.#access.create(request, request.createRequest);
+    if (request.createRequest !== undefined)
+      this.#access.create(request, request.createRequest, bytes.length);
     else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) this.#respondToProgress();
     // A request without any of them is ignored, as etcd does.

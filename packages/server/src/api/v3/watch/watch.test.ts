@@ -466,3 +466,12 @@ test('a revision of many events arrives whole, in one response or in fragments',
     client.cancel();
   }
 });
+
+test("a watch may start at the largest revision, as those of Go etcd's gRPC proxy do", async () => {
+  const client = new WatchClient();
+  client.writeRaw(Buffer.from('0a0d0a016118fdffffffffffffff7f', 'hex'));
+  const [response] = await client.take(1);
+  assert.deepEqual([response?.created, response?.canceled], [true, false]);
+  await put('a');
+  await quiet(client);
+});
