@@ -160,7 +160,7 @@ export const sections: readonly Section[] = [
   {
     id: 'archive',
     title: 'The archive',
-    note: 'One member archives to a directory. A restore replays 500 entries per MB.',
+    note: 'One member archives to a directory on its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.',
     onDemand: true,
     workloads: archive,
   },
