@@ -38,7 +38,7 @@ export function readResults(): Results {
 export function saveResult(id: string, result: SectionResult): void {
   const json = JSON.stringify({ ...readResults(), [id]: result }, undefined, 2);
   const compact = json.replace(
-    /\[\n([\d\s.,]+)\]/g,
+    /\[\n([-\d\s.,]+)\]/g,
     (_, numbers: string) => `[${numbers.trim().replace(/\s+/g, ' ')}]`,
   );
   writeFileSync(FILE, `${compact}\n`);
