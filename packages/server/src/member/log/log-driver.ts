@@ -107,8 +107,10 @@ export class LogDriver {
     if (this.#pumping || this.#stopped) return;
     this.#pumping = true;
     try {
-      if (this.#syncing || !this.#policy.inline) this.#relay();
-      if (!this.#policy.inline) this.#applyStable();
+      if (!this.#policy.inline) {
+        this.#relay();
+        this.#applyStable();
+      }
       while (!this.#syncing && !this.#stopped && this.node.hasReady()) this.#turn(this.node.ready());
       if (!this.#stopped) this.#commitNotifier.pumped();
     } finally {
