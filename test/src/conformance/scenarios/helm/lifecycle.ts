@@ -61,6 +61,14 @@ async function allFeatures(): Promise<object> {
   return { tls: { secretName: 'certificates' }, auth, archive: { claimName: 'archive' } };
 }
 
+/** Installs three members, and waits until they serve. */
+async function deployWithAllFeatures(): Promise<Deployment> {
+  const { deployment } = await startWithTls();
+  await install(await allFeatures());
+  await deployment.settle(3);
+  return deployment;
+}
+
 async function discardVolume({ kubelet }: Deployment, pod: string): Promise<void> {
   kubelet.failNode(pod);
   await api('DELETE', `persistentvolumeclaims/data-${pod}`);
@@ -247,10 +255,8 @@ const recovery: Scenario = {
   title: 'deploy/helm: a lost quorum',
   programs,
   async run() {
-    const { deployment } = await startWithTls();
+    const deployment = await deployWithAllFeatures();
     const { kubelet } = deployment;
-    await install(await allFeatures());
-    await deployment.settle(3);
 
     check('two members that lose their volumes wait, and name the way out');
     kubelet.failNode('quorate-2');
@@ -275,10 +281,8 @@ const restore: Scenario = {
   title: 'deploy/helm: all volumes lost',
   programs,
   async run() {
-    const { deployment } = await startWithTls();
+    const deployment = await deployWithAllFeatures();
     const { kubelet } = deployment;
-    await install(await allFeatures());
-    await deployment.settle(3);
     const archive = `file://${await claimDirectory('archive')}`;
     const revision = await deployment.pauseWrites();
     await retry(async () => {
@@ -316,9 +320,7 @@ const frozen: Scenario = {
   title: 'deploy/helm: a frozen leader during a rollout',
   programs,
   async run() {
-    const { deployment } = await startWithTls();
-    await install(await allFeatures());
-    await deployment.settle(3);
+    const deployment = await deployWithAllFeatures();
     await moveLeader(deployment, 'quorate-0');
 
     check('no other member is stopped before the frozen one is replaced');
