@@ -3,9 +3,10 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** The settings were measured on Node.js 20. Later versions have other compilers and heuristics. */
 const FIRST_UNTUNED_V8 = 12;
-/** Bytecode that a function runs before V8 considers optimizing it. The default of 132 KiB triples the warm-up. */
-const INTERRUPT_BUDGET_BYTES = 20_000;
-/** Bytecode inlined into one function. With the default of 920, compiling takes a third of a new member's CPU time. */
+/**
+ * Bytecode inlined into one function. With the default of 920, compiling takes a third of a new member's CPU time.
+ * Optimizing sooner (`--interrupt-budget`) does not pay: the compiler's threads then delay the first requests.
+ */
 const INLINING_BUDGET_BYTES = 200;
 
 const SMALL_HEAP_BYTES = 128 * 2 ** 20;
@@ -37,7 +38,6 @@ function adaptHeapGrowth(): void {
 /** Call after start-up: a changed flag invalidates the code cache of Node.js's own modules. */
 export function tuneV8(): void {
   if (Number.parseInt(process.versions.v8, 10) >= FIRST_UNTUNED_V8) return;
-  setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET_BYTES}`);
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${INLINING_BUDGET_BYTES}`);
   if (getHeapStatistics().heap_size_limit >= MIN_HEAP_LIMIT_BYTES) adaptHeapGrowth();
 }
