@@ -38,6 +38,9 @@ type job struct {
 // The generator shares its cores with the servers, so it trades memory for less garbage collection.
 const heapLimitBytes = 512 << 20
 
+// A watcher's goroutines and channels. Without room for them, the collector would take a whole core.
+const heapBytesPerWatcher = 32 << 10
+
 // A job that takes longer has lost a response or an event.
 const gracePeriod = 5 * time.Minute
 
@@ -70,7 +73,7 @@ func main() {
 		log.Fatal("usage: loadgen JOB_AS_JSON")
 	}
 	debug.SetGCPercent(800)
-	debug.SetMemoryLimit(heapLimitBytes)
+	debug.SetMemoryLimit(heapLimitBytes + int64(j.Watchers)*heapBytesPerWatcher)
 	if !j.Phased {
 		time.AfterFunc(seconds(j.Seconds)+gracePeriod, func() { log.Fatalf("%s timed out", j.Operation) })
 	}
