@@ -1,6 +1,6 @@
 /** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
 import { GrpcCode, systemClock } from '@quorate/base';
-import { type AuthenticateRequest, type MethodInfo, services } from '@quorate/proto';
+import { type AnyMethodInfo, type AuthenticateRequest, type MethodInfo, services } from '@quorate/proto';
 import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
 import { type Connection, sleep } from './connection.ts';
 import { hasCode } from './errors.ts';
@@ -113,7 +113,11 @@ export class Caller {
   }
 
   /** Sends one request that changes no data and yields the responses. Throws NotAppliedError. */
-  async *read(path: string, request: Uint8Array, settings?: CallSettings): AsyncGenerator<Uint8Array> {
+  async *read(
+    { path, clientStreaming }: AnyMethodInfo,
+    request: Uint8Array,
+    settings?: CallSettings,
+  ): AsyncGenerator<Uint8Array> {
     let hasYielded = false;
     for (let attempt = 1; ; attempt++) {
       const stream = await this.stream(path, settings);
@@ -125,7 +129,7 @@ export class Caller {
       });
       this.connection.hold.acquire();
       try {
-        for await (const message of readStream(stream, request)) {
+        for await (const message of readStream(stream, request, clientStreaming)) {
           hasYielded = true;
           yield message;
         }

@@ -68,7 +68,7 @@ export class Kv {
     settings?: CallSettings,
   ): AsyncGenerator<RangeResponse> {
     const bytes = KV.RangeStream.request.encode(RangeRequest.from(request));
-    for await (const message of this.#caller.read(KV.RangeStream.path, bytes, settings)) {
+    for await (const message of this.#caller.read(KV.RangeStream, bytes, settings)) {
       const part = RangeStreamResponse.decode(message).rangeResponse;
       if (part !== undefined) yield part;
     }

@@ -52,7 +52,7 @@ export class Leases {
   /** Renews a lease once. Throws "requested lease not found" if it is gone. */
   async keepAliveOnce(ID: bigint, settings?: CallSettings): Promise<LeaseKeepAliveResponse> {
     const request = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ ID }));
-    const answers = this.#caller.read(Service.LeaseKeepAlive.path, request, {
+    const answers = this.#caller.read(Service.LeaseKeepAlive, request, {
       requireLeader: true,
       ...settings,
       timeoutMs: settings?.timeoutMs ?? this.#caller.defaultTimeoutMs,

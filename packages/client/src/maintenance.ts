@@ -98,7 +98,7 @@ export class Maintenance {
   /** The pieces of a member's database; the last is the SHA-256 of all before it. */
   async *snapshot(settings?: CallSettings): AsyncGenerator<SnapshotResponse> {
     const request = SnapshotRequest.encode(SnapshotRequest.create());
-    for await (const message of this.#caller.read(Service.Snapshot.path, request, settings)) {
+    for await (const message of this.#caller.read(Service.Snapshot, request, settings)) {
       yield SnapshotResponse.decode(message);
     }
   }

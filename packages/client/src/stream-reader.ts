@@ -5,10 +5,15 @@ import { type ClientStream, GrpcError } from '@quorate/wire';
 const HIGH_WATER_MESSAGES = 16;
 
 /**
- * Sends the request (if any), half-closes and yields the answers. Throws the GrpcError the stream ended with;
- * leaving the loop early cancels the stream.
+ * Sends the request and yields the responses. Throws the GrpcError the stream ended with; leaving the loop early
+ * cancels the stream.
+ * @param isClientStreaming keeps the sending side open, because Go etcd's gRPC proxy cancels such a call when that side closes
  */
-export async function* readStream(stream: ClientStream, request?: Uint8Array): AsyncGenerator<Uint8Array> {
+export async function* readStream(
+  stream: ClientStream,
+  request: Uint8Array,
+  isClientStreaming: boolean,
+): AsyncGenerator<Uint8Array> {
   const queue: Uint8Array[] = [];
   let failure: GrpcError | undefined;
   let ended = false;
@@ -24,10 +29,8 @@ export async function* readStream(stream: ClientStream, request?: Uint8Array): A
     if (status.code !== 0) failure = new GrpcError(status.code, status.message, status.metadata);
     wake?.();
   };
-  if (request !== undefined) {
-    stream.send(request);
-    stream.halfClose();
-  }
+  stream.send(request);
+  if (!isClientStreaming) stream.halfClose();
   try {
     for (;;) {
       const message = queue.shift();

@@ -17,8 +17,8 @@ import {
   type GrpcChannel,
   type Metadata,
 } from '@quorate/wire';
-import { eventually } from '../harness/cluster.ts';
-import { command, freePort, temporaryDirectory } from '../harness/process.ts';
+import { eventually, type MemberKind, programOf } from '../harness/cluster.ts';
+import { freePort, temporaryDirectory } from '../harness/process.ts';
 
 export const TIMEOUT_MS = 40_000;
 
@@ -45,11 +45,13 @@ export async function startEtcd(
   t: TestContext,
   ready: string,
   args: readonly string[],
+  kind: MemberKind = 'ours',
 ): Promise<RunningProxy> {
   const port = await freePort();
   const directory = temporaryDirectory();
   const words = args.map((word) => word.replace('ADDRESS', `127.0.0.1:${port}`));
-  const child = spawn(process.execPath, [command('etcd'), ...words], { cwd: directory.path });
+  const [program, ...leading] = programOf(kind);
+  const child = spawn(program, [...leading, ...words], { cwd: directory.path });
   let log = '';
   let closed = false;
   const exited = once(child, 'close').then(() => {
