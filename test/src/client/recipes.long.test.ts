@@ -83,7 +83,39 @@ onEveryServer({ size: 1, args: ['--heartbeat-interval=20', '--election-timeout=2
     await delay(600);
     assert.equal(successor.held, true);
     await successor.release();
-    await until('the third registration', async () => (await etcd.get('instance')) === 'old');
+    await until('the third registration', () => standing.claim !== undefined);
+    assert.equal(await etcd.get('instance'), 'old');
+  });
+
+  it('yields to a successor that registers between its check and its write', async (t) => {
+    const other = connect(t);
+    let beforeNextTxn: (() => Promise<unknown>) | undefined;
+    const dial: ClientOptions['dial'] = (target, options) => {
+      const channel = connectGrpc(target, options);
+      const unary = channel.unary.bind(channel);
+      channel.unary = async (path, request, settings) => {
+        const interruption = path.endsWith('/Txn') ? beforeNextTxn : undefined;
+        if (interruption === undefined) return unary(path, request, settings);
+        beforeNextTxn = undefined;
+        await interruption();
+        return unary(path, request, settings).finally(() => {
+          hasWritten = true;
+        });
+      };
+      return channel;
+    };
+    let hasWritten = false;
+    let successor: Claim | undefined;
+    await using standing = connect(t, { dial }).keepRegistered('raced', 'old');
+    await until('the registration', () => standing.claim !== undefined);
+    beforeNextTxn = async () => {
+      successor = await other.register('raced', 'new');
+    };
+    await other.lease.revoke(standing.claim?.lease ?? 0n);
+    await until('the write', () => hasWritten);
+    assert.equal(await other.get('raced'), 'new');
+    await successor?.release();
+    await until('the second registration', async () => (await other.get('raced')) === 'old');
   });
 
   it('admits as many holders as a semaphore has permits', async (t) => {

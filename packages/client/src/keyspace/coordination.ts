@@ -105,6 +105,31 @@ export async function register<Input>(
   });
 }
 
+/** Registers only if the key still has `modRevision`, which is 0 for an absent key. */
+export async function registerIfUnchanged<Input>(
+  scope: Scope<unknown, Input>,
+  key: Uint8Array,
+  input: Input,
+  modRevision: number,
+  options: ClaimOptions,
+): Promise<Claim<Input> | undefined> {
+  const value = await scope.codec.encode(input, key);
+  return acquireOnce(scope.client, options, async (session, signal) => {
+    const lease = session.leaseId;
+    const response = await scope.client.kv.txn(
+      {
+        compare: [{ key, target: CompareTarget.MOD, modRevision }],
+        success: [{ requestPut: { key, value, lease } }],
+        failure: [{ requestRange: { key } }],
+      },
+      { signal, idempotent: true },
+    );
+    // A retry finds the key that its first attempt wrote.
+    const isHeld = response.succeeded || response.responses[0]?.responseRange?.kvs[0]?.lease === lease;
+    return isHeld ? new Claim(session, scope.codec, key, revisionOf(response)) : undefined;
+  });
+}
+
 /** Runs `body`, then releases the claim. Throws ClaimLostError if the claim was lost before `body` finished. */
 export async function holding<Held extends Claim, Result>(
   claim: Held,

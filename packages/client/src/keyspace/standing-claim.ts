@@ -4,7 +4,7 @@ import { aborted, linkedController } from '../abort.ts';
 import type { Bytes } from '../range.ts';
 import { type BackgroundTask, startTask, type TaskOptions } from './background-task.ts';
 import type { Claim } from './claim.ts';
-import { campaign, holding, queueOf, register } from './coordination.ts';
+import { campaign, holding, queueOf, register, registerIfUnchanged } from './coordination.ts';
 import { revisionOf, type Scope } from './scope.ts';
 import { waitForEvent } from './watcher.ts';
 
@@ -36,22 +36,32 @@ export function keepRegistered<Input>(
   options: TaskOptions,
 ): StandingClaim<Input> {
   const { client } = scope;
+  const { ttlSeconds } = options;
   const key = scope.key(relative);
   let last: Claim<Input> | undefined;
-  const acquire = async (signal: AbortSignal): Promise<Claim<Input>> => {
-    // Taking the key back from a successor would make the two replace each other forever.
-    while (last !== undefined) {
-      const response = await client.kv.range({ key, keysOnly: true }, { signal });
-      if ((response.kvs[0]?.lease ?? last.lease) === last.lease) break;
-      await waitForEvent(
-        client,
-        { key },
-        revisionOf(response),
-        signal,
-        ({ type }) => type === EventType.DELETE,
-      );
+  // Taking the key back from a successor would make the two replace each other forever.
+  const registerAgain = async (lostLease: bigint, signal: AbortSignal): Promise<Claim<Input>> => {
+    for (;;) {
+      // With `keysOnly`, etcd 3.7 omits the lease.
+      const response = await client.kv.range({ key }, { signal });
+      const { lease = lostLease, modRevision = 0 } = response.kvs[0] ?? {};
+      if (lease === lostLease) {
+        const claim = await registerIfUnchanged(scope, key, value, modRevision, { ttlSeconds, signal });
+        if (claim !== undefined) return claim;
+      } else
+        await waitForEvent(
+          client,
+          { key },
+          revisionOf(response),
+          signal,
+          ({ type }) => type === EventType.DELETE,
+        );
     }
-    last = await register(scope, relative, value, { ttlSeconds: options.ttlSeconds, signal });
+  };
+  const acquire = async (signal: AbortSignal): Promise<Claim<Input>> => {
+    last = await (last === undefined
+      ? register(scope, relative, value, { ttlSeconds, signal })
+      : registerAgain(last.lease, signal));
     return last;
   };
   return keepHolding(scope, options, acquire, () => {});
