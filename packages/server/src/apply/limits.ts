@@ -20,8 +20,6 @@ export const COMPARE_SCAN_BYTES = 4 * 1024 * 1024;
 
 /** Backend size that counts as full when none is configured. */
 export const DEFAULT_QUOTA_BYTES = 2 * 1024 * 1024 * 1024;
-/** Above it a quota is worth a warning. */
-export const MAX_RECOMMENDED_QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
 /** What a key costs beside its bytes, and what a lease costs (etcd's estimates). */
 export const KEY_OVERHEAD_BYTES = 256;
 export const LEASE_OVERHEAD_BYTES = 64;

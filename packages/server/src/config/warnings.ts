@@ -2,6 +2,7 @@
 import { isUsableCipherSuite } from '@quorate/tls';
 import { featureGate, gatesWithoutEffect } from './feature-gates.ts';
 import { flagTable } from './flag-table.ts';
+import { MAX_RECOMMENDED_QUOTA_BYTES } from './limits.ts';
 import { retainsDurationOfRevisions, type ServerConfig } from './server-config.ts';
 import type { Settings } from './settings.ts';
 import { CAN_REUSE_PORT, DEFAULT_CLIENT_URL, isTlsUrl, servesDefaultClientUrl } from './url-settings.ts';
@@ -53,7 +54,9 @@ function* risky(settings: Settings, config: ServerConfig): Generator<string> {
     yield `no data-dir provided, using default data-dir ./${config.dataDir}`;
   }
   if (config.maxRequestBytes > 10 * 1024 ** 2) yield '--max-request-bytes exceeds the recommended 10 MiB';
-  if (config.quotaBackendBytes > 20 * 1024 ** 3) yield '--quota-backend-bytes exceeds the recommended 20 GiB';
+  if (config.quotaBackendBytes > MAX_RECOMMENDED_QUOTA_BYTES) {
+    yield `--quota-backend-bytes exceeds the recommended ${MAX_RECOMMENDED_QUOTA_BYTES / 1024 ** 3} GiB`;
+  }
   if (config.unsafeNoFsync) yield '--unsafe-no-fsync is set: a machine crash loses acknowledged writes';
   const listensOnDefault = config.listenClientUrls.some(servesDefaultClientUrl);
   if (

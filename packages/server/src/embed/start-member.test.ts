@@ -88,3 +88,26 @@ test('invalid options are rejected by name before anything is written', async ()
   }
   assert.equal(existsSync(dataDir), false);
 });
+
+test('a member warns about its quota only above 20 GiB', async () => {
+  const warnsAbout = async (quotaBackendBytes: number): Promise<boolean> => {
+    const warnings: string[] = [];
+    const ignore = (): void => {};
+    const logger = {
+      debug: ignore,
+      info: ignore,
+      error: ignore,
+      warn: (text: string) => warnings.push(text),
+    };
+    const member = await startMember({
+      dataDir: join(directory, 'quota'),
+      clientPort: 0,
+      quotaBackendBytes,
+      logger,
+    });
+    await member.stop();
+    return warnings.some((text) => text.includes('quota'));
+  };
+  assert.equal(await warnsAbout(20 * 2 ** 30), false);
+  assert.equal(await warnsAbout(20 * 2 ** 30 + 1), true);
+});
