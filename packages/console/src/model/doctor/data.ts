@@ -118,9 +118,8 @@ function compactCommand({ metrics }: RespondingMember, keptRevisions: number): s
 
 /** Only a Quorate member can rank the prefixes. */
 function spaceAdvice(facts: ClusterFacts): string {
-  return responding(facts).some(isQuorate)
-    ? ' etcdctl top --space --cluster shows what fills the store.'
-    : '';
+  const member = responding(facts).find(isQuorate);
+  return member ? ` ${etcdctlAt(member, 'top --space')} shows what fills the store.` : '';
 }
 
 function alarmsOf({ metrics, statusErrors = [] }: RespondingMember): { type: string; id: string }[] {

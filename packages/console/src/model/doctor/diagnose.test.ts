@@ -133,6 +133,24 @@ test('a suggested compaction discards history, and is never one that would fail'
   assert.deepEqual(commands(5000, 5000), ['etcdctl defrag --cluster', 'etcdctl del --prefix PREFIX']);
 });
 
+test('advice about a full store names a Quorate member to scan, because a proxy refuses --cluster', () => {
+  const advice = (...others: MemberFacts[]): string[] => {
+    const full = member('a', {
+      etcd_server_quota_backend_bytes: 100,
+      etcd_mvcc_db_total_size_in_bytes: 100,
+      'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': 1,
+      etcd_mvcc_db_total_size_in_use_in_bytes: 100,
+    });
+    return diagnose({ members: [full, ...others], nowMs: 0 }).flatMap(
+      ({ advice }) => /etcdctl .*top.*(?= shows)/.exec(advice) ?? [],
+    );
+  };
+  const quorate = member('b', { 'etcd_server_go_version{server_go_version="node20"}': 1 });
+  const command = 'etcdctl --endpoints http://b top --space';
+  assert.deepEqual(advice(quorate), [command, command]);
+  assert.deepEqual(advice(member('b')), []);
+});
+
 test("the members' own comparisons of data and history are reported", () => {
   const digests = (equal: number, different: number) => ({
     'quorate_digest_peers{result="equal"}': equal,
