@@ -70,7 +70,7 @@ interface WaitingLeaf {
   readonly nodes: number;
   /** Node whose value is coming. */
   at: number;
-  readonly value: Buffer;
+  readonly valueBytes: number;
   /** Bytes of the value that have come. */
   filled: number;
   /** Pages of it that have not come. */
@@ -104,6 +104,8 @@ export class PageChecker {
   #branches = 0;
   #leaves = 0;
   #waiting: WaitingLeaf | undefined;
+  /** Collects one long value after another. */
+  #longValue: Buffer = noKey;
   #lastKey: Buffer = noKey;
   /** Where the nodes of the leaf that came last begin; a page has no more of them than this. */
   #starts = new Int32Array(0);
@@ -310,8 +312,8 @@ export class PageChecker {
       const end = start + readUint16(page, node + 6);
       const ascends =
         at === 0
-          ? this.#lastKey.length === 0 || compareBytes(this.#lastKey, page.subarray(start, end)) < 0
-          : areRevisions || isBelow(page, lastStart, lastEnd, start, end);
+          ? isBelow(this.#lastKey, 0, this.#lastKey.length, page, start, end)
+          : areRevisions || isBelow(page, lastStart, lastEnd, page, start, end);
       if (!ascends || end === start || end - start > maxKeyBytes) {
         throw new PageError(`the keys of page ${this.#next} are not in order`);
       }
@@ -348,11 +350,12 @@ export class PageChecker {
       if (begins !== this.#next + 1 || begins + pages > this.#endPage) {
         throw new PageError(`a value of page ${readCount(page, 0)} is at an unexpected position`);
       }
+      if (size > this.#longValue.length) this.#longValue = Buffer.allocUnsafeSlow(size);
       this.#waiting = {
         page: from === 0 ? Buffer.from(page) : page,
         nodes,
         at,
-        value: Buffer.allocUnsafeSlow(size),
+        valueBytes: size,
         filled: 0,
         pages,
       };
@@ -362,9 +365,10 @@ export class PageChecker {
 
   /** A page of a long value. */
   #longPage(waiting: WaitingLeaf, page: Buffer, pageBytes: number, number: number): void {
-    const { value } = waiting;
+    const { valueBytes } = waiting;
+    const value = this.#longValue;
     let from = 0;
-    if (waiting.filled === 0 && waiting.pages === longValuePages(value.length, pageBytes)) {
+    if (waiting.filled === 0 && waiting.pages === longValuePages(valueBytes, pageBytes)) {
       if (
         readCount(page, 0) !== number ||
         page.readUInt16LE(18) !== longPage ||
@@ -378,7 +382,7 @@ export class PageChecker {
       value,
       waiting.filled,
       from,
-      Math.min(pageBytes, from + value.length - waiting.filled),
+      Math.min(pageBytes, from + valueBytes - waiting.filled),
     );
     waiting.pages--;
     if (waiting.pages === 0) {
@@ -386,7 +390,7 @@ export class PageChecker {
       const { name } = this.#buckets[this.#bucket] as Bucket;
       const node = this.#starts[waiting.at] as number;
       const key = node + nodeHeadBytes;
-      this.#visit(name, waiting.page, key, key + waiting.page.readUInt16LE(node + 6), value, 0, value.length);
+      this.#visit(name, waiting.page, key, key + waiting.page.readUInt16LE(node + 6), value, 0, valueBytes);
       this.#visitNodes(waiting.page, waiting.nodes, waiting.at + 1);
     }
     this.#nextBucket(number + 1);
@@ -458,16 +462,26 @@ export class PageChecker {
   }
 }
 
-/** Whether `page[start, end)` comes before `page[otherStart, otherEnd)`. */
-function isBelow(page: Buffer, start: number, end: number, otherStart: number, otherEnd: number): boolean {
+/** Whether `bytes[start, end)` comes before `other[otherStart, otherEnd)`. */
+function isBelow(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  other: Buffer,
+  otherStart: number,
+  otherEnd: number,
+): boolean {
   const common = Math.min(end - start, otherEnd - otherStart);
   for (let at = 0; at < common; at++) {
-    const difference = (page[start + at] as number) - (page[otherStart + at] as number);
+    const difference = (bytes[start + at] as number) - (other[otherStart + at] as number);
     if (difference !== 0) return difference < 0;
   }
   return end - start < otherEnd - otherStart;
 }
 
+/** Keys are short, so a loop is faster than a native copy. */
 function copyOf(page: Buffer, start: number, end: number): Buffer {
-  return Buffer.from(page.subarray(start, end));
+  const copy = Buffer.allocUnsafe(end - start);
+  for (let at = start; at < end; at++) copy[at - start] = page[at] as number;
+  return copy;
 }

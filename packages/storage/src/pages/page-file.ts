@@ -10,7 +10,7 @@ export class PageFile {
   readonly #transaction: number;
   /** Pages `from` to `to` (excluded), read ahead. */
   readonly #ahead: { readonly pages: Buffer; from: number; to: number };
-  #lastRead = -1;
+  #nextInOrder = -1;
 
   constructor(file: number, { pageBytes, transaction }: Meta) {
     this.#file = file;
@@ -19,20 +19,9 @@ export class PageFile {
     this.#ahead = { pages: Buffer.allocUnsafeSlow(pagesAhead * pageBytes), from: 0, to: 0 };
   }
 
-  /** Reads a branch page or a leaf. Consecutive pages are read ahead. @throws PageError */
+  /** Reads a branch page or a leaf. @throws PageError */
   read(number: number, page: Buffer): void {
-    const pageBytes = this.#pageBytes;
-    const ahead = this.#ahead;
-    if (number === this.#lastRead + 1 && (number < ahead.from || number >= ahead.to)) {
-      const read = readSync(this.#file, ahead.pages, 0, ahead.pages.length, number * pageBytes);
-      ahead.from = number;
-      ahead.to = number + Math.floor(read / pageBytes);
-    }
-    this.#lastRead = number;
-    if (number >= ahead.from && number < ahead.to) {
-      const at = (number - ahead.from) * pageBytes;
-      ahead.pages.copy(page, 0, at, at + pageBytes);
-    } else this.fill(number, page);
+    this.#fillReadingAhead(number, page);
     if (readCount(page, 0) !== number)
       throw new PageError(`page ${number} has page ID ${readCount(page, 0)}`);
     if (!(readCount(page, 8) <= this.#transaction)) {
@@ -42,11 +31,29 @@ export class PageFile {
 
   /** Reads the start of an overflow value, including its page header. @throws PageError */
   readLong(number: number, target: Buffer): void {
-    this.fill(number, target);
+    this.#fillReadingAhead(number, target);
     const isCommitted = readCount(target, 8) <= this.#transaction;
     if (readUint16(target, 18) !== longPage || readCount(target, 0) !== number || !isCommitted) {
       throw new PageError(`page ${number} is not an overflow page`);
     }
+  }
+
+  /** Consecutive small reads share one system call. */
+  #fillReadingAhead(number: number, target: Buffer): void {
+    const pageBytes = this.#pageBytes;
+    const ahead = this.#ahead;
+    const end = number + Math.ceil(target.length / pageBytes);
+    const isConsecutive = number === this.#nextInOrder && 2 * (end - number) <= pagesAhead;
+    this.#nextInOrder = end;
+    if (isConsecutive && (number < ahead.from || end > ahead.to)) {
+      const read = readSync(this.#file, ahead.pages, 0, ahead.pages.length, number * pageBytes);
+      ahead.from = number;
+      ahead.to = number + Math.floor(read / pageBytes);
+    }
+    if (number >= ahead.from && end <= ahead.to) {
+      const at = (number - ahead.from) * pageBytes;
+      ahead.pages.copy(target, 0, at, at + target.length);
+    } else this.fill(number, target);
   }
 
   /** Reads from the start of a page on, without checking the contents. @throws PageError */
