@@ -3,10 +3,12 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** The settings were measured on Node.js 20. Later versions have other compilers and heuristics. */
 const FIRST_UNTUNED_V8 = 12;
-/**
- * Bytecode inlined into one function. With the default of 920, compiling takes a third of a new member's CPU time.
- * Optimizing sooner (`--interrupt-budget`) does not pay: the compiler's threads then delay the first requests.
- */
+/** Bytecode that a function runs before V8 considers optimizing it. The default is 132 KiB. */
+const INTERRUPT_BUDGET_BYTES = 20_000;
+/** CPU time in which V8 has optimized the code that runs for every request. */
+const FIRST_WAVE_CPU_MICROSECONDS = 2_000_000;
+const CPU_CHECK_MS = 250;
+/** Bytecode inlined into one function. With the default of 920, compiling takes a third of a new member's CPU time. */
 const INLINING_BUDGET_BYTES = 200;
 
 const SMALL_HEAP_BYTES = 128 * 2 ** 20;
@@ -35,9 +37,23 @@ function adaptHeapGrowth(): void {
   }, HEAP_CHECK_MS).unref();
 }
 
+/**
+ * With the default budget, code that runs once per batch stays unoptimized for long. With a low one from the start, the
+ * compiler's threads take on everything at once and delay the first requests. So the hottest code goes first.
+ */
+function optimizeInTwoWaves(): void {
+  const atStart = process.cpuUsage();
+  const timer = setInterval(() => {
+    if (process.cpuUsage(atStart).user < FIRST_WAVE_CPU_MICROSECONDS) return;
+    setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET_BYTES}`);
+    clearInterval(timer);
+  }, CPU_CHECK_MS).unref();
+}
+
 /** Call after start-up: a changed flag invalidates the code cache of Node.js's own modules. */
 export function tuneV8(): void {
   if (Number.parseInt(process.versions.v8, 10) >= FIRST_UNTUNED_V8) return;
+  optimizeInTwoWaves();
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${INLINING_BUDGET_BYTES}`);
   if (getHeapStatistics().heap_size_limit >= MIN_HEAP_LIMIT_BYTES) adaptHeapGrowth();
 }
