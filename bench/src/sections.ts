@@ -99,7 +99,7 @@ export const sections: readonly Section[] = [
   {
     id: 'large-store',
     title: 'Large stores',
-    note: 'One member with 4 KiB values and a warm page cache. The new member is timed from its start until it has all keys.',
+    note: 'One member with 4 KiB values; the page cache is not controlled. The new member is timed from its start until it has all keys.',
     omits: ['RSS without mapped files'],
     baseline,
     workloads: largeStores,
@@ -116,7 +116,10 @@ export const sections: readonly Section[] = [
   {
     id: 'huge-store',
     title: 'Very large stores',
-    note: 'A leader with 500k keys and 5000 watchers per GB takes 200 puts a second. A second member joins and restarts as a learner, and then votes.',
+    note:
+      'A leader with 500k keys and 5000 watchers per GB takes 200 puts a second. A second member joins and restarts as a learner, ' +
+      'so only later phases could have an election. Both share one disk, where the received store delays the syncs of puts.',
+    omits: ['leader RSS without mapped files'],
     onDemand: true,
     needs: 'go',
     workloads: hugeStores,
