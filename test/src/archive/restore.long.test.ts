@@ -1,7 +1,7 @@
 // A directory archive with real members: exact restores, encryption, undo, and a learner in a Go cluster.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
@@ -181,4 +181,32 @@ test('a learner archives a Go cluster, and Go etcd restores the result', {
   assert.equal(await go.get('key'), 'value');
   assert.equal((await go.status()).revision, 2 + 1e9);
   assert.deepEqual((await go.call('auth/user/list', {}))['users'], ['root']);
+});
+
+test('a base that is ahead of the log, as after a crash, passes verification', async (t) => {
+  const directory = scratch(t);
+  const url = `file://${directory}`;
+  const args = ['--archive-url', url, '--archive-retention=20s'];
+  const cluster = await TestCluster.start({ kinds: ['ours'], args });
+  t.after(() => cluster.dispose());
+  const member = cluster.members[0]!;
+  const files = (pattern: RegExp): string[] =>
+    (readdirSync(directory, { recursive: true }) as string[])
+      .filter((name) => pattern.test(name))
+      .map((name) => join(directory, name));
+  await archived(url, member);
+  const [head = ''] = files(/^heads.\d+-[\w-]+$/);
+  const earlyHead = readFileSync(head);
+  const [earlyLogs, earlyBases] = [files(/log-/), files(/manifest/)];
+  await eventually('another base', 60_000, async () => {
+    await member.put('key', 'value');
+    return files(/manifest-\d+$/).some((name) => !earlyBases.includes(name)) || undefined;
+  });
+  await member.end('SIGKILL');
+  for (const name of files(/log-/)) if (!earlyLogs.includes(name)) rmSync(name);
+  assert.match(await run('etcdutl', ['archive', 'verify', url], 1), /is missing/);
+
+  // The entries are missing only if the head says that they were uploaded.
+  writeFileSync(head, earlyHead);
+  assert.match(await run('etcdutl', ['archive', 'verify', url]), /verified from/);
 });

@@ -45,6 +45,11 @@ async function verifySpan(
   attempt: (work: () => Promise<unknown>) => Promise<unknown>,
 ): Promise<void> {
   const bases = span.bases.filter(({ manifest }) => manifest !== undefined);
+  // A base can be uploaded before the log reaches it, so entries after the head are not missing.
+  const loggedIndex =
+    span.head instanceof ArchiveError
+      ? span.end.index
+      : span.logs.reduce((last, { index }) => Math.max(last, index), span.head.point.index);
   let replayed: { readonly index: number; readonly summary: string } | undefined;
   for (const [at, base] of bases.entries()) {
     await attempt(async () => {
@@ -59,7 +64,8 @@ async function verifySpan(
         }
       }
       const next = bases[at + 1];
-      await replay(playback, { isReached: ({ index }) => index === next?.index, isBeyond: () => false });
+      const lastIndex = Math.min(next?.index ?? loggedIndex, loggedIndex);
+      await replay(playback, { isReached: ({ index }) => index >= lastIndex, isBeyond: () => false });
       if (next !== undefined) replayed = { index: playback.mark.index, summary: await summarize(playback) };
       stdout.write(
         `Span ${span.id}: verified from ${describeMark(base)} to ${describeMark(playback.mark)}\n`,

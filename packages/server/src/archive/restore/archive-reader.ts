@@ -45,7 +45,11 @@ export class ArchiveReader {
     const { spans, unknown } = await readCatalog(store);
     const read = spans.flatMap((span): ReadSpan[] => {
       const head = heads.get(span.folder) ?? missing(headName(span.folder));
-      const marks = [lastMark(span), head instanceof ArchiveError ? undefined : head.point];
+      // An interrupted base can be ahead of the log. It counts only where no head tells how far the log went.
+      const marks =
+        head instanceof ArchiveError
+          ? [lastMark(span)]
+          : [lastMark({ ...span, bases: span.bases.filter(({ manifest }) => manifest) }), head.point];
       const [end] = marks.filter((mark) => mark !== undefined).sort((a, b) => b.index - a.index);
       if (end === undefined && head instanceof ArchiveError && head.code === 'NEWER_FORMAT') throw head;
       const isLeftover = !span.hasHead && span !== spans.at(-1) && span.bases.every((base) => !base.manifest);

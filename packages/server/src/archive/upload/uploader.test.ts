@@ -152,3 +152,21 @@ test('a span without a base counts as lag', async () => {
   assert.equal(counters.lagMs, 0);
   assert.equal(cluster.names(/part-/).length, 2, 'the parts of failed uploads are deleted');
 });
+
+test('a cluster that dies while it uploads a base is restored to the end of its log', async () => {
+  const cluster = new FakeCluster();
+  cluster.retentionMs = 8000;
+  const member = cluster.start(1n);
+  await cluster.run(5);
+  cluster.fails = (_operation, name) => name.includes('manifest');
+  const newest = (index: RegExp): number =>
+    Math.max(...cluster.names(index).map((name) => Number(index.exec(name)?.[1])));
+  const loggedIndex = (): number => newest(/log-\d+-(\d+)/);
+  for (let step = 0; newest(/base-(\d+)/) <= loggedIndex(); step++) {
+    assert.ok(step < 1000, 'a base gets ahead of the log');
+    cluster.write();
+    await cluster.clock.advance(100);
+  }
+  cluster.kill(member);
+  assert.deepEqual(await cluster.restore(), cluster.texts.slice(0, loggedIndex()));
+});
