@@ -28,7 +28,7 @@ async function run(cluster: TestCluster, ...members: TestMember[]): Promise<void
 
 async function exits(member: TestMember, reason: RegExp): Promise<void> {
   await eventually(`${member.name} to exit`, 60_000, async () => !member.running || undefined);
-  assert.match(member.log, reason);
+  assert.match(member.log, reason, member.log.slice(-2000));
 }
 
 async function isKeptOut(cluster: TestCluster, member: TestMember, reason: RegExp): Promise<void> {
@@ -214,6 +214,9 @@ test('a member says when its flags contradict its data, and a forgotten --force-
   assert.match(first.log, /--initial-cluster names members that the stored cluster lacks/);
 
   const second = await cluster.add('ours');
+  // Until a new member has learned the history, it is told only that it was removed.
+  const history = join(second.dataDir, 'member', 'history');
+  await eventually('the history', 60_000, async () => existsSync(history) || undefined);
   await restart('--force-new-cluster');
   await exits(first, /--force-new-cluster has already acted.*remove the flag/);
   await restart();
