@@ -1,6 +1,6 @@
 // The parts of the archive that etcdutl, etcdctl and the simulator use. Not meant for embedders.
 export { ArchiveError } from './archive/archive-error.ts';
-export { isSameHistory, restorableRanges } from './archive/catalog.ts';
+export { isSameHistory, restorableRanges, uploadedBases } from './archive/catalog.ts';
 export { describeMark, type Mark } from './archive/format/names.ts';
 export { archiveHoldsData } from './archive/holds-data.ts';
 export { ArchiveReader, type ReadSpan } from './archive/restore/archive-reader.ts';

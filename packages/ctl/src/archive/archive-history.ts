@@ -50,7 +50,7 @@ export class ArchiveHistory implements KeyHistory {
   ): Promise<number> {
     const span =
       this.#playback?.span ?? planRestore(this.#archive.spans, { kind: 'newest' }, Date.now()).span;
-    const oldest = span.bases.find(({ manifest }) => manifest !== undefined)?.revision ?? 0;
+    const oldest = archiveSupport.uploadedBases(span)[0]?.revision ?? 0;
     const start = Math.max(first - 1, oldest);
     if (start > span.end.revision) return this.#live.events(range, first, last, report);
     const playback = await this.#seek(start);

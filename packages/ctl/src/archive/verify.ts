@@ -8,7 +8,7 @@ import { logWarning } from '../etcdutl/log.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
 import { type Playback, replay, Workspace } from './workspace.ts';
 
-const { ArchiveError, describeMark, planRestore } = archiveSupport;
+const { ArchiveError, describeMark, planRestore, uploadedBases } = archiveSupport;
 
 export function verifyArchive(invocation: Invocation): Promise<void> {
   return reportingErrors(async () => {
@@ -44,7 +44,7 @@ async function verifySpan(
   workspace: Workspace,
   attempt: (work: () => Promise<unknown>) => Promise<unknown>,
 ): Promise<void> {
-  const bases = span.bases.filter(({ manifest }) => manifest !== undefined);
+  const bases = uploadedBases(span);
   // A base can be uploaded before the log reaches it, so entries after the head are not missing.
   const loggedIndex =
     span.head instanceof ArchiveError

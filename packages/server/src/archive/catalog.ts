@@ -80,6 +80,10 @@ export async function readCatalog(store: ObjectStore): Promise<Catalog> {
   return { spans: [...spans.values()].sort((a, b) => (a.folder < b.folder ? -1 : 1)), unknown };
 }
 
+/** The bases whose upload finished. Some of their parts may have been lost since. */
+export const uploadedBases = (span: Span): Base[] =>
+  span.bases.filter(({ manifest }) => manifest !== undefined);
+
 export const isComplete = (base: Base): boolean => base.manifest?.part === base.parts.length;
 
 export const isSameHistory = (a: SpanName, b: SpanName): boolean =>

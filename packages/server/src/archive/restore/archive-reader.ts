@@ -1,6 +1,6 @@
 // Reads bases and log records, and checks every object on the way.
 import { ArchiveError, damaged } from '../archive-error.ts';
-import { type Base, lastMark, logsAfter, readCatalog, type Span } from '../catalog.ts';
+import { type Base, lastMark, logsAfter, readCatalog, type Span, uploadedBases } from '../catalog.ts';
 import { unseal } from '../format/envelope.ts';
 import { type Head, headName, listHeads, readHead } from '../format/heads.ts';
 import { type Manifest, parseManifest } from '../format/manifest.ts';
@@ -49,10 +49,10 @@ export class ArchiveReader {
       const marks =
         head instanceof ArchiveError
           ? [lastMark(span)]
-          : [lastMark({ ...span, bases: span.bases.filter(({ manifest }) => manifest) }), head.point];
+          : [lastMark({ ...span, bases: uploadedBases(span) }), head.point];
       const [end] = marks.filter((mark) => mark !== undefined).sort((a, b) => b.index - a.index);
       if (end === undefined && head instanceof ArchiveError && head.code === 'NEWER_FORMAT') throw head;
-      const isLeftover = !span.hasHead && span !== spans.at(-1) && span.bases.every((base) => !base.manifest);
+      const isLeftover = !span.hasHead && span !== spans.at(-1) && uploadedBases(span).length === 0;
       return end === undefined || isLeftover ? [] : [{ ...span, end, head }];
     });
     return new ArchiveReader(store, decrypt, read, unknown);

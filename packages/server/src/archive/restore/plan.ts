@@ -1,6 +1,6 @@
 // Chooses the span and the base for a requested point. Where the archive cannot tell, it refuses instead of guessing.
 import { ArchiveError } from '../archive-error.ts';
-import { type Base, isSameHistory, restorableRanges } from '../catalog.ts';
+import { type Base, isSameHistory, restorableRanges, uploadedBases } from '../catalog.ts';
 import { describeMark, type Mark } from '../format/names.ts';
 import { CLOCK_TOLERANCE_MS } from '../limits.ts';
 import type { ReadSpan } from './archive-reader.ts';
@@ -22,7 +22,6 @@ export interface RestorePlan {
 
 const never = (): boolean => false;
 const timeText = (wallMs: number): string => new Date(wallMs).toISOString();
-const uploadedBases = (span: ReadSpan): Base[] => span.bases.filter(({ manifest }) => manifest !== undefined);
 
 /** @throws ArchiveError */
 export function planRestore(all: readonly ReadSpan[], target: Target, nowMs: number): RestorePlan {
