@@ -55,7 +55,7 @@ function write(path, text) {
 await buildConsole();
 const results = await Promise.all([
   bundle(Object.fromEntries(LIBRARIES.map((name) => [name, compiled(name, 'index.js')]))),
-  bundle({ etcd: compiled('etcd', 'main.js') }),
+  bundle({ etcd: compiled('cli', 'main.js') }),
   bundle({ etcdctl: compiled('ctl', 'etcdctl-main.js'), etcdutl: compiled('ctl', 'etcdutl-main.js') }),
   bundle(Object.fromEntries(workers.map((file) => [basename(file, '.js'), file])), { splitting: false }),
   bundle(ES_ONLY_LIBRARIES, { splitting: false, format: 'cjs', outdir: commonJs, plugins: [] }),

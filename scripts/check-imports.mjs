@@ -18,10 +18,10 @@ const mayImport = {
   client: ['base', 'tls', 'proto', 'wire'],
   ctl: ['server', 'v2store', 'client', 'console', 'tls', 'proto', 'storage', 'base', 'wire'],
   proxy: ['base', 'proto', 'tls', 'wire', 'client'],
-  etcd: ['base', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
+  cli: ['base', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
   console: [],
   testing: ['server', 'client'],
-  testkit: [...below, 'server', 'client'],
+  simulator: [...below, 'server', 'client'],
 };
 /** Packages from the registry that the product may use, and where. */
 const libraries = {

@@ -48,7 +48,7 @@ const { values: options, positionals } = parseArgs({
 if (!options['no-build']) {
   const build = spawnSync(
     process.execPath,
-    [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b', 'packages/testkit'],
+    [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b', 'packages/simulator'],
     {
       cwd: root,
       stdio: 'inherit',
@@ -57,7 +57,7 @@ if (!options['no-build']) {
   if (build.status !== 0) process.exit(build.status ?? 1);
 }
 const { changedSettings, MUTATIONS, PROFILE_NAMES, profileOf, SIMULATION_NODE_OPTIONS, shrink, simulate } =
-  await import(new URL('../packages/testkit/dist/index.js', import.meta.url).href);
+  await import(new URL('../packages/simulator/dist/index.js', import.meta.url).href);
 
 /** The seeds that CI runs. */
 const DEFAULT_SEEDS = 300;

@@ -1,5 +1,5 @@
 // One of the processes of `npm run simulate`: runs the seeds it is sent, one at a time.
-import { simulate } from '../packages/testkit/dist/index.js';
+import { simulate } from '../packages/simulator/dist/index.js';
 
 process.on('message', async ({ seed, settings }) => {
   const { violation, timeline, ...result } = await simulate(seed, { settings });

@@ -1,5 +1,5 @@
 // What the product is put through before it is trusted: long runs in portions, each of which can be had by itself.
-import { SIMULATION_NODE_OPTIONS, simulate } from '@quorate/testkit';
+import { SIMULATION_NODE_OPTIONS, simulate } from '@quorate/simulator';
 import { runKillCycles } from '../durability/kill-cycles.ts';
 import { writeFailure } from '../fuzz/corpus.ts';
 import { targetFiles } from '../fuzz/targets/index.ts';
@@ -33,7 +33,7 @@ const seeds: Campaign = {
   name: 'seeds',
   wanted: 10_000,
   portion: SEEDS,
-  programs: ['packages/testkit/dist/index.js'],
+  programs: ['packages/simulator/dist/index.js'],
   isOneAfterTheOther: false,
   nodeOptions: SIMULATION_NODE_OPTIONS,
   run: async (portion) => {
@@ -58,7 +58,7 @@ const kills: Campaign = {
   name: 'kills',
   wanted: 10_000,
   portion: KILLS,
-  programs: ['packages/etcd/dist/main.js', ...THREADS],
+  programs: ['packages/cli/dist/main.js', ...THREADS],
   isOneAfterTheOther: false,
   run: async () => {
     const options = { cycles: KILLS, maxLoadMs: 150, args: ['--snapshot-count', '2000'] };

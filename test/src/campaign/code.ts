@@ -9,7 +9,7 @@ const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 /** Addons are loaded as they are: the lock file names them. */
 const ADDONS = ['lmdb'];
 /** What asks and judges is not what is asked and judged. */
-const NOT_THE_PRODUCT = /^(?:test|packages\/testkit)\//;
+const NOT_THE_PRODUCT = /^(?:test|packages\/simulator)\//;
 
 /**
  * Equal for two checkouts in which these programs run the same code of the product and of its libraries. Comments, layout,

@@ -1,6 +1,6 @@
 // Trouble, drawn one by one: each fault has a number, from which its kind, its victims and its duration follow. A fault
 // strikes, lasts, and is healed; sometimes two strike together.
-import { Draw } from '@quorate/testkit';
+import { Draw } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustCluster } from './cluster.ts';
 import { compact } from './maintenance.ts';

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EtcdClient } from '@quorate/client';
 import { KeyValue } from '@quorate/proto';
-import { Draw, requests } from '@quorate/testkit';
+import { Draw, requests } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import { hashOfRevisions, type StoredRevision } from '../harness/hash-kv.ts';
 import { command } from '../harness/process.ts';

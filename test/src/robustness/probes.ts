@@ -1,5 +1,5 @@
 // A writer per member that asks again and again, to see when the cluster takes writes.
-import { requests } from '@quorate/testkit';
+import { requests } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustCluster } from './cluster.ts';
 import type { RobustMember } from './member.ts';

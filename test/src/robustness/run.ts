@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkRegisters, checkWrites, Draw, type Violation } from '@quorate/testkit';
+import { checkRegisters, checkWrites, Draw, type Violation } from '@quorate/simulator';
 import { eventually, type MemberKind, sleep } from '../harness/cluster.ts';
 import type { Gap } from './availability.ts';
 import { canStepClocks } from './clock-trouble.ts';

@@ -1,6 +1,6 @@
 // Clients of the v2 API over HTTP.
 import { V2Client as Http, V2Error, type V2Event } from '@quorate/client';
-import { Draw, type Operation } from '@quorate/testkit';
+import { Draw, type Operation } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustMember } from './member.ts';
 import { describe, outcomeOf } from './outcomes.ts';

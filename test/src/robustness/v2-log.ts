@@ -1,6 +1,6 @@
 // What happened in the v2 tree, index by index, as answers and watches tell it: all must tell the same.
 import type { V2Event } from '@quorate/client';
-import type { Operation, Report } from '@quorate/testkit';
+import type { Operation, Report } from '@quorate/simulator';
 
 interface Told {
   readonly text: string;

@@ -1,7 +1,7 @@
 // Waiters of the v2 API: each waits for one change after the other below the root of one member, from where it was; after
 // a break too. Within the window that it has covered it must have seen every change that anybody knows of.
 import { V2Client, V2Error, type V2Event } from '@quorate/client';
-import type { Report } from '@quorate/testkit';
+import type { Report } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustMember } from './member.ts';
 import type { V2Log } from './v2-log.ts';

@@ -2,7 +2,7 @@
 // the gateway, and never asks twice for the same write.
 import { latin1Key } from '@quorate/base';
 import { KeyValue, type RangeRequest, type TxnResponse } from '@quorate/proto';
-import { Draw, type Operation, requests, type TrackedLease } from '@quorate/testkit';
+import { Draw, type Operation, requests, type TrackedLease } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustMember } from './member.ts';
 import { describe, outcomeOf } from './outcomes.ts';

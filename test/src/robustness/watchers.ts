@@ -3,7 +3,7 @@
 import { latin1Key } from '@quorate/base';
 import { EtcdClient, type Watch } from '@quorate/client';
 import { Event, EventType, KeyValue, type WatchResponse } from '@quorate/proto';
-import { Draw, requests, WatchJudge } from '@quorate/testkit';
+import { Draw, requests, WatchJudge } from '@quorate/simulator';
 import type { RobustMember } from './member.ts';
 import type { World } from './world.ts';
 

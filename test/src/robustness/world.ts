@@ -7,7 +7,7 @@ import {
   type Report,
   RevisionLog,
   type Violation,
-} from '@quorate/testkit';
+} from '@quorate/simulator';
 
 export class World {
   readonly seed: number;

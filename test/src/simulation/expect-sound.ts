@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { GivenSettings, SimResult } from '@quorate/testkit';
+import type { GivenSettings, SimResult } from '@quorate/simulator';
 
 /** Fails with the end of the timeline and the replay command if a checker reported a violation. */
 export function expectSound(name: string, result: SimResult, settings: GivenSettings): void {

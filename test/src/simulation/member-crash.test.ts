@@ -15,8 +15,8 @@ import {
   V2Request,
 } from '@quorate/proto';
 import { type ApplyResult, createMember, type Member, type RaftOp, silentLogger } from '@quorate/server';
+import { SimCrash, SimDisk, type SimLoss } from '@quorate/simulator';
 import { MemoryBackend } from '@quorate/storage';
-import { SimCrash, SimDisk, type SimLoss } from '@quorate/testkit';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));

@@ -1,7 +1,7 @@
 // Replays the simulator runs that once failed.
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { type GivenSettings, simulate } from '@quorate/testkit';
+import { type GivenSettings, simulate } from '@quorate/simulator';
 import { expectSound } from './expect-sound.ts';
 
 const REGRESSIONS = new URL('../../simulation/regressions/', import.meta.url);

@@ -2,7 +2,7 @@
 // determinism.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type GivenSettings, simulate } from '@quorate/testkit';
+import { type GivenSettings, simulate } from '@quorate/simulator';
 import { expectSound } from './expect-sound.ts';
 
 const SEEDS = Number(process.env['QUORATE_SIM_SEEDS'] ?? 8);

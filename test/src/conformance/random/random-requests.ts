@@ -1,6 +1,6 @@
 // The same random requests to a member of ours and to Go etcd: all that both answer must be equal, but for ids, terms and
 // times. A seed makes the same requests again.
-import { Draw } from '@quorate/testkit';
+import { Draw } from '@quorate/simulator';
 import { hasGoEtcd, TestCluster, type TestMember } from '../../harness/cluster.ts';
 import type { SuiteResult } from '../report.ts';
 import { Differences } from './differences.ts';

@@ -1,6 +1,6 @@
 // A lock or an election of its own for each lease, so that nobody has to wait: from its beginning to its end.
 import { LeaderKey, services } from '@quorate/proto';
-import type { Draw } from '@quorate/testkit';
+import type { Draw } from '@quorate/simulator';
 import { bytes, type Call, call } from './call.ts';
 
 const { Election, Lock } = services;

@@ -1,5 +1,5 @@
 // Random requests of the v2 API, in a tree so small that they meet.
-import type { Draw } from '@quorate/testkit';
+import type { Draw } from '@quorate/simulator';
 import type { RawRequest } from '../../../../packages/server/dist/api/v2/testing/raw-http.js';
 
 const FILES = ['/a', '/b', '/d/x', '/d/y', '/d/e/z', '/d/_h', '/_h/x', '/%D0%BA%20<'];

@@ -15,7 +15,7 @@ import {
   TxnRequest,
   type WatchCreateRequest,
 } from '@quorate/proto';
-import type { Draw } from '@quorate/testkit';
+import type { Draw } from '@quorate/simulator';
 import { bytes, type Call, call } from './call.ts';
 import {
   hashRevision,
