@@ -1,5 +1,5 @@
 // Enforces the architecture's import table: which package may import which, no deep imports into another
-// package, relative imports that stay inside, no cycles between packages, the server's layers,
+// package, relative imports that stay inside, no cycles between packages, the layers of server and client,
 // and the purity of `raft` (no I/O, no clock, no async, no randomness of its own).
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
@@ -60,6 +60,9 @@ const serverLayers = [
   ['log'],
   ['contracts'],
 ];
+/** The same for `packages/client/src`. */
+const clientLayers = [['recipes'], ['keyspace'], ['connection', 'v2'], ['common']];
+const layers = { server: serverLayers, client: clientLayers };
 const impure = [
   [/\bDate\b/, 'Date'],
   [/\bMath\.random\b/, 'Math.random'],
@@ -77,19 +80,19 @@ function withoutComments(text) {
   return text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '$1');
 }
 
-/** The folder of a server file and its row; the entry points in `src` itself are above every row. */
-function layerOf(file) {
-  const [folder, ...rest] = relative(join(root, 'packages/server/src'), file).split(sep);
+/** The folder of a file and its row; the entry points in `src` itself are above every row. */
+function layerOf(name, file) {
+  const [folder, ...rest] = relative(join(root, 'packages', name, 'src'), file).split(sep);
   if (rest.length === 0) return { folder: 'src', row: -1 };
-  const row = serverLayers.findIndex((folders) => folders.includes(folder));
+  const row = layers[name].findIndex((folders) => folders.includes(folder));
   return { folder, row: row === -1 ? undefined : row };
 }
 
-function checkLayers(where, file, imported) {
-  const from = layerOf(file);
-  const to = layerOf(imported);
+function checkLayers(name, where, file, imported) {
+  const from = layerOf(name, file);
+  const to = layerOf(name, imported);
   const unlisted = [from, to].find((layer) => layer.row === undefined);
-  if (unlisted !== undefined) problems.push(`${where}: add the folder '${unlisted.folder}' to serverLayers`);
+  if (unlisted !== undefined) problems.push(`${where}: add the folder '${unlisted.folder}' to ${name}Layers`);
   else if (from.folder !== to.folder && to.row <= from.row) {
     problems.push(`${where}: ${from.folder} may not import ${to.folder}, which is not in a lower layer`);
   }
@@ -106,8 +109,8 @@ function checkFile(name, file) {
         problems.push(`${where}: '${target}' leaves the package`);
       } else if (!isTest && target.includes('/testing/')) {
         problems.push(`${where}: product code may not import the test helper '${target}'`);
-      } else if (!isTest && name === 'server') {
-        checkLayers(where, file, resolve(dirname(file), target));
+      } else if (!isTest && name in layers) {
+        checkLayers(name, where, file, resolve(dirname(file), target));
       }
     } else if (target.startsWith('@quorate/')) {
       const [, other, ...deep] = target.split('/');

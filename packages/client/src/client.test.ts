@@ -5,8 +5,8 @@ import { after, test } from 'node:test';
 import { errors, GrpcCode } from '@quorate/base';
 import { RangeRequest, RequestOp } from '@quorate/proto';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
+import { DIAL_HEAD_START_MS, LEAVING_ROUND_MS, RETRY_PAUSE_MS } from './common/limits.ts';
 import { EtcdClient, hasCode, hasMessage } from './index.ts';
-import { DIAL_HEAD_START_MS, LEAVING_ROUND_MS, RETRY_PAUSE_MS } from './limits.ts';
 import { FakeMember, FakeStore } from './testing/fake-member.ts';
 
 const running: { stop(): void }[] = [];

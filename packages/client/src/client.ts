@@ -1,61 +1,30 @@
 /** The v3 client: one connection, all services. */
 import type { MessageInit, WatchCreateRequest } from '@quorate/proto';
-import type { ClientTlsOptions } from '@quorate/wire';
-import { Auth } from './auth.ts';
-import { Caller, type CallSettings } from './caller.ts';
-import { Cluster } from './cluster.ts';
-import { Connection, type Dial } from './connection.ts';
-import { startEndpointSync } from './endpoint-sync.ts';
-import { type ConnectionEvent, publishConnectionEvent } from './events.ts';
-import { textCodec } from './keyspace/codec.ts';
-import { Keyspace } from './keyspace/keyspace.ts';
-import { Scope } from './keyspace/scope.ts';
-import { Kv } from './kv.ts';
-import { Leases } from './lease.ts';
+import type { ClientOptions } from './client-options.ts';
 import {
   DEFAULT_DIAL_TIMEOUT_MS,
   DEFAULT_ENDPOINT,
   DEFAULT_HEALTH_CHECK_INTERVAL_MS,
   DEFAULT_KEEPALIVE_TIME_MS,
   DEFAULT_KEEPALIVE_TIMEOUT_MS,
-} from './limits.ts';
-import { Maintenance } from './maintenance.ts';
-import { manyListeners } from './many-listeners.ts';
-import type { Bytes } from './range.ts';
+} from './common/limits.ts';
+import { manyListeners } from './common/many-listeners.ts';
+import type { Bytes } from './common/range.ts';
+import { Auth } from './connection/auth.ts';
+import { Caller, type CallSettings } from './connection/caller.ts';
+import { Cluster } from './connection/cluster.ts';
+import { Connection } from './connection/connection.ts';
+import { startEndpointSync } from './connection/endpoint-sync.ts';
+import { publishConnectionEvent } from './connection/events.ts';
+import { Kv } from './connection/kv.ts';
+import { Leases } from './connection/lease.ts';
+import { Maintenance } from './connection/maintenance.ts';
+import type { Watch, WatchOptions } from './connection/watch.ts';
+import { WatchPool } from './connection/watch-pool.ts';
+import { textCodec } from './keyspace/codec.ts';
+import { Scope } from './keyspace/scope.ts';
+import { Keyspace } from './keyspace.ts';
 import { warnOfUnknownOptions } from './unknown-options.ts';
-import type { Watch, WatchOptions } from './watch.ts';
-import { WatchPool } from './watch-pool.ts';
-
-export interface ClientOptions {
-  /** `host:port`, `http://…`, `https://…`, `unix://…`; tried in turn. */
-  readonly endpoints: readonly string[];
-  /** TLS settings; needed for endpoints without `https://`. */
-  readonly tls?: ClientTlsOptions | undefined;
-  readonly username?: string | undefined;
-  readonly password?: string | undefined;
-  /** A token (JWT) made elsewhere, instead of user name and password. */
-  readonly token?: string | undefined;
-  /** Time one endpoint gets to accept a connection; 0: no limit. */
-  readonly dialTimeoutMs?: number | undefined;
-  /**
-   * Silence after which a connection with open calls is probed; 0: never. At least 10 s: servers end connections that
-   * are probed more often.
-   */
-  readonly keepaliveTimeMs?: number | undefined;
-  /** Time a probed connection has to answer before another is opened. */
-  readonly keepaliveTimeoutMs?: number | undefined;
-  /** Deadline of calls that set none, except snapshots and streamed ranges: these take as long as there is to send. */
-  readonly timeoutMs?: number | undefined;
-  /** How often a member with open calls is checked, so that the client leaves it if it hangs; 0: never. Default: 1000. */
-  readonly healthCheckIntervalMs?: number | undefined;
-  /** How often the members' advertised client URLs are added to the endpoints. Default: never. */
-  readonly syncIntervalMs?: number | undefined;
-  /** Called when the client connects or disconnects, and when the health of its member changes. */
-  readonly onConnectionEvent?: ((event: ConnectionEvent) => void) | undefined;
-  readonly userAgent?: string | undefined;
-  /** How channels are opened; for tests. */
-  readonly dial?: Dial | undefined;
-}
 
 /** A client of an etcd cluster's v3 API, and its root keyspace with string values. Connects when first used. */
 export class EtcdClient extends Keyspace<string, Bytes> {

@@ -7,11 +7,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type EtcdError, errors } from '@quorate/base';
 import { connectGrpc } from '@quorate/wire';
+import { hasOrderedProgress } from './connection/watch-progress.ts';
 import { type ClientOptions, type ConnectionEvent, EtcdClient, type RequestTrace, Session } from './index.ts';
 import { waitForEvent } from './keyspace/watcher.ts';
 import { FakeMember, type FakeStore } from './testing/fake-member.ts';
 import { Relay } from './testing/relay.ts';
-import { hasOrderedProgress } from './watch-progress.ts';
 
 async function start(t: TestContext, store?: FakeStore): Promise<FakeMember> {
   const member = await new FakeMember(store).start();

@@ -1,5 +1,5 @@
 /** Warns of client options that have no effect, such as those of the etcd3 package. */
-import type { ClientOptions } from './client.ts';
+import type { ClientOptions } from './client-options.ts';
 
 const KNOWN: Readonly<Record<keyof ClientOptions, true>> = {
   endpoints: true,

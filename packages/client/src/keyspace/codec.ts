@@ -1,5 +1,5 @@
 /** Conversions between stored bytes and the values of a keyspace. */
-import { type Bytes, toBytes } from '../range.ts';
+import { type Bytes, toBytes } from '../common/range.ts';
 
 /** One finding of a schema. */
 export interface SchemaIssue {

@@ -1,9 +1,9 @@
 /** An in-memory copy of a prefix that follows the cluster. */
 import { EventType } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
-import { onAbort } from '../abort.ts';
-import { manyListeners } from '../many-listeners.ts';
-import type { Bytes } from '../range.ts';
+import { onAbort } from '../common/abort.ts';
+import { manyListeners } from '../common/many-listeners.ts';
+import type { Bytes } from '../common/range.ts';
 import { ValidationError } from './codec.ts';
 import type { Scope } from './scope.ts';
 import { type Batch, type SyncOptions, syncPrefix } from './sync.ts';

@@ -1,9 +1,9 @@
 /** What every keyspace operation works with: a client, a key prefix and a codec. Not part of the public API. */
 import { type KeyValue, type RangeResponse, type ResponseHeader, SortOrder } from '@quorate/proto';
-import type { CallSettings } from '../caller.ts';
-import type { EtcdClient } from '../client.ts';
-import { DEFAULT_PAGE_SIZE } from '../limits.ts';
-import { type Bytes, bytesOf, prefixRange, ZERO_KEY } from '../range.ts';
+import { DEFAULT_PAGE_SIZE } from '../common/limits.ts';
+import { type Bytes, bytesOf, prefixRange, ZERO_KEY } from '../common/range.ts';
+import type { CallSettings } from '../connection/caller.ts';
+import type { Services } from '../connection/services.ts';
 import type { Codec } from './codec.ts';
 
 /** A key with its value and metadata. */
@@ -56,17 +56,17 @@ export interface Scoped<T, Input> {
 
 export class Scope<T, Input> {
   /** Lazy, because the client is itself the root keyspace. */
-  readonly #client: () => EtcdClient;
+  readonly #client: () => Services;
   readonly #prefix: Uint8Array;
   readonly codec: Codec<T, Input>;
 
-  constructor(client: () => EtcdClient, codec: Codec<T, Input>, prefix: Uint8Array = Buffer.alloc(0)) {
+  constructor(client: () => Services, codec: Codec<T, Input>, prefix: Uint8Array = Buffer.alloc(0)) {
     this.#client = client;
     this.#prefix = prefix;
     this.codec = codec;
   }
 
-  get client(): EtcdClient {
+  get client(): Services {
     return this.#client();
   }
 

@@ -1,10 +1,10 @@
 /** Software transactional memory: read at one revision, buffer the writes, commit if nothing that was read has changed. */
 import { CompareTarget, type KeyValue, type RangeResponse } from '@quorate/proto';
-import { sleep } from '../connection.ts';
-import type { Kv } from '../kv.ts';
-import { DEFAULT_STM_ATTEMPTS, STM_BACKOFF_MAX_MS } from '../limits.ts';
-import type { Bytes } from '../range.ts';
-import { hasReason } from '../request-error.ts';
+import { DEFAULT_STM_ATTEMPTS, STM_BACKOFF_MAX_MS } from '../common/limits.ts';
+import type { Bytes } from '../common/range.ts';
+import { sleep } from '../connection/connection.ts';
+import type { Kv } from '../connection/kv.ts';
+import { hasReason } from '../connection/request-error.ts';
 import { positiveInteger, type RequestOptions, revisionOf, type Scope, type Scoped } from './scope.ts';
 
 export interface StmOptions extends RequestOptions {

@@ -2,10 +2,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Event, type KeyValue } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
-import { RELIST_PAUSE_MS } from '../limits.ts';
-import type { Bytes } from '../range.ts';
-import { isHistoryLost, isTransient } from '../request-error.ts';
-import { advance, type WatchPosition } from '../watch-position.ts';
+import { RELIST_PAUSE_MS } from '../common/limits.ts';
+import type { Bytes } from '../common/range.ts';
+import { isHistoryLost, isTransient } from '../connection/request-error.ts';
+import { advance, type WatchPosition } from '../connection/watch-position.ts';
 import { type ListOptions, revisionOf, type Scope } from './scope.ts';
 import { follow } from './watcher.ts';
 

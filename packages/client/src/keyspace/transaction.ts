@@ -7,8 +7,7 @@ import {
   type RequestOp,
   wrongType,
 } from '@quorate/proto';
-import type { Bytes } from '../range.ts';
-import { type Claim, stillHeld } from './claim.ts';
+import type { Bytes } from '../common/range.ts';
 import type { Codec } from './codec.ts';
 import { type RequestOptions, revisionOf, type Scope, type Scoped } from './scope.ts';
 
@@ -30,6 +29,17 @@ const TARGETS = {
 export type TransactionResult<Success, Failure> =
   | { readonly succeeded: true; readonly revision: number; readonly values: Success }
   | { readonly succeeded: false; readonly revision: number; readonly values: Failure };
+
+/** A stored key and the lease that it is held under, such as a `Claim`. */
+export interface LeasedKey {
+  readonly key: Uint8Array;
+  readonly lease: bigint;
+}
+
+/** The condition that the key still belongs to the lease. */
+export function stillHeld({ key, lease }: LeasedKey): MessageInit<Compare> {
+  return { key, target: CompareTarget.LEASE, lease };
+}
 
 /** Encoding waits for `commit`, because a schema may be asynchronous. */
 type Step =
@@ -89,7 +99,7 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
   }
 
   /** Requires that a lock, leadership or registration is still held when the transaction is applied. */
-  ifHeld(claim: Claim): Transaction<T, Input, Reads, Success> {
+  ifHeld(claim: LeasedKey): Transaction<T, Input, Reads, Success> {
     return this.#condition(async () => stillHeld(claim));
   }
 

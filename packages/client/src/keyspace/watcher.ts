@@ -1,9 +1,9 @@
 /** The changes of a key or prefix as an async iterable of decoded events. */
 import { type Event, EventType } from '@quorate/proto';
-import type { EtcdClient } from '../client.ts';
-import { isHistoryLost } from '../request-error.ts';
-import { advance } from '../watch-position.ts';
-import { WatchReader, type WatchReaderOptions } from '../watch-reader.ts';
+import { isHistoryLost } from '../connection/request-error.ts';
+import type { Services } from '../connection/services.ts';
+import { advance } from '../connection/watch-position.ts';
+import { WatchReader, type WatchReaderOptions } from '../connection/watch-reader.ts';
 import type { KeyRange, Scope } from './scope.ts';
 
 /** One change. `key` is relative to the namespace. */
@@ -39,7 +39,7 @@ export interface Watcher<T> extends AsyncIterable<Change<T>>, AsyncDisposable {
 
 /** Leaves a partitioned member, and asks for progress notifications so that an idle watch resumes at a recent revision. */
 export function follow(
-  client: EtcdClient,
+  client: Services,
   range: KeyRange,
   {
     startRevision,
@@ -59,7 +59,7 @@ export function follow(
 
 /** Waits for a matching event after the revision. Also returns if the history is lost, the signal aborts or the client closes. */
 export async function waitForEvent(
-  client: EtcdClient,
+  client: Services,
   range: KeyRange,
   revision: number,
   signal: AbortSignal,

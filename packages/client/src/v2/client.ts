@@ -1,6 +1,6 @@
 /** A client of etcd's v2 API: HTTP and JSON. */
 import type { ClientTlsOptions } from '@quorate/wire';
-import { DEFAULT_V2_HEADER_TIMEOUT_MS } from '../limits.ts';
+import { DEFAULT_V2_HEADER_TIMEOUT_MS } from '../common/limits.ts';
 import { V2Auth } from './auth.ts';
 import { NoEndpointsError } from './errors.ts';
 import { V2Http } from './http.ts';

@@ -4,7 +4,7 @@ import { request as requestHttps } from 'node:https';
 import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
 import { describeTlsError, TlsAgent } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions } from '@quorate/wire';
-import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../limits.ts';
+import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../common/limits.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
 
 /** As in the global agent of Node.js, which plain requests use. */

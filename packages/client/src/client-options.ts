@@ -1,0 +1,35 @@
+/** The options of EtcdClient. */
+import type { ClientTlsOptions } from '@quorate/wire';
+import type { Dial } from './connection/connection.ts';
+import type { ConnectionEvent } from './connection/events.ts';
+
+export interface ClientOptions {
+  /** `host:port`, `http://…`, `https://…`, `unix://…`; tried in turn. */
+  readonly endpoints: readonly string[];
+  /** TLS settings; needed for endpoints without `https://`. */
+  readonly tls?: ClientTlsOptions | undefined;
+  readonly username?: string | undefined;
+  readonly password?: string | undefined;
+  /** A token (JWT) made elsewhere, instead of user name and password. */
+  readonly token?: string | undefined;
+  /** Time one endpoint gets to accept a connection; 0: no limit. */
+  readonly dialTimeoutMs?: number | undefined;
+  /**
+   * Silence after which a connection with open calls is probed; 0: never. At least 10 s: servers end connections that
+   * are probed more often.
+   */
+  readonly keepaliveTimeMs?: number | undefined;
+  /** Time a probed connection has to answer before another is opened. */
+  readonly keepaliveTimeoutMs?: number | undefined;
+  /** Deadline of calls that set none, except snapshots and streamed ranges: these take as long as there is to send. */
+  readonly timeoutMs?: number | undefined;
+  /** How often a member with open calls is checked, so that the client leaves it if it hangs; 0: never. Default: 1000. */
+  readonly healthCheckIntervalMs?: number | undefined;
+  /** How often the members' advertised client URLs are added to the endpoints. Default: never. */
+  readonly syncIntervalMs?: number | undefined;
+  /** Called when the client connects or disconnects, and when the health of its member changes. */
+  readonly onConnectionEvent?: ((event: ConnectionEvent) => void) | undefined;
+  readonly userAgent?: string | undefined;
+  /** How channels are opened; for tests. */
+  readonly dial?: Dial | undefined;
+}

@@ -1,0 +1,374 @@
+/** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
+import { GrpcCode, systemClock } from '@quorate/base';
+import { type AnyMethodInfo, type AuthenticateRequest, type MethodInfo, services } from '@quorate/proto';
+import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
+import { MAX_ATTEMPTS, MAX_LOGINS, RESEND_AFTER_MS, RETRY_PAUSE_MS } from '../common/limits.ts';
+import { type Connection, sleep } from './connection.ts';
+import { hasCode } from './errors.ts';
+import { type RequestTrace, traceRequest } from './events.ts';
+import { isReadOnly } from './methods.ts';
+import {
+  asNotApplied,
+  errorReason,
+  hasReason,
+  isRejection,
+  NotAppliedError,
+  OutcomeUnknownError,
+} from './request-error.ts';
+import { readStream } from './stream-reader.ts';
+import { type Credentials, TokenSource } from './token-source.ts';
+
+/** Settings of one call. */
+export interface CallSettings {
+  /** Relative deadline, connecting included. Default: the client's `timeoutMs`, else none. */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Fail at once when the member knows no leader. */
+  readonly requireLeader?: boolean | undefined;
+  /** Retry this write after UNAVAILABLE, as reads always are. Transactions ignore it. */
+  readonly repeatable?: boolean | undefined;
+  /** This write is harmless if it is applied twice or late, so it is sent again when its response is lost or overdue. */
+  readonly idempotent?: boolean | undefined;
+  /** Additional gRPC metadata, with lower-case names. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
+}
+
+/** Refusals that a stream would meet again, at every member. */
+const LASTING_REFUSALS: ReadonlySet<number> = new Set([
+  GrpcCode.InvalidArgument,
+  GrpcCode.PermissionDenied,
+  GrpcCode.Unauthenticated,
+  GrpcCode.Unimplemented,
+]);
+/** In the words of gRPC's libraries. A watch that goes on where such a stream ended meets the same message again. */
+const MESSAGE_TOO_LARGE = /^grpc: .*message .*larger than max/;
+
+/** Where a request is sent, and with which token. */
+interface Route {
+  readonly channel: GrpcChannel;
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
+export class Caller {
+  readonly connection: Connection;
+  readonly defaultTimeoutMs: number | undefined;
+  readonly #tokens: TokenSource;
+  /** Frozen and reused, so that the channel encodes it once and HPACK indexes the token. */
+  #usualMetadata: Readonly<Record<string, string>> = Object.freeze({});
+  #lastChannel: GrpcChannel | undefined;
+  readonly #streams = new WeakMap<ClientStream, Route>();
+
+  constructor(connection: Connection, credentials: Credentials, defaultTimeoutMs: number | undefined) {
+    this.connection = connection;
+    this.defaultTimeoutMs = defaultTimeoutMs;
+    this.#tokens = new TokenSource(credentials);
+  }
+
+  /** Calls a method on whichever endpoint is connected. Throws RequestError. */
+  unary<Request, Response>(
+    method: MethodInfo<Request, Response>,
+    request: Request,
+    settings: CallSettings = {},
+  ): Promise<Response> {
+    return traceRequest(method.path, (trace) =>
+      this.#call(method, request, settings, this.#deadline(settings), trace),
+    );
+  }
+
+  /** Calls a method on one given endpoint, over a channel of its own. Throws RequestError, EndpointError. */
+  async unaryAt<Request, Response>(
+    endpoint: string,
+    method: MethodInfo<Request, Response>,
+    request: Request,
+    settings: CallSettings = {},
+  ): Promise<Response> {
+    const deadlineMs = this.#deadline(settings);
+    let channel: GrpcChannel | undefined;
+    this.connection.hold.acquire();
+    try {
+      return await traceRequest(method.path, async (trace) => {
+        trace.endpoint = endpoint;
+        channel = await this.connection.dedicated(endpoint, deadlineMs).catch((error: unknown) => {
+          throw asNotApplied(error);
+        });
+        return this.#call(method, request, settings, deadlineMs, trace, channel);
+      });
+    } finally {
+      channel?.close();
+      this.connection.hold.release();
+    }
+  }
+
+  /** Opens a stream on whichever endpoint is connected. Its owner reports the final status to `streamEnded`. */
+  async stream(path: string, settings: CallSettings = {}): Promise<ClientStream> {
+    const deadlineMs = settings.timeoutMs === undefined ? Number.POSITIVE_INFINITY : this.#deadline(settings);
+    const route = await this.#holding(this.#route(deadlineMs, settings));
+    const stream = route.channel.stream(path, {
+      metadata: route.metadata,
+      timeoutMs: remainingMs(deadlineMs),
+      signal: settings.signal,
+    });
+    this.#streams.set(stream, route);
+    return stream;
+  }
+
+  /** Sends one request that changes no data and yields the responses. Throws NotAppliedError. */
+  async *read(
+    { path, clientStreaming }: AnyMethodInfo,
+    request: Uint8Array,
+    settings?: CallSettings,
+  ): AsyncGenerator<Uint8Array> {
+    let hasYielded = false;
+    for (let attempt = 1; ; attempt++) {
+      const stream = await this.stream(path, settings);
+      let isAbandoned = false;
+      // A partial response cannot be continued at another member.
+      const stopListening = this.onAbandon(stream, () => {
+        isAbandoned = !hasYielded;
+        if (isAbandoned) stream.cancel();
+      });
+      this.connection.hold.acquire();
+      try {
+        for await (const message of readStream(stream, request, clientStreaming)) {
+          hasYielded = true;
+          yield message;
+        }
+        return;
+      } catch (error) {
+        if (!(error instanceof GrpcError)) throw error;
+        if (isAbandoned && !hasYielded) continue;
+        this.streamEnded(stream, error);
+        if (hasYielded || attempt >= MAX_LOGINS || !this.#tokens.isStale(error))
+          throw new NotAppliedError(error);
+      } finally {
+        stopListening();
+        this.connection.hold.release();
+      }
+    }
+  }
+
+  /** Prepares for the next stream, which may need a new token or another member. */
+  streamEnded(stream: ClientStream, status: Pick<CallStatus, 'code' | 'message'>): void {
+    this.discardStaleToken(stream, status);
+    const route = this.#streams.get(stream);
+    if (route !== undefined) this.#answered(route, status);
+  }
+
+  /** Discards the stream's token if the status blames it, and returns whether it does. */
+  discardStaleToken(stream: ClientStream, status: Pick<CallStatus, 'code' | 'message'>): boolean {
+    if (!this.#tokens.isStale(status)) return false;
+    this.#tokens.invalidate(this.#streams.get(stream)?.metadata['token']);
+    return true;
+  }
+
+  /** Whether a new stream would not go over this one's channel: another one is in use, or will be. */
+  isLeftBehind(stream: ClientStream): boolean {
+    return this.#streams.get(stream)?.channel !== this.connection.current;
+  }
+
+  /** Whether the stream's member failed its last health check. */
+  isUnhealthy(stream: ClientStream): boolean {
+    const channel = this.#streams.get(stream)?.channel;
+    return channel !== undefined && this.connection.isUnhealthy(channel);
+  }
+
+  /** Calls the listener when the client has left the stream's member as unhealthy. Returns a function that unsubscribes. */
+  onAbandon(stream: ClientStream, listener: (error: GrpcError) => void): () => void {
+    const channel = this.#streams.get(stream)?.channel;
+    return channel === undefined ? () => {} : this.connection.onAbandon(channel, listener);
+  }
+
+  /** Looks for another member in the place of one that leaves a stream without an answer. */
+  streamUnanswered(stream: ClientStream): void {
+    const channel = this.#streams.get(stream)?.channel;
+    if (channel !== undefined) this.connection.leave(channel);
+  }
+
+  /** Whether another stream may fare better than one that ended so, or that could not be opened for this. */
+  mayRecover(error: Error): boolean {
+    if (!(error instanceof GrpcError)) return false;
+    if (this.#tokens.isStale(error)) return true;
+    return !LASTING_REFUSALS.has(error.code) && !MESSAGE_TOO_LARGE.test(error.message);
+  }
+
+  /** Asks for a token now, rather than with the first call. Throws GrpcError. */
+  async authenticate(settings: CallSettings = {}): Promise<void> {
+    await this.#holding(this.#route(this.#deadline(settings), settings));
+  }
+
+  #holding<T>(operation: Promise<T>): Promise<T> {
+    this.connection.hold.acquire();
+    return operation.finally(() => this.connection.hold.release());
+  }
+
+  #deadline(settings: CallSettings): number {
+    const timeoutMs = settings.timeoutMs ?? this.defaultTimeoutMs;
+    return timeoutMs === undefined || timeoutMs <= 0
+      ? Number.POSITIVE_INFINITY
+      : performance.now() + timeoutMs;
+  }
+
+  #answered({ channel, metadata }: Route, status: Pick<CallStatus, 'code' | 'message'>): void {
+    // A member without a quorum says "unavailable" only after seconds: most calls have timed out by then.
+    const isOutage = status.code === GrpcCode.Unavailable || status.code === GrpcCode.DeadlineExceeded;
+    if (isOutage && metadata['token'] !== undefined) this.#tokens.renewSoon();
+    if (isOutage || errorReason(status) === 'notSupportedForLearner') this.connection.leave(channel);
+  }
+
+  async #call<Request, Response>(
+    method: MethodInfo<Request, Response>,
+    request: Request,
+    settings: CallSettings,
+    deadlineMs: number,
+    trace: RequestTrace,
+    dedicated?: GrpcChannel,
+  ): Promise<Response> {
+    const bytes = method.request.encode(request);
+    const readOnly = isReadOnly(method, request);
+    const { idempotent = false } = settings;
+    const repeatable = dedicated === undefined && (readOnly || idempotent || settings.repeatable === true);
+    const overdue: Promise<Uint8Array>[] = [];
+    let mayBeApplied = false;
+    this.connection.hold.acquire();
+    try {
+      for (let attempt = 1; ; attempt++) {
+        const route = await this.#route(deadlineMs, settings, dedicated);
+        if (settings.signal?.aborted === true) throw new GrpcError(GrpcCode.Canceled, 'context canceled');
+        trace.attempts = attempt;
+        if (dedicated === undefined) trace.endpoint = this.connection.endpoint;
+        try {
+          const sent = this.#send(route, method.path, bytes, deadlineMs, settings.signal);
+          const resendAfterMs = idempotent ? RESEND_AFTER_MS * (overdue.length + 1) : undefined;
+          return method.response.decode(
+            await (repeatable ? this.#firstResponse(route.channel, sent, overdue, resendAfterMs) : sent),
+          );
+        } catch (error) {
+          if (!(error instanceof GrpcError)) throw error;
+          mayBeApplied ||= !readOnly && !isRejection(error);
+          const mayMove = dedicated === undefined && this.connection.hasAlternative;
+          if (!this.#mayRetry(error, attempt, { ...settings, repeatable, mayMove }, route)) throw error;
+        }
+        await pause();
+      }
+    } catch (error) {
+      throw mayBeApplied && error instanceof GrpcError ? new OutcomeUnknownError(error) : asNotApplied(error);
+    } finally {
+      this.connection.hold.release();
+    }
+  }
+
+  /**
+   * Rejects with UNAVAILABLE if the channel is abandoned or `resendAfterMs` passes. The attempt then joins `overdue`, and its
+   * response still counts, so a request that is slow on every member is not restarted forever.
+   */
+  #firstResponse(
+    channel: GrpcChannel,
+    sent: Promise<Uint8Array>,
+    overdue: Promise<Uint8Array>[],
+    resendAfterMs?: number,
+  ): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      const stop = (): void => {
+        stopListening();
+        timer?.cancel();
+      };
+      const succeed = (response: Uint8Array): void => {
+        stop();
+        resolve(response);
+      };
+      const fail = (error: unknown): void => {
+        stop();
+        reject(error);
+      };
+      const giveUp = (error = new GrpcError(GrpcCode.Unavailable, 'the response is overdue')): void => {
+        overdue.push(sent);
+        fail(error);
+      };
+      const stopListening = this.connection.onAbandon(channel, giveUp);
+      const timer =
+        resendAfterMs === undefined ? undefined : systemClock.setTimer(resendAfterMs, () => giveUp());
+      for (const earlier of overdue) earlier.then(succeed, () => {});
+      sent.then(succeed, fail);
+    });
+  }
+
+  #mayRetry(
+    error: GrpcError,
+    attempt: number,
+    settings: CallSettings & { readonly mayMove: boolean },
+    { metadata }: Route,
+  ): boolean {
+    if (attempt >= MAX_ATTEMPTS || settings.signal?.aborted === true) return false;
+    if (settings.mayMove && hasReason(error, 'notSupportedForLearner')) return true;
+    if (!this.#tokens.isStale(error))
+      return error.code === GrpcCode.Unavailable && settings.repeatable === true;
+    // UserAdd gives the same error for an empty name, which no login fixes.
+    if (attempt > 1 && hasReason(error, 'userEmpty')) return false;
+    this.#tokens.invalidate(metadata['token']);
+    return true;
+  }
+
+  async #send(
+    route: Route,
+    path: string,
+    bytes: Uint8Array,
+    deadlineMs: number,
+    signal?: AbortSignal,
+  ): Promise<Uint8Array> {
+    const { channel, metadata } = route;
+    try {
+      return await channel.unary(path, bytes, { metadata, timeoutMs: remainingMs(deadlineMs), signal });
+    } catch (error) {
+      if (error instanceof GrpcError) this.#answered(route, error);
+      throw error;
+    }
+  }
+
+  /** Waits for a channel and a token. A login that is interrupted by a failover is repeated. Throws NotAppliedError. */
+  async #route(deadlineMs: number, settings: CallSettings, dedicated?: GrpcChannel): Promise<Route> {
+    for (let attempt = 1; ; attempt++) {
+      let mayRepeat = false;
+      try {
+        const channel = dedicated ?? (await this.connection.ready(deadlineMs, settings.signal));
+        mayRepeat = dedicated === undefined && attempt < MAX_LOGINS;
+        if (dedicated === undefined && channel !== this.#lastChannel) {
+          if (this.#lastChannel !== undefined) this.#tokens.renewSoon();
+          this.#lastChannel = channel;
+        }
+        const token = await this.#tokens.get(
+          (name, password) => this.#login(channel, { name, password }, deadlineMs),
+          deadlineMs,
+          settings.signal,
+        );
+        return { channel, metadata: this.#metadata(settings, token) };
+      } catch (error) {
+        // A shared login can run into the deadline of another request.
+        const isTransient = hasCode(error, GrpcCode.Unavailable) || hasCode(error, GrpcCode.DeadlineExceeded);
+        if (!mayRepeat || !isTransient || performance.now() >= deadlineMs) throw asNotApplied(error);
+      }
+      await pause();
+    }
+  }
+
+  #metadata(settings: CallSettings, token: string | undefined): Readonly<Record<string, string>> {
+    const credentials = token === undefined ? {} : { token };
+    if (settings.requireLeader === true) return { ...settings.metadata, hasleader: 'true', ...credentials };
+    if (settings.metadata !== undefined) return { ...settings.metadata, ...credentials };
+    if (this.#usualMetadata['token'] !== token) this.#usualMetadata = Object.freeze(credentials);
+    return this.#usualMetadata;
+  }
+
+  async #login(channel: GrpcChannel, user: AuthenticateRequest, deadlineMs: number): Promise<string> {
+    const { path, request, response } = services.Auth.Authenticate;
+    const sent = this.#send({ channel, metadata: {} }, path, request.encode(user), deadlineMs);
+    return response.decode(await this.#firstResponse(channel, sent, [])).token;
+  }
+}
+
+function remainingMs(deadlineMs: number): number | undefined {
+  return Number.isFinite(deadlineMs) ? Math.max(0, deadlineMs - performance.now()) : undefined;
+}
+
+function pause(): Promise<void> {
+  return sleep(RETRY_PAUSE_MS * (0.5 + Math.random()));
+}

@@ -1,0 +1,419 @@
+/**
+ * One live channel to any address of the endpoints. It reconnects when the channel is lost, to the same address first, and
+ * fails over when the member cannot serve. Calls wait here for a channel, each up to its own deadline.
+ */
+import { GrpcCode, systemClock, type Timer } from '@quorate/base';
+import {
+  type ClientTlsOptions,
+  type ConnectOptions,
+  connectGrpc,
+  type GrpcChannel,
+  GrpcError,
+  type Target,
+} from '@quorate/wire';
+import {
+  EXCHANGE_PATIENCE_MS,
+  KEEPALIVE_TIME_MIN_MS,
+  LEAVING_ROUND_MS,
+  MAX_RECEIVE_BYTES,
+  NO_DEADLINE_CONNECT_MS,
+  RECONNECT_MAX_MS,
+  RECONNECT_MIN_MS,
+} from '../common/limits.ts';
+import { manyListeners } from '../common/many-listeners.ts';
+import { type Address, AddressBook, isSameAddress } from './addresses.ts';
+import { type Dialed, dialAny, type Search } from './dial-any.ts';
+import { parseEndpoint } from './endpoint.ts';
+import { describeError } from './errors.ts';
+import type { ConnectionEvent } from './events.ts';
+import { ChannelHealth, checkHealth } from './health.ts';
+import { ProcessHold } from './process-hold.ts';
+
+/** Opens a channel; replaceable for tests. */
+export type Dial = (target: Target, options: ConnectOptions) => GrpcChannel;
+
+export interface ConnectionOptions {
+  readonly endpoints: readonly string[];
+  /** TLS settings; also used for endpoints without a scheme. Undefined: plain, unless an endpoint says https. */
+  readonly tls: ClientTlsOptions | undefined;
+  /** Time for one endpoint to accept; 0 for no limit. */
+  readonly dialTimeoutMs: number;
+  /** Silence after which an open connection is probed; 0: never. */
+  readonly keepaliveTimeMs: number;
+  /** Time a probed connection has to answer. */
+  readonly keepaliveTimeoutMs: number;
+  readonly userAgent: string | undefined;
+  readonly dial: Dial | undefined;
+  /** Interval of health checks on channels with open calls. Default: no checks. */
+  readonly healthCheckIntervalMs?: number | undefined;
+  /** Sockets do not keep the process alive; the owner uses `hold` instead. */
+  readonly unref?: boolean | undefined;
+  readonly onEvent?: ((event: ConnectionEvent) => void) | undefined;
+}
+
+/**
+ * `any` starts at the last address, and `others` excludes it. `healthy` accepts only a member that passes a health check,
+ * and tries the last address last: a load balancer there may choose another member.
+ */
+type Candidates = 'any' | 'others' | 'healthy';
+
+interface Waiter {
+  readonly resolve: (channel: GrpcChannel) => void;
+  readonly reject: (error: GrpcError) => void;
+  timer: Timer;
+}
+
+export class Connection {
+  readonly #options: ConnectionOptions;
+  readonly #dial: Dial;
+  readonly hold = new ProcessHold();
+  #book: AddressBook;
+  #channel: GrpcChannel | undefined;
+  /** The address of the current or last channel. */
+  #address: Address | undefined;
+  readonly #health = new WeakMap<GrpcChannel, ChannelHealth>();
+  /** All that were opened and have not closed: also those that take no new calls, until their last one ends. */
+  readonly #open = new Set<GrpcChannel>();
+  /** Called when calls go over another channel while the one before is still open: streams on that one may follow. */
+  onExchange: (() => void) | undefined;
+  readonly #end = manyListeners(new AbortController());
+  /** How many members were left since the round began (performance.now milliseconds). */
+  #leftInRound = 0;
+  #roundBeganMs = Number.NEGATIVE_INFINITY;
+  /** True while #connect runs. */
+  #connecting = false;
+  /** True while another member is dialed in the place of one that cannot serve. */
+  #leaving = false;
+  /** Runs while calls wait for that member rather than use the one that is left. */
+  #patience: Timer | undefined;
+  #closed = false;
+  #lastError: string | undefined;
+  readonly #waiters = new Set<Waiter>();
+
+  constructor(options: ConnectionOptions) {
+    this.#options = options;
+    this.#dial = options.dial ?? connectGrpc;
+    this.#book = new AddressBook(options.endpoints.map(parseEndpoint));
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#book.endpoints.map((endpoint) => endpoint.text);
+  }
+
+  /** Replaces the endpoints; the open channel stays until it is lost. Throws EndpointError. */
+  setEndpoints(endpoints: readonly string[]): void {
+    this.#book = new AddressBook(endpoints.map(parseEndpoint));
+  }
+
+  /** The channel, if one is ready now. */
+  get current(): GrpcChannel | undefined {
+    return this.#channel?.state === 'ready' ? this.#channel : undefined;
+  }
+
+  /** The endpoint of the current or last channel. */
+  get endpoint(): string | undefined {
+    return this.#address?.endpoint.text;
+  }
+
+  /** Whether there is more than one address to choose from. */
+  get hasAlternative(): boolean {
+    return this.#book.addresses.length > 1;
+  }
+
+  /** Whether the channel's member failed its last health check. */
+  isUnhealthy(channel: GrpcChannel): boolean {
+    return this.#health.get(channel)?.failure !== undefined;
+  }
+
+  /** Calls the listener once the channel is unhealthy and no longer in use. Returns a function that unsubscribes. */
+  onAbandon(channel: GrpcChannel, listener: (error: GrpcError) => void): () => void {
+    return this.#health.get(channel)?.onAbandon(listener) ?? (() => {});
+  }
+
+  /** Why the last attempt failed. */
+  get lastError(): string | undefined {
+    return this.#lastError;
+  }
+
+  /**
+   * A ready channel. Without a deadline (Infinity) waits for one dial timeout and then rejects with UNAVAILABLE;
+   * with one (performance.now milliseconds) rejects with DEADLINE_EXCEEDED when it passes, and with CANCELLED when the
+   * signal fires.
+   */
+  ready(deadlineMs: number, signal?: AbortSignal): Promise<GrpcChannel> {
+    const channel = this.current;
+    if (channel !== undefined && this.#patience === undefined) return Promise.resolve(channel);
+    if (this.#closed) return Promise.reject(closedError());
+    if (this.#book.endpoints.length === 0) {
+      return Promise.reject(new GrpcError(GrpcCode.Unavailable, 'no endpoints available'));
+    }
+    if (signal?.aborted === true) return Promise.reject(abortedError());
+    this.hold.acquire();
+    return new Promise<GrpcChannel>((resolve, reject) => {
+      const unbounded = deadlineMs === Number.POSITIVE_INFINITY;
+      const patience = this.#options.dialTimeoutMs > 0 ? this.#options.dialTimeoutMs : NO_DEADLINE_CONNECT_MS;
+      const leftMs = unbounded ? patience : Math.max(0, deadlineMs - performance.now());
+      // While there is a channel half of the time is for what is to be done with it.
+      const firstMs = channel === undefined ? leftMs : leftMs / 2;
+      const giveUp = (): void => {
+        this.#waiters.delete(waiter);
+        waiter.reject(this.#waitingFailed(unbounded));
+      };
+      const onAbort = (): void => {
+        this.#waiters.delete(waiter);
+        waiter.timer.cancel();
+        reject(abortedError());
+      };
+      const useCurrent = (): void => {
+        const current = this.current;
+        if (current === undefined) waiter.timer = systemClock.setTimer(leftMs - firstMs, giveUp);
+        else {
+          this.#waiters.delete(waiter);
+          waiter.resolve(current);
+        }
+      };
+      const timer = systemClock.setTimer(firstMs, useCurrent);
+      const waiter: Waiter = {
+        resolve: (ready) => {
+          signal?.removeEventListener('abort', onAbort);
+          resolve(ready);
+        },
+        reject: (error) => {
+          signal?.removeEventListener('abort', onAbort);
+          reject(error);
+        },
+        timer,
+      };
+      this.#waiters.add(waiter);
+      signal?.addEventListener('abort', onAbort, { once: true });
+      if (this.#patience === undefined && !this.#connecting) void this.#connect();
+    }).finally(() => this.hold.release());
+  }
+
+  /**
+   * Looks for another member in the place of one that cannot serve, as one without a leader. Calls wait a moment for
+   * it; if that takes longer the channel stays in use meanwhile, for its member may recover. Calls under way go on. When
+   * all members were left within a short time, the last is kept until that time is over.
+   */
+  leave(channel: GrpcChannel): void {
+    if (this.current !== channel || this.#closed || this.#leaving) return;
+    const nowMs = performance.now();
+    if (nowMs - this.#roundBeganMs >= LEAVING_ROUND_MS) {
+      this.#roundBeganMs = nowMs;
+      this.#leftInRound = 0;
+    }
+    const others = this.#book.addresses.filter((address) => !isSameAddress(address, this.#address));
+    // A host name may have gained an address.
+    if (this.#leftInRound >= Math.max(others.length, this.#address?.ip === undefined ? 0 : 1)) return;
+    this.#leftInRound++;
+    void this.#exchange(channel, 'others');
+  }
+
+  /** Waits for no other member any more: calls use the channel there is, or else the next one. */
+  #goOn(): void {
+    this.#patience?.cancel();
+    this.#patience = undefined;
+    const channel = this.current;
+    if (channel !== undefined) this.#settle((waiter) => waiter.resolve(channel));
+    else if (!this.#connecting) void this.#connect();
+  }
+
+  async #exchange(from: GrpcChannel, candidates: Candidates): Promise<void> {
+    this.#leaving = true;
+    this.#patience = systemClock.setTimer(EXCHANGE_PATIENCE_MS, () => this.#goOn());
+    const dialed = await this.#search(candidates);
+    if (dialed !== undefined && this.#channel === from) this.#adopt(dialed);
+    else dialed?.channel.close();
+    this.#leaving = false;
+    this.#goOn();
+  }
+
+  #search(candidates: Candidates): Promise<Dialed | undefined> {
+    const addresses: Search['addresses'] = async () => {
+      await this.#book.refresh();
+      const all = this.#book.addresses;
+      const index = all.findIndex((address) => isSameAddress(address, this.#address));
+      if (index === -1) return all;
+      const last = all.slice(index, index + 1);
+      const others = [...all.slice(index + 1), ...all.slice(0, index)];
+      return { any: [...last, ...others], others, healthy: [...others, ...last] }[candidates];
+    };
+    return dialAny({
+      addresses,
+      open: (address) => this.#openTo(address, Number.POSITIVE_INFINITY),
+      verify: candidates === 'healthy' ? checkHealth : undefined,
+      onFailure: ({ endpoint }, error) => {
+        this.#lastError = `${endpoint.text}: ${describeError(error)}`;
+      },
+      signal: this.#end.signal,
+    });
+  }
+
+  /** Opens a channel of its own to one endpoint, for calls that concern that member. */
+  async dedicated(endpoint: string, deadlineMs: number): Promise<GrpcChannel> {
+    const parsed = parseEndpoint(endpoint);
+    let pause = RECONNECT_MIN_MS;
+    const patience = deadlineMs === Number.POSITIVE_INFINITY ? NO_DEADLINE_CONNECT_MS : 0;
+    const giveUpMs = patience > 0 ? performance.now() + patience : deadlineMs;
+    for (let attempt = 0; ; attempt++) {
+      if (this.#closed) throw closedError();
+      const channel = this.#openTo({ endpoint: parsed, ip: undefined }, giveUpMs - performance.now());
+      try {
+        await channel.ready();
+        return channel;
+      } catch (error) {
+        const left = giveUpMs - performance.now();
+        // An attempt that the deadline cut short would hide why the earlier ones failed.
+        if (attempt === 0 || left > RECONNECT_MIN_MS)
+          this.#lastError = `${parsed.text}: ${describeError(error)}`;
+        if (this.#closed) continue;
+        if (left <= 0) throw this.#waitingFailed(patience > 0);
+        await sleep(Math.min(pause, left));
+        pause = Math.min(pause * 2, RECONNECT_MAX_MS);
+      }
+    }
+  }
+
+  /** Ends the channel and everything that waits for one. */
+  close(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#patience?.cancel();
+    this.#end.abort();
+    this.hold.close();
+    for (const channel of this.#open) channel.close({ force: true });
+    this.#channel = undefined;
+    this.#settle((waiter) => waiter.reject(closedError()));
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  async #connect(): Promise<void> {
+    this.#connecting = true;
+    let pause = RECONNECT_MIN_MS;
+    while (!this.#closed && this.#waiters.size > 0) {
+      const dialed = await this.#search('any');
+      if (dialed !== undefined) {
+        this.#connecting = false;
+        this.#adopt(dialed);
+        return;
+      }
+      await new Promise<void>((resolve) => systemClock.setTimer(pause, resolve));
+      pause = Math.min(pause * 2, RECONNECT_MAX_MS);
+    }
+    this.#connecting = false;
+  }
+
+  #adopt({ channel, address }: Dialed): void {
+    if (this.#closed) {
+      channel.close({ force: true });
+      return;
+    }
+    const left = this.#channel;
+    if (left !== undefined) this.#report('disconnected', this.#health.get(left)?.failure ?? 'failover');
+    this.#channel = channel;
+    this.#address = address;
+    this.#monitor(channel);
+    this.#settle((waiter) => waiter.resolve(channel));
+    this.#report('connected');
+    if (left === undefined) return;
+    // Calls that were given the channel in this turn still have to be made.
+    setImmediate(() => {
+      this.#retire(left);
+      this.onExchange?.();
+    });
+  }
+
+  #monitor(channel: GrpcChannel): void {
+    const { healthCheckIntervalMs = 0 } = this.#options;
+    if (healthCheckIntervalMs <= 0) return;
+    const health = new ChannelHealth(channel);
+    this.#health.set(channel, health);
+    let wasHealthy = true;
+    health.monitor(healthCheckIntervalMs, () => {
+      if (this.current !== channel) {
+        this.#retire(channel);
+        return;
+      }
+      const isHealthy = health.failure === undefined;
+      if (isHealthy !== wasHealthy) this.#report(isHealthy ? 'healthy' : 'unhealthy', health.failure);
+      wasHealthy = isHealthy;
+      if (!isHealthy && !this.#leaving) void this.#exchange(channel, 'healthy');
+    });
+  }
+
+  /** A channel that is no longer in use stays open for health checks while calls remain on it. */
+  #retire(channel: GrpcChannel): void {
+    const health = this.#health.get(channel);
+    if (health?.failure !== undefined) health.abandon();
+    else if (health === undefined || channel.openCalls === 0) channel.close();
+  }
+
+  #report(type: ConnectionEvent['type'], reason?: string): void {
+    if (this.#address === undefined) return;
+    const event = { type, endpoint: this.#address.endpoint.text, address: this.#address.ip, reason };
+    // Deferred, so that a listener cannot call back into a change of state.
+    queueMicrotask(() => this.#options.onEvent?.(event));
+  }
+
+  #settle(action: (waiter: Waiter) => void): void {
+    const waiters = [...this.#waiters];
+    this.#waiters.clear();
+    for (const waiter of waiters) {
+      waiter.timer.cancel();
+      action(waiter);
+    }
+  }
+
+  #openTo({ endpoint, ip }: Address, timeLeftMs: number): GrpcChannel {
+    const { tls, dialTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs, userAgent } = this.#options;
+    const secure = endpoint.secure ?? tls !== undefined;
+    const limit = dialTimeoutMs > 0 ? dialTimeoutMs : Number.POSITIVE_INFINITY;
+    const timeout = Math.min(limit, Math.max(1, timeLeftMs));
+    const channel = this.#dial(endpoint.target, {
+      tls: secure ? (tls ?? {}) : undefined,
+      address: ip,
+      unref: this.#options.unref,
+      userAgent,
+      maxReceiveBytes: MAX_RECEIVE_BYTES,
+      connectTimeoutMs: Number.isFinite(timeout) ? timeout : undefined,
+      limits:
+        keepaliveTimeMs > 0
+          ? { keepaliveIntervalMs: Math.max(KEEPALIVE_TIME_MIN_MS, keepaliveTimeMs), keepaliveTimeoutMs }
+          : undefined,
+    });
+    this.#open.add(channel);
+    channel.onClose = (reason) => {
+      this.#open.delete(channel);
+      if (this.#channel !== channel) return;
+      this.#channel = undefined;
+      this.#lastError = describeError(reason);
+      if (!this.#closed) this.#report('disconnected', reason.message);
+    };
+    return channel;
+  }
+
+  #waitingFailed(unbounded: boolean): GrpcError {
+    const reason = this.#lastError === undefined ? 'no connection yet' : this.#lastError;
+    return unbounded
+      ? new GrpcError(GrpcCode.Unavailable, `connection error: ${reason}`)
+      : new GrpcError(GrpcCode.DeadlineExceeded, `no connection: ${reason}`);
+  }
+}
+
+function closedError(): GrpcError {
+  return new GrpcError(GrpcCode.Canceled, 'the client is closed');
+}
+
+function abortedError(): GrpcError {
+  return new GrpcError(GrpcCode.Canceled, 'context canceled');
+}
+
+/** Resolves after a while; keeps the process alive meanwhile. */
+export function sleep(milliseconds: number): Promise<void> {
+  return new Promise((resolve) => {
+    setTimeout(resolve, milliseconds);
+  });
+}

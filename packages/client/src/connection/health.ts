@@ -1,0 +1,86 @@
+/**
+ * An open connection does not prove a healthy member: it may be frozen, or partitioned from its peers. The check is an
+ * RPC, because a ping says nothing about the leader and servers disconnect clients that ping often. It needs no token.
+ */
+import { GrpcCode, systemClock } from '@quorate/base';
+import { services } from '@quorate/proto';
+import { type GrpcChannel, GrpcError } from '@quorate/wire';
+import { HEALTH_CHECK_PROGRESS_BYTES, HEALTH_CHECK_TIMEOUT_MS } from '../common/limits.ts';
+import { describeError } from './errors.ts';
+import { errorReason } from './request-error.ts';
+
+const REQUIRE_LEADER = Object.freeze({ hasleader: 'true' });
+/** Any other status, such as Unimplemented from a proxy, comes from a server that is running. */
+const FAILURES: ReadonlySet<string> = new Set(['noLeader', 'stopped', 'unavailable']);
+
+/** Rejects if the member has no leader or does not respond. */
+export async function checkHealth(channel: GrpcChannel): Promise<void> {
+  const timeout = new AbortController();
+  const startTimer = (bytesBefore: number): ReturnType<typeof systemClock.setTimer> =>
+    systemClock.setTimer(HEALTH_CHECK_TIMEOUT_MS, () =>
+      // Read the socket first: this process may be the one that was paused.
+      setImmediate(() => {
+        const bytes = channel.bytesReceived ?? 0;
+        // On a slow link, the response queues behind other data.
+        if (bytes - bytesBefore >= HEALTH_CHECK_PROGRESS_BYTES) timer = startTimer(bytes);
+        else timeout.abort();
+      }),
+    );
+  let timer = startTimer(channel.bytesReceived ?? 0);
+  try {
+    await channel.unary(services.Health.Check.path, new Uint8Array(), {
+      metadata: REQUIRE_LEADER,
+      signal: timeout.signal,
+    });
+  } catch (error) {
+    if (timeout.signal.aborted) throw new Error('the member does not respond');
+    if (error instanceof GrpcError && FAILURES.has(errorReason(error))) throw error;
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** The health of one channel's member, and the calls that want to move when the channel is abandoned. */
+export class ChannelHealth {
+  /** Why the last check failed; undefined after a success. */
+  failure: string | undefined;
+  readonly #channel: GrpcChannel;
+  readonly #listeners = new Set<(error: GrpcError) => void>();
+  #abandoned: GrpcError | undefined;
+
+  constructor(channel: GrpcChannel) {
+    this.#channel = channel;
+  }
+
+  /** Checks while calls are open or the member is failing, and calls `onTick` after each interval. */
+  monitor(intervalMs: number, onTick: () => void): void {
+    const channel = this.#channel;
+    const isOver = (): boolean => channel.state === 'closed' || this.#abandoned !== undefined;
+    const tick = async (): Promise<void> => {
+      if (isOver()) return;
+      if (channel.openCalls > 0 || this.failure !== undefined)
+        this.failure = await checkHealth(channel).then(() => undefined, describeError);
+      if (isOver()) return;
+      onTick();
+      systemClock.setTimer(intervalMs, () => void tick());
+    };
+    systemClock.setTimer(intervalMs, () => void tick());
+  }
+
+  /** Never calls the listener synchronously. Returns a function that unsubscribes. */
+  onAbandon(listener: (error: GrpcError) => void): () => void {
+    this.#listeners.add(listener);
+    if (this.#abandoned !== undefined) queueMicrotask(() => this.abandon());
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Tells reads and streams to continue on another channel. Writes stay, because the member may still apply them. */
+  abandon(): void {
+    this.#abandoned ??= new GrpcError(GrpcCode.Unavailable, `left an unhealthy member: ${this.failure}`);
+    this.#channel.close();
+    for (const listener of this.#listeners) {
+      this.#listeners.delete(listener);
+      listener(this.#abandoned);
+    }
+  }
+}

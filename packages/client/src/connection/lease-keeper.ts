@@ -1,0 +1,192 @@
+/** Renews one lease, and reports when it is lost. */
+import type { LeaseKeepAliveResponse } from '@quorate/proto';
+import { callBack } from '@quorate/wire';
+import {
+  EXCHANGE_PATIENCE_MS,
+  FIRST_RENEWAL_MS,
+  KEEP_ALIVE_FRACTION,
+  KEEP_ALIVE_MIN_MS,
+  MAX_TIMER_MS,
+  STREAM_RESUME_MAX_MS,
+  STREAM_RESUME_MIN_MS,
+} from '../common/limits.ts';
+import type { Caller } from './caller.ts';
+import { RenewalStream, type Renewer } from './renewal-stream.ts';
+
+export interface KeepAliveOptions {
+  /** When the lease ends unless it is renewed (performance.now milliseconds), if that is known. */
+  readonly expiresMs?: number;
+  /** Called for every renewal. */
+  readonly onRenewed?: (response: LeaseKeepAliveResponse) => void;
+  /** Called once when the lease has expired or was revoked, or could not be renewed in time. */
+  readonly onLost: () => void;
+}
+
+/** This lease's use of a stream. */
+interface Line extends Renewer {
+  readonly stream: RenewalStream;
+}
+
+export class LeaseKeeper {
+  readonly #caller: Caller;
+  readonly #id: bigint;
+  readonly #options: KeepAliveOptions;
+  #line: Line | undefined;
+  /** The one before, until there is an answer: that to its last renewal may be the first, where members are slow. */
+  #formerLine: Line | undefined;
+  /** Waits for the next renewal, for the answer to it, or to open the next stream. */
+  #timer: NodeJS.Timeout | undefined;
+  /** Runs all the time: a member that fell silent neither answers nor breaks the stream. */
+  #expiryTimer: NodeJS.Timeout | undefined;
+  #stopped = false;
+  /** When the lease is over unless renewed (performance.now milliseconds). */
+  #expiresMs: number;
+  /** Time between renewals, and for each to be answered before another member is looked for. */
+  #intervalMs: number;
+  #pauseMs = STREAM_RESUME_MIN_MS;
+  /** A refused renewal ends its whole stream, so a lease that may have caused one stays away from the others. */
+  #needsOwnStream = false;
+
+  constructor(caller: Caller, id: bigint, options: KeepAliveOptions) {
+    this.#caller = caller;
+    this.#id = id;
+    this.#options = options;
+    this.#expiresMs = options.expiresMs ?? performance.now() + FIRST_RENEWAL_MS;
+    this.#intervalMs = intervalOf(this.#expiresMs - performance.now());
+    this.#watchExpiry();
+    void this.#open();
+  }
+
+  /** The lease's time is over, whether `onLost` was called yet or not: the process may have stood still. */
+  get isOverdue(): boolean {
+    return performance.now() >= this.#expiresMs;
+  }
+
+  /** Stops renewing; the lease then lives out its time. */
+  stop(): void {
+    this.#stopped = true;
+    clearTimeout(this.#timer);
+    clearTimeout(this.#expiryTimer);
+    this.#line?.stream.leave(this.#line);
+    this.#line = undefined;
+    this.#endFormer();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.stop();
+  }
+
+  async #open(): Promise<void> {
+    try {
+      const stream = await (this.#needsOwnStream
+        ? RenewalStream.open(this.#caller)
+        : RenewalStream.shared(this.#caller));
+      const line: Line = {
+        stream,
+        onRenewed: (response, sentMs) => this.#renewed(line, response, sentMs),
+        onEnd: (end) => this.#broken(line, end),
+      };
+      stream.join(line);
+      if (this.#stopped) {
+        stream.leave(line);
+        return;
+      }
+      this.#line = line;
+      this.#renew();
+    } catch {
+      // No endpoint answers: the reason is in the connection; only the time that is left matters here.
+      this.#retry();
+    }
+  }
+
+  #renew(): void {
+    if (this.#line === undefined || this.#follow()) return;
+    this.#line.stream.renew(this.#line, this.#id);
+    this.#timer = setTimeout(() => this.#unanswered(), this.#intervalMs);
+  }
+
+  /** Looks for another member; if there is none the answer may come after all. */
+  #unanswered(): void {
+    if (this.#line === undefined || this.#follow()) return;
+    this.#line.stream.reportSilence();
+    this.#timer = setTimeout(() => this.#unanswered(), EXCHANGE_PATIENCE_MS);
+  }
+
+  /**
+   * Goes on where calls go by now, if that is elsewhere. Not as soon as they do: a renewal has its time to be answered,
+   * however often calls that have less send the client from one slow member to the next.
+   */
+  #follow(): boolean {
+    const line = this.#line;
+    if (line === undefined || !line.stream.isLeftBehind) return false;
+    this.#endFormer();
+    this.#formerLine = line;
+    this.#line = undefined;
+    clearTimeout(this.#timer);
+    void this.#open();
+    return true;
+  }
+
+  #endFormer(): void {
+    this.#formerLine?.stream.leave(this.#formerLine);
+    this.#formerLine = undefined;
+  }
+
+  #renewed(line: Line, response: LeaseKeepAliveResponse, sentMs: number): void {
+    if (this.#stopped) return;
+    if (response.TTL <= 0) {
+      this.#lost();
+      return;
+    }
+    const ttlMs = response.TTL * 1000;
+    this.#expiresMs = sentMs + ttlMs;
+    this.#watchExpiry();
+    this.#endFormer();
+    if (line === this.#line) {
+      this.#pauseMs = STREAM_RESUME_MIN_MS;
+      clearTimeout(this.#timer);
+      this.#intervalMs = intervalOf(ttlMs);
+      this.#timer = setTimeout(() => this.#renew(), this.#intervalMs);
+    }
+    callBack(() => this.#options.onRenewed?.(response));
+  }
+
+  #watchExpiry(): void {
+    clearTimeout(this.#expiryTimer);
+    const leftMs = Math.max(0, this.#expiresMs - performance.now());
+    this.#expiryTimer = setTimeout(
+      () => {
+        if (this.isOverdue) this.#lost();
+        else this.#watchExpiry();
+      },
+      Math.min(leftMs, MAX_TIMER_MS),
+    );
+  }
+
+  #broken(line: Line, { isSuspect }: { readonly isSuspect: boolean }): void {
+    if (this.#stopped || this.#line !== line) return;
+    this.#line = undefined;
+    this.#needsOwnStream ||= isSuspect;
+    this.#retry();
+  }
+
+  #retry(): void {
+    if (this.#stopped) return;
+    if (this.#caller.connection.closed) {
+      this.#lost();
+      return;
+    }
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => void this.#open(), this.#pauseMs);
+    this.#pauseMs = Math.min(this.#pauseMs * 2, STREAM_RESUME_MAX_MS);
+  }
+
+  #lost(): void {
+    this.stop();
+    callBack(() => this.#options.onLost());
+  }
+}
+
+function intervalOf(ttlMs: number): number {
+  return Math.min(Math.max(KEEP_ALIVE_MIN_MS, ttlMs * KEEP_ALIVE_FRACTION), MAX_TIMER_MS);
+}

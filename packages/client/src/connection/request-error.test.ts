@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { errors } from '@quorate/base';
+import { type ClientOptions, EtcdClient, NotAppliedError, OutcomeUnknownError } from '../index.ts';
+import { FakeMember } from '../testing/fake-member.ts';
+
+async function start(t: TestContext, options?: Partial<ClientOptions>): Promise<[FakeMember, EtcdClient]> {
+  const member = await new FakeMember().start();
+  const etcd = new EtcdClient({ endpoints: [member.endpoint], ...options });
+  t.after(() => {
+    etcd.close();
+    member.stop();
+  });
+  return [member, etcd];
+}
+
+test('a write whose outcome is unknown says so and is sent once', async (t) => {
+  const [member, etcd] = await start(t);
+  for (const failure of [errors.timeout, errors.leaderChanged, errors.stopped, errors.noSpace]) {
+    for (const write of [
+      () => etcd.put('a', '1'),
+      () => etcd.delete('a'),
+      () => etcd.txn().put('a', '1').commit(),
+      () => etcd.stm((tx) => tx.put('a', '1')),
+      () => etcd.lease.grant(5),
+    ]) {
+      member.calls.clear();
+      member.lostAnswers.push(failure);
+      await assert.rejects(write(), OutcomeUnknownError);
+      assert.deepEqual([...member.calls.values()], [1]);
+    }
+  }
+});
+
+test('a read, a rejected write and an unsent write are not applied', async (t) => {
+  const [member, etcd] = await start(t);
+  member.failures.push(errors.corrupt, errors.noLeader);
+  await assert.rejects(etcd.get('a'), NotAppliedError);
+  await assert.rejects(etcd.put('a', '1'), {
+    name: 'GrpcError',
+    code: 14,
+    outcome: 'not-applied',
+    reason: 'noLeader',
+  });
+  await assert.rejects(etcd.put('a', '1', { signal: AbortSignal.abort() }), NotAppliedError);
+  etcd.close();
+  await assert.rejects(etcd.put('a', '1'), NotAppliedError);
+});
+
+test('a login that is interrupted by a failover is repeated', async (t) => {
+  const [member, etcd] = await start(t, { username: 'root', password: 'pw' });
+  member.tokens = new Set();
+  member.failures.push(errors.timeoutDueToLeaderFail);
+  await etcd.put('a', '1');
+  assert.equal(member.calls.get('Put'), 1);
+});
+
+test('the default endpoint applies only if no address is given', () => {
+  assert.deepEqual(new EtcdClient().endpoints, ['127.0.0.1:2379']);
+  for (const options of ['db:2379', ['db:2379'], { hosts: 'db:2379' }, { endpoints: 'db:2379' }]) {
+    assert.throws(() => new EtcdClient(options as never), /TypeError: .*endpoints/);
+  }
+});

@@ -1,0 +1,105 @@
+/** What every acquisition shares: its time limit, its own lease, and waiting through outages. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { systemClock } from '@quorate/base';
+import { abortable, linkedController } from '../common/abort.ts';
+import { DEFAULT_CLAIM_TTL_SECONDS, GIVING_UP_PATIENCE_MS, REACQUIRE_PAUSE_MS } from '../common/limits.ts';
+import { hasReason, isTransient } from '../connection/request-error.ts';
+import type { Services } from '../connection/services.ts';
+import { positiveInteger } from '../keyspace/scope.ts';
+import { SessionExpiredError } from './lock-queue.ts';
+import { Session } from './session.ts';
+
+export interface ClaimOptions {
+  /** How long the claim outlives a crashed or disconnected holder. Default: 10. */
+  readonly ttlSeconds?: number | undefined;
+  /** Cancels the acquisition, which rejects with the signal's reason. Has no effect on a claim that is held. */
+  readonly signal?: AbortSignal | undefined;
+  /** Limits the acquisition, which rejects with a `TimeoutError`. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export function ttlOf({ ttlSeconds = DEFAULT_CLAIM_TTL_SECONDS }: ClaimOptions): number {
+  return positiveInteger('ttlSeconds', ttlSeconds);
+}
+
+/** Whether an outage, or a lease that lapsed, explains the error. */
+export function isRecoverable(error: unknown): boolean {
+  return isTransient(error) || error instanceof SessionExpiredError || hasReason(error, 'leaseNotFound');
+}
+
+/** Runs `body` with a signal that combines the caller's signal and timeout. */
+export async function withinLimit<Result>(
+  { signal, timeoutMs }: ClaimOptions,
+  body: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  if (timeoutMs !== undefined) positiveInteger('timeoutMs', timeoutMs);
+  const { controller, unlink } = linkedController([signal]);
+  const expire = (): void =>
+    controller.abort(new DOMException(`not acquired within ${timeoutMs} ms`, 'TimeoutError'));
+  const timer = timeoutMs === undefined ? undefined : systemClock.setTimer(timeoutMs, expire);
+  try {
+    return await body(controller.signal);
+  } catch (error) {
+    throw controller.signal.aborted ? controller.signal.reason : error;
+  } finally {
+    timer?.cancel();
+    unlink();
+  }
+}
+
+/** Repeats `attempt` while `mayRetry` accepts its error, until the signal aborts or the client closes. */
+export async function persevere<Result>(
+  client: Services,
+  signal: AbortSignal,
+  attempt: () => Promise<Result>,
+  mayRetry: (error: unknown) => boolean = isRecoverable,
+): Promise<Result> {
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (signal.aborted || client.closeSignal.aborted || !mayRetry(error)) throw error;
+    }
+    await delay(REACQUIRE_PAUSE_MS, undefined, { signal });
+  }
+}
+
+/**
+ * Passes a session to `take`, whose signal also aborts when the lease lapses. Unless that yields a claim, the lease is
+ * revoked. This deletes the key, and rejects a write of it that is still in flight, so `take` may resend its writes.
+ */
+export async function takeWith<Result extends { readonly held: boolean } | undefined>(
+  session: Session,
+  signal: AbortSignal,
+  take: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const { controller, unlink } = linkedController([signal, session.lostSignal]);
+  let isHeld = false;
+  try {
+    const claim = await take(controller.signal);
+    if (claim?.held === false) throw new SessionExpiredError();
+    isHeld = claim !== undefined;
+    return claim;
+  } catch (error) {
+    throw session.lostSignal.aborted ? new SessionExpiredError() : error;
+  } finally {
+    unlink();
+    // During an outage the revocation continues in the background.
+    if (!isHeld)
+      await abortable(AbortSignal.timeout(GIVING_UP_PATIENCE_MS), session[Symbol.asyncDispose]()).catch(
+        () => {},
+      );
+  }
+}
+
+/** One attempt with a new lease. */
+export function acquireOnce<Result extends { readonly held: boolean } | undefined>(
+  client: Services,
+  options: ClaimOptions,
+  take: (session: Session, signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  return withinLimit(options, async (signal) => {
+    const session = await Session.open(client, ttlOf(options), { signal });
+    return takeWith(session, signal, (untilLost) => take(session, untilLost));
+  });
+}

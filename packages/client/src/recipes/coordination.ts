@@ -1,0 +1,173 @@
+/** Acquires locks, leaderships and registrations. Each has its own lease, so callers in one process exclude each other. */
+import { CompareTarget, EventType, type KeyValue } from '@quorate/proto';
+import { type Bytes, bytesOf } from '../common/range.ts';
+import { isTransient } from '../connection/request-error.ts';
+import { bytesCodec } from '../keyspace/codec.ts';
+import { type Entry, revisionOf, type Scope } from '../keyspace/scope.ts';
+import { type SyncOptions, syncPrefix } from '../keyspace/sync.ts';
+import {
+  acquireOnce,
+  type ClaimOptions,
+  isRecoverable,
+  persevere,
+  takeWith,
+  ttlOf,
+  withinLimit,
+} from './acquire.ts';
+import { Claim, ClaimLostError } from './claim.ts';
+import { enter, olderThan, waitForTurn } from './lock-queue.ts';
+import { Session } from './session.ts';
+
+/** The prefix of the candidates' keys, relative to the namespace. */
+export function queueOf(name: Bytes): Uint8Array {
+  const bytes = bytesOf('name', name);
+  if (bytes.length === 0) throw new RangeError('the name of a lock, election or queue must not be empty');
+  return Buffer.concat([bytes, Buffer.from('/')]);
+}
+
+/**
+ * Joins the queue and waits to be among the first `permits`. A lock is an election without a value. Once it has reached the
+ * cluster, it waits out outages: in its place while the lease lasts, and then at the end of the queue with a new one.
+ */
+export async function campaign<Input>(
+  scope: Scope<unknown, Input>,
+  name: Bytes,
+  value: Input,
+  options: ClaimOptions,
+  permits = 1,
+): Promise<Claim<Input>> {
+  const { client, codec } = scope;
+  const prefix = scope.key(queueOf(name));
+  const bytes = await codec.encode(value, prefix);
+  let previous: Session | undefined;
+  const wait = async (session: Session, signal: AbortSignal): Promise<Claim<Input>> => {
+    const place = await enter(session, prefix, bytes, { signal, idempotent: true });
+    if (place.owner?.createRevision !== place.createRevision)
+      await waitForTurn(session, prefix, place, signal, permits);
+    return new Claim(session, codec, place.key, place.createRevision);
+  };
+  const queueUp = async (signal: AbortSignal): Promise<Claim<Input>> => {
+    const session = await Session.open(client, ttlOf(options), { signal });
+    // A new leader extends every lease, so the earlier key may still be ahead in the queue.
+    void previous?.[Symbol.asyncDispose]();
+    previous = session;
+    return takeWith(session, signal, (untilLost) =>
+      persevere(client, untilLost, () => wait(session, untilLost), isTransient),
+    );
+  };
+  return withinLimit(options, (signal) =>
+    persevere(
+      client,
+      signal,
+      () => queueUp(signal),
+      (error) => previous !== undefined && isRecoverable(error),
+    ),
+  );
+}
+
+export async function tryLock(
+  scope: Scope<unknown, never>,
+  name: Bytes,
+  options: ClaimOptions,
+  permits = 1,
+): Promise<Claim | undefined> {
+  const { client } = scope;
+  const prefix = scope.key(queueOf(name));
+  return acquireOnce(client, options, async (session, signal) => {
+    const place = await enter(session, prefix, Buffer.alloc(0), { signal, idempotent: true });
+    const isFree =
+      place.owner?.createRevision === place.createRevision ||
+      (permits > 1 &&
+        (await client.kv.range(olderThan(prefix, place, permits), { signal })).kvs.length < permits);
+    return isFree ? new Claim(session, bytesCodec, place.key, place.createRevision) : undefined;
+  });
+}
+
+export async function register<Input>(
+  scope: Scope<unknown, Input>,
+  relative: Bytes,
+  input: Input,
+  options: ClaimOptions,
+): Promise<Claim<Input>> {
+  const key = scope.key(relative);
+  const value = await scope.codec.encode(input, key);
+  return acquireOnce(scope.client, options, async (session, signal) => {
+    const lease = session.leaseId;
+    // The condition keeps a delayed duplicate from undoing an update of the value.
+    const response = await scope.client.kv.txn(
+      {
+        compare: [{ key, target: CompareTarget.LEASE, lease }],
+        failure: [{ requestPut: { key, value, lease } }],
+      },
+      { signal, idempotent: true },
+    );
+    return new Claim(session, scope.codec, key, revisionOf(response));
+  });
+}
+
+/** Registers only if the key still has `modRevision`, which is 0 for an absent key. */
+export async function registerIfUnchanged<Input>(
+  scope: Scope<unknown, Input>,
+  key: Uint8Array,
+  input: Input,
+  modRevision: number,
+  options: ClaimOptions,
+): Promise<Claim<Input> | undefined> {
+  const value = await scope.codec.encode(input, key);
+  return acquireOnce(scope.client, options, async (session, signal) => {
+    const lease = session.leaseId;
+    const response = await scope.client.kv.txn(
+      {
+        compare: [{ key, target: CompareTarget.MOD, modRevision }],
+        success: [{ requestPut: { key, value, lease } }],
+        failure: [{ requestRange: { key } }],
+      },
+      { signal, idempotent: true },
+    );
+    // A retry finds the key that its first attempt wrote.
+    const isHeld = response.succeeded || response.responses[0]?.responseRange?.kvs[0]?.lease === lease;
+    return isHeld ? new Claim(session, scope.codec, key, revisionOf(response)) : undefined;
+  });
+}
+
+/** Runs `body`, then releases the claim. Throws ClaimLostError if the claim was lost before `body` finished. */
+export async function holding<Held extends Claim, Result>(
+  claim: Held,
+  body: (claim: Held) => Result | Promise<Result>,
+): Promise<Result> {
+  const throwIfLost = (): void => {
+    if (!claim.held && claim.signal.reason instanceof ClaimLostError) throw claim.signal.reason;
+  };
+  try {
+    const result = await body(claim);
+    throwIfLost();
+    return result;
+  } catch (error) {
+    // Node's APIs wrap the signal's reason in an AbortError.
+    if (error instanceof Error && error.name === 'AbortError') throwIfLost();
+    throw error;
+  } finally {
+    await claim.release();
+  }
+}
+
+export async function* observeLeader<T>(
+  scope: Scope<T, never>,
+  name: Bytes,
+  options: SyncOptions,
+): AsyncGenerator<Entry<T> | undefined, void> {
+  const candidates = new Map<string, KeyValue>();
+  let reportedRevision: number | undefined = -1;
+  for await (const { isSnapshot, events } of syncPrefix(scope, queueOf(name), options)) {
+    if (isSnapshot) candidates.clear();
+    for (const { type, kv } of events) {
+      if (kv === undefined) continue;
+      if (type === EventType.DELETE) candidates.delete(scope.relative(kv.key));
+      else candidates.set(scope.relative(kv.key), kv);
+    }
+    const [leader] = [...candidates.values()].sort((a, b) => a.createRevision - b.createRevision);
+    if (leader?.modRevision === reportedRevision) continue;
+    reportedRevision = leader?.modRevision;
+    yield leader && (await scope.entry(leader));
+  }
+}

@@ -1,0 +1,86 @@
+/** A lease kept alive for as long as its holder lives; locks and elections hang on it. */
+
+import { DEFAULT_SESSION_TTL_SECONDS, RELEASE_TIMEOUT_MS } from '../common/limits.ts';
+import { manyListeners } from '../common/many-listeners.ts';
+import type { CallSettings } from '../connection/caller.ts';
+import type { LeaseKeeper } from '../connection/lease-keeper.ts';
+import type { Services } from '../connection/services.ts';
+
+export class Session<Client extends Services = Services> {
+  readonly client: Client;
+  readonly leaseId: bigint;
+  readonly #keeper: LeaseKeeper;
+  readonly #loss = manyListeners(new AbortController());
+  readonly #end = manyListeners(new AbortController());
+  /** Resolves when the lease is gone without having been given up. */
+  readonly expired: Promise<void>;
+
+  private constructor(client: Client, leaseId: bigint, expiresMs: number) {
+    this.client = client;
+    this.leaseId = leaseId;
+    let signal: () => void = () => undefined;
+    this.expired = new Promise((resolve) => {
+      signal = resolve;
+    });
+    this.#keeper = client.lease.keepAlive(leaseId, {
+      expiresMs,
+      onLost: () => {
+        this.#loss.abort();
+        this.#end.abort();
+        signal();
+      },
+    });
+  }
+
+  /** Grants a lease and begins to renew it. */
+  static async open<Client extends Services>(
+    client: Client,
+    ttlSeconds: number = DEFAULT_SESSION_TTL_SECONDS,
+    settings?: CallSettings,
+  ): Promise<Session<Client>> {
+    let askedMs = performance.now();
+    // A repeated grant leaves a lease without keys, which expires.
+    let { ID, TTL } = await client.lease.grant(ttlSeconds, 0n, { ...settings, idempotent: true });
+    if (performance.now() - askedMs >= TTL * 1000) {
+      // How much of this went by before there was a connection nobody knows: the lease may be new, or nearly over.
+      askedMs = performance.now();
+      ({ TTL } = await client.lease.keepAliveOnce(ID, settings));
+    }
+    return new Session(client, ID, askedMs + TTL * 1000);
+  }
+
+  /** True once the lease is gone, or has to be taken for gone: its time is over, and no renewal was answered. */
+  get lost(): boolean {
+    return this.#loss.signal.aborted || this.#keeper.isOverdue;
+  }
+
+  /** Fires when the lease is gone: like `expired`, for those who may stop waiting for it. */
+  get lostSignal(): AbortSignal {
+    return this.#loss.signal;
+  }
+
+  /** Fires when the lease is renewed no more: it is gone, or was given up by `close()` or `orphan()`. */
+  get endSignal(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  /** Stops renewing; the lease lives out its time. */
+  orphan(): void {
+    this.#keeper.stop();
+    this.#end.abort();
+  }
+
+  /** Stops renewing and revokes the lease. */
+  async close(): Promise<void> {
+    this.orphan();
+    await this.client.lease.revoke(this.leaseId);
+  }
+
+  /** Like `close()`, but never rejects: a lease that cannot be revoked is gone already, or expires by itself. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.orphan();
+    await this.client.lease
+      .revoke(this.leaseId, { timeoutMs: RELEASE_TIMEOUT_MS, idempotent: true })
+      .catch(() => {});
+  }
+}

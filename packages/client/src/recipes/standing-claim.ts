@@ -1,0 +1,97 @@
+/** Leadership and registration that are acquired again after a loss. */
+import { EventType } from '@quorate/proto';
+import { aborted, linkedController } from '../common/abort.ts';
+import type { Bytes } from '../common/range.ts';
+import { revisionOf, type Scope } from '../keyspace/scope.ts';
+import { waitForEvent } from '../keyspace/watcher.ts';
+import { type BackgroundTask, startTask, type TaskOptions } from './background-task.ts';
+import type { Claim } from './claim.ts';
+import { campaign, holding, queueOf, register, registerIfUnchanged } from './coordination.ts';
+
+export interface StandingClaim<Input> extends BackgroundTask {
+  /** The claim while it is held. */
+  readonly claim: Claim<Input> | undefined;
+}
+
+/** `signal` aborts when leadership is lost or the task is stopped. */
+export type LeaderTask<Input> = (signal: AbortSignal, leadership: Claim<Input>) => unknown;
+
+export function lead<Input>(
+  scope: Scope<unknown, Input>,
+  name: Bytes,
+  value: Input,
+  task: LeaderTask<Input>,
+  options: TaskOptions,
+): StandingClaim<Input> {
+  queueOf(name);
+  if (typeof task !== 'function') throw new TypeError('the task of lead() must be a function');
+  const { ttlSeconds } = options;
+  return keepHolding(scope, options, (signal) => campaign(scope, name, value, { ttlSeconds, signal }), task);
+}
+
+export function keepRegistered<Input>(
+  scope: Scope<unknown, Input>,
+  relative: Bytes,
+  value: Input,
+  options: TaskOptions,
+): StandingClaim<Input> {
+  const { client } = scope;
+  const { ttlSeconds } = options;
+  const key = scope.key(relative);
+  let last: Claim<Input> | undefined;
+  // Taking the key back from a successor would make the two replace each other forever.
+  const registerAgain = async (lostLease: bigint, signal: AbortSignal): Promise<Claim<Input>> => {
+    for (;;) {
+      // With `keysOnly`, etcd 3.7 omits the lease.
+      const response = await client.kv.range({ key }, { signal });
+      const { lease = lostLease, modRevision = 0 } = response.kvs[0] ?? {};
+      if (lease === lostLease) {
+        const claim = await registerIfUnchanged(scope, key, value, modRevision, { ttlSeconds, signal });
+        if (claim !== undefined) return claim;
+      } else
+        await waitForEvent(
+          client,
+          { key },
+          revisionOf(response),
+          signal,
+          ({ type }) => type === EventType.DELETE,
+        );
+    }
+  };
+  const acquire = async (signal: AbortSignal): Promise<Claim<Input>> => {
+    last = await (last === undefined
+      ? register(scope, relative, value, { ttlSeconds, signal })
+      : registerAgain(last.lease, signal));
+    return last;
+  };
+  return keepHolding(scope, options, acquire, () => {});
+}
+
+function keepHolding<Input>(
+  { client }: Scope<unknown, Input>,
+  options: TaskOptions,
+  acquire: (stopping: AbortSignal) => Promise<Claim<Input>>,
+  task: LeaderTask<Input>,
+): StandingClaim<Input> {
+  let claim: Claim<Input> | undefined;
+  const background = startTask(client, options, async (stopping) => {
+    claim = await acquire(stopping);
+    await holding(claim, async (held) => {
+      const { controller, unlink } = linkedController([stopping, held.signal]);
+      try {
+        if (!controller.signal.aborted) await task(controller.signal, held);
+        // A task that has returned may have left timers running, which rely on the claim until the signal aborts.
+        await aborted(controller.signal);
+      } finally {
+        unlink();
+        controller.abort();
+      }
+    });
+  });
+  return {
+    ...background,
+    get claim() {
+      return claim?.held === true ? claim : undefined;
+    },
+  };
+}
