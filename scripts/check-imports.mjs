@@ -1,9 +1,9 @@
 // Enforces the architecture's import table: which package may import which, no deep imports into another
 // package, relative imports that stay inside, no cycles between packages, the layers of server and client,
-// and the purity of `raft` (no I/O, no clock, no async, no randomness of its own).
-import { readdirSync, readFileSync } from 'node:fs';
+// no deprecated exports, and the purity of `raft` (no I/O, no clock, no async, no randomness of its own).
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
-import { root } from './setup.mjs';
+import { filesUnder, root } from './setup.mjs';
 
 const below = ['base', 'proto', 'raft', 'tls', 'wire', 'storage', 'v2store'];
 const mayImport = {
@@ -76,6 +76,10 @@ const problems = [];
 const importPattern =
   /(?:^|[\s;])(?:import|export)\s(?:[^'"();]*?\sfrom\s)?['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]/gm;
 
+function manifestOf(name) {
+  return JSON.parse(readFileSync(join(root, 'packages', name, 'package.json'), 'utf8'));
+}
+
 function withoutComments(text) {
   return text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '$1');
 }
@@ -98,9 +102,33 @@ function checkLayers(name, where, file, imported) {
   }
 }
 
+/** The names in a package's deprecated.ts, by the package's import specifier. */
+const deprecatedNames = new Map(
+  readdirSync(join(root, 'packages'))
+    .map((name) => [`@quorate/${name}`, join(root, 'packages', name, 'src', 'deprecated.ts')])
+    .filter(([, file]) => existsSync(file))
+    .map(([specifier, file]) => [
+      specifier,
+      [...readFileSync(file, 'utf8').matchAll(/^export (?:const (\w+)|(?:type )?\{([^}]*)\})/gm)].flatMap(
+        ([, constant, list]) => constant ?? list.match(/\w+(?=\s*(?:,|$))/g),
+      ),
+    ]),
+);
+
+function checkDeprecated(where, text) {
+  for (const [statement, target] of text.matchAll(importPattern)) {
+    if (target?.endsWith('/deprecated.ts') && !where.endsWith(`src${sep}index.ts`)) {
+      problems.push(`${where}: only index.ts may import '${target}'`);
+    }
+    const name = statement.match(/\w+/g).find((word) => deprecatedNames.get(target)?.includes(word));
+    if (name !== undefined) problems.push(`${where}: ${name} is deprecated; use '${target}/internal'`);
+  }
+}
+
 function checkFile(name, file) {
   const where = relative(root, file);
   const text = withoutComments(readFileSync(file, 'utf8'));
+  checkDeprecated(where, text);
   const isTest = file.endsWith('.test.ts') || /\/src\/(.*\/)?testing\//.test(where);
   for (const match of text.matchAll(importPattern)) {
     const target = match[1] ?? match[2];
@@ -114,8 +142,7 @@ function checkFile(name, file) {
       }
     } else if (target.startsWith('@quorate/')) {
       const [, other, ...deep] = target.split('/');
-      // Through the console's index, every member would load the YAML parser at its start.
-      if (deep.length > 0 && target !== '@quorate/console/handler')
+      if (deep.length > 0 && manifestOf(other).exports?.[`./${deep.join('/')}`] === undefined)
         problems.push(`${where}: deep import of '${target}'`);
       else if (!mayImport[name].includes(other)) problems.push(`${where}: ${name} may not import ${other}`);
     } else if (target.startsWith('node:')) {
@@ -144,14 +171,17 @@ for (const name of readdirSync(join(root, 'packages'))) {
     files++;
     checkFile(name, join(entry.parentPath ?? entry.path, entry.name));
   }
-  const manifest = JSON.parse(readFileSync(join(root, 'packages', name, 'package.json'), 'utf8'));
-  for (const dependency of Object.keys(manifest.dependencies ?? {})) {
+  for (const dependency of Object.keys(manifestOf(name).dependencies ?? {})) {
     const other = dependency.replace('@quorate/', '');
     const allowed = dependency.startsWith('@quorate/')
       ? mayImport[name].includes(other)
       : libraries[dependency]?.includes(name);
     if (!allowed) problems.push(`packages/${name}/package.json: '${dependency}' is not allowed here`);
   }
+}
+
+for (const file of ['test', 'bench'].flatMap((project) => filesUnder(join(root, project, 'src')))) {
+  checkDeprecated(relative(root, file), readFileSync(file, 'utf8'));
 }
 
 // The table itself has no cycle: a package may be removed once all that it may import are gone.

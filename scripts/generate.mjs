@@ -9,7 +9,9 @@ const generator = join(root, 'packages', 'proto', 'scripts', 'generate.mjs');
 const { status } = spawnSync(process.execPath, [generator], { stdio: 'inherit' });
 if (status !== 0) process.exit(status ?? 1);
 setUp();
-const { flagsPage } = await import(pathToFileURL(join(root, 'packages', 'server', 'dist', 'index.js')).href);
+const { flagsPage } = await import(
+  pathToFileURL(join(root, 'packages', 'server', 'dist', 'internal.js')).href
+);
 const page = join(root, 'docs', 'SETTINGS.md');
 const [introduction] = readFileSync(page, 'utf8').split(/^## Flags$/m);
 writeFileSync(page, introduction + flagsPage());

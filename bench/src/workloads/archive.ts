@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { EtcdClient } from '@quorate/client';
 import { PutRequest } from '@quorate/proto';
-import { archiveSupport } from '@quorate/server';
+import { ArchiveReader, openObjectStore, restorableRanges } from '@quorate/server/internal';
 import { grpcLoad } from '../load.ts';
 import { root } from '../programs.ts';
 import { type RunningServer, startServer } from '../servers.ts';
@@ -50,8 +50,8 @@ async function fill(server: RunningServer, url: string, count: number, value: Bu
   const revision = (await client.kv.put('last', '')).header?.revision;
   client.close();
   for (; ; await sleep(500)) {
-    const { spans } = await archiveSupport.ArchiveReader.open(archiveSupport.openObjectStore(url));
-    const range = spans.flatMap(archiveSupport.restorableRanges).at(-1);
+    const { spans } = await ArchiveReader.open(openObjectStore(url));
+    const range = spans.flatMap(restorableRanges).at(-1);
     if (range !== undefined && range.last.revision === revision) return range;
   }
 }

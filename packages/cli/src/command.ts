@@ -1,13 +1,7 @@
 // The `etcd` command: chooses between a member, the proxies and the discovery service.
 import { exitOnSignalsAsPid1, exitProcess, FatalError, nameProcess } from '@quorate/base';
-import {
-  commandSupport,
-  createLogger,
-  type LogLevel,
-  loadCommand,
-  type ServerConfig,
-  SettingsError,
-} from '@quorate/server';
+import { createLogger, type LogLevel, loadCommand, type ServerConfig, SettingsError } from '@quorate/server';
+import { helpText, usage } from '@quorate/server/internal';
 import { startMemberOrProxy } from './role.ts';
 import { exitCodeOf, logEarlyFailure, runService } from './service.ts';
 import { versionText } from './version.ts';
@@ -33,7 +27,7 @@ async function main(args: readonly string[]): Promise<void> {
     return;
   }
   const command = loadCommand(args, process.env);
-  if (command.kind === 'help') process.stdout.write(commandSupport.helpText());
+  if (command.kind === 'help') process.stdout.write(helpText());
   else if (command.kind === 'version') process.stdout.write(versionText());
   else await serve(command.config, command.warnings);
 }
@@ -41,7 +35,7 @@ async function main(args: readonly string[]): Promise<void> {
 function describe(error: unknown): string {
   if (error instanceof SettingsError) {
     return error.exitCode === 2
-      ? `${error.message}\n${commandSupport.usage}`
+      ? `${error.message}\n${usage}`
       : `error verifying flags, ${error.message}. See 'etcd --help'.`;
   }
   return error instanceof FatalError ? error.message : String((error as Error)?.stack ?? error);

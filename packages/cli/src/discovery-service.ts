@@ -4,7 +4,8 @@ import { resolve } from 'node:path';
 import { assert, FatalError, makeDirectoryDurable, makeScratchDirectory, nodeDisk } from '@quorate/base';
 import type { Flags } from '@quorate/ctl';
 import { DiscoveryService, SHUTDOWN_GRACE_MS } from '@quorate/proxy';
-import { commandSupport, createLogger, type Logger, loadCommand, startServer } from '@quorate/server';
+import { createLogger, type Logger, loadCommand, startServer } from '@quorate/server';
+import { listenAll } from '@quorate/server/internal';
 import { rejectionLog } from '@quorate/tls';
 import { createServer } from '@quorate/wire';
 import { listedEndpoints, listenerTls, listenUrl, ownUser, upstreamTls } from './options.ts';
@@ -36,7 +37,7 @@ export async function start(flags: Flags, logger: Logger, onFatal: OnFatal): Pro
     logger,
   });
   const server = createServer({ http: service.http, onConnectionError: rejectionLog(logger) });
-  await commandSupport.listenAll(server, [listen], tls, 'http');
+  await listenAll(server, [listen], tls, 'http');
   logger.info('started discovery service', { 'new-token-url': `${advertiseUrl || listen.url}/new?size=3` });
   return {
     name: 'discovery service',

@@ -3,7 +3,8 @@ import type { X509Certificate } from 'node:crypto';
 import { FatalError } from '@quorate/base';
 import type { Flags } from '@quorate/ctl';
 import { GrpcProxy, SHUTDOWN_GRACE_MS } from '@quorate/proxy';
-import { commandSupport, type Logger } from '@quorate/server';
+import type { Logger } from '@quorate/server';
+import { listenAll } from '@quorate/server/internal';
 import { commonName, rejectionLog } from '@quorate/tls';
 import { createServer, DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, type WireLimits } from '@quorate/wire';
 import { clusterEndpoints, listenerTls, listenUrl, ownUser, upstreamTls } from './options.ts';
@@ -57,9 +58,9 @@ export async function start(flags: Flags, logger: Logger): Promise<Service> {
     limits: { ...connectionLimits(flags), maxReceiveMessageBytes: maxRequestBytes },
     onConnectionError: rejectionLog(logger),
   });
-  await commandSupport.listenAll(server, [listen], tls);
+  await listenAll(server, [listen], tls);
   if (flags.string('metrics-addr') !== '')
-    await commandSupport.listenAll(server, [listenUrl(flags, 'metrics-addr', tls)], tls, 'http');
+    await listenAll(server, [listenUrl(flags, 'metrics-addr', tls)], tls, 'http');
   logger.info('started gRPC proxy', { address: flags.string('listen-addr'), endpoints });
   return {
     name: 'gRPC proxy',

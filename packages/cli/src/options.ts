@@ -4,7 +4,8 @@ import { FatalError } from '@quorate/base';
 import { parseEndpoint } from '@quorate/client';
 import { type Flags, lookUpEndpoints } from '@quorate/ctl';
 import type { PoolEndpoint } from '@quorate/proxy';
-import { commandSupport, type Logger, type ServerConfig } from '@quorate/server';
+import type { Logger, ServerConfig } from '@quorate/server';
+import { parseListenUrl } from '@quorate/server/internal';
 import {
   type ClientTlsOptions,
   type ClientTlsSettings,
@@ -24,9 +25,7 @@ export function listenUrl(flags: Flags, name: string, tls?: ServerTlsOptions): L
   const match = /^(https?:\/\/)?(?:\[[^\]]+\]|[^:/\s]*):(\d+)$/.exec(text);
   if (match === null || Number(match[2]) > LAST_PORT)
     throw new FatalError(`invalid --${name} ${JSON.stringify(text)}: expected host:port`);
-  return commandSupport.parseListenUrl(
-    match[1] === undefined ? `${tls === undefined ? 'http' : 'https'}://${text}` : text,
-  );
+  return parseListenUrl(match[1] === undefined ? `${tls === undefined ? 'http' : 'https'}://${text}` : text);
 }
 
 /** The endpoints of `--endpoints`. @throws FatalError */

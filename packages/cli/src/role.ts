@@ -2,7 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '@quorate/base';
-import { commandSupport, type Logger, type ServerConfig, startServer } from '@quorate/server';
+import { type Logger, type ServerConfig, startServer } from '@quorate/server';
+import { isClusterFull } from '@quorate/server/internal';
 import { raiseHeapLimitIfNeeded } from './heap-limit.ts';
 import type { OnFatal, Service } from './service.ts';
 
@@ -27,7 +28,7 @@ export async function startMemberOrProxy(
     return await startMember(member, logger, onFatal);
   } catch (error) {
     const fallsBack = discovery.kind === 'v2' && discovery.fallback === 'proxy';
-    if (!fallsBack || !commandSupport.isClusterFull(error) || hasWal(config)) throw error;
+    if (!fallsBack || !isClusterFull(error) || hasWal(config)) throw error;
     logger.warn('discovery cluster is full, falling back to proxy');
     return startProxy();
   }

@@ -1,6 +1,7 @@
 // The life cycle of the process, whatever it serves: signals, fatal errors, exit codes and systemd notification.
 import { AssertionError, exitProcess, FatalError } from '@quorate/base';
-import { commandSupport, createLogger, SettingsError } from '@quorate/server';
+import { createLogger, SettingsError } from '@quorate/server';
+import { notifySystemd } from '@quorate/server/internal';
 import { tuneV8 } from './v8-tuning.ts';
 
 /** A member, a proxy or the discovery service, once it is ready. */
@@ -92,5 +93,5 @@ export async function runService(
     throw error;
   }
   tuneV8();
-  commandSupport.notifySystemd(logger, process.env);
+  notifySystemd(logger, process.env);
 }

@@ -1,7 +1,8 @@
 // `etcd --proxy on`: starts the v2 proxy from the settings of a member.
 import { systemClock } from '@quorate/base';
 import { readClusterFile, SHUTDOWN_GRACE_MS, V2Proxy } from '@quorate/proxy';
-import { commandSupport, type Logger, type ProxySettings, type ServerConfig } from '@quorate/server';
+import type { Logger, ProxySettings, ServerConfig } from '@quorate/server';
+import { createGuard, findPeerUrls, listenAll, memberTls, restrictsOrigins } from '@quorate/server/internal';
 import {
   type ClientTlsOptions,
   type ClientTlsSettings,
@@ -18,10 +19,9 @@ export async function startV2Proxy(
   logger: Logger,
 ): Promise<Service> {
   const { dataDir, listenClientUrls } = config;
-  const tls = await commandSupport.memberTls(config, logger);
+  const tls = await memberTls(config, logger);
   const saved = readClusterFile(dataDir);
-  const peerUrls =
-    saved.length > 0 ? saved : await commandSupport.findPeerUrls(config, { clock: systemClock, logger });
+  const peerUrls = saved.length > 0 ? saved : await findPeerUrls(config, { clock: systemClock, logger });
   logger.info('proxy using peer URLs', { 'peer-urls': peerUrls, 'from-cluster-file': saved.length > 0 });
 
   // As in etcd, the peer settings also serve for the client ports if there are no client settings.
@@ -43,20 +43,20 @@ export async function startV2Proxy(
     ...settings,
     readOnly: settings.mode === 'readonly',
     dataDir,
-    checksOrigin: commandSupport.restrictsOrigins(config),
+    checksOrigin: restrictsOrigins(config),
     peerUrls,
     peerTls: tls.toPeers ?? outgoingTls(config.peerTls, config, logger),
     clientTls: toClientPorts,
     logger,
   });
-  const guard = commandSupport.createGuard(config);
+  const guard = createGuard(config);
   const server = createServer({
     http: (request, response) => {
       if (!guard(request, response)) proxy.http(request, response);
     },
     onConnectionError: rejectionLog(logger),
   });
-  await commandSupport.listenAll(server, listenClientUrls, tls.clients, 'http');
+  await listenAll(server, listenClientUrls, tls.clients, 'http');
   logger.info('v2 proxy started listening on client requests', {
     urls: listenClientUrls.map(({ url }) => url),
   });

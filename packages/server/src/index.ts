@@ -1,8 +1,6 @@
-// What other packages and embedders may use of the server.
-export * as archiveSupport from './archive-support.ts';
+// `quorate/server`: the public API for embedders. Exports for other workspaces belong in internal.ts.
 export { createMember } from './bootstrap/create-member.ts';
-export * as commandSupport from './command-support.ts';
-export { type Command, flagsPage, loadCommand, type ServerConfig, SettingsError } from './config/index.ts';
+export { type Command, loadCommand, type ServerConfig, SettingsError } from './config/index.ts';
 export type { ProxySettings } from './config/proxy-settings.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
 export type { LogFields, Logger as MemberLogger } from './contracts/logger.ts';
@@ -10,15 +8,11 @@ export type * from './contracts/member-api.ts';
 export type { PeerReport, Rejection } from './contracts/peer-report.ts';
 export type { ClusterInquirer, RemoteCluster, RemoteVersions } from './contracts/remote-cluster.ts';
 export type { PeerReceiver, PeerSoftware, PeerTransport, TransportCluster } from './contracts/transport.ts';
-export { startChecks } from './corruption/checks.ts';
+export * from './deprecated.ts';
 export type { MemberFlags, MemberTlsOptions, StartOptions } from './embed/member-settings.ts';
 export { type EmbeddedServer, startServer } from './embed/server.ts';
 export { type RunningMember, startMember } from './embed/start-member.ts';
-export * as healSupport from './heal-support.ts';
 export { createLogger, type Logger, type LogLevel, type LogOptions, silentLogger } from './log/logger.ts';
 export { Member } from './member/member.ts';
 export type { MemberOptions } from './member/options.ts';
-export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
 export { WrongHistoryError } from './membership/wrong-history.ts';
-export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
-export * as recoverSupport from './recover-support.ts';

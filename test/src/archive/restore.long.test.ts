@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileS
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
-import { archiveSupport } from '@quorate/server';
+import { archiveHoldsData } from '@quorate/server/internal';
 import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
 import { goCtl } from '../snapshot/tools.ts';
@@ -62,7 +62,7 @@ test('a restore equals the original, and undo reads the archive after a compacti
     spans.map((line) => JSON.parse(line).lastRevision),
     [before.revision + 2],
   );
-  assert.equal(await archiveSupport.archiveHoldsData(url), true);
+  assert.equal(await archiveHoldsData(url), true);
 
   assert.deepEqual(await stateOf(await restored(t, [url, '--time', time, '--bump-revision=0'])), before);
   const bumped = await restored(t, [url, `--revision=${before.revision}`]);

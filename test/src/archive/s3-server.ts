@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
-import { archiveSupport } from '@quorate/server';
+import { openObjectStore } from '@quorate/server/internal';
 import { eventually, sleep } from '../harness/cluster.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
 
@@ -75,7 +75,7 @@ export async function startS3(): Promise<S3Server> {
     },
   };
   // SeaweedFS creates a bucket at an administrator's first put.
-  const probe = archiveSupport.openObjectStore(server.url('probe', 'direct'));
+  const probe = openObjectStore(server.url('probe', 'direct'));
   await eventually('SeaweedFS to start', 120_000, () =>
     probe.put('a/b', new Uint8Array(1)).then(() => true),
   ).catch((error: unknown) => server.stop().then(() => Promise.reject(error)));

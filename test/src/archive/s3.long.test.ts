@@ -3,13 +3,11 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { archiveSupport } from '@quorate/server';
+import { archiveHoldsData, openObjectStore } from '@quorate/server/internal';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 import { CREDENTIALS, type Fault, hasWeed, type S3Server, startS3 } from './s3-server.ts';
 import { checkStore } from './store-suite.ts';
 import { archived, metric, restored, run, scratch } from './tools.ts';
-
-const { archiveHoldsData, openObjectStore } = archiveSupport;
 
 describe('S3', { skip: !hasWeed && 'needs SeaweedFS: weed on the PATH, or QUORATE_WEED' }, () => {
   let s3: S3Server;

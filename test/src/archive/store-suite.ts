@@ -1,9 +1,9 @@
 // The rules of the archive's ObjectStore interface.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import type { archiveSupport } from '@quorate/server';
+import type { openObjectStore } from '@quorate/server/internal';
 
-type Store = ReturnType<typeof archiveSupport.openObjectStore>;
+type Store = ReturnType<typeof openObjectStore>;
 
 async function names(store: Store, folder?: string): Promise<string[]> {
   const all: string[] = [];

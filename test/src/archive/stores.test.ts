@@ -3,11 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { archiveSupport } from '@quorate/server';
+import { archiveHoldsData, MemoryStore, openObjectStore } from '@quorate/server/internal';
 import { checkStore } from './store-suite.ts';
 import { scratch } from './tools.ts';
-
-const { archiveHoldsData, MemoryStore, openObjectStore } = archiveSupport;
 
 test('the memory store complies', () => checkStore(new MemoryStore(), 50));
 

@@ -1,7 +1,9 @@
 // What the archive's process tests share.
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import type { TestContext } from 'node:test';
+import { ArchiveReader, openObjectStore, restorableRanges } from '@quorate/server/internal';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
 
@@ -35,8 +37,6 @@ export async function metric(member: TestMember, name: string): Promise<number> 
 
 /** Waits until the archive can restore the member's current revision. */
 export async function archived(url: string, member: TestMember): Promise<void> {
-  const { archiveSupport } = await import('@quorate/server');
-  const { ArchiveReader, openObjectStore, restorableRanges } = archiveSupport;
   const { revision, raftIndex } = await member.status();
   await eventually('the archive to catch up', 90_000, async () => {
     const { spans } = await ArchiveReader.open(openObjectStore(url));

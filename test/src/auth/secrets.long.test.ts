@@ -2,12 +2,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { commandSupport } from '@quorate/server';
+import { flagTable } from '@quorate/server/internal';
 import { TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
 import { CHEAP_BCRYPT, Session } from './session.ts';
 
-const { flagTable } = commandSupport;
 const MARKER = 'hunter2';
 const secretFlags = flagTable.filter(({ secret }) => secret).map(({ name }) => name);
 

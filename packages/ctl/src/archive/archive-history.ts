@@ -2,14 +2,12 @@
 import type { KeyEvent, KeyHistory, KeyRange, Page } from '@quorate/console';
 import { UNBOUNDED } from '@quorate/console';
 import { RangeRequest } from '@quorate/proto';
-import { archiveSupport } from '@quorate/server';
+import { describeMark, type Mark, planRestore, type Target, uploadedBases } from '@quorate/server/internal';
 import { decodeKeyValue } from '@quorate/storage';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { toBytes } from '../edits/grpc-key-space.ts';
 import type { OpenArchive } from './open-archive.ts';
 import { type LoadedState, type Playback, replay, type Workspace } from './workspace.ts';
-
-const { describeMark, planRestore } = archiveSupport;
 
 export class ArchiveHistory implements KeyHistory {
   readonly #archive: OpenArchive;
@@ -25,7 +23,7 @@ export class ArchiveHistory implements KeyHistory {
   }
 
   /** The last entry at or before a time. */
-  async markAt(wallMs: number): Promise<archiveSupport.Mark> {
+  async markAt(wallMs: number): Promise<Mark> {
     return (await this.#open({ kind: 'time', wallMs })).mark;
   }
 
@@ -50,7 +48,7 @@ export class ArchiveHistory implements KeyHistory {
   ): Promise<number> {
     const span =
       this.#playback?.span ?? planRestore(this.#archive.spans, { kind: 'newest' }, Date.now()).span;
-    const oldest = archiveSupport.uploadedBases(span)[0]?.revision ?? 0;
+    const oldest = uploadedBases(span)[0]?.revision ?? 0;
     const start = Math.max(first - 1, oldest);
     if (start > span.end.revision) return this.#live.events(range, first, last, report);
     const playback = await this.#seek(start);
@@ -81,7 +79,7 @@ export class ArchiveHistory implements KeyHistory {
     );
   }
 
-  async #open(target: archiveSupport.Target): Promise<Playback> {
+  async #open(target: Target): Promise<Playback> {
     const plan = planRestore(this.#archive.spans, target, Date.now());
     this.#playback = await this.#workspace.open(this.#archive.reader, plan);
     await replay(this.#playback, plan);

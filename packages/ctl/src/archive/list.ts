@@ -1,6 +1,6 @@
 /** archive list: what can be restored, going by the names of the objects. It needs no key. */
 import { hex64 } from '@quorate/base';
-import { archiveSupport } from '@quorate/server';
+import { type ReadSpan, restorableRanges } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { stdout } from '../cli/output.ts';
 import { logWarning } from '../etcdutl/log.ts';
@@ -28,8 +28,8 @@ export function listArchive(invocation: Invocation): Promise<void> {
   });
 }
 
-function rowsOf(span: archiveSupport.ReadSpan): (string | number)[][] {
-  const ranges = archiveSupport.restorableRanges(span);
+function rowsOf(span: ReadSpan): (string | number)[][] {
+  const ranges = restorableRanges(span);
   if (ranges.length === 0) logWarning('span has no complete base', { span: span.id });
   else if ((ranges[0]?.last.index ?? 0) < span.end.index) {
     logWarning("span lacks objects; 'etcdutl archive verify' names them", { span: span.id });

@@ -1,16 +1,21 @@
 /** Opens an archive for a command. */
 import { readFileSync } from 'node:fs';
-import { archiveSupport, SettingsError } from '@quorate/server';
+import { SettingsError } from '@quorate/server';
+import {
+  ArchiveError,
+  ArchiveReader,
+  decryptWith,
+  openObjectStore,
+  type ReadSpan,
+} from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 
-const { ArchiveError, ArchiveReader, decryptWith, openObjectStore } = archiveSupport;
-
 export interface OpenArchive {
-  readonly reader: archiveSupport.ArchiveReader;
+  readonly reader: ArchiveReader;
   /** Those that --span selects. Never empty. */
-  readonly spans: readonly archiveSupport.ReadSpan[];
+  readonly spans: readonly ReadSpan[];
 }
 
 export function urlOf({ args }: Invocation): string {

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { makeScratchDirectory } from '@quorate/base';
-import { archiveSupport } from '@quorate/server';
+import { describeMark, planRestore, type ReadSpan, type Target } from '@quorate/server/internal';
 import {
   bumpRevision,
   lineageMeta,
@@ -22,8 +22,6 @@ import { bumpOf, planSnapshotRestore, snapshotRestore } from '../etcdutl/snapsho
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
 import { parseTime } from './parse-time.ts';
 import { type Playback, replay, Workspace } from './workspace.ts';
-
-const { describeMark, planRestore } = archiveSupport;
 
 export function restoreArchive(invocation: Invocation): Promise<void> {
   const { flags } = invocation;
@@ -60,7 +58,7 @@ export function restoreArchive(invocation: Invocation): Promise<void> {
   });
 }
 
-function targetOf(flags: Flags): archiveSupport.Target {
+function targetOf(flags: Flags): Target {
   if (flags.changed('time') && flags.changed('revision'))
     throw badArgs('pass --time or --revision, not both');
   if (flags.changed('time')) return { kind: 'time', wallMs: parseTime(flags.string('time'), Date.now()) };
@@ -103,8 +101,8 @@ function scratchNear(destination: string): string {
 
 function describeChoice(
   { span, mark }: Playback,
-  target: archiveSupport.Target,
-  spans: readonly archiveSupport.ReadSpan[],
+  target: Target,
+  spans: readonly ReadSpan[],
   bump: number,
 ): void {
   const asked = target.kind === 'time' ? `, the state at ${new Date(target.wallMs).toISOString()}` : '';

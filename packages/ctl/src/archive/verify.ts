@@ -1,14 +1,19 @@
 /** archive verify: replays each span from base to base, and compares what the replay reaches with the next base. */
 import { makeScratchDirectory } from '@quorate/base';
-import { archiveSupport } from '@quorate/server';
+import {
+  ArchiveError,
+  type ArchiveReader,
+  describeMark,
+  planRestore,
+  type ReadSpan,
+  uploadedBases,
+} from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { stderr, stdout } from '../cli/output.ts';
 import { logWarning } from '../etcdutl/log.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
 import { type Playback, replay, Workspace } from './workspace.ts';
-
-const { ArchiveError, describeMark, planRestore, uploadedBases } = archiveSupport;
 
 export function verifyArchive(invocation: Invocation): Promise<void> {
   return reportingErrors(async () => {
@@ -39,8 +44,8 @@ export function verifyArchive(invocation: Invocation): Promise<void> {
 }
 
 async function verifySpan(
-  reader: archiveSupport.ArchiveReader,
-  span: archiveSupport.ReadSpan,
+  reader: ArchiveReader,
+  span: ReadSpan,
   workspace: Workspace,
   attempt: (work: () => Promise<unknown>) => Promise<unknown>,
 ): Promise<void> {

@@ -3,7 +3,14 @@ import { createWriteStream, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { nodeDisk, systemClock } from '@quorate/base';
-import { archiveSupport } from '@quorate/server';
+import {
+  Playback as ArchivePlayback,
+  type ArchiveReader,
+  type BaseContents,
+  openReplayState,
+  type ReplayState,
+  type RestorePlan,
+} from '@quorate/server/internal';
 import { type Backend, LmdbBackend, readEtcdSnapshot } from '@quorate/storage';
 import { ExitCode } from '../cli/exit.ts';
 import { Progress } from '../cli/progress.ts';
@@ -11,11 +18,11 @@ import { loadStore } from '../etcdutl/load.ts';
 import { logWarning } from '../etcdutl/log.ts';
 import { humanBytes } from '../go/bytes-size.ts';
 
-export interface LoadedState extends archiveSupport.ReplayState {
+export interface LoadedState extends ReplayState {
   readonly backend: Backend;
 }
 
-export type Playback = archiveSupport.Playback<LoadedState>;
+export type Playback = ArchivePlayback<LoadedState>;
 type Until = Parameters<Playback['advance']>[0];
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
@@ -26,7 +33,7 @@ export class Workspace {
   /** The store's timers do not keep the process alive. */
   readonly #keepAlive = setInterval(() => {}, 60_000);
   #backend: Backend | undefined;
-  #state: archiveSupport.ReplayState | undefined;
+  #state: ReplayState | undefined;
 
   /** @param directory new and empty */
   constructor(directory: string) {
@@ -40,11 +47,8 @@ export class Workspace {
   }
 
   /** Loads a base in place of the previous state. */
-  open(
-    reader: archiveSupport.ArchiveReader,
-    plan: Pick<archiveSupport.RestorePlan, 'span' | 'bases'>,
-  ): Promise<Playback> {
-    return archiveSupport.Playback.open(reader, plan, {
+  open(reader: ArchiveReader, plan: Pick<RestorePlan, 'span' | 'bases'>): Promise<Playback> {
+    return ArchivePlayback.open(reader, plan, {
       load: (base) => this.#load(base),
       onBadBase: ({ message }) => logWarning('replaying from an earlier base', { reason: message }),
     });
@@ -70,7 +74,7 @@ export class Workspace {
     process.exit(ExitCode.Interrupted);
   };
 
-  async #load(base: archiveSupport.BaseContents): Promise<LoadedState> {
+  async #load(base: BaseContents): Promise<LoadedState> {
     await this.closeStore();
     rmSync(this.storeDirectory, { recursive: true, force: true });
     const file = this.path('base.db');
@@ -85,12 +89,12 @@ export class Workspace {
       onError: () => {},
     });
     this.#backend = backend;
-    this.#state = await archiveSupport.openReplayState(base, backend, systemClock);
+    this.#state = await openReplayState(base, backend, systemClock);
     return Object.assign(this.#state, { backend });
   }
 }
 
-async function download({ store, manifest }: archiveSupport.BaseContents, path: string): Promise<void> {
+async function download({ store, manifest }: BaseContents, path: string): Promise<void> {
   const progress = new Progress('Downloading the base', humanBytes);
   const file = createWriteStream(path, { mode: 0o600 });
   async function* parts(): AsyncGenerator<Uint8Array> {

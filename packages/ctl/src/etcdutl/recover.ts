@@ -1,7 +1,15 @@
 /** recover: after a lost quorum, makes the most up-to-date survivor a cluster of one. */
 import { resolve } from 'node:path';
 import { hex64, nodeDisk, systemClock, systemRandom } from '@quorate/base';
-import { recoverSupport, silentLogger } from '@quorate/server';
+import { silentLogger } from '@quorate/server';
+import {
+  checkQuorumIsLost,
+  chooseSurvivor,
+  needsRecovery,
+  recoverMember,
+  type Survivor,
+  surveyMember,
+} from '@quorate/server/internal';
 import { StoreView, scanStoreFile, storeFilePath } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { confirm } from '../cli/confirm.ts';
@@ -9,8 +17,6 @@ import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
 import { formatTable } from '../go/table.ts';
 import { holdDirectory, type StoppedMember } from './stopped-member.ts';
-
-type Survivor = recoverSupport.Survivor;
 
 const TITLES = ['data dir', 'member', 'role', 'history', 'last term', 'last index', 'committed index'];
 
@@ -30,24 +36,21 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
   try {
     for (const [at, dataDir] of dataDirs.entries())
       held.push(holdDirectory(dataDir, walDirs[at] ?? '', flags));
-    const survivors = dataDirs.map((dataDir, at) =>
-      recoverSupport.surveyMember(nodeDisk, dataDir, walDirs[at]),
-    );
+    const survivors = dataDirs.map((dataDir, at) => surveyMember(nodeDisk, dataDir, walDirs[at]));
     stdout.write(formatTable(TITLES, survivors.map(rowOf)));
-    const chosen = recoverSupport.chooseSurvivor(survivors);
+    const chosen = chooseSurvivor(survivors);
     const { dataDir } = chosen;
-    if (!recoverSupport.needsRecovery(chosen)) {
+    if (!needsRecovery(chosen)) {
       stdout.write(`${dataDir} is already a cluster of one; nothing was changed\n`);
       return;
     }
     const member = held[survivors.indexOf(chosen)] as StoppedMember;
     await scanStoreFile(storeFilePath(member.storeDirectory), () => {});
-    if (!chosen.isRecovering)
-      await recoverSupport.checkQuorumIsLost(chosen.memberId, await memberRecords(member));
+    if (!chosen.isRecovering) await checkQuorumIsLost(chosen.memberId, await memberRecords(member));
     stdout.write(planOf(chosen, survivors));
     if (!flags.bool('yes')) confirm(`Recover ${dataDir}?`);
     member.releaseWal();
-    const recovery = await recoverSupport.recoverMember({
+    const recovery = await recoverMember({
       disk: nodeDisk,
       clock: systemClock,
       random: systemRandom,

@@ -1,5 +1,6 @@
 // The running comparisons of hashes, as the server starts them beside its member, over the simulated network.
-import { type HashAnswer, type MemberLogger, startChecks } from '@quorate/server';
+import type { MemberLogger } from '@quorate/server';
+import { type HashAnswer, startChecks } from '@quorate/server/internal';
 import { MvccError, MvccErrorKind } from '@quorate/storage';
 import type { InquirerWorld } from './sim-inquirer.ts';
 import { machineAt, type SimNode } from './sim-node.ts';

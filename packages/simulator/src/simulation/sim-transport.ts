@@ -2,13 +2,8 @@
 import { type Clock, errors } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType, type Snapshot } from '@quorate/raft';
-import {
-  type PeerReceiver,
-  type PeerReport,
-  type PeerSoftware,
-  type PeerTransport,
-  removedFromCluster,
-} from '@quorate/server';
+import type { PeerReceiver, PeerReport, PeerSoftware, PeerTransport } from '@quorate/server';
+import { removedFromCluster } from '@quorate/server/internal';
 import { type BucketName, bucketNames, compareHistories, MemoryBackend } from '@quorate/storage';
 import type { SimNetwork } from './sim-network.ts';
 import type { SimNode } from './sim-node.ts';

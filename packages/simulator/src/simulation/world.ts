@@ -3,13 +3,8 @@
 import { AssertionError } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import type { Config, Message, RawNode } from '@quorate/raft';
-import {
-  type ClusterInquirer,
-  type PeerReceiver,
-  type PeerTransport,
-  REMOVED_TEXT,
-  type TransportCluster,
-} from '@quorate/server';
+import type { ClusterInquirer, PeerReceiver, PeerTransport, TransportCluster } from '@quorate/server';
+import { REMOVED_TEXT } from '@quorate/server/internal';
 import { SimCrash } from '../sim-disk.ts';
 import { ArchiveChecker } from './checkers/archive.ts';
 import { ElectionChecker } from './checkers/elections.ts';

@@ -1,13 +1,20 @@
 // A restore from an archive in which one object, or its name, is the input.
 import assert from 'node:assert/strict';
-import { archiveSupport } from '@quorate/server';
+import {
+  ArchiveError,
+  ArchiveReader,
+  describeMark,
+  MemoryStore,
+  Playback,
+  planRestore,
+  restorableRanges,
+  type Target,
+} from '@quorate/server/internal';
 import { seal } from '../../../../packages/server/dist/archive/format/envelope.js';
 import { headName } from '../../../../packages/server/dist/archive/format/heads.js';
 import * as names from '../../../../packages/server/dist/archive/format/names.js';
 import * as records from '../../../../packages/server/dist/archive/format/records.js';
 import { type FuzzTarget, text } from '../target.ts';
-
-const { ArchiveError, ArchiveReader, MemoryStore, Playback, describeMark, planRestore } = archiveSupport;
 
 const WALL_MS = Date.UTC(2026, 0, 1);
 const FOLDER = names.spanFolder(1, 2, 3n, '0');
@@ -35,13 +42,10 @@ const OBJECTS: readonly (readonly [name: string, body: Buffer])[] = [
 ];
 
 /** @returns the revision that was restored, or undefined after an ArchiveError */
-async function restore(
-  objects: Map<string, Uint8Array>,
-  target: archiveSupport.Target,
-): Promise<number | undefined> {
+async function restore(objects: Map<string, Uint8Array>, target: Target): Promise<number | undefined> {
   try {
     const reader = await ArchiveReader.open(new MemoryStore(objects));
-    for (const { first, last } of reader.spans.flatMap(archiveSupport.restorableRanges))
+    for (const { first, last } of reader.spans.flatMap(restorableRanges))
       assert.doesNotMatch(describeMark(first) + describeMark(last), /NaN|Infinity|undefined/);
     const plan = planRestore(reader.spans, target, WALL_MS + 1000);
     const playback = await Playback.open(reader, plan, {

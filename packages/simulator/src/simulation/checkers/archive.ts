@@ -1,7 +1,20 @@
 // The archive: every member runs the product's uploader against one store that is slow and sometimes fails. In the end the
 // archive must reach the last entry, and a restore to any index must equal what the members were at that index.
 import { type Clock, systemClock } from '@quorate/base';
-import { archiveSupport, type Member, type MemberOptions } from '@quorate/server';
+import type { Member, MemberOptions } from '@quorate/server';
+import {
+  ArchiveError,
+  ArchiveReader,
+  archivedMember,
+  type BaseContents,
+  EntryBuffer,
+  MemoryStore,
+  objectWriter,
+  openReplayState,
+  Playback,
+  restorableRanges,
+  Uploader,
+} from '@quorate/server/internal';
 import {
   bucketNames,
   isTombstoneKey,
@@ -18,8 +31,6 @@ import { dataMarkOf, type StateChecker } from './states.ts';
 import { StoredHash } from './stored-hash.ts';
 import { TreeHash } from './tree-hash.ts';
 
-const { ArchiveError, ArchiveReader, EntryBuffer, MemoryStore, Playback, Uploader } = archiveSupport;
-
 const RESTORES_PER_RANGE = 4;
 const RETENTION_MS = 60_000;
 const FAILURE_CHANCE = 0.03;
@@ -28,7 +39,7 @@ const SETTINGS = { maxLearners: 1, heartbeatIntervalMs: 100, electionTimeoutMs: 
 
 export class ArchiveChecker {
   readonly #objects = new Map<string, Uint8Array>();
-  readonly #buffers = new Map<SimNode, archiveSupport.EntryBuffer>();
+  readonly #buffers = new Map<SimNode, EntryBuffer>();
   readonly #draw: Draw;
   readonly #states: StateChecker;
   readonly #report: Report;
@@ -59,10 +70,10 @@ export class ArchiveChecker {
     });
     const counters = { lagMs: 0, isUploading: false, failures: 0, uploadedBytes: 0 };
     const uploader = new Uploader({
-      member: archiveSupport.archivedMember(member, SETTINGS, clock),
-      buffer: this.#buffers.get(node) as archiveSupport.EntryBuffer,
+      member: archivedMember(member, SETTINGS, clock),
+      buffer: this.#buffers.get(node) as EntryBuffer,
       store,
-      write: archiveSupport.objectWriter(store, undefined, counters),
+      write: objectWriter(store, undefined, counters),
       retentionMs: RETENTION_MS,
       counters,
       clock,
@@ -90,7 +101,7 @@ export class ArchiveChecker {
     const reader = await ArchiveReader.open(new MemoryStore(new Map(this.#objects)));
     let reached = 0;
     for (const span of reader.spans) {
-      for (const { first, last } of archiveSupport.restorableRanges(span)) {
+      for (const { first, last } of restorableRanges(span)) {
         reached = Math.max(reached, last.index);
         for (let round = 0; round < RESTORES_PER_RANGE; round++) {
           const index = round === 0 ? last.index : this.#draw.whole(first.index, last.index);
@@ -124,7 +135,7 @@ export class ArchiveChecker {
   }
 }
 
-async function load(base: archiveSupport.BaseContents, clock: Clock) {
+async function load(base: BaseContents, clock: Clock) {
   const disk = new SimDisk({ random: new Draw(0, 'base').random, clock: systemClock });
   const file = disk.open('/base', 'replace');
   let sizeBytes = 0;
@@ -141,7 +152,7 @@ async function load(base: archiveSupport.BaseContents, clock: Clock) {
     }
   }
   await backend.forceCommit();
-  const state = await archiveSupport.openReplayState(base, backend, clock);
+  const state = await openReplayState(base, backend, clock);
   const mark = (): string =>
     dataMarkOf(
       state,

@@ -1,5 +1,16 @@
 // What a process that runs --self-heal sees of the simulated network. Its peers respond with the product's own code.
-import { type ClusterMember, healSupport } from '@quorate/server';
+import type { ClusterMember } from '@quorate/server';
+import {
+  changeRoster,
+  type HealNetwork,
+  lockDataDir,
+  type Reception,
+  type RosterChange,
+  type RunningPeer,
+  type Seeds,
+  type Standing,
+  standingOf,
+} from '@quorate/server/internal';
 import { foundCluster } from '@quorate/storage';
 import { machineAt } from '../sim-node.ts';
 import type { HealWorld } from './heal-world.ts';
@@ -10,7 +21,7 @@ const REQUEST = -1;
 const STANDING_TIMEOUT_MS = 2000;
 const CHANGE_TIMEOUT_MS = 10_000;
 
-export class SimHealNetwork implements healSupport.HealNetwork {
+export class SimHealNetwork implements HealNetwork {
   readonly #world: HealWorld;
   readonly #machine: Machine;
 
@@ -19,7 +30,7 @@ export class SimHealNetwork implements healSupport.HealNetwork {
     this.#machine = machine;
   }
 
-  async seeds(): Promise<healSupport.Seeds> {
+  async seeds(): Promise<Seeds> {
     const { name, url } = this.#machine.node;
     const { founders } = this.#world;
     const others = [...founders].flatMap(([other, urls]) => (other === name ? [] : [urls]));
@@ -29,28 +40,28 @@ export class SimHealNetwork implements healSupport.HealNetwork {
     return { ownUrls: [url], others, plan };
   }
 
-  ask(peerURLs: readonly string[]): Promise<healSupport.Standing> {
+  ask(peerURLs: readonly string[]): Promise<Standing> {
     return this.#request(peerURLs, STANDING_TIMEOUT_MS, async ({ reception, node, foundedWith }) => {
       if (reception !== undefined) return reception.standing();
       if (node.member === undefined) throw new Error('connection refused');
-      return healSupport.standingOf({ member: node.member, foundedWith, acceptsChanges: true }, node.clock);
+      return standingOf({ member: node.member, foundedWith, acceptsChanges: true }, node.clock);
     }).catch((error: Error) => ({ kind: 'silent', reason: error.message }));
   }
 
-  change(via: healSupport.RunningPeer, change: healSupport.RosterChange): Promise<readonly ClusterMember[]> {
+  change(via: RunningPeer, change: RosterChange): Promise<readonly ClusterMember[]> {
     const world = this.#world;
     world.incidents.changing(this.#machine, change);
     return this.#request(via.urls, CHANGE_TIMEOUT_MS, async ({ node, lineage }) => {
       if (node.member === undefined) throw new Error('connection refused');
-      const members = await healSupport.changeRoster(node.member, change);
+      const members = await changeRoster(node.member, change);
       for (const { id } of members) if (lineage !== undefined) world.addedTo.set(id, lineage);
       return members;
     });
   }
 
-  async listen(reception: healSupport.Reception): Promise<() => void> {
+  async listen(reception: Reception): Promise<() => void> {
     const machine = this.#machine;
-    const lock = healSupport.lockDataDir(machine.node.disk, machine.paths);
+    const lock = lockDataDir(machine.node.disk, machine.paths);
     machine.reception = reception;
     return () => {
       machine.reception = undefined;

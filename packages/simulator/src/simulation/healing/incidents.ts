@@ -1,7 +1,7 @@
 // What happens to the disks, what the operator does about it, and what --self-heal may do in response. Each incident begins
 // with a healthy cluster, and must end with one that holds every acknowledged write.
 import { hex64 } from '@quorate/base';
-import { type healSupport, recoverSupport } from '@quorate/server';
+import { type MemberOrigin, type RosterChange, recoverMember } from '@quorate/server/internal';
 import { op } from '../requests.ts';
 import type { Incident } from '../settings.ts';
 import type { DiskImage } from '../sim-node.ts';
@@ -61,10 +61,7 @@ export class Incidents {
   // ------------------------------------------------------------------------------------------------------ checks
 
   /** A process is about to start a member with a new identity. @returns the log that it will belong to */
-  identified(
-    machine: Machine,
-    { memberId, founding }: NonNullable<healSupport.MemberOrigin['identity']>,
-  ): Lineage {
+  identified(machine: Machine, { memberId, founding }: NonNullable<MemberOrigin['identity']>): Lineage {
     const { report, addedTo } = this.#world;
     const { name } = machine.node;
     const lineage = (founding === undefined && addedTo.get(memberId)) || this.lineage;
@@ -77,7 +74,7 @@ export class Incidents {
     return lineage;
   }
 
-  changing(machine: Machine, change: healSupport.RosterChange): void {
+  changing(machine: Machine, change: RosterChange): void {
     const { node } = machine;
     this.#world.count(`requests to ${change.kind}`);
     if (change.kind !== 'addLearner' && this.#world.nodeOf(change.id) !== node)
@@ -251,8 +248,7 @@ export class Incidents {
     const { disk, clock, logger } = node;
     const openBackend = node.openBackend.bind(node);
     const options = { disk, clock, logger, random: world.draw.random, dataDir: '/data', openBackend };
-    const recover = () =>
-      recoverSupport.recoverMember({ ...options, walSegmentBytes: 4096, bumpRevision: 1000 });
+    const recover = () => recoverMember({ ...options, walSegmentBytes: 4096, bumpRevision: 1000 });
     if (world.draw.chance(0.5)) {
       disk.crashAt = disk.operations + world.draw.whole(1, 80);
       recover().catch(() => {});

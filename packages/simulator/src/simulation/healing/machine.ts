@@ -1,7 +1,15 @@
 // A machine whose process is the product's `Healer`, under a supervisor that restarts it. The member that the process starts
 // is a `SimNode`, which may end and start again while the process lives.
 import { AssertionError, type FatalError } from '@quorate/base';
-import { healSupport, type MemberLogger } from '@quorate/server';
+import type { MemberLogger } from '@quorate/server';
+import {
+  type DataPaths,
+  dataPaths,
+  Healer,
+  type MemberOrigin,
+  type Reception,
+  type Started,
+} from '@quorate/server/internal';
 import { Draw } from '../draw.ts';
 import { SimClock } from '../sim-clock.ts';
 import { SimNode } from '../sim-node.ts';
@@ -11,7 +19,7 @@ import type { Lineage } from './lineage.ts';
 
 /** A call of the healer's `start`, until its member has ended. */
 interface Attempt {
-  readonly origin: healSupport.MemberOrigin;
+  readonly origin: MemberOrigin;
   ready(): void;
   failed(error: unknown): void;
 }
@@ -20,11 +28,11 @@ export class Machine {
   readonly node: SimNode;
   /** The clock of the process. */
   readonly clock: SimClock;
-  readonly paths: healSupport.DataPaths = healSupport.dataPaths('/data', undefined);
+  readonly paths: DataPaths = dataPaths('/data', undefined);
   /** The log that its data belongs to. */
   lineage: Lineage | undefined;
   /** Set while the process waits without a member. */
-  reception: healSupport.Reception | undefined;
+  reception: Reception | undefined;
   /** Whether the supervisor restarts it. */
   isEnabled = false;
   isRunning = false;
@@ -120,14 +128,14 @@ export class Machine {
       archiveHoldsData: async () => world.incidents.archiveHoldsData,
     };
     const start = this.#startMember.bind(this);
-    new healSupport.Healer(parts, { start, onFatal: exit, whenRemoved: 'wait' }).run().catch(exit);
+    new Healer(parts, { start, onFatal: exit, whenRemoved: 'wait' }).run().catch(exit);
   }
 
   #startMember(
-    origin: healSupport.MemberOrigin,
+    origin: MemberOrigin,
     signal: AbortSignal,
     onFatal: (error: FatalError) => void,
-  ): Promise<healSupport.Started> {
+  ): Promise<Started> {
     const { node } = this;
     if (origin.identity !== undefined) {
       this.lineage = this.#world.incidents.identified(this, origin.identity);

@@ -1,0 +1,118 @@
+// Internals that earlier releases exported. They keep working, gain no names, and only index.ts imports this file.
+import { ArchiveError } from './archive/archive-error.ts';
+import { isSameHistory, restorableRanges, uploadedBases } from './archive/catalog.ts';
+import { describeMark } from './archive/format/names.ts';
+import { archiveHoldsData } from './archive/holds-data.ts';
+import { ArchiveReader } from './archive/restore/archive-reader.ts';
+import { decryptWith } from './archive/restore/decryption.ts';
+import { planRestore } from './archive/restore/plan.ts';
+import { Playback, type PlaybackState } from './archive/restore/playback.ts';
+import { MemoryStore } from './archive/stores/memory-store.ts';
+import { openObjectStore } from './archive/stores/open-store.ts';
+import { EntryBuffer } from './archive/upload/entry-buffer.ts';
+import { objectWriter } from './archive/upload/object-writer.ts';
+import { Uploader } from './archive/upload/uploader.ts';
+import { recoverMember } from './bootstrap/recover.ts';
+import { openReplayState } from './bootstrap/replay-state.ts';
+import { checkQuorumIsLost } from './bootstrap/running-quorum.ts';
+import { chooseSurvivor, needsRecovery, surveyMember } from './bootstrap/survey.ts';
+import { flagTable } from './config/flag-table.ts';
+import { helpText, usage } from './config/help.ts';
+import { parseListenUrl } from './config/url-settings.ts';
+import { dataPaths, lockDataDir } from './datadir/data-dir.ts';
+import { findPeerUrls, isClusterFull } from './discovery/find-peers.ts';
+import { listenAll } from './embed/listeners.ts';
+import { archivedMember } from './embed/start-archive.ts';
+import { Healer } from './heal/healer.ts';
+import { createGuard, restrictsOrigins } from './ops/http-guard.ts';
+import { notifySystemd } from './ops/systemd-notify.ts';
+import { changeRoster, standingOf } from './peer/requests/healing-service.ts';
+import { memberTls } from './tls/tls.ts';
+
+/** @deprecated Internal to Quorate. */
+export { flagsPage } from './config/index.ts';
+/** @deprecated Internal to Quorate. */
+export { startChecks } from './corruption/checks.ts';
+/** @deprecated Internal to Quorate. */
+export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
+/** @deprecated Internal to Quorate. */
+export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
+
+/** @deprecated Internal to Quorate. */
+export const archiveSupport = {
+  ArchiveError,
+  isSameHistory,
+  restorableRanges,
+  uploadedBases,
+  describeMark,
+  archiveHoldsData,
+  ArchiveReader,
+  decryptWith,
+  planRestore,
+  Playback,
+  MemoryStore,
+  openObjectStore,
+  EntryBuffer,
+  objectWriter,
+  Uploader,
+  openReplayState,
+  archivedMember,
+} as const;
+export declare namespace archiveSupport {
+  type ArchiveError = import('./archive/archive-error.ts').ArchiveError;
+  type Mark = import('./archive/format/names.ts').Mark;
+  type ArchiveReader = import('./archive/restore/archive-reader.ts').ArchiveReader;
+  type ReadSpan = import('./archive/restore/archive-reader.ts').ReadSpan;
+  type RestorePlan = import('./archive/restore/plan.ts').RestorePlan;
+  type Target = import('./archive/restore/plan.ts').Target;
+  type BaseContents = import('./archive/restore/playback.ts').BaseContents;
+  type Playback<State extends PlaybackState> = import('./archive/restore/playback.ts').Playback<State>;
+  type MemoryStore = import('./archive/stores/memory-store.ts').MemoryStore;
+  type EntryBuffer = import('./archive/upload/entry-buffer.ts').EntryBuffer;
+  type Uploader = import('./archive/upload/uploader.ts').Uploader;
+  type ReplayState = import('./bootstrap/replay-state.ts').ReplayState;
+}
+
+/** @deprecated Internal to Quorate. */
+export const commandSupport = {
+  flagTable,
+  helpText,
+  usage,
+  parseListenUrl,
+  findPeerUrls,
+  isClusterFull,
+  listenAll,
+  createGuard,
+  restrictsOrigins,
+  notifySystemd,
+  memberTls,
+} as const;
+
+/** @deprecated Internal to Quorate. */
+export const healSupport = { dataPaths, lockDataDir, Healer, changeRoster, standingOf } as const;
+export declare namespace healSupport {
+  type MemberOrigin = import('./contracts/healing.ts').MemberOrigin;
+  type RosterChange = import('./contracts/healing.ts').RosterChange;
+  type Standing = import('./contracts/healing.ts').Standing;
+  type DataPaths = import('./datadir/data-dir.ts').DataPaths;
+  type RunningPeer = import('./heal/decide.ts').RunningPeer;
+  type Healer<S extends Started> = import('./heal/healer.ts').Healer<S>;
+  type Started = import('./heal/healer.ts').Started;
+  type HealNetwork = import('./heal/parts.ts').HealNetwork;
+  type Reception = import('./heal/parts.ts').Reception;
+  type Seeds = import('./heal/parts.ts').Seeds;
+}
+
+/** @deprecated Internal to Quorate. */
+export const recoverSupport = {
+  recoverMember,
+  checkQuorumIsLost,
+  chooseSurvivor,
+  needsRecovery,
+  surveyMember,
+} as const;
+export declare namespace recoverSupport {
+  type RecoverOptions = import('./bootstrap/recover.ts').RecoverOptions;
+  type Recovery = import('./bootstrap/recover.ts').Recovery;
+  type Survivor = import('./bootstrap/survey.ts').Survivor;
+}
