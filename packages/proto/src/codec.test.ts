@@ -109,12 +109,26 @@ test('varints: ten bytes at most, cut to 64 bits', () => {
   assert.equal(ResponseHeader.decode(hex('18 ffffffffffffffff 7f')).revision, 2 ** 63);
 });
 
-test('numbers beyond 2^53 or not numbers are refused on encoding', () => {
-  assert.throws(() => ResponseHeader.encode(ResponseHeader.create({ revision: 2 ** 53 })), RangeError);
-  assert.throws(() => ResponseHeader.encode(ResponseHeader.create({ revision: -(2 ** 53) })), RangeError);
-  assert.throws(() => ResponseHeader.encode(ResponseHeader.create({ raftTerm: -1 })), RangeError);
-  assert.throws(() => ResponseHeader.encode(ResponseHeader.create({ raftTerm: Number.NaN })), RangeError);
-  ResponseHeader.encode(ResponseHeader.create({ revision: Number.MAX_SAFE_INTEGER }));
+test('every 64-bit integer that decodes to a number encodes again, and the limits exactly', () => {
+  const exact = ['ffffffffffffffff 7f', '808080808080808080 01', 'ffffffffffffffffff 01'];
+  const powers = ['80808080808080 10', '80808080808080 40', '8080808080808080 01', '8080808080808080 40'];
+  for (const varint of [...exact, ...powers]) {
+    const signed = hex(`18 ${varint}`);
+    assert.deepEqual(ResponseHeader.encode(ResponseHeader.decode(signed)), Buffer.from(signed));
+  }
+  for (const varint of [...exact.slice(1), ...powers]) {
+    const unsigned = hex(`20 ${varint}`);
+    assert.deepEqual(ResponseHeader.encode(ResponseHeader.decode(unsigned)), Buffer.from(unsigned));
+  }
+  const negative = ResponseHeader.create({ revision: -(2 ** 53) - 2 });
+  assert.deepEqual(ResponseHeader.decode(ResponseHeader.encode(negative)), negative);
+});
+
+test('numbers beyond 64 bits or not numbers are refused on encoding', () => {
+  for (const revision of [2 ** 63 + 2048, -(2 ** 63) - 2048, Number.POSITIVE_INFINITY, Number.NaN])
+    assert.throws(() => ResponseHeader.encode(ResponseHeader.create({ revision })), RangeError);
+  for (const raftTerm of [-1, 2 ** 64 + 4096, Number.NaN])
+    assert.throws(() => ResponseHeader.encode(ResponseHeader.create({ raftTerm })), RangeError);
 });
 
 test('unknown fields of every wire type are skipped, groups included', () => {

@@ -52,10 +52,17 @@ function valueText(field: FieldInfo, value: unknown): string {
       return jsonString(value as string);
     case 'int64':
     case 'uint64':
-      return `"${BigInt(value as number | bigint)}"`;
+      return `"${integerText(field, value as number | bigint)}"`;
     default:
       return String(value);
   }
+}
+
+/** The largest value of a field decodes to the double above it. */
+function integerText(field: FieldInfo, value: number | bigint): string {
+  if (typeof value === 'bigint' || Number.isSafeInteger(value)) return String(value);
+  const [, most] = RANGES[field.kind] as readonly [bigint, bigint];
+  return String(value > most ? most : BigInt(value));
 }
 
 /** Reads a message from JSON text; empty text is an empty message. Throws JsonError. */
@@ -130,9 +137,12 @@ const RANGES: Readonly<Record<string, readonly [bigint, bigint]>> = {
   uint32: [0n, 2n ** 32n - 1n],
 };
 
+/** At most 20 digits, because converting to a bigint takes superlinear time. */
+const INTEGER = /^-?\d{1,20}$/;
+
 function readInteger(type: AnyMessageType, field: FieldInfo, value: JsonValue): bigint {
   const text = value instanceof JsonNumber ? value.text : typeof value === 'number' ? String(value) : value;
-  if (typeof text !== 'string' || !/^-?\d+$/.test(text)) throw misfit(type, field, value);
+  if (typeof text !== 'string' || !INTEGER.test(text)) throw misfit(type, field, value);
   const integer = BigInt(text);
   const [least, most] = RANGES[field.kind] as readonly [bigint, bigint];
   if (integer < least || integer > most) throw misfit(type, field, value);

@@ -120,7 +120,7 @@ export class MessageType<T> {
     return this.#codec.size(message);
   }
 
-  /** The encoded message in a buffer of its own. Throws TypeError for a wrong type, RangeError beyond ±2^53. */
+  /** The encoded message in a buffer of its own. Throws TypeError for a wrong type, RangeError beyond 64 bits. */
   encode(message: T): Buffer {
     lengths.next = 0;
     const bytes = Buffer.allocUnsafe(this.#codec.size(message));

@@ -19,6 +19,13 @@ export const lengths = { next: 0, slots: new Uint32Array(LENGTH_SLOTS_INITIAL) }
 const halves = new Uint32Array(2);
 const halvesUnsigned = new BigUint64Array(halves.buffer);
 
+/**
+ * The largest int64 and uint64 decode to these, the nearest doubles. They encode as the largest values again, so that every
+ * decoded message can be encoded.
+ */
+const INT64_END = 2 ** 63;
+const UINT64_END = 2 ** 64;
+
 /** Takes the next length slot during the sizing pass. */
 export function reserveLength(): number {
   const slot = lengths.next++;
@@ -30,7 +37,7 @@ export function reserveLength(): number {
   return slot;
 }
 
-/** Bytes a non-negative integer below 2^53 takes as a varint; anything else is a bug of the caller. */
+/** Bytes an unsigned 64-bit integer takes as a varint; anything else is a bug of the caller. */
 export function varintSize(value: number): number {
   if (value < 0x80) {
     if (value >= 0) return 1;
@@ -46,16 +53,21 @@ export function varintSize(value: number): number {
     return 6;
   } else if (value < 0x2000000000000) {
     return 7;
-  } else if (value <= Number.MAX_SAFE_INTEGER) {
+  } else if (value < 2 ** 56) {
     return 8;
+  } else if (value < INT64_END) {
+    return 9;
+  } else if (value <= UINT64_END) {
+    return 10;
   }
   throw new RangeError(`cannot encode ${value} as an unsigned integer`);
 }
 
-/** Bytes a signed integer within ±2^53 takes as a varint (negative ones always ten). */
+/** Bytes a signed 64-bit integer takes as a varint (negative ones always ten). */
 export function int64Size(value: number): number {
-  if (value >= 0) return varintSize(value);
-  if (value >= Number.MIN_SAFE_INTEGER) return 10;
+  if (value >= 0 && value < INT64_END) return varintSize(value);
+  if (value === INT64_END) return 9;
+  if (value < 0 && value >= -INT64_END) return 10;
   throw new RangeError(`cannot encode ${value} as a 64-bit integer`);
 }
 
@@ -93,11 +105,12 @@ function utf8Size(text: string): number {
   return length;
 }
 
-/** Writes a non-negative integer below 2^53; returns the position after it. */
+/** Writes an unsigned 64-bit integer; returns the position after it. */
 export function writeVarint(bytes: Uint8Array, start: number, value: number): number {
   let position = start;
   let rest = value;
   while (rest >= 0x80000000) {
+    if (rest === UINT64_END) return writeHalves(bytes, start, 0xffffffff, 0xffffffff);
     bytes[position++] = (rest % 0x80) | 0x80;
     rest = Math.floor(rest / 0x80);
   }
@@ -109,8 +122,9 @@ export function writeVarint(bytes: Uint8Array, start: number, value: number): nu
   return position;
 }
 
-/** Writes a signed integer within ±2^53. */
+/** Writes a signed 64-bit integer. */
 export function writeInt64(bytes: Uint8Array, start: number, value: number): number {
+  if (value === INT64_END) return writeHalves(bytes, start, 0xffffffff, 0x7fffffff);
   if (value >= 0) return writeVarint(bytes, start, value);
   const low = value >>> 0;
   const high = Math.floor(value / 4294967296) >>> 0;
@@ -205,7 +219,7 @@ export class Writer {
     this.position = writeRaw(this.buffer, this.position, value);
   }
 
-  /** Appends a non-negative integer below 2^53 as a varint. */
+  /** Appends an unsigned 64-bit integer as a varint. */
   varint(value: number): void {
     this.reserve(varintSize(value));
     this.position = writeVarint(this.buffer, this.position, value);

@@ -77,9 +77,6 @@ function visit(type: AnyMessageType, message: MessageValue, rewrite: Rewrite): v
     else if (field.message !== undefined) {
       for (const child of (field.repeated ? value : [value]) as MessageValue[])
         visit(field.message(), child, rewrite);
-    } else if (typeof value === 'number' && !Number.isSafeInteger(value)) {
-      // Clients send the largest int64 for "no limit", which the encoder would reject.
-      message[field.property] = Math.sign(value) * Number.MAX_SAFE_INTEGER;
     }
   }
 }
