@@ -4,6 +4,7 @@
 // Life of a write: `propose(op, sink)` queues; one flush per event-loop turn proposes the whole queue, writes and
 // syncs the log, applies what was committed and calls the sinks, all in one go. A sink is called exactly once, never
 // from inside `propose` (a refusal is reported in the flush as well, so that callers need no re-entrancy care).
+
 import type { EtcdError } from '@quorate/base';
 import type {
   AlarmMember,
@@ -37,6 +38,7 @@ import type {
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from './cluster-member.ts';
+import type { InternalErrors } from './internal-errors.ts';
 import type { V2Applied } from './v2-applied.ts';
 
 // ---------------------------------------------------------------------------------------------------- writes
@@ -424,6 +426,7 @@ export interface MemberApi {
 
   status(): MemberStatus;
   readonly counters: MemberCounters;
+  readonly internalErrors: InternalErrors;
   selfStats(): SelfStats;
   /** Undefined when this member is not the leader. */
   leaderStats(): readonly FollowerStats[] | undefined;

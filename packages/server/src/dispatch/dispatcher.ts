@@ -1,6 +1,7 @@
 // Puts a handler on the router behind its row of the method table. gRPC, the JSON gateway and WebSocket share that
 // router, and services never see it, so no call reaches a handler any other way.
 import { type EtcdError, GrpcCode } from '@quorate/base';
+import { DecodeError } from '@quorate/proto';
 import type { CallContext, GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
@@ -15,7 +16,7 @@ import { outcomeOf, Policy, type PolicyOptions } from './policy.ts';
 import { failWith, undecodable } from './status.ts';
 import { StreamAccess } from './stream-access.ts';
 
-type DispatchingMember = AdmittingMember & Pick<MemberApi, 'kv' | 'readBarrier'>;
+type DispatchingMember = AdmittingMember & Pick<MemberApi, 'kv' | 'readBarrier' | 'internalErrors'>;
 
 export interface DispatcherOptions extends AdmissionOptions, PolicyOptions, RecorderOptions {
   readonly maxTxnOps: number;
@@ -57,16 +58,16 @@ export class Dispatcher {
         }, bytes.length);
         return;
       }
-      let request: Request;
+      let pending: PendingCall<UnaryCall, Request>;
       try {
-        request = decodeRequest(method, bytes);
+        const request = decodeRequest(method, bytes);
+        const refusal =
+          this.admission.refuse(method, received, request) ?? method.validate?.(request, this.#validation);
+        pending = new PendingCall(endpoint, received, request, meter, bytes, refusal);
       } catch (thrown) {
-        failWith(received, this.#reported(method, received, undecodable(thrown, 'unary')));
+        failWith(received, this.#unreadable(method, received, thrown, 'unary'));
         return;
       }
-      const refusal =
-        this.admission.refuse(method, received, request) ?? method.validate?.(request, this.#validation);
-      const pending = new PendingCall(endpoint, received, request, meter, bytes, refusal);
       const complete = policy.observe(method, received, meter.caller, pending);
       if (complete !== undefined) pending.call = new ObservedCall(received, complete);
       pending.begin();
@@ -96,14 +97,45 @@ export class Dispatcher {
     this.#admitStreams(method, (stream) => {
       const access = new StreamAccess(this.#policy, this.#metered(method), stream);
       const identifying = this.#policy.identify(stream, access.caller);
-      if (identifying === undefined) return handle(stream, access);
+      const open = (): void => {
+        handle(stream, access);
+        this.#guardMessages(stream);
+      };
+      if (identifying === undefined) return open();
       stream.pause();
       void identifying.then(() => {
         if (stream.cancelled) return;
-        handle(stream, access);
+        open();
         stream.resume();
       });
     });
+  }
+
+  /** If the handler throws on a message, the stream ends with INTERNAL and the handler releases what it holds. */
+  #guardMessages(stream: ServerStream): void {
+    const { onMessage } = stream;
+    stream.onMessage = (bytes) => {
+      try {
+        onMessage?.(bytes);
+      } catch (thrown) {
+        endWith(stream, this.#member.internalErrors.ofHandler(stream.path, thrown));
+        stream.onCancel?.();
+      }
+    };
+  }
+
+  /** The error for a request whose decoding or validation threw. */
+  #unreadable<Request>(
+    method: Method<Request>,
+    call: CallContext,
+    thrown: unknown,
+    place: 'unary' | 'stream',
+  ): EtcdError {
+    const error =
+      thrown instanceof DecodeError
+        ? undecodable(thrown, place)
+        : this.#member.internalErrors.ofRequest(call.path, thrown);
+    return this.#reported(method, call, error);
   }
 
   #admitStreams<Request>(method: Method<Request>, open: (stream: ServerStream) => void): void {
@@ -137,25 +169,25 @@ export class Dispatcher {
   ): void {
     const metered = this.#metered(method);
     const meter = meterOf(metered, stream, bytes.length);
-    let request: Request;
-    try {
-      request = decodeRequest(method, bytes);
-    } catch (thrown) {
-      endWith(stream, this.#reported(method, stream, undecodable(thrown, 'stream')));
-      return;
-    }
     const endpoint: Endpoint<ServerStream, Request> = {
       ...metered,
       policy: this.#policy,
       member: this.#member,
       handle: (...authorized) => {
         if (method.isOpenEnded) observed?.accept();
-        handle(...authorized);
+        return handle(...authorized);
       },
       refuse: endWith,
     };
-    const refusal = method.validate?.(request, this.#validation);
-    const pending = new PendingCall(endpoint, stream, request, meter, bytes, refusal);
+    let pending: PendingCall<ServerStream, Request>;
+    try {
+      const request = decodeRequest(method, bytes);
+      const refusal = method.validate?.(request, this.#validation);
+      pending = new PendingCall(endpoint, stream, request, meter, bytes, refusal);
+    } catch (thrown) {
+      endWith(stream, this.#unreadable(method, stream, thrown, 'stream'));
+      return;
+    }
     const observe = () => this.#policy.observe(method, stream, meter.caller, pending);
     const complete = observe();
     const observed = complete && observedStream(stream, complete, observe);

@@ -8,18 +8,18 @@ import type { Caller } from './caller.ts';
 import { type Barrier, decodeRequest } from './method.ts';
 import type { Policy, RequestSource } from './policy.ts';
 
-/** `bytes` is the request as the client encoded it. */
+/** `bytes` is the request as the client encoded it. If it throws or rejects, the call fails with INTERNAL. */
 export type Handler<Call, Request> = (
   call: Call,
   request: Request,
   caller: Caller,
   bytes: Uint8Array,
-) => void;
+) => void | Promise<void>;
 
 /** What all calls of a method share. */
 export interface Endpoint<Call, Request> extends MeteredMethod<Request> {
   readonly policy: Policy;
-  readonly member: Pick<MemberApi, 'readBarrier'>;
+  readonly member: Pick<MemberApi, 'readBarrier' | 'internalErrors'>;
   readonly handle: Handler<Call, Request>;
   readonly refuse: (call: Call, error: EtcdError) => void;
 }
@@ -72,9 +72,14 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
 
   /** Runs when the request arrives, and again after the read index: auth may have changed in between. */
   begin(): void {
-    const identifying = this.#endpoint.policy.identify(this.call, this.#caller);
-    if (identifying === undefined) this.#proceed();
-    else if (this.#enterWaitingRoom()) void identifying.then(this.#proceed.bind(this));
+    try {
+      const identifying = this.#endpoint.policy.identify(this.call, this.#caller);
+      if (identifying === undefined) this.#proceed();
+      else if (this.#enterWaitingRoom())
+        identifying.then(this.#proceed.bind(this)).catch(this.#threw.bind(this));
+    } catch (thrown) {
+      this.#threw(thrown);
+    }
   }
 
   /** Many reads reach their read index at once; their responses are built only as fast as the client takes them. */
@@ -112,7 +117,13 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
       return;
     }
     this.#meter.authorized(request);
-    handle(this.call, request, this.#caller, this.#bytes);
+    const handling = handle(this.call, request, this.#caller, this.#bytes);
+    if (handling instanceof Promise) handling.catch(this.#threw.bind(this));
+  }
+
+  #threw(thrown: unknown): void {
+    const { member, method } = this.#endpoint;
+    this.failed(member.internalErrors.ofHandler(method.codec.path, thrown));
   }
 
   #awaitReadIndex(): void {

@@ -1,8 +1,8 @@
 // Failures as gRPC statuses: the one place where anything thrown or reported becomes a code and a text.
 //
 // `errors` of @quorate/base carries etcd's code and text of every error, quirks included (`tooManyRequests` and
-// `memberNotEnoughStarted` reach etcd's clients as Unknown). What is not an EtcdError is no request's fault and is
-// not turned into an answer: assertions and fatal errors go on to end the process.
+// `memberNotEnoughStarted` reach etcd's clients as Unknown). What is not an EtcdError is a bug. It is rethrown
+// here, and the dispatcher passes it to `InternalErrors`.
 
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';

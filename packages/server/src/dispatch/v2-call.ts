@@ -12,7 +12,7 @@ import type { V2Permission, V2Route } from './v2-routes.ts';
 /** What v2 handlers use of a response. The status can be set only through `writeHead`, where observers see it. */
 export type V2Response = Pick<
   HttpResponse,
-  'writeHead' | 'flushHeaders' | 'write' | 'end' | 'on' | 'destroyed' | 'destroy'
+  'writeHead' | 'flushHeaders' | 'write' | 'end' | 'on' | 'destroyed' | 'destroy' | 'headersSent'
 > & {
   /** Reports the nodes of a listing. */
   countKeys?(count: number): void;
@@ -137,6 +137,9 @@ function observed(response: HttpResponse, complete: Complete): V2Response {
     end: (chunk) => response.end(chunk),
     on: (event, listener) => response.on(event, listener),
     destroy: () => response.destroy?.(),
+    get headersSent() {
+      return response.headersSent;
+    },
     get destroyed() {
       return response.destroyed;
     },

@@ -9,6 +9,7 @@ import type { Applier } from '../apply/applier.ts';
 import type { EntryPasswords } from '../apply/entry-passwords.ts';
 import type { Quota } from '../apply/quota.ts';
 import type { AccessControl } from '../auth/access-control.ts';
+import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
 import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
@@ -58,6 +59,7 @@ export interface MemberParts {
 export interface MemberContext extends MemberParts {
   readonly lifecycle: Lifecycle;
   readonly counters: Counters;
+  readonly internalErrors: InternalErrors;
   readonly statistics: Statistics;
   readonly transport: PeerTransport | undefined;
   readonly features: FeatureGate;

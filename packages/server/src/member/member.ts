@@ -1,4 +1,5 @@
 // The member's public face: its state, requests and shutdown. The replica does the work.
+
 import { EtcdError, errors, type FatalError } from '@quorate/base';
 import { type AlarmMember, AlarmType, type RangeRequest, type TxnRequest } from '@quorate/proto';
 import type { Backend, MvccStore } from '@quorate/storage';
@@ -8,6 +9,7 @@ import { runRange, toEtcdError } from '../apply/range.ts';
 import { checkWriteTxn, runReadTxn } from '../apply/txn.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Agreement } from '../contracts/agreement.ts';
+import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type {
   FollowerStats,
   LeaseApi,
@@ -41,6 +43,7 @@ export class Member implements MemberApi {
   readonly lease: LeaseApi;
   readonly membership: MembershipApi;
   readonly counters: MemberCounters;
+  readonly internalErrors: InternalErrors;
   /** Receives messages and reports from the peer transport. */
   readonly receiver: PeerReceiver;
   /** Decides whether every member supports a feature. */
@@ -65,6 +68,7 @@ export class Member implements MemberApi {
     this.membership = cluster;
     this.lease = replica.queues.lease;
     this.counters = replica.context.counters;
+    this.internalErrors = replica.context.internalErrors;
     this.receiver = replica.receiver;
     this.features = replica.context.features;
     const { digests } = replica.context;

@@ -3,6 +3,7 @@
 
 import { errors, type Timer } from '@quorate/base';
 import type { SoftState } from '@quorate/raft';
+import { InternalErrors } from '../contracts/internal-errors.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import { FeatureGate } from './features/feature-gate.ts';
 import { Digests } from './history/digests.ts';
@@ -44,6 +45,7 @@ export class Replica {
       ...parts,
       lifecycle: this.lifecycle,
       counters,
+      internalErrors: new InternalErrors(parts.logger),
       statistics,
       transport,
       features,

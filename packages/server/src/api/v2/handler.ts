@@ -1,4 +1,5 @@
 // The v2 front end: finds a request's route, decodes it, and passes it through the route's policy to its service.
+import type { EtcdError } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import { V2AuthState } from '../../auth/v2/state.ts';
 import { V2Call } from '../../dispatch/v2-call.ts';
@@ -11,7 +12,7 @@ import { KeysApi } from './keys.ts';
 import { maxJsonBytes } from './limits.ts';
 import { MembersApi } from './members.ts';
 import type { V2Needs } from './needs.ts';
-import { sendNotFound, sendRefusal, sendTextError, setHeaders } from './respond.ts';
+import { sendInternalError, sendNotFound, sendRefusal, sendTextError, setHeaders } from './respond.ts';
 import { serveMachines, serveStats } from './stats.ts';
 import { transfersFull } from './transfers.ts';
 
@@ -36,9 +37,24 @@ export function createHandler(needs: V2Needs): V2Handler {
   const members = new MembersApi(needs);
   const auth = new AuthApi(needs, authState);
 
+  const authorize = (call: V2Call, serve: (refusal: EtcdError | undefined) => void | Promise<void>): void => {
+    const threw = (thrown: unknown): void => sendInternalError(needs.internalErrors, call.response, thrown);
+    try {
+      policy.authorize(call, (refusal) => {
+        try {
+          serve(refusal)?.catch(threw);
+        } catch (thrown) {
+          threw(thrown);
+        }
+      });
+    } catch (thrown) {
+      threw(thrown);
+    }
+  };
+
   const serveKeys = (call: V2Call, parsed: KeyRequest): void => {
     call.keyRequest = parsed.request;
-    policy.authorize(call, (refusal) => {
+    authorize(call, (refusal) => {
       if (refusal === undefined) keys.serve(call, parsed);
       else keys.sendFailure(call.response, refusal);
     });
@@ -47,12 +63,12 @@ export function createHandler(needs: V2Needs): V2Handler {
   const serveJson = (call: V2Call, body: Buffer | undefined): void => {
     const { service } = call.route;
     call.bodyBytes = body?.length ?? 0;
-    policy.authorize(call, (refusal) => {
+    authorize(call, async (refusal) => {
       if (refusal !== undefined) sendRefusal(call.response, refusal);
       else if (service === 'members') members.serve(call, body);
       else if (service === 'stats') serveStats(needs, call);
       else if (service === 'machines') serveMachines(needs, call.response);
-      else void auth.serve(call, body);
+      else await auth.serve(call, body);
     });
   };
 

@@ -21,7 +21,7 @@ import { type KeyRequest, keysNamespace, parseKeyRequest } from './key-request.t
 import { listingStepBytes, maxFormBytes } from './limits.ts';
 import { Listings } from './listing.ts';
 import type { V2Needs } from './needs.ts';
-import { keyErrorJson, keyErrorOf, sendTextError } from './respond.ts';
+import { keyErrorJson, keyErrorOf, sendInternalError, sendTextError } from './respond.ts';
 import { Transfers, transfersFull } from './transfers.ts';
 import { serveWatch } from './watch.ts';
 
@@ -97,14 +97,13 @@ export class KeysApi {
 
   #parse(call: V2Call, query: string, body: string, bodyError: string | undefined, next: Decoded): void {
     call.bodyBytes = body.length;
-    const parsed = parseKeyRequest(
-      call.request.method as string,
-      call.rest,
-      query,
-      body,
-      bodyError,
-      this.#now,
-    );
+    let parsed: KeyRequest | V2Error;
+    try {
+      parsed = parseKeyRequest(call.request.method as string, call.rest, query, body, bodyError, this.#now);
+    } catch (thrown) {
+      this.threw(call.response, thrown);
+      return;
+    }
     if (parsed instanceof V2Error) this.#sendError(call.response, parsed);
     else next(call, parsed);
   }
@@ -136,6 +135,10 @@ export class KeysApi {
     } else {
       this.#needs.propose(request, new KeySink(this, response, parsed, counters, startedMs));
     }
+  }
+
+  threw(response: V2Response, thrown: unknown): void {
+    sendInternalError(this.#needs.internalErrors, response, thrown);
   }
 
   nowMs(): number {
@@ -263,6 +266,14 @@ class KeySink implements ResultSink {
   }
 
   done(result: ApplyResult): void {
+    try {
+      this.#respond(result);
+    } catch (thrown) {
+      this.#api.threw(this.#response, thrown);
+    }
+  }
+
+  #respond(result: ApplyResult): void {
     const applied = result.kind === 'v2' ? result.applied : undefined;
     if (applied?.event !== undefined) {
       this.#api.sendEvent(this.#response, applied.event, this.#parsed);

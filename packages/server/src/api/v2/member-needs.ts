@@ -18,6 +18,7 @@ function membershipOp(change: V2MemberChange): RaftOp {
 export function needsOfMember(member: MemberApi, clock: Clock, options: V2Options): V2Needs {
   return {
     clusterId: member.clusterId,
+    internalErrors: member.internalErrors,
     store: member.v2,
     v3Auth: options.auth,
     passwords: options.auth.passwords,

@@ -1,9 +1,11 @@
 // What the v2 API needs of a member. The member's own seam satisfies it through member-needs.ts; tests bring a member
 // that applies at once to a store.
+
 import type { V2Request } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type {
   FollowerStats,
   MemberAddChange,
@@ -25,6 +27,7 @@ export type V2MemberChange =
 /** All methods are called on the member's thread and do not throw. */
 export interface V2Needs extends V2PolicyNeeds, V2Observers {
   readonly clusterId: bigint;
+  readonly internalErrors: InternalErrors;
   /** Highest committed index: `X-Raft-Index`. */
   committedIndex(): number;
   /** `X-Raft-Term`. */

@@ -3,6 +3,7 @@
 import { type EtcdError, GrpcCode } from '@quorate/base';
 import { jsonString, V2Error, V2ErrorCode } from '@quorate/v2store';
 import type { HttpResponse } from '@quorate/wire';
+import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { V2Response } from '../../dispatch/v2-call.ts';
 
 const jsonType = 'application/json';
@@ -55,7 +56,18 @@ export function sendRefusal(response: V2Response, error: EtcdError): void {
   sendMessage(response, refusalStatuses.get(error.code) ?? 500, error.message);
 }
 
-/** The same on /v2/keys. */
+/** Fails a request whose handling threw. */
+export function sendInternalError(
+  internalErrors: InternalErrors,
+  response: V2Response,
+  thrown: unknown,
+): void {
+  const error = internalErrors.ofHandler('v2', thrown);
+  if (response.headersSent) response.destroy?.();
+  else sendRefusal(response, error);
+}
+
+/** A denial, or a failure of the log, on /v2/keys. */
 export function keyErrorOf(error: EtcdError): V2Error {
   const code = error.code === GrpcCode.Unauthenticated ? V2ErrorCode.unauthorized : V2ErrorCode.raftInternal;
   return new V2Error(code, error.message, 0);

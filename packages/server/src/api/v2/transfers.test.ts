@@ -8,6 +8,7 @@ const LARGE = 4 * transferPieceBytes;
 
 /** Takes one write per `drain`. */
 class SlowResponse extends EventEmitter {
+  headersSent = true;
   destroyed = false;
   readonly received: Buffer[] = [];
   writeHead(): void {}

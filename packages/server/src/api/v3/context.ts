@@ -1,5 +1,6 @@
 import type { UnaryCall } from '@quorate/wire';
 import type { AccessControl } from '../../auth/access-control.ts';
+import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
 import type { Admission } from '../../dispatch/admission.ts';
@@ -16,6 +17,7 @@ import type { Slices } from './sliced-work.ts';
 export interface V3Context<Needs extends keyof MemberApi = never> {
   readonly member: Pick<MemberApi, Needs>;
   readonly auth: AccessControl;
+  readonly internalErrors: InternalErrors;
   readonly headers: ResponseHeaders;
   readonly options: ResolvedOptions;
   readonly admission: Admission;

@@ -21,7 +21,7 @@ after(() => member.stop());
 
 type Method = MethodInfo<object, object>;
 const methods = Object.values(services).flatMap((service) => Object.values(service) as unknown as Method[]);
-const numbers = [0, 1, 2, 3, 5, 7, 127, -1, 1000, 2 ** 31, -(2 ** 31), 2 ** 53 - 1, -(2 ** 53 - 1)];
+const numbers = [0, 1, 2, 3, 5, 7, 127, -1, 1000, 2 ** 31, -(2 ** 31), 2 ** 53, 2 ** 63, -(2 ** 63)];
 const keys = ['', 'a', 'b', '\0', 'a/', 'a0', 'zz', 'ÿ'];
 
 /** A message with random contents: legal encoding, arbitrary meaning. */
@@ -107,6 +107,7 @@ test('random and mutated requests to every unary method', async () => {
     assert.ok(codes.has(code), `code ${code} was seen`);
   }
   await call(router, services.KV.Put, { key: Buffer.from('alive') });
+  assert.equal(member.api.internalErrors.count, 0);
 });
 
 test('random and mutated messages on every stream', async () => {
@@ -128,4 +129,5 @@ test('random and mutated messages on every stream', async () => {
   await settle();
   assert.equal(member.api.kv.watchHub.stats.watchers, 0);
   await call(router, services.KV.Put, { key: Buffer.from('alive') });
+  assert.equal(member.api.internalErrors.count, 0);
 });

@@ -57,6 +57,7 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
   const context: V3Context<keyof MemberApi> = {
     member,
     auth: member.auth,
+    internalErrors: member.internalErrors,
     headers: new ResponseHeaders(member),
     options: resolved,
     admission: dispatcher.admission,

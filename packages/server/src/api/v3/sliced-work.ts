@@ -7,6 +7,8 @@ import { rangeSliceBudgetMs } from './limits.ts';
 export interface SlicedTask {
   /** Runs one step. Returns false if the task has finished, or is suspended and will be run again. */
   step(): boolean;
+  /** Called if a step throws, which ends the task. Without it, the exception crashes the member. */
+  threw?(thrown: unknown): void;
 }
 
 export class Slices {
@@ -30,7 +32,13 @@ export class Slices {
     for (;;) {
       const task = this.#waiting[0] as SlicedTask;
       let more = true;
-      while (more && this.#clock.nowMs() < until) more = task.step();
+      try {
+        while (more && this.#clock.nowMs() < until) more = task.step();
+      } catch (thrown) {
+        if (task.threw === undefined) throw thrown;
+        task.threw(thrown);
+        more = false;
+      }
       this.#waiting.shift();
       if (more) this.#waiting.push(task);
       if (this.#waiting.length === 0) return;

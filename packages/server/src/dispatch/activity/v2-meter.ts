@@ -78,6 +78,10 @@ export class V2Meter implements V2Response, MeteredRequest {
   destroy(): void {
     this.#response.destroy?.();
   }
+  get headersSent(): boolean {
+    return this.#response.headersSent;
+  }
+
   get destroyed(): boolean {
     return this.#response.destroyed;
   }

@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type EtcdError, errors, seededRandom } from '@quorate/base';
 import type { Entry, RawNode } from '@quorate/raft';
+import { InternalErrors, internalError } from '../../contracts/internal-errors.ts';
+import { silentLogger } from '../../contracts/logger.ts';
+import type { RaftOp } from '../../contracts/member-api.ts';
 import { MAX_UNAPPLIED_BYTES } from '../limits.ts';
 import { putOp } from '../testing/fixtures.ts';
 import { TestClock } from '../testing/test-clock.ts';
@@ -18,6 +21,7 @@ function setUp(node: object, unappliedBytes: () => number): Proposals {
     quota: { fits: () => true },
     alarms: { noSpace: false },
     settings: { maxRequestBytes: 1000, requestTimeoutMs: 7000 },
+    internalErrors: new InternalErrors(silentLogger),
     hooks: { isMidEntry: () => false, appliedIndex: () => 7, unappliedBytes, failed() {} },
   } as unknown as ProposalsOptions);
 }
@@ -62,4 +66,19 @@ test('a replaced proposal fails definitely only once another entry is committed 
   assert.deepEqual(told[1], ['a', errors.leaderChanged]);
   assert.ok(proposals.take(11, 3));
   assert.equal(told.length, 2);
+});
+
+test('a request that cannot be encoded fails alone, but one of the member crashes it', () => {
+  const batches: number[] = [];
+  const proposeEntries = (entries: Entry[]): void => void batches.push(entries.length);
+  const proposals = setUp({ leader: 2n, committed: 7, term: 1, proposeEntries }, () => 0);
+  const request = { revision: Number.NaN, physical: false };
+  const broken: RaftOp = { kind: 'compaction', request, raw: undefined, requester: undefined };
+  const told: EtcdError[] = [];
+  for (const op of [putOp('a', '1'), broken, putOp('b', '1')])
+    proposals.add(op, { ...NO_SINK, failed: (error) => told.push(error) }, 0);
+  proposals.flush();
+  assert.deepEqual([batches, told], [[2], [internalError]]);
+  proposals.addInternal(broken, NO_SINK.done, NO_SINK.failed);
+  assert.throws(() => proposals.flush(), RangeError);
 });

@@ -6,6 +6,7 @@ import { type Entry, EntryType, newEntry, type RawNode } from '@quorate/raft';
 import type { Alarms } from '../../apply/alarms.ts';
 import type { InternalOp, LogOp } from '../../apply/internal-op.ts';
 import { isCapped, leaseGrantCost, putCost, type Quota, txnCost } from '../../apply/quota.ts';
+import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { ApplyResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import { isAboutKeys } from '../features/v2-support.ts';
@@ -34,6 +35,7 @@ export interface ProposalsOptions {
   readonly alarms: Alarms;
   readonly changes: MembershipChanges;
   readonly settings: MemberSettings;
+  readonly internalErrors: InternalErrors;
   readonly hooks: ProposalHooks;
 }
 
@@ -271,9 +273,12 @@ export class Proposals {
         return undefined;
       }
       op.request.ID = proposal.id;
-      data = encodeV2Entry(op.request);
-    } else if (isMembershipOp(op)) data = this.#encodeChange(op, proposal);
-    else data = this.#encodeRequest(op, proposal);
+      data = this.#tryEncoding(proposal, () => encodeV2Entry(op.request));
+    } else if (isMembershipOp(op)) {
+      data = this.#tryEncoding(proposal, () =>
+        ConfChange.encode(this.#options.changes.prepare(op, proposal.id)),
+      );
+    } else data = this.#encodeRequest(op, proposal);
     if (data === undefined) return undefined;
     // The v2 API's form size limit bounds v2 requests.
     if (!proposal.isInternal && op.kind !== 'v2' && data.length > this.#options.settings.maxRequestBytes) {
@@ -283,14 +288,18 @@ export class Proposals {
     return newEntry(isMembershipOp(op) ? EntryType.EntryConfChange : EntryType.EntryNormal, data);
   }
 
-  #encodeChange(op: MembershipOp, proposal: Proposal): Uint8Array | undefined {
+  #tryEncoding(proposal: Proposal, encode: () => Uint8Array): Uint8Array | undefined {
     try {
-      return ConfChange.encode(this.#options.changes.prepare(op, proposal.id));
-    } catch (error) {
-      if (!(error instanceof EtcdError)) throw error;
-      this.#fail(proposal, error);
-      return undefined;
+      return encode();
+    } catch (thrown) {
+      return this.#encodingFailed(proposal, thrown);
     }
+  }
+
+  /** Nothing has been proposed, so only this request fails. The member cannot do without its own requests. */
+  #encodingFailed(proposal: Proposal, thrown: unknown): undefined {
+    if (proposal.isInternal && !(thrown instanceof EtcdError)) throw thrown;
+    this.#fail(proposal, this.#options.internalErrors.ofRequest(proposal.op.kind, thrown));
   }
 
   #encodeRequest(
@@ -309,7 +318,11 @@ export class Proposals {
       return undefined;
     }
     proposal.op = logOp;
-    return encodeEntry(logOp, this.#ids);
+    try {
+      return encodeEntry(logOp, this.#ids);
+    } catch (thrown) {
+      return this.#encodingFailed(proposal, thrown);
+    }
   }
 
   /**

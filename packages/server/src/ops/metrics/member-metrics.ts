@@ -111,6 +111,11 @@ export function addMemberMetrics(
     () => counters.proposalsFailed,
   );
   page.counter(
+    'quorate_request_internal_errors_total',
+    'Requests that failed because of a bug. The log has the cause.',
+    () => member.internalErrors.count,
+  );
+  page.counter(
     'etcd_server_slow_apply_total',
     'Batches of entries applied slowly.',
     () => counters.slowApplies,

@@ -1,4 +1,5 @@
 // A member for tests: what is proposed is applied to a V2Store in the next turn, without log or disk.
+
 import { createServer, type Server } from 'node:http';
 import { errors, hex64 } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
@@ -6,6 +7,8 @@ import { momentFromUnixNano, permanent, V2Store } from '@quorate/v2store';
 import { applyV2Request } from '../../../apply/v2-apply.ts';
 import { Passwords } from '../../../auth/passwords.ts';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
+import { InternalErrors } from '../../../contracts/internal-errors.ts';
+import { silentLogger } from '../../../contracts/logger.ts';
 import type { ReadSink, ResultSink } from '../../../contracts/member-api.ts';
 import { attributesPath } from '../../../membership/cluster.ts';
 import {
@@ -23,6 +26,7 @@ const clientURL = 'http://localhost:2379';
 /** A lone member whose log is the order of the calls. */
 export class DirectMember implements V2Needs {
   readonly store = new V2Store();
+  readonly internalErrors = new InternalErrors(silentLogger);
   readonly v3Auth = undefined;
   readonly clientCertAuth = false;
   readonly passwords = new Passwords(4);

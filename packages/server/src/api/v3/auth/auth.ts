@@ -63,7 +63,7 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
         const request = prepare === undefined ? received : await prepare(received);
         // The signature pairs kind and request, which the compiler cannot see in the union.
         const op = { kind, request, raw: undefined, requester: caller.identity } as RaftOp;
-        member.propose(op, new CallSink(call, acknowledge));
+        member.propose(op, new CallSink(context, call, acknowledge));
       } catch (thrown) {
         failWithThrown(call, thrown);
       }

@@ -30,7 +30,7 @@ export function registerCluster(dispatcher: Dispatcher, context: V3Context<'memb
     const change = { peerURLs: parsePeerUrls(request.peerURLs) ?? [], isLearner: request.isLearner };
     member.propose(
       { kind: 'memberAdd', request: change, raw: undefined, requester: caller.identity },
-      new CallSink(call, respondToAdd),
+      new CallSink(context, call, respondToAdd),
     );
   });
 
@@ -40,14 +40,14 @@ export function registerCluster(dispatcher: Dispatcher, context: V3Context<'memb
   dispatcher.unary(methods.Cluster.MemberRemove, (call, request, caller) => {
     member.propose(
       { kind: 'memberRemove', request: { id: request.ID }, raw: undefined, requester: caller.identity },
-      new CallSink(call, respondWithMembers),
+      new CallSink(context, call, respondWithMembers),
     );
   });
   dispatcher.unary(methods.Cluster.MemberUpdate, (call, request, caller) => {
     const change = { id: request.ID, peerURLs: request.peerURLs };
     member.propose(
       { kind: 'memberUpdate', request: change, raw: undefined, requester: caller.identity },
-      new CallSink(call, respondWithMembers),
+      new CallSink(context, call, respondWithMembers),
     );
   });
   dispatcher.unary(methods.Cluster.MemberPromote, (call, request, caller) => {
@@ -55,7 +55,7 @@ export function registerCluster(dispatcher: Dispatcher, context: V3Context<'memb
     const change = { id: request.ID, token: caller.identity === undefined ? undefined : token };
     member.propose(
       { kind: 'memberPromote', request: change, raw: undefined, requester: caller.identity },
-      new PromotionSink(call, respondWithMembers, context.options.observer),
+      new PromotionSink(context, call, respondWithMembers),
     );
   });
 }
@@ -65,12 +65,12 @@ class PromotionSink extends CallSink<MembershipResult> {
   readonly #observer: V3Observer | undefined;
 
   constructor(
+    context: V3Context,
     call: UnaryCall,
     respond: (call: UnaryCall, result: MembershipResult) => void,
-    observer: V3Observer | undefined,
   ) {
-    super(call, respond);
-    this.#observer = observer;
+    super(context, call, respond);
+    this.#observer = context.options.observer;
   }
 
   override done(result: ApplyResult): void {

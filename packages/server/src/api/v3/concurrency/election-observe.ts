@@ -49,9 +49,11 @@ class ObserveStream implements LeaderBound, Cancellation {
   }
 
   start(request: LeaderRequest): void {
-    void this.#observe(waitersPrefix(request.name)).catch((thrown: unknown) => {
-      this.abort(asClientSide(refusalOf(thrown)));
-    });
+    void this.#observe(waitersPrefix(request.name))
+      .catch((thrown: unknown) => this.abort(asClientSide(refusalOf(thrown))))
+      .catch((thrown: unknown) =>
+        this.abort(this.#context.internalErrors.ofHandler(this.#stream.path, thrown)),
+      );
   }
 
   async #observe(prefix: Uint8Array): Promise<void> {

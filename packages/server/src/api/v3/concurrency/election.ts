@@ -25,21 +25,21 @@ export function registerElection(dispatcher: Dispatcher, context: SessionContext
   const { headers } = context;
 
   dispatcher.unary(methods.Election.Campaign, (call, request, caller) => {
-    runSession(context, call, caller, async (session) => {
+    return runSession(context, call, caller, async (session) => {
       const { leader, revision } = await campaign(session, request);
       return [headers.field(revision), CampaignResponse.encode(CampaignResponse.create({ leader }))];
     });
   });
 
   dispatcher.unary(methods.Election.Proclaim, (call, request, caller) => {
-    runSession(context, call, caller, async (session) => {
+    return runSession(context, call, caller, async (session) => {
       if (request.leader === undefined) throw plainError(missingLeader);
       return [headers.field(await proclaim(session, request.leader, request.value))];
     });
   });
 
   dispatcher.unary(methods.Election.Leader, (call, request, caller) => {
-    runSession(context, call, caller, async (session) => {
+    return runSession(context, call, caller, async (session) => {
       const { kvs, revision } = await session.read(oldestUnder(waitersPrefix(request.name)));
       const [kv] = kvs;
       if (kv === undefined) throw plainError(noLeader);
@@ -48,7 +48,7 @@ export function registerElection(dispatcher: Dispatcher, context: SessionContext
   });
 
   dispatcher.unary(methods.Election.Resign, (call, request, caller) => {
-    runSession(context, call, caller, async (session) => {
+    return runSession(context, call, caller, async (session) => {
       if (request.leader === undefined) throw plainError(missingLeader);
       return [headers.field(await resign(session, request.leader))];
     });

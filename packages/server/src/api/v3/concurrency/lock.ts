@@ -11,7 +11,7 @@ const noValue = new Uint8Array(0);
 /** Registers the Lock service. */
 export function registerLock(dispatcher: Dispatcher, context: SessionContext): void {
   dispatcher.unary(methods.Lock.Lock, (call, request, caller) => {
-    runSession(context, call, caller, async (session) => {
+    return runSession(context, call, caller, async (session) => {
       const lease = await session.lease(request.lease);
       const { key, revision } = await takeTurn(session, request.name, lease, noValue);
       return [context.headers.field(revision), LockResponse.encode(LockResponse.create({ key }))];
@@ -19,7 +19,7 @@ export function registerLock(dispatcher: Dispatcher, context: SessionContext): v
   });
 
   dispatcher.unary(methods.Lock.Unlock, (call, request, caller) => {
-    runSession(context, call, caller, async (session) => {
+    return runSession(context, call, caller, async (session) => {
       return [context.headers.field(await session.delete(request.key))];
     });
   });

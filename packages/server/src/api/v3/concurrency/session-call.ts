@@ -34,9 +34,9 @@ export function runSession(
   call: UnaryCall,
   caller: Caller,
   body: (session: Session) => Promise<readonly Uint8Array[]>,
-): void {
+): Promise<void> {
   const session = new Session(context, new CallCancellation(call), caller);
-  void body(session).then(
+  return body(session).then(
     (parts) => call.reply(parts),
     (thrown: unknown) => {
       const error = asClientSide(refusalOf(thrown));

@@ -81,6 +81,10 @@ class LargeRange implements SlicedTask {
     }
   }
 
+  threw(thrown: unknown): void {
+    this.#fail(this.#context.internalErrors.ofHandler(this.#call.path, thrown));
+  }
+
   #waitForMemory(): false {
     const { answers, rangeLine, options } = this.#context;
     if (!answers.mayHold(this.#heldBytes)) return this.#fail(answerTooLarge);

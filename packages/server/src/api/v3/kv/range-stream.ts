@@ -78,6 +78,10 @@ class RangeStream implements SlicedTask, LeaderBound {
     return false;
   }
 
+  threw(thrown: unknown): void {
+    this.abort(this.#context.internalErrors.ofHandler(this.#stream.path, thrown));
+  }
+
   #open(request: RangeRequest): RangeScan {
     const { key, rangeEnd, revision, limit, keysOnly } = request;
     this.#revision = this.#context.member.revision();

@@ -44,7 +44,7 @@ export function registerKvWrites(
     proposeWrite(
       context,
       { kind: 'put', request, raw: bytes, requester: caller.identity },
-      new CallSink(call, respondToPut),
+      new CallSink(context, call, respondToPut),
     );
   });
 
@@ -62,7 +62,7 @@ export function registerKvWrites(
     proposeWrite(
       context,
       { kind: 'deleteRange', request, raw: bytes, requester: caller.identity },
-      new CallSink(call, respondToDelete),
+      new CallSink(context, call, respondToDelete),
     );
   });
 
@@ -97,7 +97,7 @@ export function registerKvWrites(
     proposeWrite(
       context,
       { kind: 'txn', request, raw: bytes, requester: caller.identity },
-      new CallSink(call, respondToTxn),
+      new CallSink(context, call, respondToTxn),
     );
   });
 
@@ -107,7 +107,7 @@ export function registerKvWrites(
   dispatcher.unary(methods.KV.Compact, (call, request, caller, bytes) => {
     member.propose(
       { kind: 'compaction', request, raw: bytes, requester: caller.identity },
-      new CallSink(call, respondToCompaction),
+      new CallSink(context, call, respondToCompaction),
     );
   });
 }

@@ -41,7 +41,9 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
   dispatcher.unary(methods.Lease.LeaseGrant, (call, request, caller, bytes) => {
     member.propose(
       { kind: 'leaseGrant', request, raw: bytes, requester: caller.identity },
-      new CallSink<LeaseGrantResult>(call, (_, result) => respondToGrant(call, result, leaseOwnerOf(caller))),
+      new CallSink<LeaseGrantResult>(context, call, (_, result) =>
+        respondToGrant(call, result, leaseOwnerOf(caller)),
+      ),
     );
   });
 
@@ -52,7 +54,7 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
     proposeWrite(
       context,
       { kind: 'leaseRevoke', request, raw: bytes, requester: caller.identity },
-      new CallSink(call, respondToRevoke),
+      new CallSink(context, call, respondToRevoke),
     );
   });
 

@@ -32,7 +32,7 @@ export function registerDowngrade(
   const set = (call: UnaryCall, request: DowngradeInfo, caller: Caller): void => {
     member.propose(
       { kind: 'downgradeInfoSet', request, raw: undefined, requester: caller.identity },
-      new CallSink(call, respondToSet),
+      new CallSink(context, call, respondToSet),
     );
   };
 

@@ -39,7 +39,7 @@ export function registerMaintenance(dispatcher: Dispatcher, context: Maintenance
   dispatcher.unary(methods.Maintenance.Alarm, (call, request, caller, bytes) => {
     member.propose(
       { kind: 'alarm', request, raw: bytes, requester: caller.identity },
-      new CallSink(call, respondToAlarm),
+      new CallSink(context, call, respondToAlarm),
     );
   });
 
@@ -49,17 +49,17 @@ export function registerMaintenance(dispatcher: Dispatcher, context: Maintenance
 
   dispatcher.unary(methods.Maintenance.Defragment, (call) => {
     // etcd sends no header here.
-    respondLater(context, call, member.defragment(), () => call.reply(noBody));
+    return respondLater(context, call, member.defragment(), () => call.reply(noBody));
   });
 
   dispatcher.unary(methods.Maintenance.Hash, (call) => {
-    respondLater(context, call, member.hash(), (hash) => {
+    return respondLater(context, call, member.hash(), (hash) => {
       replyWith(context, call, member.revision(), HashResponse.encode(HashResponse.create({ hash })));
     });
   });
 
   dispatcher.unary(methods.Maintenance.HashKV, (call, request) => {
-    respondLater(context, call, member.kv.hashByRevision(request.revision), (found) => {
+    return respondLater(context, call, member.kv.hashByRevision(request.revision), (found) => {
       const { hash, compactRevision, hashRevision, currentRevision } = found;
       const body = HashKVResponse.create({ hash, compactRevision, hashRevision });
       replyWith(context, call, currentRevision, HashKVResponse.encode(body));
@@ -68,7 +68,7 @@ export function registerMaintenance(dispatcher: Dispatcher, context: Maintenance
 
   dispatcher.unary(methods.Maintenance.MoveLeader, (call, request) => {
     if (!member.isLeader()) return failWith(call, errors.notLeader);
-    respondLater(context, call, member.moveLeader(request.targetID), () => call.reply(noBody));
+    return respondLater(context, call, member.moveLeader(request.targetID), () => call.reply(noBody));
   });
 }
 
@@ -78,8 +78,8 @@ function respondLater<T>(
   call: UnaryCall,
   work: Promise<T>,
   respond: (value: T) => void,
-): void {
-  void work.then(respond, (thrown: unknown) => {
+): Promise<void> {
+  return work.then(respond, (thrown: unknown) => {
     failWith(call, failureOf(thrown, call.path, context.options.logger));
   });
 }

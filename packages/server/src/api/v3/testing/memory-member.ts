@@ -8,6 +8,7 @@ import { runRange, toEtcdError } from '../../../apply/range.ts';
 import { checkWriteTxn, putInto, runReadTxn, runWriteTxn } from '../../../apply/txn.ts';
 import { createAuth } from '../../../bootstrap/create-auth.ts';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
+import { InternalErrors } from '../../../contracts/internal-errors.ts';
 import { silentLogger } from '../../../contracts/logger.ts';
 import type {
   ApplyResult,
@@ -250,6 +251,7 @@ export async function createMemoryMember(): Promise<MemoryMember> {
       errors: state.leader === 0n ? ['etcdserver: no leader'] : [],
       downgradeInfo: { enabled: false, targetVersion: '' },
     }),
+    internalErrors: new InternalErrors(silentLogger),
     get counters(): never {
       throw new Error(`the test member ${hex64(memberId)} does not count`);
     },
