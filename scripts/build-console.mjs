@@ -9,7 +9,8 @@ import { filesUnder, root } from './setup.mjs';
 const home = join(root, 'packages', 'console');
 const app = join(home, 'app');
 const output = join(home, 'dist', 'assets.mjs');
-const manifest = join(home, 'package.json');
+const admin = join(root, 'packages', 'admin');
+const manifests = [join(home, 'package.json'), join(admin, 'package.json')];
 const TYPES = {
   '.css': 'text/css; charset=utf-8',
   '.html': 'text/html; charset=utf-8',
@@ -23,15 +24,18 @@ function isUpToDate() {
   const inputs = [
     ...filesUnder(app),
     ...filesUnder(join(home, 'src')),
-    manifest,
+    ...filesUnder(join(admin, 'src')),
+    ...manifests,
     fileURLToPath(import.meta.url),
   ];
   return existsSync(output) && inputs.every((file) => statSync(file).mtimeMs < statSync(output).mtimeMs);
 }
 
 function licenses() {
-  const { dependencies, devDependencies } = JSON.parse(readFileSync(manifest, 'utf8'));
-  return Object.keys({ ...dependencies, ...devDependencies })
+  return manifests
+    .map((manifest) => JSON.parse(readFileSync(manifest, 'utf8')))
+    .flatMap(({ dependencies, devDependencies }) => Object.keys({ ...dependencies, ...devDependencies }))
+    .filter((name) => !name.startsWith('@quorate/'))
     .map(
       (name) => `===== ${name} =====\n\n${readFileSync(join(root, 'node_modules', name, 'LICENSE'), 'utf8')}`,
     )

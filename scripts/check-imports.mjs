@@ -16,10 +16,11 @@ const mayImport = {
   v2store: ['base'],
   server: [...below, 'console', 'client'],
   client: ['base', 'tls', 'proto', 'wire'],
-  ctl: ['server', 'v2store', 'client', 'console', 'tls', 'proto', 'storage', 'base', 'wire'],
+  ctl: ['server', 'v2store', 'client', 'admin', 'console', 'tls', 'proto', 'storage', 'base', 'wire'],
   proxy: ['base', 'proto', 'tls', 'wire', 'client'],
   cli: ['base', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
-  console: [],
+  admin: [],
+  console: ['admin'],
   testing: ['server', 'client'],
   simulator: [...below, 'server', 'client'],
 };
@@ -42,7 +43,7 @@ const libraries = {
   lmdb: ['storage'],
   'prom-client': ['server', 'proxy'],
   ws: ['server'],
-  yaml: ['server', 'console'],
+  yaml: ['server', 'admin'],
 };
 /** The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included. */
 const serverLayers = [

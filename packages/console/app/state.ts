@@ -1,6 +1,7 @@
 // State shared between components, and the location in the URL fragment.
+
+import { type Bytes, escapeBytes } from '@quorate/admin';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { type Bytes, escapeBytes } from '../src/model/bytes.ts';
 
 export class Shared<T> {
   readonly #listeners = new Set<() => void>();

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';
+import { commitTxns, planApply, readPrefix, splitIntoTxns } from '@quorate/admin';
 import { EtcdClient } from '@quorate/client';
-import { commitTxns, planApply, readPrefix, splitIntoTxns } from '@quorate/console';
 import { GrpcKeySpace } from '@quorate/ctl';
 import { hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';

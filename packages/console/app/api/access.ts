@@ -1,6 +1,5 @@
 // Users and roles of either API.
-import { unescapeBytes } from '../../src/model/bytes.ts';
-import { decodeRange, describeRange, encodeRange, prefixRange } from '../../src/model/key-range.ts';
+import { decodeRange, describeRange, encodeRange, prefixRange, unescapeBytes } from '@quorate/admin';
 import { call } from './gateway.ts';
 import { ApiError, readJson } from './http.ts';
 import { permissionsOf, rolesOf } from './session.ts';

@@ -1,14 +1,14 @@
 // The data of `etcdctl top`. Each member reports only the requests that it has received.
 import {
   type Activity,
+  type Bytes,
+  mergeActivity,
   readActivity,
   readSpace,
   SPACE_PATH,
   type Space,
   TOP_PATH,
-} from '../../src/model/activity/activity.ts';
-import { mergeActivity } from '../../src/model/activity/merge.ts';
-import type { Bytes } from '../../src/model/bytes.ts';
+} from '@quorate/admin';
 import { MAINTENANCE_TIMEOUT_MS, PROBE_TIMEOUT_MS } from '../limits.ts';
 import { type Member, quorateBase } from './cluster.ts';
 import { call } from './gateway.ts';

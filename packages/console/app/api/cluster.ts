@@ -1,8 +1,5 @@
 // Polls the member list and each member's /metrics, and fails over when the current member cannot serve.
-import { peerIdsOf } from '../../src/model/doctor/facts.ts';
-import { hexId } from '../../src/model/format.ts';
-import { ALL_KEYS } from '../../src/model/key-range.ts';
-import { type Interval, increase, type Metrics, quantile } from '../../src/model/metrics.ts';
+import { ALL_KEYS, hexId, type Interval, increase, type Metrics, peerIdsOf, quantile } from '@quorate/admin';
 import { CHART_POINTS, POLL_INTERVAL_MS, PROBE_TIMEOUT_MS } from '../limits.ts';
 import { isVisible, Shared } from '../state.ts';
 import { call, type Header, needsSignIn } from './gateway.ts';

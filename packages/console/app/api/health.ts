@@ -1,8 +1,6 @@
 // Gathers the facts for doctor's checks, and sums up the cluster's state for every page.
-import type { MemberFacts } from '../../src/model/doctor/facts.ts';
-import { hexId } from '../../src/model/format.ts';
+import { hexId, type MemberFacts, type Verdict } from '@quorate/admin';
 import { type AuthState, assessHealth, type Health, inferOpenPorts } from '../../src/model/health.ts';
-import type { Verdict } from '../../src/model/quorum.ts';
 import { AUTH_POLL_INTERVAL_MS, MAINTENANCE_TIMEOUT_MS, POLL_INTERVAL_MS } from '../limits.ts';
 import { isVisible, Shared } from '../state.ts';
 import { v2Access, v3Access } from './access.ts';

@@ -1,8 +1,5 @@
 // The cluster as export, import and undo see it, over the JSON gateway.
-import type { Bytes } from '../../src/model/bytes.ts';
-import type { KeyEvent, KeySpace } from '../../src/model/edits/key-space.ts';
-import { RECENT_REVISIONS } from '../../src/model/edits/plan-undo.ts';
-import { encodeRange } from '../../src/model/key-range.ts';
+import { type Bytes, encodeRange, type KeyEvent, type KeySpace, RECENT_REVISIONS } from '@quorate/admin';
 import { MAX_PAGE_KEYS, REQUEST_TIMEOUT_MS } from '../limits.ts';
 import { quorateBase } from './cluster.ts';
 import { call, gatewayError, type Header, type RangeResponse, stream } from './gateway.ts';

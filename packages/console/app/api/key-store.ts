@@ -1,5 +1,5 @@
 // What the key browser and the watch view need from either API.
-import type { Bytes } from '../../src/model/bytes.ts';
+import type { Bytes } from '@quorate/admin';
 import type { Child } from '../../src/model/listing.ts';
 import type { Api } from '../state.ts';
 

@@ -1,7 +1,5 @@
 // Leases, and the locks and elections built on them.
-import type { Bytes } from '../../src/model/bytes.ts';
-import { hexId } from '../../src/model/format.ts';
-import { prefixRange } from '../../src/model/key-range.ts';
+import { type Bytes, hexId, prefixRange } from '@quorate/admin';
 import { PAGE_ROWS } from '../limits.ts';
 import { call } from './gateway.ts';
 import { isKind } from './http.ts';

@@ -1,7 +1,5 @@
 // A member's /metrics, which needs neither a login nor a quorum.
-import type { MemberFacts } from '../../src/model/doctor/facts.ts';
-import { hexId } from '../../src/model/format.ts';
-import { Metrics } from '../../src/model/metrics.ts';
+import { hexId, type MemberFacts, Metrics } from '@quorate/admin';
 import { PROBE_TIMEOUT_MS } from '../limits.ts';
 import { send } from './http.ts';
 

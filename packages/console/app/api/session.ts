@@ -1,7 +1,6 @@
 // Who is signed in. The member enforces every permission; the console reads them only to know which keys to list.
-import { fromText } from '../../src/model/bytes.ts';
+import { ALL_KEYS, decodeRange, fromText, type KeyRange } from '@quorate/admin';
 import type { ConsoleConfig } from '../../src/model/config.ts';
-import { ALL_KEYS, decodeRange, type KeyRange } from '../../src/model/key-range.ts';
 import { POLL_INTERVAL_MS } from '../limits.ts';
 import { Shared } from '../state.ts';
 import { AUTH_TOKEN, call, needsSignIn, renewal } from './gateway.ts';

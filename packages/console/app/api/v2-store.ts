@@ -1,6 +1,6 @@
 // v2 keys. A directory's path ends with a slash here, like a v3 prefix.
 
-import { type Bytes, fromText, toText } from '../../src/model/bytes.ts';
+import { type Bytes, fromText, toText } from '@quorate/admin';
 import { AUTH_TOKEN, renewal } from './gateway.ts';
 import { ApiError, type RequestOptions, readJson, send } from './http.ts';
 import type { Entry, KeyStore } from './key-store.ts';

@@ -1,6 +1,5 @@
 // v3 keys, restricted to the ranges that the user may read.
-import type { Bytes } from '../../src/model/bytes.ts';
-import { encodeRange, intersect, type KeyRange, prefixRange } from '../../src/model/key-range.ts';
+import { type Bytes, encodeRange, intersect, type KeyRange, prefixRange } from '@quorate/admin';
 import { listChildren } from '../../src/model/listing.ts';
 import { LIST_BATCH_KEYS, MAX_SCAN_BATCH_KEYS, SCAN_BATCH_BYTES, SEARCH_BATCH_KEYS } from '../limits.ts';
 import {

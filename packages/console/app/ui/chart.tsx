@@ -1,8 +1,9 @@
 // A live line chart with the latest values in its legend.
+
+import { formatCount } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { formatCount } from '../../src/model/format.ts';
 import type { Point } from '../api/cluster.ts';
 import { Card } from './layout.tsx';
 

@@ -1,6 +1,7 @@
 // The cluster's state as every page shows it, so that no page looks healthy when the cluster is not.
+
+import { plural } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { plural } from '../../src/model/format.ts';
 import { cluster } from '../api/cluster.ts';
 import { status } from '../api/health.ts';
 import { link, useShared } from '../state.ts';

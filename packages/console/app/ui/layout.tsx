@@ -1,6 +1,7 @@
 // The building blocks of every view.
+
+import { type Bytes, escapeBytes } from '@quorate/admin';
 import type { ComponentChildren, VNode } from 'preact';
-import { type Bytes, escapeBytes } from '../../src/model/bytes.ts';
 import { type Api, link } from '../state.ts';
 import { Icon, type IconName } from './icon.tsx';
 

@@ -1,8 +1,7 @@
 // Prefixes and keys ranked by the space that they use.
+
+import { formatCount, formatSize, OTHER, unescapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { OTHER } from '../../src/model/activity/activity.ts';
-import { unescapeBytes } from '../../src/model/bytes.ts';
-import { formatCount, formatSize } from '../../src/model/format.ts';
 import { PAGE_ROWS } from '../limits.ts';
 import { type Api, link } from '../state.ts';
 import { Bar, Table } from './layout.tsx';

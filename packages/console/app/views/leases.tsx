@@ -1,7 +1,8 @@
 // Leases with their remaining time and attached keys.
+
+import { formatCount, formatDuration, hexId, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatCount, formatDuration, hexId, plural } from '../../src/model/format.ts';
 import { call } from '../api/gateway.ts';
 import { type Lease, listLeaseIds, readLeases } from '../api/leases.ts';
 import { useLoad } from '../hooks.ts';

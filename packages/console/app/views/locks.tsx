@@ -1,8 +1,8 @@
 // Locks and elections, with their holders and waiters.
+
+import { escapeBytes, formatCount, hexId, plural, preview, unescapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { escapeBytes, preview, unescapeBytes } from '../../src/model/bytes.ts';
-import { formatCount, hexId, plural } from '../../src/model/format.ts';
 import { findQueues, listLeaseIds, type Queue, readLeases, readQueue } from '../api/leases.ts';
 import { useLoad } from '../hooks.ts';
 import { MAX_LOCK_LEASES } from '../limits.ts';

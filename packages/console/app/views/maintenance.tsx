@@ -1,9 +1,8 @@
 // Snapshot download, compaction, defragmentation and leader transfer.
 
+import { formatSize, toArray } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { toArray } from '../../src/model/bytes.ts';
-import { formatSize } from '../../src/model/format.ts';
 import { v2Access } from '../api/access.ts';
 import { type Cluster, cluster } from '../api/cluster.ts';
 import { call, type Header, stream } from '../api/gateway.ts';

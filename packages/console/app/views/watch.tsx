@@ -1,8 +1,8 @@
 // A live list of changes. After a pause or a disconnect it resumes at the next revision.
+
+import { type Bytes, plural, preview, unescapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type Bytes, preview, unescapeBytes } from '../../src/model/bytes.ts';
-import { plural } from '../../src/model/format.ts';
 import { endpoint, isKind, sleep } from '../api/http.ts';
 import type { KeyStore } from '../api/key-store.ts';
 import { session } from '../api/session.ts';

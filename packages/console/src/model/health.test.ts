@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberFacts } from './doctor/facts.ts';
+import { type MemberFacts, Metrics } from '@quorate/admin';
 import { assessHealth, inferOpenPorts } from './health.ts';
-import { Metrics } from './metrics.ts';
 
 const member = (id: string, ...lines: string[]): MemberFacts => ({
   id,

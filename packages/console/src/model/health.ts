@@ -1,9 +1,14 @@
 // Doctor's findings as the console shows them, and the facts that a browser has to infer.
-import { toleranceOf } from './doctor/availability.ts';
-import { diagnose } from './doctor/diagnose.ts';
-import { type ClusterFacts, type Finding, type OpenPort, responding } from './doctor/facts.ts';
-import type { Metrics } from './metrics.ts';
-import type { Verdict } from './quorum.ts';
+import {
+  type ClusterFacts,
+  diagnose,
+  type Finding,
+  type Metrics,
+  type OpenPort,
+  responding,
+  toleranceOf,
+  type Verdict,
+} from '@quorate/admin';
 
 export interface Health {
   readonly tolerance: Verdict;

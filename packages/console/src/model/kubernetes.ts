@@ -1,6 +1,6 @@
 // Shows the values that Kubernetes stores. Built-in kinds are Protocol Buffers in an envelope that names the kind. Their
 // schemas are not available, so fields appear by number, and their types are guessed from the wire format.
-import { type Bytes, escapeBytes, toEditableText } from './bytes.ts';
+import { type Bytes, escapeBytes, toEditableText } from '@quorate/admin';
 import type { JsonToken } from './json.ts';
 
 const MAGIC = 'k8s\0';

@@ -1,6 +1,5 @@
 // Presents the flat v3 key space as folders. A listing skips over each folder, so its cost does not depend on their sizes.
-import type { Bytes } from './bytes.ts';
-import { type KeyRange, prefixRange } from './key-range.ts';
+import { type Bytes, type KeyRange, prefixRange } from '@quorate/admin';
 
 export interface Child {
   /** The whole key, or the folder's prefix including its final slash. */

@@ -1,5 +1,5 @@
 // Finds keys by a part of their name. etcd has no such query, so the names are read in batches.
-import type { Bytes } from './bytes.ts';
+import type { Bytes } from '@quorate/admin';
 
 export interface SearchSource {
   /** The names of the keys under a prefix, in batches. */

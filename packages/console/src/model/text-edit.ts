@@ -1,6 +1,7 @@
 // Turns the text of an editor into a value that differs from the stored one only where the user changed it.
+
+import { type Bytes, fromText, toEditableText } from '@quorate/admin';
 import { diffArrays } from 'diff';
-import { type Bytes, fromText, toEditableText } from './bytes.ts';
 import { isJson } from './json.ts';
 
 const DIFF_TIMEOUT_MS = 500;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { toEditableText } from '@quorate/admin';
 import fc from 'fast-check';
-import { toEditableText } from './bytes.ts';
 import { kubernetesFields, kubernetesKind } from './kubernetes.ts';
 import { fromEditedText, mergeValues } from './text-edit.ts';
 

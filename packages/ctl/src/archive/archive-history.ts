@@ -1,6 +1,6 @@
 /** Keys and their history from an archive, for undo. It replays forward, and loads a base again to go back. */
-import type { KeyEvent, KeyHistory, KeyRange, Page } from '@quorate/console';
-import { UNBOUNDED } from '@quorate/console';
+import type { KeyEvent, KeyHistory, KeyRange, Page } from '@quorate/admin';
+import { UNBOUNDED } from '@quorate/admin';
 import { RangeRequest } from '@quorate/proto';
 import { describeMark, type Mark, planRestore, type Target, uploadedBases } from '@quorate/server/internal';
 import { decodeKeyValue } from '@quorate/storage';

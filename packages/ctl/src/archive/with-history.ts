@@ -1,6 +1,7 @@
 /** Opens the archive of the cluster that a command is connected to. */
+
+import type { KeyHistory } from '@quorate/admin';
 import { hex64, makeScratchDirectory } from '@quorate/base';
-import type { KeyHistory } from '@quorate/console';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { ArchiveHistory } from './archive-history.ts';

@@ -1,6 +1,7 @@
 /** Finds the members of a cluster and a URL at which each responds, with or without a quorum or a login. */
+
+import { type MemberFacts, peerIdsOf } from '@quorate/admin';
 import type { EtcdClient } from '@quorate/client';
-import { type MemberFacts, peerIdsOf } from '@quorate/console';
 import { type GetSettings, httpGet } from '../http-get.ts';
 import { isProxyList } from '../v3/proxy-list.ts';
 import { type Scrape, scrape } from './scrape.ts';

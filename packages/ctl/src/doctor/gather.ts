@@ -1,7 +1,7 @@
 /** Collects the facts that `doctor` judges. What cannot be learned is noted, and the rest goes on. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClusterFacts, MemberFacts } from '@quorate/admin';
 import { describeError, type EtcdClient, parseEndpoint } from '@quorate/client';
-import type { ClusterFacts, MemberFacts } from '@quorate/console';
 import { openClient } from '../v3/client-factory.ts';
 import type { CommandContext } from '../v3/context.ts';
 import { type FoundMember, findMembers } from './find-members.ts';

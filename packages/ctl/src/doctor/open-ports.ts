@@ -1,6 +1,7 @@
 /** Which ports of a member serve someone who has neither a password nor a certificate. The probes only read. */
+
+import type { OpenPort } from '@quorate/admin';
 import { type ClientTlsOptions, EtcdClient, hasReason, parseEndpoint } from '@quorate/client';
-import type { OpenPort } from '@quorate/console';
 import { httpGet } from '../http-get.ts';
 import { loadTls } from '../v3/client-factory.ts';
 import type { CommandContext } from '../v3/context.ts';

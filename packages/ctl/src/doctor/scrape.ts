@@ -1,5 +1,5 @@
 /** A member's /metrics, which needs neither a login nor a quorum. */
-import { type MemberFacts, Metrics } from '@quorate/console';
+import { type MemberFacts, Metrics } from '@quorate/admin';
 import { describeTlsError } from '@quorate/tls';
 import { type GetSettings, httpGet } from '../http-get.ts';
 

@@ -1,4 +1,14 @@
 /** The keys and history of a running cluster, through the v3 client. */
+
+import {
+  type Bytes,
+  type Edit,
+  type KeyEvent,
+  type KeyRange,
+  type KeySpace,
+  type Page,
+  UNBOUNDED,
+} from '@quorate/admin';
 import {
   type CallSettings,
   CompareResult,
@@ -8,15 +18,6 @@ import {
   type KeyValue,
   type WatchResponse,
 } from '@quorate/client';
-import {
-  type Bytes,
-  type Edit,
-  type KeyEvent,
-  type KeyRange,
-  type KeySpace,
-  type Page,
-  UNBOUNDED,
-} from '@quorate/console';
 import { HISTORY_POLL_MS } from './limits.ts';
 
 export const toBytes = (array: Uint8Array): Bytes =>

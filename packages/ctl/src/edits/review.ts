@@ -8,7 +8,7 @@ import {
   plural,
   splitIntoTxns,
   summarizeEdits,
-} from '@quorate/console';
+} from '@quorate/admin';
 import { confirm } from '../cli/confirm.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';

@@ -1,5 +1,5 @@
 /** certs: a CA and the certificates of members and clients. */
-import { shellWord } from '@quorate/console';
+import { shellWord } from '@quorate/admin';
 import { Authority, type Identity, MEMBER_COMMON_NAME } from '@quorate/tls';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';

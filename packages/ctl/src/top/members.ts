@@ -1,4 +1,6 @@
 /** Asks members for their activity, each on its own, so that a frozen one delays none of the others. */
+
+import { type Activity, readActivity } from '@quorate/admin';
 import {
   type CallSettings,
   describeError,
@@ -7,7 +9,6 @@ import {
   hasCode,
   hasReason,
 } from '@quorate/client';
-import { type Activity, readActivity } from '@quorate/console';
 import { TopResponse, toJson } from '@quorate/proto';
 import { badArgs, ExitCode } from '../cli/exit.ts';
 import type { CommandContext } from '../v3/context.ts';

@@ -1,5 +1,5 @@
 /** The full-screen view of `etcdctl top`, and its keys. */
-import { type Activity, MEASURES, type Measure } from '@quorate/console';
+import { type Activity, MEASURES, type Measure } from '@quorate/admin';
 import { stdout } from '../cli/output.ts';
 import { activityTables, linesOf, rowsThatFit, summaryOf } from './tables.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readActivity } from '@quorate/console';
+import { readActivity } from '@quorate/admin';
 import { activityTables, linesOf } from './tables.ts';
 
 const KEY = '/registry/pods/web';

@@ -10,7 +10,7 @@ import {
   rank,
   type Space,
   type Usage,
-} from '@quorate/console';
+} from '@quorate/admin';
 
 export interface Table {
   readonly header: readonly string[];

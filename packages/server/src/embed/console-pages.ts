@@ -1,5 +1,5 @@
 // The web console on the client port.
-import { createConsoleHandler } from '@quorate/console/handler';
+import { createConsoleHandler } from '@quorate/console';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';

@@ -1,6 +1,6 @@
 // The file that `etcdctl apply` reads and `etcdctl export` writes.
 import assert from 'node:assert/strict';
-import { type KeyFile, KeyFileError, readKeyFile, writeKeyFile } from '@quorate/console';
+import { type KeyFile, KeyFileError, readKeyFile, writeKeyFile } from '@quorate/admin';
 import { type FuzzTarget, text } from '../target.ts';
 
 function assertRoundTrip(file: KeyFile): void {

@@ -1,9 +1,16 @@
 // Who is causing the load: the data of `etcdctl top`.
+
+import {
+  type Activity,
+  formatCount,
+  formatDuration,
+  formatSize,
+  notesOn,
+  plural,
+  type WatcherGroup,
+} from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Activity, WatcherGroup } from '../../../src/model/activity/activity.ts';
-import { notesOn } from '../../../src/model/activity/describe.ts';
-import { formatCount, formatDuration, formatSize, plural } from '../../../src/model/format.ts';
 import { measureSpace, readClusterActivity } from '../../api/activity.ts';
 import { cluster } from '../../api/cluster.ts';
 import { isKind } from '../../api/http.ts';

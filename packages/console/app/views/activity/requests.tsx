@@ -1,16 +1,18 @@
 // The traffic of the last minute by prefix, user, client address or method.
-import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+
 import {
   type Activity,
+  formatPerSecond,
+  formatSize,
   MEASURES,
   type Measure,
+  perSecond,
   rank,
   type Usage,
-} from '../../../src/model/activity/activity.ts';
-import { formatPerSecond, perSecond } from '../../../src/model/activity/describe.ts';
-import { unescapeBytes } from '../../../src/model/bytes.ts';
-import { formatSize } from '../../../src/model/format.ts';
+  unescapeBytes,
+} from '@quorate/admin';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import { link } from '../../state.ts';
 import { Choice, Picker } from '../../ui/controls.tsx';
 import { Badge, Bar, Card } from '../../ui/layout.tsx';

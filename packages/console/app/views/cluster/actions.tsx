@@ -1,5 +1,5 @@
 // Defragmenting, disarming alarms and comparing the members' data.
-import { formatSize, plural } from '../../../src/model/format.ts';
+import { formatSize, plural } from '@quorate/admin';
 import type { Cluster, Member } from '../../api/cluster.ts';
 import { call } from '../../api/gateway.ts';
 import { compareMembers } from '../../api/health.ts';

@@ -1,6 +1,7 @@
 // The state of each member's scheduled backups and archive.
+
+import { formatCount, formatDuration } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { formatCount, formatDuration } from '../../../src/model/format.ts';
 import type { Cluster, Member } from '../../api/cluster.ts';
 import { Card, Table } from '../../ui/layout.tsx';
 

@@ -1,6 +1,7 @@
 // The cluster's health, load and members.
+
+import { formatCount, formatDuration, formatSize, hexId, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { formatCount, formatDuration, formatSize, hexId, plural } from '../../../src/model/format.ts';
 import { type Cluster, cluster, type Member } from '../../api/cluster.ts';
 import { status } from '../../api/health.ts';
 import { hasLeader, isGoEtcd } from '../../api/scrape.ts';

@@ -1,7 +1,7 @@
 // The cluster's failure tolerance, and the findings of `etcdctl doctor`.
+
+import { type Finding, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
-import type { Finding } from '../../../src/model/doctor/facts.ts';
-import { plural } from '../../../src/model/format.ts';
 import type { Health } from '../../../src/model/health.ts';
 import { link } from '../../state.ts';
 import { Button } from '../../ui/controls.tsx';

@@ -1,6 +1,7 @@
 // A key or prefix with a link to each folder above it.
+
+import { type Bytes, escapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
 import { parentOf } from '../../../src/model/listing.ts';
 import { type Api, link } from '../../state.ts';
 

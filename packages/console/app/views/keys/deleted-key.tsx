@@ -1,7 +1,7 @@
 // A key that does not exist: its history if it was deleted recently, and undeleting it.
+
+import { type Bytes, escapeBytes, hexId } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
-import { hexId } from '../../../src/model/format.ts';
 import { findDeletion } from '../../api/key-space.ts';
 import type { Entry } from '../../api/key-store.ts';
 import { v3Store } from '../../api/v3-store.ts';

@@ -1,8 +1,9 @@
 // Edits a value by compare-and-swap. On a conflict the draft stays, and nothing beyond the user's own change is written
 // without asking.
+
+import { type Bytes, fromHex, toEditableText, toHex } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { type Bytes, fromHex, toEditableText, toHex } from '../../../src/model/bytes.ts';
 import { isJson } from '../../../src/model/json.ts';
 import { fromEditedText, mergeValues } from '../../../src/model/text-edit.ts';
 import type { Entry, Expiry, KeyStore } from '../../api/key-store.ts';

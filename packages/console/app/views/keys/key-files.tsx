@@ -1,10 +1,15 @@
 // Export and import, with the files of `etcdctl export` and `etcdctl apply`.
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
-import { readPrefix } from '../../../src/model/edits/key-space.ts';
-import { planApply } from '../../../src/model/edits/plan-apply.ts';
-import { MAX_KEY_FILE_BYTES, readKeyFile } from '../../../src/model/edits/read-key-file.ts';
-import { type KeyFileFormat, writeKeyFile } from '../../../src/model/edits/write-key-file.ts';
-import { plural } from '../../../src/model/format.ts';
+import {
+  type Bytes,
+  escapeBytes,
+  type KeyFileFormat,
+  MAX_KEY_FILE_BYTES,
+  planApply,
+  plural,
+  readKeyFile,
+  readPrefix,
+  writeKeyFile,
+} from '@quorate/admin';
 import { openKeySpace } from '../../api/key-space.ts';
 import { Checkbox, Field, Select } from '../../ui/controls.tsx';
 import { ask, toast } from '../../ui/dialog.tsx';

@@ -1,8 +1,8 @@
 // One key: its metadata, value and history.
+
+import { type Bytes, escapeBytes, formatDuration, formatSize, hexId } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
-import { formatDuration, formatSize, hexId } from '../../../src/model/format.ts';
 import { kubernetesKind } from '../../../src/model/kubernetes.ts';
 import { parentOf } from '../../../src/model/listing.ts';
 import type { Entry, KeyStore } from '../../api/key-store.ts';

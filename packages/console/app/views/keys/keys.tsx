@@ -1,7 +1,8 @@
 // The key browser: a tree beside the selected key or prefix.
+
+import { type Bytes, escapeBytes, fromText, unescapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { type Bytes, escapeBytes, fromText, unescapeBytes } from '../../../src/model/bytes.ts';
 import { type Child, parentOf } from '../../../src/model/listing.ts';
 import { endpoint, sleep } from '../../api/http.ts';
 import type { KeyStore } from '../../api/key-store.ts';

@@ -1,8 +1,8 @@
 // A prefix: its key count, the space that its children use, and deleting it.
+
+import { type Bytes, escapeBytes, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
-import { plural } from '../../../src/model/format.ts';
 import { parentOf } from '../../../src/model/listing.ts';
 import type { KeyStore } from '../../api/key-store.ts';
 import { useAction, useLoad } from '../../hooks.ts';

@@ -1,10 +1,18 @@
 // The last steps of an import or undo: show the edits, get consent, and write them with compare-and-swap.
+
+import {
+  type CommitError,
+  commitTxns,
+  describeEdit,
+  type Edit,
+  formatCount,
+  type KeySpace,
+  plural,
+  splitIntoTxns,
+  summarizeEdits,
+} from '@quorate/admin';
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { type CommitError, commitTxns, splitIntoTxns } from '../../../src/model/edits/commit-edits.ts';
-import { describeEdit, summarizeEdits } from '../../../src/model/edits/describe-edits.ts';
-import type { Edit, KeySpace } from '../../../src/model/edits/key-space.ts';
-import { formatCount, plural } from '../../../src/model/format.ts';
 import { ApiError } from '../../api/http.ts';
 import { openKeySpace } from '../../api/key-space.ts';
 import { PAGE_ROWS } from '../../limits.ts';

@@ -1,8 +1,8 @@
 // The keys whose names contain a text. The search pauses when it has filled a page, and the user can stop it.
+
+import { type Bytes, escapeBytes, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
-import { plural } from '../../../src/model/format.ts';
 import type { Child } from '../../../src/model/listing.ts';
 import { indexOfMatch, type SearchProgress, searchKeys } from '../../../src/model/search.ts';
 import { isKind } from '../../api/http.ts';

@@ -1,9 +1,9 @@
 // The space that the children of a prefix use. A member measures it with the history. Where it cannot, or the user may
 // not ask it to, the page reads the current values instead.
+
+import { type Bytes, escapeBytes, formatCount, formatSize } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
-import { formatCount, formatSize } from '../../../src/model/format.ts';
 import { childOf } from '../../../src/model/listing.ts';
 import { measureSpace } from '../../api/activity.ts';
 import { cluster } from '../../api/cluster.ts';

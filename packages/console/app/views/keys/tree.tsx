@@ -1,7 +1,8 @@
 // The tree of folders and keys. Each open folder loads one page of its children.
+
+import { type Bytes, escapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
 import type { Child } from '../../../src/model/listing.ts';
 import type { KeyStore } from '../../api/key-store.ts';
 import { useLoad } from '../../hooks.ts';

@@ -1,9 +1,16 @@
 // Undoes a recent delete or overwrite under a prefix, as `etcdctl undo` does.
+
+import {
+  type Bytes,
+  describePastChange,
+  describeRevisions,
+  escapeBytes,
+  planUndo,
+  plural,
+  recentChanges,
+  type UndoPlan,
+} from '@quorate/admin';
 import type { VNode } from 'preact';
-import { type Bytes, escapeBytes } from '../../../src/model/bytes.ts';
-import { describePastChange, describeRevisions } from '../../../src/model/edits/describe-edits.ts';
-import { planUndo, recentChanges, type UndoPlan } from '../../../src/model/edits/plan-undo.ts';
-import { plural } from '../../../src/model/format.ts';
 import { openKeySpace } from '../../api/key-space.ts';
 import { useLoad } from '../../hooks.ts';
 import { LISTED_PAST_CHANGES } from '../../limits.ts';

@@ -1,8 +1,9 @@
 // A value as text, JSON, Kubernetes fields or hex, and the difference between two values.
+
+import { type Bytes, escapeLines, hexDump, toDisplayText, toText } from '@quorate/admin';
 import { diffLines } from 'diff';
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { type Bytes, escapeLines, hexDump, toDisplayText, toText } from '../../../src/model/bytes.ts';
 import { indentJson, isJson, type JsonToken } from '../../../src/model/json.ts';
 import { kubernetesFields } from '../../../src/model/kubernetes.ts';
 import { DIFF_TIMEOUT_MS, MAX_HIGHLIGHTED_TOKENS } from '../../limits.ts';

@@ -1,6 +1,7 @@
 /** doctor: checks a cluster and says what to do next. */
+
+import { diagnose, plural, toleranceOf } from '@quorate/admin';
 import { EndpointError } from '@quorate/client';
-import { diagnose, plural, toleranceOf } from '@quorate/console';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { printable, stdout } from '../../cli/output.ts';

@@ -1,6 +1,5 @@
 /** export, apply and undo. */
 import { readFileSync } from 'node:fs';
-import { hasReason } from '@quorate/client';
 import {
   type Bytes,
   describePastChange,
@@ -17,7 +16,8 @@ import {
   recentChanges,
   type UndoPlan,
   writeKeyFile,
-} from '@quorate/console';
+} from '@quorate/admin';
+import { hasReason } from '@quorate/client';
 import { parseTime } from '../../archive/parse-time.ts';
 import { argumentBytes } from '../../cli/argument-bytes.ts';
 import type { Invocation } from '../../cli/command.ts';

@@ -1,6 +1,6 @@
 /** top: who is using the cluster, and what takes up its space. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MEASURES, type Measure, mergeActivity, notesOn, rank, readSpace } from '@quorate/console';
+import { MEASURES, type Measure, mergeActivity, notesOn, rank, readSpace } from '@quorate/admin';
 import { SpaceResponse, toJson } from '@quorate/proto';
 import { argumentBytes } from '../../cli/argument-bytes.ts';
 import type { Invocation } from '../../cli/command.ts';

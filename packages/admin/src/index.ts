@@ -1,0 +1,20 @@
+/** @quorate/admin: the logic that etcdctl and the web console share. It does no I/O of its own, and runs in a browser. */
+export * from './activity/activity.ts';
+export * from './activity/describe.ts';
+export * from './activity/merge.ts';
+export * from './bytes.ts';
+export { toleranceOf } from './doctor/availability.ts';
+export { diagnose } from './doctor/diagnose.ts';
+export * from './doctor/facts.ts';
+export * from './edits/commit-edits.ts';
+export * from './edits/describe-edits.ts';
+export * from './edits/key-space.ts';
+export * from './edits/past-changes.ts';
+export * from './edits/plan-apply.ts';
+export * from './edits/plan-undo.ts';
+export * from './edits/read-key-file.ts';
+export * from './edits/write-key-file.ts';
+export * from './format.ts';
+export * from './key-range.ts';
+export * from './metrics.ts';
+export * from './quorum.ts';
