@@ -17,4 +17,5 @@ export * from './edits/write-key-file.ts';
 export * from './format.ts';
 export * from './key-range.ts';
 export * from './metrics.ts';
+export * from './printed-command.ts';
 export * from './quorum.ts';

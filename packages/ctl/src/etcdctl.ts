@@ -54,7 +54,7 @@ async function runTree(root: Command, args: readonly string[], api: { apiIsSet: 
       );
     }
     if (flags !== undefined && error instanceof ExitError && TIMEOUT.test(error.message)) {
-      await (await import('./doctor/leader-hint.ts')).explainTimeout(flags);
+      await (await import('./doctor/leader-hint.ts')).explainTimeout({ flags, apiIsDefault: !api.apiIsSet });
     }
     return code;
   }

@@ -82,7 +82,7 @@ test('members that are down are named, also through a proxy, with auth, without 
     '--user=root:secret',
   );
   const { stderr } = await run('etcdctl', `--endpoints=${m1.clientURL}`, '--user=root:secret', 'get', 'k');
-  assert.match(stderr, /there is no leader at .* run 'etcdctl doctor'/);
+  assert.match(stderr, /there is no leader at .*\n.*etcdctl --endpoints \S+ --user root doctor\n/);
   await m1.end('SIGKILL');
   const { code, stdout } = await run('etcdctl', `--endpoints=${m1.clientURL}`, 'doctor');
   assert.deepEqual(

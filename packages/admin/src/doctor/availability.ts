@@ -1,5 +1,6 @@
 // Findings about members that are down, cut off or behind, and about the quorum.
 import { plural } from '../format.ts';
+import { shellWord } from '../printed-command.ts';
 import { assessQuorum, type Verdict } from '../quorum.ts';
 import {
   type ClusterFacts,
@@ -10,7 +11,6 @@ import {
   type MemberFacts,
   namesOf,
   responding,
-  shellWord,
 } from './facts.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */

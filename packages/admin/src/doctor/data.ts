@@ -1,5 +1,5 @@
-// Findings about the stored data: differences, alarms, space, disks and backups.
-import { formatCount, formatDuration, formatSize, hexId } from '../format.ts';
+// Findings about the stored data: differences, alarms, space and disks.
+import { formatCount, formatSize, hexId } from '../format.ts';
 import { type Interval, Metrics, quantile } from '../metrics.ts';
 import {
   type ClusterFacts,
@@ -25,13 +25,6 @@ const FSYNC_LIMITS = [
   { share: 0.5, syncs: 10, seconds: 0.02, label: 'Half of the' },
   { share: 0.99, syncs: 500, seconds: 0.25, label: 'One in a hundred' },
 ] as const;
-/** Assumed for a member that does not publish its interval. */
-const BACKUP_INTERVAL_SECONDS = 24 * 3600;
-/** A backup may be late by one interval, but no more than this. */
-const BACKUP_DELAY_SECONDS = 3600;
-/** Unless a backup has failed, a large store gets this long to write one, however short the interval is. */
-const BACKUP_DURATION_SECONDS = 600;
-const ARCHIVE_LAG_SECONDS = 30;
 
 /** The groups of members that agree on a value, largest first. */
 function groups(members: readonly MemberFacts[], pick: (member: MemberFacts) => unknown): MemberFacts[][] {
@@ -218,44 +211,6 @@ function* checkDisk(member: RespondingMember): Generator<Finding> {
   }
 }
 
-function* checkBackups(
-  { name, metrics, clockOffsetMs }: RespondingMember,
-  nowMs: number,
-): Generator<Finding> {
-  const about = { severity: 'warning', members: [name], command: 'etcdctl snapshot save backup.db' } as const;
-  const [last] = metrics.samples('quorate_backup_last_success_timestamp_seconds');
-  // The time of the backup comes from the member's clock.
-  const ageSeconds = (nowMs + (clockOffsetMs?.[0] ?? 0)) / 1000 - (last?.value ?? 0);
-  const hasNone = last?.value === 0;
-  const hasFailed = metrics.sum('quorate_backup_failures_total') > 0;
-  const intervalSeconds = metrics.sum('quorate_backup_interval_seconds') || BACKUP_INTERVAL_SECONDS;
-  const delaySeconds = Math.max(
-    Math.min(intervalSeconds, BACKUP_DELAY_SECONDS),
-    hasFailed ? 0 : BACKUP_DURATION_SECONDS,
-  );
-  const isLate = ageSeconds > intervalSeconds + delaySeconds;
-  if (last !== undefined && (hasNone ? hasFailed : isLate)) {
-    yield {
-      ...about,
-      check: 'backup',
-      problem: hasNone
-        ? `All backups of ${name} have failed.`
-        : `The last backup of ${name} is ${formatDuration(ageSeconds)} old.`,
-      advice:
-        'Its log gives the reason. Check the space and permissions of --backup-dir, and save a snapshot meanwhile.',
-    };
-  }
-  const lagSeconds = metrics.sum('quorate_archive_lag_seconds');
-  if (lagSeconds > ARCHIVE_LAG_SECONDS) {
-    yield {
-      ...about,
-      check: 'archive',
-      problem: `The archive lacks the writes of the last ${formatDuration(lagSeconds)}.`,
-      advice: `The log of ${name} gives the reason. Check --archive-url and its credentials, and save a snapshot meanwhile.`,
-    };
-  }
-}
-
 export function* checkData(facts: ClusterFacts): Generator<Finding> {
   const witness = leaderOf(facts) ?? responding(facts)[0];
   if (witness === undefined) return;
@@ -266,6 +221,5 @@ export function* checkData(facts: ClusterFacts): Generator<Finding> {
   for (const member of responding(facts)) {
     yield* checkQuota(facts, member);
     yield* checkDisk(member);
-    yield* checkBackups(member, facts.nowMs);
   }
 }

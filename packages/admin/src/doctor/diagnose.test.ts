@@ -5,6 +5,8 @@ import { Metrics } from '../metrics.ts';
 import { diagnose } from './diagnose.ts';
 import type { MemberFacts } from './facts.ts';
 
+const connection = { program: 'etcdctl', flags: { endpoints: 'http://a' } };
+
 function member(
   name: string,
   values: Record<string, number> = {},
@@ -36,7 +38,7 @@ function member(
 }
 
 const findings = (third: MemberFacts, leader = member('a')) =>
-  diagnose({ members: [leader, member('b'), third], nowMs: 0 }).map(
+  diagnose({ members: [leader, member('b'), third], nowMs: 0, connection }).map(
     ({ check, members }) => `${check}:${members}`,
   );
 
@@ -83,7 +85,7 @@ test('the next command for lost members is one that the cluster has', () => {
     const members = ['a', 'b', 'c'].map((name, at) =>
       member(name, version, { id: `${at}`, ...(at >= 3 - downCount && { metrics: undefined }) }),
     );
-    return diagnose({ members, nowMs: 0 }).map(({ command }) => command);
+    return diagnose({ members, nowMs: 0, connection }).map(({ command }) => command);
   };
   assert.equal(commands('node22', 1).at(-1), 'etcd --self-heal --name c ...');
   assert.equal(commands('go1.24', 1).at(-1), 'etcdctl member remove 2');
@@ -96,7 +98,9 @@ test('members that only a peer knows count by their connections, and may be lear
     const peers = names.map((name) =>
       member(name, {}, { isUnlisted: true, url: undefined, metrics: undefined }),
     );
-    return diagnose({ members: [member('a', values), ...peers], nowMs: 0 }).map(({ check }) => check);
+    return diagnose({ members: [member('a', values), ...peers], nowMs: 0, connection }).map(
+      ({ check }) => check,
+    );
   };
   const [b, c] = ['b', 'c'].map((id) => ({ [`etcd_network_active_peers{Remote="${id}"}`]: 1 }));
   assert.deepEqual(checks({ ...b, ...c }, 'b', 'c'), []);
@@ -107,7 +111,7 @@ test('members that only a peer knows count by their connections, and may be lear
 
 test('a failed TLS handshake is not taken for a member that is down, and a total outage is critical', () => {
   const verdict = (error: string) =>
-    diagnose({ members: [member('a', {}, { id: '', metrics: undefined, error })], nowMs: 0 }).map(
+    diagnose({ members: [member('a', {}, { id: '', metrics: undefined, error })], nowMs: 0, connection }).map(
       ({ check, severity }) => `${check} ${severity}`,
     );
   assert.deepEqual(verdict('remote error: tls: certificate required'), ['tls critical']);
@@ -125,7 +129,7 @@ test('a suggested compaction discards history, and is never one that would fail'
       etcd_mvcc_db_total_size_in_use_in_bytes: 100,
       'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': 1,
     });
-    return diagnose({ members: [full], nowMs: 0 }).map(({ command }) => command.split(' && ')[0]);
+    return diagnose({ members: [full], nowMs: 0, connection }).map(({ command }) => command.split(' && ')[0]);
   };
   assert.deepEqual(commands(301, 0), ['etcdctl compaction 301', 'etcdctl compaction 151']);
   assert.deepEqual(commands(5100, 5000), ['etcdctl compaction 5100', 'etcdctl compaction 5050']);
@@ -141,7 +145,7 @@ test('advice about a full store names a Quorate member to scan, because a proxy 
       'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': 1,
       etcd_mvcc_db_total_size_in_use_in_bytes: 100,
     });
-    return diagnose({ members: [full, ...others], nowMs: 0 }).flatMap(
+    return diagnose({ members: [full, ...others], nowMs: 0, connection }).flatMap(
       ({ advice }) => /etcdctl .*top.*(?= shows)/.exec(advice) ?? [],
     );
   };

@@ -1,6 +1,7 @@
 // What `etcdctl doctor` and the console learn about a cluster, and what they conclude. Most facts come from /metrics,
 // which needs neither a quorum nor a login, and which Go etcd serves under the same names.
 import type { Metrics } from '../metrics.ts';
+import { type CommandOptions, type Connection, etcdctlCommand, shellWord } from '../printed-command.ts';
 
 export interface MemberFacts {
   /** In hex. Empty for an endpoint whose member is unknown. */
@@ -38,6 +39,8 @@ export interface OpenPort {
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[];
   readonly nowMs: number;
+  /** How the observer reached the cluster. The findings' commands reach it in the same way. */
+  readonly connection: Connection;
 }
 
 export interface Finding {
@@ -74,10 +77,10 @@ export function peerIdsOf(metrics: Metrics): string[] {
 
 export const namesOf = (members: readonly MemberFacts[]): string[] => members.map(({ name }) => name);
 
-/** Members choose their own names and URLs, and commands are pasted into a shell. */
-export function shellWord(text: string): string {
-  return /^[\w./@+:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
-
 export const etcdctlAt = ({ url = '' }: MemberFacts, command: string): string =>
   `etcdctl --endpoints ${shellWord(url)} ${command}`;
+
+/** An etcdctl command for the examined cluster. */
+export function etcdctl(facts: ClusterFacts, words: readonly string[], options?: CommandOptions): string {
+  return etcdctlCommand(facts.connection, words, options);
+}

@@ -8,6 +8,7 @@ import { type Cluster, cluster } from './cluster.ts';
 import { AUTH_TOKEN, call, needsSignIn } from './gateway.ts';
 import { endpoint, isKind, sleep } from './http.ts';
 import { hasLeader, scrapeAt } from './scrape.ts';
+import { currentConnection } from './session.ts';
 
 export interface Status {
   /** Undefined while the member list cannot be read. */
@@ -47,7 +48,10 @@ function healthOf({ members, timeSeconds, isStalled }: Cluster): Health {
     }),
   );
   const neverReached = members.filter(({ wasReached }) => !wasReached).map(({ name }) => name);
-  return assessHealth({ members: facts, nowMs: timeSeconds * 1000 }, { neverReached, isStalled });
+  return assessHealth(
+    { members: facts, nowMs: timeSeconds * 1000, connection: currentConnection() },
+    { neverReached, isStalled },
+  );
 }
 
 function currentStatus(): Status {

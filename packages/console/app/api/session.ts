@@ -1,13 +1,14 @@
 // Who is signed in. The member enforces every permission; the console reads them only to know which keys to list.
-import { ALL_KEYS, decodeRange, fromText, type KeyRange } from '@quorate/admin';
+import { ALL_KEYS, type Connection, decodeRange, fromText, type KeyRange } from '@quorate/admin';
 import type { ConsoleConfig } from '../../src/model/config.ts';
 import { POLL_INTERVAL_MS } from '../limits.ts';
 import { Shared } from '../state.ts';
 import { AUTH_TOKEN, call, needsSignIn, renewal } from './gateway.ts';
-import { ApiError, isKind, readJson, send, sleep } from './http.ts';
+import { ApiError, endpoint, isKind, readJson, send, sleep } from './http.ts';
 
 export interface Session {
   readonly relay: boolean;
+  readonly relayConnection?: Connection | undefined;
   readonly user?: string | undefined;
   readonly readable: readonly KeyRange[];
   /** v2 has its own users and sends the password with each request, so this is kept in memory only. */
@@ -23,6 +24,16 @@ export interface V3Permission {
 const AUTH_USER = 'auth-user';
 
 export const session = new Shared<Session>({ relay: false, readable: [ALL_KEYS] });
+
+/** How a command that the page suggests reaches this cluster. A browser cannot know the user's certificate files. */
+export function currentConnection(): Connection {
+  const { relayConnection, user } = session.value;
+  const { program, flags, ...rest } = relayConnection ?? {
+    program: 'etcdctl',
+    flags: { endpoints: endpoint.value },
+  };
+  return { ...rest, program, flags: { ...flags, ...(user && { user }) } };
+}
 
 export async function rolesOf(name: string): Promise<string[]> {
   return (await call<{ roles?: string[] }>('auth/user/get', { name })).roles ?? [];
@@ -62,9 +73,14 @@ async function authenticate(credentials: object): Promise<void> {
 /** @throws ApiError if `etcdctl ui` does not accept this browser's token */
 export async function startSession(): Promise<void> {
   const response = await send('/ui/config.json', {});
-  const { relay = false, user: relayUser, message = '' } = await readJson<ConsoleConfig>(response);
+  const {
+    relay = false,
+    user: relayUser,
+    connection,
+    message = '',
+  } = await readJson<ConsoleConfig>(response);
   if (!response.ok) throw new ApiError('other', message);
-  session.set({ ...session.value, relay });
+  session.set({ ...session.value, relay, relayConnection: connection });
   if (relayUser !== undefined) renewal.set({ renew: () => authenticate({}) });
   const user = relayUser ?? sessionStorage.getItem(AUTH_USER);
   if (user !== null) await adoptUserSoon(user);

@@ -11,6 +11,7 @@ import {
 } from '../api/access.ts';
 import { useLoad } from '../hooks.ts';
 import type { Route } from '../state.ts';
+import { Command } from '../ui/command.tsx';
 import { ApiChoice, Button, Field, Select } from '../ui/controls.tsx';
 import { ask } from '../ui/dialog.tsx';
 import { Badge, Card, Empty, Notice, Page, Table } from '../ui/layout.tsx';
@@ -226,7 +227,7 @@ export function AccessView({ route }: { readonly route: Route }): VNode {
             {isEnabled === false && (
               <Notice tone="warn" title={`${route.api} authentication is off`}>
                 These permissions are not enforced. Create the user root, then run{' '}
-                <code>{route.api === 'v2' && 'ETCDCTL_API=2 '}etcdctl auth enable</code>.
+                <Command words={['auth', 'enable']} api={route.api === 'v2' ? 2 : 3} />.
               </Notice>
             )}
             <Users access={access} users={users} roles={roles} />

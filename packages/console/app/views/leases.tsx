@@ -8,6 +8,7 @@ import { type Lease, listLeaseIds, readLeases } from '../api/leases.ts';
 import { useLoad } from '../hooks.ts';
 import { PAGE_ROWS } from '../limits.ts';
 import type { Route } from '../state.ts';
+import { Command } from '../ui/command.tsx';
 import { Button, Search } from '../ui/controls.tsx';
 import { ask } from '../ui/dialog.tsx';
 import { Bar, Card, Empty, KeyLink, Page, Table } from '../ui/layout.tsx';
@@ -86,7 +87,7 @@ export function LeasesView({ route }: { readonly route: Route }): VNode {
           >
             {total === 0 ? (
               <Empty icon="clock" title="No leases found">
-                Create one with <code>etcdctl lease grant 60</code>.
+                Create one with <Command words={['lease', 'grant', '60']} />.
               </Empty>
             ) : (
               <Table columns={['ID', 'Time left', 'Keys', '']}>

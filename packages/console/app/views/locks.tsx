@@ -7,6 +7,7 @@ import { findQueues, listLeaseIds, type Queue, readLeases, readQueue } from '../
 import { useLoad } from '../hooks.ts';
 import { MAX_LOCK_LEASES } from '../limits.ts';
 import { link } from '../state.ts';
+import { Command } from '../ui/command.tsx';
 import { Search } from '../ui/controls.tsx';
 import { Badge, Card, Empty, Notice, Page, Table } from '../ui/layout.tsx';
 import { Show } from '../ui/load-state.tsx';
@@ -89,7 +90,7 @@ export function LocksView(): VNode {
             {queues.length === 0 && (
               <div class="card">
                 <Empty icon="lock" title="No locks or elections found">
-                  Take a lock with <code>etcdctl lock my-lock</code>.
+                  Take a lock with <Command words={['lock', 'my-lock']} />.
                 </Empty>
               </div>
             )}

@@ -8,6 +8,7 @@ import { type Cluster, cluster } from '../api/cluster.ts';
 import { call, type Header, stream } from '../api/gateway.ts';
 import { useAction, useLoad } from '../hooks.ts';
 import { useShared } from '../state.ts';
+import { Command } from '../ui/command.tsx';
 import { Button, Field, Select } from '../ui/controls.tsx';
 import { ActionError, ask, toast } from '../ui/dialog.tsx';
 import { download } from '../ui/download.ts';
@@ -65,8 +66,8 @@ function Snapshot(): VNode {
         </p>
         {hasV2Auth && (
           <Notice tone="warn" title="This download omits the v2 keys">
-            They are protected by v2 authentication. Use <code>etcdctl snapshot save --v2-user root</code> for
-            a full backup.
+            They are protected by v2 authentication. Use{' '}
+            <Command words={['snapshot', 'save', '--v2-user', 'root', 'snapshot.db']} /> for a full backup.
           </Notice>
         )}
         {action.isBusy && <Bar share={share} />}

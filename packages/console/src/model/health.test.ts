@@ -12,7 +12,10 @@ const member = (id: string, ...lines: string[]): MemberFacts => ({
 });
 const LEADER = ['etcd_server_has_leader 1', 'etcd_server_is_leader 1'];
 const toneOf = (members: MemberFacts[], neverReached: string[] = [], isStalled = false): string =>
-  assessHealth({ members, nowMs: 0 }, { neverReached, isStalled }).tone;
+  assessHealth(
+    { members, nowMs: 0, connection: { program: 'etcdctl', flags: { endpoints: 'http://m1:2379' } } },
+    { neverReached, isStalled },
+  ).tone;
 
 test('health is good only without findings', () => {
   assert.equal(toneOf([member('1', ...LEADER)]), 'good');

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterFacts, MemberFacts } from '@quorate/admin';
 import { describeError, type EtcdClient, parseEndpoint } from '@quorate/client';
+import { connectionOf } from '../cli/advice.ts';
 import { openClient } from '../v3/client-factory.ts';
 import type { CommandContext } from '../v3/context.ts';
 import { type FoundMember, findMembers } from './find-members.ts';
@@ -90,7 +91,10 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
     );
     if (revisions.length > 0 && !hasBackups)
       unchecked.add('backups: no member has --archive-url or --backup-dir');
-    return { facts: { members, nowMs: Date.now() }, unchecked: [...unchecked] };
+    return {
+      facts: { members, nowMs: Date.now(), connection: connectionOf(context) },
+      unchecked: [...unchecked],
+    };
   } finally {
     for (const client of clients.values()) (await client).close();
   }

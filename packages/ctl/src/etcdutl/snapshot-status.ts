@@ -9,6 +9,7 @@ import {
   readEtcdSnapshot,
   storageVersionKey,
 } from '@quorate/storage';
+import { localAdvice } from '../cli/advice.ts';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { humanBytes } from '../go/bytes-size.ts';
@@ -34,7 +35,7 @@ export function readSnapshotStatus(path: string): { status: EtcdSnapshotStatus; 
   if (isStoreFile(path)) {
     throw new ExitError(
       ExitCode.Error,
-      `${path} is a store file, not a snapshot; "etcdutl snapshot restore --skip-hash-check" verifies and restores it`,
+      `${path} is a store file, not a snapshot; ${localAdvice('etcdutl', ['snapshot', 'restore', '--skip-hash-check', '--', path])} verifies and restores it`,
     );
   }
   const snapshot = readEtcdSnapshot(nodeDisk, path);

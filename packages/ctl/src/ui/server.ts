@@ -2,6 +2,7 @@
 // (token), other web sites (Origin) and DNS rebinding (Host).
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
+import type { Connection } from '@quorate/admin';
 import { GrpcCode } from '@quorate/base';
 import { createConsoleHandler, TOKEN_HEADER } from '@quorate/console';
 import { GrpcError } from '@quorate/wire';
@@ -22,8 +23,10 @@ function refusal({ headers, url = '' }: IncomingMessage, token: string): string 
   return 'The access token is missing or out of date. Open the URL that "etcdctl ui" printed.';
 }
 
-export function createUiServer(token: string, options: RelayOptions): Server {
-  const serveFile = createConsoleHandler({ config: { relay: true, user: options.credentials?.username } });
+export function createUiServer(token: string, connection: Connection, options: RelayOptions): Server {
+  const serveFile = createConsoleHandler({
+    config: { relay: true, user: options.credentials?.username, connection },
+  });
   return createServer((request, response) => {
     response
       .setHeader('Content-Type', 'text/plain; charset=utf-8')

@@ -122,7 +122,7 @@ export async function memberRemove(context: V2Context): Promise<void> {
     if (member.name === id) {
       stderr.write(
         `Found a member named ${member.name}; if this is correct, please use its ID, eg:\n` +
-          `\tetcdctl member remove ${member.id}\n`,
+          `\t${await context.advice(['member', 'remove', member.id])}\n`,
       );
     }
   }

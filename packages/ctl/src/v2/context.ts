@@ -1,7 +1,9 @@
 /** What a v2 command works with: the global flags, its own flags, a client. */
+import { etcdctlCommand } from '@quorate/admin/printed-command';
 import { withoutUserInfo } from '@quorate/base';
 import { NoEndpointsError, V2Client, V2ClusterError, V2DeadlineError } from '@quorate/client';
 import type { ClientTlsOptions } from '@quorate/wire';
+import { printableEndpoints, programOf } from '../cli/advice.ts';
 import { ExitError } from '../cli/exit.ts';
 import { stderr } from '../cli/output.ts';
 import { askSecret } from '../cli/stdin.ts';
@@ -125,6 +127,21 @@ export class V2Context {
     return endpoints
       .filter((endpoint) => endpoint !== '')
       .map((endpoint) => (endpoint.includes('://') ? endpoint : `http://${endpoint}`));
+  }
+
+  /** A v2 command for the user to run next, with this command's endpoints, certificates and user name. */
+  async advice(words: readonly string[]): Promise<string> {
+    const connection = {
+      program: programOf('etcdctl'),
+      flags: {
+        endpoints: printableEndpoints(await this.#endpoints()),
+        cacert: this.#setting('ca-file', 'ETCDCTL_CA_FILE'),
+        cert: this.#setting('cert-file', 'ETCDCTL_CERT_FILE'),
+        key: this.#setting('key-file', 'ETCDCTL_KEY_FILE'),
+      },
+    };
+    const [username = ''] = this.#setting('username', 'ETCDCTL_USERNAME').split(':');
+    return etcdctlCommand(connection, words, { api: 2, flags: { username } });
   }
 
   /** A flag, or the environment variable that stands in for it. */

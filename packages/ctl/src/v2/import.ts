@@ -1,6 +1,8 @@
 /** import: writes the keys of an old snapshot to a running cluster. It can be repeated after a failure. */
+
 import { readFileSync } from 'node:fs';
 import { type V2Client, V2Error } from '@quorate/client';
+import { localAdvice } from '../cli/advice.ts';
 import { stdout } from '../cli/output.ts';
 import { Progress } from '../cli/progress.ts';
 import { IMPORT_MIN_TTL_SECONDS } from '../limits.ts';
@@ -53,7 +55,7 @@ function readLevels(path: string): SnapshotNode[][] {
   } catch (error) {
     throw plainFailure(
       `cannot read snapshot file ${path}: ${(error as Error).message}\n` +
-        "import reads etcd 0.4 snapshots and v2 .snap files; for a v3 snapshot use 'etcdutl snapshot restore'",
+        `import reads etcd 0.4 snapshots and v2 .snap files; for a v3 snapshot use ${localAdvice('etcdutl', ['snapshot', 'restore', '--', path])}`,
     );
   }
 }

@@ -16,6 +16,7 @@ export class CommandContext {
   readonly flags: Flags;
   readonly args: readonly string[];
   readonly printer: Printer;
+  readonly apiIsDefault: boolean;
   #client: EtcdClient | undefined;
 
   /**
@@ -25,6 +26,7 @@ export class CommandContext {
   constructor(invocation: Invocation, ownFormats: readonly string[] = []) {
     this.flags = invocation.flags;
     this.args = invocation.args;
+    this.apiIsDefault = invocation.apiIsDefault ?? true;
     applyEnvironment(this.flags, globalFlags, process.env);
     const format = this.flags.string('write-out');
     this.printer = createPrinter(

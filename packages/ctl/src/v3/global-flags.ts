@@ -1,5 +1,6 @@
 /** The flags every v3 command has, and their ETCDCTL_* environment variables. */
 
+import { variableOf } from '@quorate/admin/printed-command';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { FlagDefinition, Flags } from '../cli/flag-set.ts';
 import { FlagError, secretFlag } from '../cli/flag-set.ts';
@@ -96,11 +97,6 @@ export const globalFlags: readonly FlagDefinition[] = [
 ];
 
 const IGNORED_VARIABLES = new Set(['ETCDCTL_API', 'ETCDCTL_WATCH_KEY', 'ETCDCTL_WATCH_RANGE_END']);
-
-/** The environment variable of a flag. */
-export function variableOf(flag: string): string {
-  return ENV_PREFIX + flag.toUpperCase().replaceAll('-', '_');
-}
 
 /**
  * Fills flags that were not given from the environment. A flag that is both given and in the environment ends the

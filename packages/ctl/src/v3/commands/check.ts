@@ -1,6 +1,7 @@
 /** check perf and check datascale: whether the cluster bears a load of a given size. */
 import { randomBytes } from 'node:crypto';
 import { describeError, type EtcdClient, prefixRange } from '@quorate/client';
+import { etcdctlAdvice } from '../../cli/advice.ts';
 import type { Invocation } from '../../cli/command.ts';
 import { ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
@@ -99,7 +100,7 @@ async function openClients(context: CommandContext, count: number, prefix: strin
   if (present.kvs.length > 0) {
     throw new ExitError(
       ExitCode.InvalidInput,
-      `prefix ${JSON.stringify(prefix)} has keys. Delete with etcdctl del --prefix ${prefix} first`,
+      `prefix ${JSON.stringify(prefix)} has keys. Delete with ${etcdctlAdvice(context, ['del', '--prefix', '--', prefix])} first`,
     );
   }
   const endpoints = await context.endpoints();

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
+import { connectionOf } from '../../cli/advice.ts';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode } from '../../cli/exit.ts';
 import { fired, interruption } from '../../cli/interruption.ts';
@@ -23,7 +24,7 @@ export async function ui(invocation: Invocation): Promise<void> {
   context.close();
   const upstreams = new Upstreams(await context.endpoints(), context.tls(), flags.durationMs('dial-timeout'));
   const token = randomBytes(TOKEN_BYTES).toString('hex');
-  const server = createUiServer(token, {
+  const server = createUiServer(token, connectionOf(context), {
     upstreams,
     credentials: await context.credentials(),
     authToken: flags.string('auth-jwt-token') || undefined,
