@@ -4,6 +4,7 @@ import { FatalError, hex64 } from '@quorate/base';
 import { Snapshotter } from '@quorate/storage';
 import type { TransportCluster } from '../contracts/transport.ts';
 import { dataPaths, makeDataDirs } from '../datadir/data-dir.ts';
+import { openReserves } from '../datadir/space-reserve.ts';
 import { DEFAULT_V2_QUOTA_BYTES } from '../member/limits.ts';
 import { Member } from '../member/member.ts';
 import type { MemberParts } from '../member/member-parts.ts';
@@ -44,6 +45,7 @@ export async function createMember(options: MemberOptions): Promise<Member> {
 async function assemble(startup: Startup): Promise<Member> {
   const { options, settings, paths } = startup;
   const { clock, random, logger, observer, onReplaced, onFatal } = options;
+  const reserves = options.reservesSpace === true ? openReserves(options.disk, paths) : [];
   const snapshotter = new Snapshotter(options.disk, paths.snapDir, {
     clock,
     warn: (message, fields) => logger.warn(message, fields),
@@ -80,6 +82,7 @@ async function assemble(startup: Startup): Promise<Member> {
     observer,
     wal,
     snapshotter,
+    reserves,
     history,
     v2Memory: new V2Memory(v2, clock, v2QuotaBytes < 0 ? Number.POSITIVE_INFINITY : v2QuotaBytes),
     createTransport: transportFactory(startup, { memberId, clusterId, remotes }),

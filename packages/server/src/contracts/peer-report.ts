@@ -51,6 +51,8 @@ export interface PeerReport {
   readonly appliedTerm: number;
   /** Undefined while it replays its log. */
   readonly digest?: DigestReport | undefined;
+  /** Its disk is full, so it refuses writes that add data. */
+  readonly isDiskFull?: boolean;
   /** In a response: why it rejects the member that asked. */
   readonly rejection?: Rejection | undefined;
 }

@@ -22,6 +22,7 @@ export function memberOptions(
     leaseCheckpoints: config.leaseCheckpoints !== false,
     // Always, as in Go etcd: HashKV at a compacted revision responds with this hash.
     hashCompactions: true,
+    reservesSpace: true,
     quarantineWhenCorrupt: config.refillCorruptMember,
     authSettings: config.auth ?? {},
     ...(config.clusterVersionLimit === '' ? {} : { clusterVersionLimit: config.clusterVersionLimit }),

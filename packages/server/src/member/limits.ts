@@ -39,6 +39,32 @@ export const OUTRUN_SYNCS = 3;
 /** … and at most this often, so that leadership does not flap when all disks are slow. */
 export const SLOW_TRANSFER_INTERVAL_MS = 30_000;
 
+/** When a member counts as sick, in election timeouts. See fitness/DESIGN.md. */
+export const SICK_AFTER = {
+  /** Without contact with a leader, proposals are held, then keep-alive streams move, and then the member is sick. */
+  holding: 0.4,
+  outOfTouch: 1,
+  noLeader: 2.2,
+  /** A sync of entries that a quorum has already committed, and any sync. */
+  outrun: 1.2,
+  syncStalled: 5,
+  /** No entry is applied, although some are committed. */
+  applyStalled: 2,
+  /** From the start of a sickness until it counts as lasting. */
+  lasting: 5,
+} as const;
+
+/** Free disk space is measured before a batch is proposed, but at most this often. */
+export const SPACE_CHECK_MS = 5;
+/** A byte of a write takes about this much disk space, in the WAL and the store together. */
+export const DISK_BYTES_PER_BYTE = 3;
+/** A disk is full with less free space than the size of the reserve. It is exhausted, or has recovered, at these multiples. */
+export const EXHAUSTED_BELOW_RESERVES = 1 / 4;
+export const RECOVERED_ABOVE_RESERVES = 3;
+/** The reserve is created this long after the start, which spares short-lived members the work, unless space is scarce. */
+export const RESERVE_DELAY_MS = 60_000;
+export const RESERVE_AT_ONCE_BELOW_BYTES = 4 * 1024 * 1024 * 1024;
+
 /** Apply yields to the event loop after this time. */
 export const APPLY_SLICE_MS = 8;
 /** Apply pauses while the backend holds this much uncommitted data, and polls at this interval. */
@@ -129,6 +155,8 @@ export const REJECTION_REPORT_INTERVAL_MS = 30_000;
 
 assert(TRANSFER_AFTER_SHARE < STEP_DOWN_AFTER_SHARE, 'a leadership transfer precedes stepping down');
 assert(STEP_DOWN_AFTER_SHARE < 2, 'a leader that cannot write leads for less than two election timeouts');
+assert(SICK_AFTER.noLeader > 2, 'an election starts within two election timeouts');
+assert(RECOVERED_ABOVE_RESERVES > 2, 'creating the reserve does not make the disk full again');
 assert(APPLY_SLICE_MS < 20, 'an apply slice blocks the event loop for less than 20 ms');
 assert(MAX_PENDING_PROPOSALS > MAX_APPLY_LAG_ENTRIES + MAX_BATCH_ENTRIES, 'pending requests fit a batch');
 

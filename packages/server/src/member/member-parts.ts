@@ -13,9 +13,12 @@ import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
 import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
+import type { SpaceReserve } from '../datadir/space-reserve.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import type { FeatureGate } from './features/feature-gate.ts';
+import type { DiskRoom } from './fitness/disk-room.ts';
+import type { LeaderContact } from './fitness/leader-contact.ts';
 import type { Digests } from './history/digests.ts';
 import type { OwnHistory } from './history/own-history.ts';
 import type { Lifecycle } from './lifecycle.ts';
@@ -34,6 +37,7 @@ export interface MemberParts {
   readonly storage: MemoryStorage;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
+  readonly reserves: readonly SpaceReserve[];
   readonly backend: Backend;
   readonly kv: MvccStore;
   readonly v2: V2Store;
@@ -64,4 +68,6 @@ export interface MemberContext extends MemberParts {
   readonly transport: PeerTransport | undefined;
   readonly features: FeatureGate;
   readonly digests: Digests;
+  readonly contact: LeaderContact;
+  readonly room: DiskRoom;
 }

@@ -9,6 +9,7 @@ import { runRange, toEtcdError } from '../apply/range.ts';
 import { checkWriteTxn, runReadTxn } from '../apply/txn.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Agreement } from '../contracts/agreement.ts';
+import { type Fitness, sickText } from '../contracts/fitness.ts';
 import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type {
   FollowerStats,
@@ -49,6 +50,7 @@ export class Member implements MemberApi {
   /** Decides whether every member supports a feature. */
   readonly features: FeatureGate;
   readonly agreement: Agreement;
+  readonly fitness: Fitness;
 
   readonly #parts: MemberParts;
   readonly #replica: Replica;
@@ -71,6 +73,7 @@ export class Member implements MemberApi {
     this.internalErrors = replica.context.internalErrors;
     this.receiver = replica.receiver;
     this.features = replica.context.features;
+    this.fitness = replica.fitness;
     const { digests } = replica.context;
     this.agreement = {
       history: () => parts.history.current,
@@ -149,6 +152,7 @@ export class Member implements MemberApi {
     const { limitBytes } = quota;
     const problems: string[] = [];
     if (this.leaderId() === 0n) problems.push(errors.noLeader.message);
+    for (const reason of this.fitness.reasons) if (reason !== 'no-leader') problems.push(sickText(reason));
     for (const alarm of this.alarms()) {
       problems.push(`memberID:${alarm.memberID} alarm:${alarmName(alarm.alarm)} `);
     }

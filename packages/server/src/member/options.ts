@@ -67,6 +67,8 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly hashCompactions?: boolean;
   /** `--auto-compaction-mode=space`. */
   readonly compactsForSpace?: boolean;
+  /** Watch the free disk space and keep a reserve, so that a full disk is not fatal. Default false. */
+  readonly reservesSpace?: boolean;
   /** Keys that a large delete removes per step; tests make it small. */
   readonly deleteStepKeys?: number;
   /** Size of a log segment; tests make it small. */

@@ -6,6 +6,9 @@ import type { SoftState } from '@quorate/raft';
 import { InternalErrors } from '../contracts/internal-errors.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import { FeatureGate } from './features/feature-gate.ts';
+import { DiskRoom } from './fitness/disk-room.ts';
+import { FitnessWatch } from './fitness/fitness-watch.ts';
+import { LeaderContact } from './fitness/leader-contact.ts';
 import { Digests } from './history/digests.ts';
 import { HistoryWatch } from './history/history-watch.ts';
 import { assembleLeadership, type Leading } from './leadership/assemble.ts';
@@ -25,6 +28,7 @@ export class Replica {
   readonly context: MemberContext;
   readonly log: Log;
   readonly historyWatch: HistoryWatch;
+  readonly fitness: FitnessWatch;
   readonly leading: Leading;
   readonly queues: Queues;
   readonly upkeep: Upkeep;
@@ -50,10 +54,13 @@ export class Replica {
       transport,
       features,
       digests,
+      contact: new LeaderContact(parts),
+      room: new DiskRoom(parts),
     };
     this.context = context;
     this.log = assembleLog(context, this.#logHooks());
     this.historyWatch = new HistoryWatch(context, this.log.loop, (cause) => this.shutdown.fail(cause));
+    this.fitness = new FitnessWatch(context, this.log, (id) => this.historyWatch.reportOf(id));
     this.leading = assembleLeadership(context, this.log);
     const { leadership, elections } = this.leading;
     this.queues = assembleRequests(context, this.log, leadership, {
@@ -78,6 +85,7 @@ export class Replica {
   /** Replays the committed entries, campaigns if this is the only voter, and publishes the member. */
   start(): void {
     this.leading.leadership.confState(this.log.snapshots.confState);
+    this.context.room.check(this.context.clock.nowMs());
     this.#roster.start();
     this.queues.start();
     this.log.driver.pump();
@@ -127,6 +135,7 @@ export class Replica {
     const { requests, reads, lease } = this.queues;
     if (!leadership.softState(state)) return;
     if (state.leader !== 0n) {
+      this.fitness.leaderKnown();
       reads.leaderChanged();
       this.historyWatch.leaderKnown();
       this.upkeep.housekeeping.leaderKnown();
@@ -153,6 +162,7 @@ export class Replica {
   }
 
   #tick(nowMs: number): void {
+    this.fitness.tick(nowMs);
     this.leading.tick(nowMs);
     this.log.driver.pump();
     if (this.queues.proposals.pending === 0) this.log.driver.saveCommit();
@@ -165,6 +175,7 @@ export class Replica {
   #halt(): void {
     const { requests, proposals, reads, lease } = this.queues;
     this.#ticker?.cancel();
+    this.context.room.stop();
     this.upkeep.housekeeping.stop();
     this.log.loop.stop();
     requests.deliverRejections();

@@ -7,12 +7,14 @@ import type { V3Observer } from '../api/v3/options.ts';
 import type { ArchiveCounters } from '../archive/upload/archived-member.ts';
 import type { BackupCounters } from '../backup/scheduler.ts';
 import type { HasAgreement } from '../contracts/agreement.ts';
+import type { HasFitness } from '../contracts/fitness.ts';
 import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
 import type { AuditCounters } from '../dispatch/audit-log.ts';
 import { addAgreementMetrics } from './metrics/agreement-metrics.ts';
 import { addArchiveMetrics } from './metrics/archive-metrics.ts';
 import { addBackupMetrics } from './metrics/backup-metrics.ts';
 import { CONTENT_TYPE, Exposition, type Sample } from './metrics/exposition.ts';
+import { addFitnessMetrics } from './metrics/fitness-metrics.ts';
 import { addGrpcMetrics } from './metrics/grpc-metrics.ts';
 import { HealthCounters } from './metrics/health-counters.ts';
 import { addMemberMetrics, type Feature, MemberTimes } from './metrics/member-metrics.ts';
@@ -32,7 +34,7 @@ export interface Metrics {
   /** Of /v2/keys. */
   readonly v2Keys: KeyCounters;
   /** Shows what is read off a running member, until it stops: its store is closed then, while the next one starts. */
-  bindMember(member: MemberApi & HasAgreement, features: readonly Feature[]): void;
+  bindMember(member: MemberApi & HasAgreement & HasFitness, features: readonly Feature[]): void;
   /** Shows the counters of scheduled backups, and returns them. */
   bindBackups(intervalMs: number): BackupCounters;
   /** The same for the archive. */
@@ -138,6 +140,7 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
       addStoreMetrics(memberPart, member, storeTimes, watches);
       if (member.agreement !== undefined)
         addAgreementMetrics(memberPart, member.agreement, member.membership);
+      if (member.fitness !== undefined) addFitnessMetrics(memberPart, member.fitness);
       member.onStopping(() => memberPart.clear());
     },
     bindBackups: (intervalMs) => {

@@ -91,6 +91,11 @@ export class HistoryWatch {
     };
   }
 
+  /** A peer's response to the last poll, if it gave one. */
+  reportOf(id: bigint): PeerReport | undefined {
+    return this.#peers.get(id)?.response?.report;
+  }
+
   isForeign(id: bigint): boolean {
     return this.#peers.get(id)?.isForeign === true;
   }

@@ -7,7 +7,11 @@ import type { MemberParts } from '../member-parts.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { type InboxTarget, PeerInbox } from './peer-inbox.ts';
 
-const features = { check: () => ({ state: 'supported' }) };
+const context = {
+  features: { check: () => ({ state: 'supported' }) },
+  contact: { heard() {} },
+  room: { isExhausted: false },
+};
 
 test('entries from peers are dropped while unapplied entries exceed the memory limit', () => {
   const taken: number[] = [];
@@ -18,7 +22,7 @@ test('entries from peers are dropped while unapplied entries exceed the memory l
     lifecycle: { isOver: false },
     queues: { requests: { scheduleFlush() {} } },
     log: { loop, driver: { followerAwaits() {} } },
-    context: { features },
+    context,
   };
   const inbox = new PeerInbox({ node } as unknown as MemberParts, replica as unknown as InboxTarget);
   const { MsgApp, MsgHeartbeat, MsgProp } = MessageType;
@@ -47,7 +51,7 @@ test('a proposal that Go etcd forwards to a deposed leader waits for the next le
     queues: { requests: { scheduleFlush() {} } },
     log: { loop: { waitingBytes: 0 }, driver: { followerAwaits() {} } },
     context: {
-      features,
+      ...context,
       transport: { softwareOf: (id: bigint) => ({ version: '3.7.4', isOurs: id !== 2n }) },
     },
   };

@@ -31,7 +31,10 @@ interface WaitingRequest {
 /** What the inbox needs of the replica. It is read on use: the transport needs the inbox before these exist. */
 export interface InboxTarget {
   readonly lifecycle: Lifecycle;
-  readonly context: Pick<MemberContext, 'cluster' | 'transport' | 'statistics' | 'features' | 'v2'>;
+  readonly context: Pick<
+    MemberContext,
+    'cluster' | 'transport' | 'statistics' | 'features' | 'v2' | 'contact' | 'room'
+  >;
   readonly log: Log;
   readonly historyWatch: HistoryWatch;
   readonly leading: { readonly elections: Elections };
@@ -60,8 +63,9 @@ export class PeerInbox implements PeerReceiver {
   }
 
   step(message: Message): void {
-    const { lifecycle, log, queues, historyWatch } = this.#replica;
+    const { lifecycle, log, queues, historyWatch, context } = this.#replica;
     if (lifecycle.isOver || historyWatch.isForeign(message.from)) return;
+    context.contact.heard(message.from);
     if (message.type === MessageType.MsgProp && this.#mustWait(message)) {
       const { clock, settings } = this.#parts;
       this.#hold({ message, untilMs: clock.nowMs() + settings.requestTimeoutMs });
@@ -144,7 +148,8 @@ export class PeerInbox implements PeerReceiver {
   }
 
   report(): PeerReport {
-    return this.#replica.historyWatch.report();
+    const { historyWatch, context } = this.#replica;
+    return context.room.isFull ? { ...historyWatch.report(), isDiskFull: true } : historyWatch.report();
   }
 
   admit(sender: PeerReport): Rejection | undefined {
@@ -172,12 +177,14 @@ export class PeerInbox implements PeerReceiver {
 
   peerReachable(id: bigint): void {
     if (!this.#replica.lifecycle.isRunning) return;
+    this.#replica.context.contact.peerReachable(id);
     this.#node.reportReachable(id);
     this.#replica.leading.elections.peerReachable(id);
     this.#replica.queues.requests.scheduleFlush();
   }
 
   peerGone(id: bigint): void {
+    this.#replica.context.contact.peerGone(id);
     this.#replica.leading.elections.peerGone(id);
   }
 

@@ -30,6 +30,7 @@ export function parseReport(text: string): PeerReport | undefined {
       appliedIndex: count(fields.appliedIndex),
       appliedTerm: count(fields.appliedTerm),
       ...(fields.digest === undefined ? {} : { digest: parseDigest(fields.digest) }),
+      ...(fields.isDiskFull === true ? { isDiskFull: true } : {}),
       rejection: REJECTIONS.find((one) => one === fields.rejection),
     };
   } catch {

@@ -1,0 +1,46 @@
+// Whether a member can serve its clients, and whether they would fare better elsewhere. See member/fitness/DESIGN.md.
+import type { DiskSpace } from '@quorate/base';
+
+/** In order of precedence. */
+export const SICK_REASONS = ['disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'] as const;
+export type SickReason = (typeof SICK_REASONS)[number];
+
+export interface Sickness {
+  readonly reason: SickReason;
+  /**
+   * Whether the other members can serve. `doubtful`: too many of them refuse connections, which may also be a firewall's doing.
+   * `no`: they are too few for a quorum, or no better off.
+   */
+  readonly othersServe: 'likely' | 'doubtful' | 'no';
+  /** It has lasted much longer than an election, and nothing suggests that it is about to end. */
+  readonly isLasting: boolean;
+}
+
+export interface Fitness {
+  /** Undefined while the member is well. */
+  readonly sickness: Sickness | undefined;
+  /** All reasons that hold. */
+  readonly reasons: readonly SickReason[];
+  /** No leader has been heard from for an election timeout, and the others could elect one. This precedes `no-leader`. */
+  readonly isOutOfTouch: boolean;
+  /** The file system of the data directory, as last measured. */
+  readonly space: DiskSpace | undefined;
+  /** Called after `sickness` or `isOutOfTouch` has changed. Returns the function that stops it. */
+  onChange(listener: () => void): () => void;
+}
+
+/** Optional, because stand-ins for a member need not have it. */
+export interface HasFitness {
+  readonly fitness?: Fitness;
+}
+
+/** The sickness for which probes report the member as not ready. With a full disk it stays in service unless others have room. */
+export function unreadiness({ fitness }: HasFitness): Sickness | undefined {
+  const sickness = fitness?.sickness;
+  return sickness?.reason === 'disk-full' && sickness.othersServe === 'no' ? undefined : sickness;
+}
+
+/** The text of errors and failed checks. */
+export function sickText(reason: SickReason): string {
+  return `etcdserver: member is sick: ${reason}`;
+}

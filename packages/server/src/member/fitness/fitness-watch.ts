@@ -1,0 +1,192 @@
+// Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
+import type { DiskSpace } from '@quorate/base';
+import { type Fitness, SICK_REASONS, type Sickness, type SickReason } from '../../contracts/fitness.ts';
+import type { PeerReport } from '../../contracts/peer-report.ts';
+import { SICK_AFTER } from '../limits.ts';
+import { Listeners } from '../listeners.ts';
+import type { Log } from '../log/assemble.ts';
+import type { MemberContext } from '../member-parts.ts';
+
+const ADVICE: Readonly<Record<SickReason, string>> = {
+  'disk-stalled': 'a WAL sync does not finish; check the disk',
+  'no-leader': 'it has no contact with a leader; check the other members and the network',
+  'apply-stalled': 'committed entries are not being applied; check the disk of the data directory',
+  'disk-full': 'the disk is full, so writes that add data are refused; free some space',
+};
+
+export class FitnessWatch implements Fitness {
+  sickness: Sickness | undefined;
+  reasons: readonly SickReason[] = [];
+  isOutOfTouch = false;
+  readonly #context: MemberContext;
+  readonly #log: Log;
+  readonly #reportOf: (id: bigint) => PeerReport | undefined;
+  readonly #changed = new Listeners<[]>();
+  // Consecutive ticks in each condition.
+  #syncTicks = 0;
+  #outrunTicks = 0;
+  #applyTicks = 0;
+  #sickTicks = 0;
+  /** Ticks until a stall that has ended is no longer reported. */
+  readonly #recovery = { 'disk-stalled': 0, 'apply-stalled': 0 };
+  /** Whether a quorum of other members has finished what the stalled sync holds. */
+  #isOutrun = false;
+  #appliedIndex = 0;
+
+  constructor(context: MemberContext, log: Log, reportOf: (id: bigint) => PeerReport | undefined) {
+    this.#context = context;
+    this.#log = log;
+    this.#reportOf = reportOf;
+  }
+
+  get space(): DiskSpace | undefined {
+    return this.#context.room.space;
+  }
+
+  /** Whether a proposal would probably get no response. It then stays queued, where it can still be refused safely. */
+  get holdsProposals(): boolean {
+    const silentTicks = this.#context.contact.silentTicks;
+    return (
+      (silentTicks > 2 && this.#lasted(silentTicks, SICK_AFTER.holding)) ||
+      this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled)
+    );
+  }
+
+  /** Whether a quorum without this member has disk space, as far as it is known. */
+  get othersHaveRoom(): boolean {
+    return this.#othersAreQuorum((id) => this.#hasRoom(id));
+  }
+
+  /** Whether so many disks are full that a write which adds data would use up the reserve of a member that the quorum needs. */
+  get isQuorumFull(): boolean {
+    const voters = this.#context.cluster.votingMembers();
+    return 2 * voters.filter(({ id }) => this.#reportOf(id)?.isDiskFull === true).length >= voters.length;
+  }
+
+  onChange(listener: () => void): () => void {
+    return this.#changed.add(listener);
+  }
+
+  tick(nowMs: number): void {
+    const { contact, room } = this.#context;
+    contact.tick();
+    if (!this.#log.driver.isSyncing) room.check(nowMs);
+    this.#watchSync(nowMs);
+    this.#watchApply();
+    this.#judge();
+  }
+
+  /** A member that has a leader again is well at once. */
+  leaderKnown(): void {
+    if (this.isOutOfTouch || this.sickness !== undefined) this.#judge();
+  }
+
+  #watchSync(nowMs: number): void {
+    const { node, storage, settings } = this.#context;
+    const { driver, loop } = this.#log;
+    const isSlow = driver.stalledMs(nowMs) > settings.heartbeatIntervalMs;
+    const isOutrun = isSlow && node.committed > loop.appliedIndex && node.committed >= storage.lastIndex();
+    this.#syncTicks = isSlow ? this.#syncTicks + 1 : 0;
+    this.#outrunTicks = isOutrun ? this.#outrunTicks + 1 : 0;
+    const isLeftBehind = this.#lasted(this.#outrunTicks, SICK_AFTER.outrun);
+    const isStalled = isLeftBehind || this.#lasted(this.#syncTicks, SICK_AFTER.syncStalled);
+    if (isStalled) this.#isOutrun = isLeftBehind;
+    this.#note('disk-stalled', isStalled);
+  }
+
+  #watchApply(): void {
+    const { loop } = this.#log;
+    // A large delete takes as long on every member.
+    const isStuck = !loop.isIdle && !loop.isMidEntry && loop.appliedIndex === this.#appliedIndex;
+    this.#appliedIndex = loop.appliedIndex;
+    this.#applyTicks = isStuck ? this.#applyTicks + 1 : 0;
+    this.#note('apply-stalled', this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled));
+  }
+
+  #note(reason: 'disk-stalled' | 'apply-stalled', holds: boolean): void {
+    const { electionTicks } = this.#context.settings;
+    this.#recovery[reason] = holds ? electionTicks : Math.max(0, this.#recovery[reason] - 1);
+  }
+
+  #judge(): void {
+    const { contact, logger } = this.#context;
+    const before = this.sickness;
+    const wasOutOfTouch = this.isOutOfTouch;
+    this.reasons = SICK_REASONS.filter((reason) => this.#holds(reason));
+    const [reason] = this.reasons;
+    this.#sickTicks = reason === undefined ? 0 : this.#sickTicks + 1;
+    const sickness = reason && this.#describe(reason);
+    this.isOutOfTouch =
+      this.#lasted(contact.silentTicks, SICK_AFTER.outOfTouch) && this.#othersServe('no-leader') === 'likely';
+    if (reason !== before?.reason) {
+      if (reason === undefined) logger.info('member has recovered', { from: before?.reason });
+      else logger.warn(`member is sick: ${ADVICE[reason]}`, { reason });
+    }
+    if (isSame(before, sickness) && wasOutOfTouch === this.isOutOfTouch) return;
+    this.sickness = sickness;
+    this.#changed.notify();
+  }
+
+  #holds(reason: SickReason): boolean {
+    const { contact, room } = this.#context;
+    if (reason === 'no-leader') return this.#lasted(contact.silentTicks, SICK_AFTER.noLeader);
+    return reason === 'disk-full' ? room.isFull : this.#recovery[reason] > 0;
+  }
+
+  #describe(reason: SickReason): Sickness {
+    const isOld = this.#lasted(this.#sickTicks, SICK_AFTER.lasting);
+    const isHopeless =
+      reason === 'no-leader'
+        ? !this.#reachesQuorum()
+        : reason !== 'disk-full' || this.#context.room.isExhausted;
+    return { reason, othersServe: this.#othersServe(reason), isLasting: isOld && isHopeless };
+  }
+
+  #othersServe(reason: SickReason): Sickness['othersServe'] {
+    if (!this.#othersAreQuorum(() => true)) return 'no';
+    switch (reason) {
+      case 'no-leader':
+        return this.#othersAreQuorum((id) => !this.#context.contact.isGone(id)) ? 'likely' : 'doubtful';
+      case 'disk-stalled':
+        return this.#isOutrun ? 'likely' : 'no';
+      case 'apply-stalled':
+        return this.#othersAreQuorum(
+          (id) => (this.#reportOf(id)?.appliedIndex ?? Infinity) > this.#appliedIndex,
+        )
+          ? 'likely'
+          : 'no';
+      case 'disk-full':
+        return this.othersHaveRoom ? 'likely' : 'no';
+    }
+  }
+
+  /** Whether an election could succeed here. A peer that is connected and has a leader shows that only this member lacks one. */
+  #reachesQuorum(): boolean {
+    const { cluster, transport } = this.#context;
+    const voters = cluster.votingMembers();
+    const electors = voters.filter(
+      ({ id }) =>
+        id === cluster.localId ||
+        (transport?.activeSinceMs(id) !== undefined && (this.#reportOf(id)?.leaderId ?? 0n) === 0n),
+    );
+    return 2 * electors.length > voters.length;
+  }
+
+  #hasRoom(id: bigint): boolean {
+    return this.#reportOf(id)?.isDiskFull !== true && !this.#context.contact.isGone(id);
+  }
+
+  #othersAreQuorum(counts: (id: bigint) => boolean): boolean {
+    const { cluster } = this.#context;
+    const voters = cluster.votingMembers();
+    return 2 * voters.filter(({ id }) => id !== cluster.localId && counts(id)).length > voters.length;
+  }
+
+  #lasted(ticks: number, electionTimeouts: number): boolean {
+    return ticks >= electionTimeouts * this.#context.settings.electionTicks;
+  }
+}
+
+function isSame(a: Sickness | undefined, b: Sickness | undefined): boolean {
+  return a?.reason === b?.reason && a?.othersServe === b?.othersServe && a?.isLasting === b?.isLasting;
+}
