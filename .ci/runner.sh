@@ -1,65 +1,78 @@
-# Runs CI steps and counts their results.
+# Runs CI steps and keeps their logs, which scripts/ci-summary.mjs judges.
+logs=.cache/ci-logs
+mkdir -p "$logs"
 results=$(mktemp -d)
 trap 'rm -rf "$results"' EXIT
 declare -A running=()
+skips_fail=true
 
 # Ends the calling step as skipped, with a reason.
 skip() {
-  echo "skipped: $1"
+  echo "SKIPPED: the whole step # $1"
   echo '0 passed, 0 failed, 1 skipped'
   exit 0
 }
 
-# Runs a step, which stops at its first failing command. A step that prints no counts counts as one check.
-# A step that skips all of its checks is skipped. That is a failure when CI is set, because CI must run every step.
+step_names() { sed -nE 's/^([a-z0-9_]+)\(\) .*/\1/p' .ci/steps.sh; }
+
+check_name() {
+  grep -qxF -- "$1" <(step_names) || { echo "unknown step '$1'; see .ci/run list" >&2; exit 2; }
+}
+
+# Runs a step, which stops at its first failing command.
 step() {
-  [ "$(type -t "$1")" = function ] || { echo "unknown step '$1'; see .ci/steps.sh" >&2; exit 2; }
-  printf '\n== %s (%s s)\n' "$1" "$SECONDS"
-  (set -e; "$1") 2>&1 | tee "$results/$1.log"
-  awk -v name="$1" -v code="${PIPESTATUS[0]}" -v ci="${CI:-false}" '
-    /^(#|ℹ) pass [0-9]+$/ { passed += $3 }
-    /^(#|ℹ) (fail|cancelled) [0-9]+$/ { failed += $3 }
-    /^(#|ℹ) skipped [0-9]+$/ { skipped += $3 }
-    /^[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?$/ { passed += $1; failed += $3; skipped += $5 }
-    END {
-      if (code != 0 && failed == 0) failed = 1
-      if (passed + failed + skipped == 0) passed = 1
-      ran = passed + failed > 0
-      if (!ran && ci != "false") failed = 1
-      print name, passed + 0, failed + 0, skipped + 0, ran
-    }' "$results/$1.log" >>"$results/counts"
-  printf '== %s ended (%s s)\n' "$1" "$SECONDS"
+  local started=$SECONDS code
+  check_name "$1"
+  printf '\n== %s (at %s s)\n' "$1" "$SECONDS"
+  echo "$1" >>"$results/started"
+  # After `times`, the second line is the CPU time of the step's processes.
+  (trap 'times >"$results/'"$1"'.cpu"' EXIT; set -e; "$1") 2>&1 | tee "$logs/$1.log"
+  code=${PIPESTATUS[0]}
+  echo "$code $((SECONDS - started))" >"$results/$1.ended"
+  printf '== %s took %s s\n' "$1" "$((SECONDS - started))"
 }
 
 # Starts a step whose output is printed by `await_step` or `summary`.
+concurrent_step() {
+  check_name "$1"
+  step "$1" >"$results/$1.output" &
+  running[$1]=$!
+}
+
+# The same, at the lowest priority.
 background_step() {
-  step "$1" >"$results/$1.background" &
+  check_name "$1"
+  (renice -n 19 -p "$BASHPID" >/dev/null; step "$1") >"$results/$1.output" &
   running[$1]=$!
 }
 
 await_step() {
   wait "${running[$1]}"
   unset "running[$1]"
-  cat "$results/$1.background"
+  cat "$results/$1.output"
 }
 
 # Runs steps at the same time, and waits for all of them.
 together() {
   local name
-  for name in "$@"; do background_step "$name"; done
+  for name in "$@"; do concurrent_step "$name"; done
   for name in "$@"; do await_step "$name"; done
 }
 
+# Ends the run if the build failed. Otherwise tells the later steps that they need not build again.
+require_build() {
+  [ "$(cut -d ' ' -f 1 "$results/build.ended")" = 0 ] || summary
+  export QUORATE_BUILT=$(pwd -P)
+}
+
+# Waits for all steps, reports, and exits.
 summary() {
   local name
   for name in "${!running[@]}"; do await_step "$name"; done
-  printf '\n== done (%s s)\n' "$SECONDS"
-  awk '{ passed += $2; failed += $3; skipped += $4 }
-    !$5 { print "skipped step: " $1 }
-    $5 && $4 > 0 { print "skipped checks in step " $1 ": " $4 }
-    $3 > 0 { print "failed step: " $1 }
-    END {
-      print passed " passed, " failed " failed" (skipped > 0 ? ", " skipped " skipped" : "")
-      exit failed > 0
-    }' "$results/counts"
+  printf '\n== done in %s s\n' "$SECONDS"
+  node scripts/ci-summary.mjs "$results" "$logs" "$skips_fail"
+  exit
 }
+
+# For runs that need no registry: Node.js would parse the extra CAs in each of their many processes.
+offline() { env -u NODE_EXTRA_CA_CERTS "$@"; }

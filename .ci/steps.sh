@@ -6,9 +6,8 @@ export E2E_TEST=$tools/etcd-3.4-e2e
 export QUORATE_WEED=${QUORATE_WEED:-$tools/seaweedfs/bin/weed}
 export QUORATE_RELEASES=$tools
 export PATH=$PATH:/usr/local/go/bin
-
-# For runs that need no registry: Node.js would parse the extra CAs in each of their many processes.
-offline() { env -u NODE_EXTRA_CA_CERTS "$@"; }
+# With one setting for every Go build, the builds share their compiled packages, and none needs a C compiler.
+export CGO_ENABLED=0
 
 system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
@@ -23,13 +22,13 @@ system_packages() {
 }
 
 go_tools() {
-  # system_packages may be installing the C compiler right now.
-  dpkg -s gcc libc6-dev >/dev/null 2>&1 || export CGO_ENABLED=0
   export GOBIN=$tools GOTOOLCHAIN=local GOFLAGS='-modcacherw -buildvcs=false'
   local h2spec=github.com/summerwind/h2spec/cmd/h2spec
   go install $h2spec@v2.6.0+incompatible || go install $h2spec@latest
   go build -C test/peers/go -o "$tools/etcd-newest" .
   go build -C test/peers/go-suites -o "$tools/etcdctl" go.etcd.io/etcd/etcdctl/v3
+  # The module holds the published Raft transcripts.
+  ln -sfn "$(go list -C test/peers/go -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$tools/raft"
 }
 
 conda_tools() {
@@ -50,30 +49,39 @@ build() { npm run --silent prepare; }
 
 quick_tests() { npm test; }
 
-# Builds each release from this repository's history, for the rolling upgrade tests.
+# Builds each release from this repository's history, for the tests of upgrades and of old archives.
 previous_release() {
   local release commit directory
-  for release in 0.1=8ac4e0c 0.2=64801a1; do
+  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52; do
     commit=${release#*=} directory=$QUORATE_RELEASES/quorate-${release%=*}
+    [ "$(cat "$directory/.built" 2>/dev/null)" != "$commit" ] || continue
     git cat-file -e "$commit" || skip "this clone lacks the history of ${release%=*}"
     rm -rf "$directory"
     mkdir -p "$directory"
     git archive "$commit" | tar -x -C "$directory"
-    (cd "$directory" && npm ci --ignore-scripts && npm run --silent build)
+    (cd "$directory" && npm ci --ignore-scripts --no-audit --no-fund && npm run --silent build)
+    echo "$commit" >"$directory/.built"
   done
 }
 
-long_tests() { npm run test:full -- .long.test; }
+# The steps `kills` and `robustness` run more of what the two excepted files run.
+long_tests() { npm test -- .long.test --except=kill-cycles --except=robustness.long; }
+
+# One cluster, one series of kills and the simulator's regressions.
+quick_long_tests() { npm test -- cluster/three-members kill-cycles simulation/regressions; }
 
 kills() { KILL_CYCLES=100 TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
 
-simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 300; }
+simulation() { offline npm run --silent simulate -- --seeds 300; }
 
-archive_simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 12 --settings '{"archive":true}'; }
+# Any 24 consecutive seeds cover all profiles.
+quick_simulation() { offline npm run --silent simulate -- --seeds 24; }
 
-heal_simulation() { offline nice -n 19 npm run --silent simulate -- --seeds 25 --settings '{"selfHeal":true}'; }
+archive_simulation() { offline npm run --silent simulate -- --seeds 12 --settings '{"archive":true}'; }
 
-mutations() { offline nice -n 19 npm run --silent simulate -- --mutations --runs 3; }
+heal_simulation() { offline npm run --silent simulate -- --seeds 25 --settings '{"selfHeal":true}'; }
+
+mutations() { offline npm run --silent simulate -- --mutations --runs 3; }
 
 # Searches up to 300 seeds for each mutation, and must catch them all.
 all_mutations() { offline npm run --silent simulate -- --mutations; }
@@ -86,18 +94,9 @@ robustness() {
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1 --newer-go
 }
 
-transcripts() {
-  local directory=${RAFT_TRANSCRIPTS:-../shared/conformance/raft}
-  if [ -d "$directory" ]; then
-    npm run --silent transcripts -- "$directory" | tail -n 5
-  else
-    skip 'set RAFT_TRANSCRIPTS to a checkout of etcd-io/raft'
-  fi
-}
-
 # Builds etcd's test suites ahead of the steps that run them, by selecting no test.
 suite_binaries() {
-  GOCACHE=$(go env GOCACHE) nice -n 19 npm run --silent conformance -- e2e etcd37 --only '^$'
+  GOCACHE=$(go env GOCACHE) npm run --silent conformance -- e2e etcd37 --only '^$' | sed '/^0 passed, 0 failed$/d'
 }
 
 conformance() {
@@ -118,7 +117,7 @@ etcd_robustness() { offline npm run --silent conformance -- robustness; }
 # LMDB's pages are 16 KiB on Apple Silicon.
 large_pages() {
   NODE_OPTIONS=--require=$PWD/scripts/emulate/16k-pages.cjs \
-    npm test -- storage/dist/{backend,interchange,pages} server/dist/snapshot/{intake,prepare,store-source}
+    npm test -- storage/src/{backend,interchange,pages} server/src/snapshot/{intake,prepare,store-source}
 }
 
 arm64() {

@@ -50,6 +50,8 @@ const INSTALL_FLAGS = ['--ignore-scripts', '--include=dev', '--no-global', '--no
 /** Installs the dependencies and builds everything, skipping what is up to date. */
 export function setUp() {
   requireNode();
+  // `.ci/run` builds once, and then runs several steps at a time.
+  if (process.env.QUORATE_BUILT === root) return;
   if (!isInstalled()) run('npm', ['ci', ...INSTALL_FLAGS]);
   run(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b']);
   run(process.execPath, [join(root, 'scripts', 'prune.mjs')]);

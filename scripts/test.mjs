@@ -1,24 +1,45 @@
 // `npm test`: installs and builds where needed, checks format, lint and imports, then runs the quick tests.
 // `npm run test:full` adds the files named *.long.test.ts.
-// `npm test -- PATTERN …` runs only the test files, quick or long, whose path contains one of the patterns.
+// `npm test -- PATTERN …` runs only the test files, quick or long, that a pattern selects: the path of a test's source or
+// of a folder, or any part of either. The path of another source file selects the test beside it.
+// `--except=PATTERN` leaves files out.
 import { spawnSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { existsSync, readdirSync } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
 import { filesUnder, root, setUp } from './setup.mjs';
 
 setUp();
-const patterns = process.argv.slice(2).filter((argument) => argument !== '--full');
-const withLongTests = process.argv.length > 2;
+const { values: options, positionals: patterns } = parseArgs({
+  allowPositionals: true,
+  options: { full: { type: 'boolean' }, except: { type: 'string', multiple: true, default: [] } },
+});
+const withLongTests = options.full || patterns.length > 0;
+
+/** Whether a pattern selects a compiled test file. */
+function selects(pattern, file) {
+  const typed = resolve(process.env.INIT_CWD ?? '.', pattern);
+  const isPath = /[\\/]|\.ts$/.test(pattern) && existsSync(typed);
+  const part = (isPath ? relative(root, typed) : pattern).replaceAll('\\', '/');
+  const compiled = file.replaceAll('\\', '/');
+  const source = compiled.replace(/\/dist\/(.*)\.js$/, '/src/$1.ts');
+  return [compiled, source, source.replace(/(\.timed)?(\.long)?\.test\.ts$/, '.ts')].some((path) =>
+    path.includes(part),
+  );
+}
 
 /** Runs one check; a failed one makes the whole run fail, and the others still run. */
-function step(args) {
+function step(name, args) {
   const result = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
-  if (result.status !== 0) process.exitCode = result.status ?? 1;
+  if (result.status === 0) return;
+  process.exitCode = result.status ?? 1;
+  if (name !== undefined) console.log(`FAILED: ${name}`);
 }
 
 if (patterns.length === 0) {
-  step([join('node_modules', '@biomejs', 'biome', 'bin', 'biome'), 'check', '.']);
-  step([join('scripts', 'check-imports.mjs')]);
+  step('format and lint', [join('node_modules', '@biomejs', 'biome', 'bin', 'biome'), 'check', '.']);
+  step('imports', [join('scripts', 'check-imports.mjs')]);
 }
 
 const projects = [...readdirSync(join(root, 'packages')).map((name) => join('packages', name)), 'test'];
@@ -26,10 +47,12 @@ const files = projects
   .flatMap((project) => filesUnder(join(root, project, 'dist')))
   .map((file) => relative(root, file))
   .filter((file) => file.endsWith('.test.js') && (withLongTests || !file.endsWith('.long.test.js')))
-  .filter((file) => patterns.length === 0 || patterns.some((pattern) => file.includes(pattern)))
+  .filter((file) => patterns.length === 0 || patterns.some((pattern) => selects(pattern, file)))
+  .filter((file) => !options.except.some((pattern) => selects(pattern, file)))
   .sort();
-if (files.length === 0) {
-  console.error(`no test file has a path that contains ${patterns.join(' or ')}`);
+const unmatched = patterns.filter((pattern) => !files.some((file) => selects(pattern, file)));
+if (unmatched.length > 0) {
+  console.error(`no test file has a path that contains ${unmatched.join(' or ')}`);
   process.exit(1);
 }
 // The tests bring their own CAs, and Node.js would parse these in each of the many processes that they start.
@@ -38,6 +61,29 @@ process.env.TEST_TIMEOUT_SECONDS ??= '600';
 // The guard's timer cannot fire in a blocked event loop; the runner's own, slightly later, can.
 const timeoutMs = (Number(process.env.TEST_TIMEOUT_SECONDS) + 10) * 1000;
 const guard = `--require=${join(root, 'scripts', 'test-guard.cjs')}`;
+const reporters = [
+  process.stdout.isTTY ? 'spec' : 'tap',
+  pathToFileURL(join(root, 'scripts', 'test-reporter.mjs')),
+].flatMap((reporter) => [`--test-reporter=${reporter}`, '--test-reporter-destination=stdout']);
+
+function runTests(some, jobs) {
+  if (some.length === 0) return;
+  // The reporter names the tests that fail.
+  step(undefined, [
+    guard,
+    '--test',
+    ...reporters,
+    `--test-concurrency=${jobs}`,
+    `--test-timeout=${timeoutMs}`,
+    ...some,
+  ]);
+}
+
+const isTimed = (file) => file.endsWith('.timed.long.test.js');
 // A file waits about half of its time, for timers and the disk. Long tests run several members each, so fewer fit.
-const jobs = files.some((file) => file.endsWith('.long.test.js')) ? 3 : 4;
-step([guard, '--test', `--test-concurrency=${jobs}`, `--test-timeout=${timeoutMs}`, ...files]);
+runTests(
+  files.filter((file) => !isTimed(file)),
+  files.some((file) => file.endsWith('.long.test.js')) ? 3 : 4,
+);
+// These hold the product to a deadline, so no other test may compete for the CPU.
+runTests(files.filter(isTimed), 1);

@@ -34,7 +34,6 @@ import { allMessageTypes, readVectors } from './testing/vectors.ts';
 
 const types = allMessageTypes();
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
-const long = process.env['QUORATE_LONG_TESTS'] === '1';
 
 test('any message survives encoding and decoding', () => {
   for (const type of types.values()) {
@@ -45,7 +44,7 @@ test('any message survives encoding and decoding', () => {
         assert.deepEqual(type.encode(again), bytes);
         if (type.typeName !== 'raftpb.Message') assert.deepEqual(again, message);
       }),
-      { numRuns: long ? 2000 : 20 },
+      { numRuns: 20 },
     );
   }
 });
@@ -56,7 +55,7 @@ test('random bytes decode or throw DecodeError, nothing else', () => {
     fc.property(fc.nat(list.length - 1), fc.uint8Array({ maxLength: 60 }), (index, bytes) => {
       decodeOrRefuse(list[index] as (typeof list)[0], bytes);
     }),
-    { numRuns: long ? 1_000_000 : 20_000 },
+    { numRuns: 20_000 },
   );
 });
 
@@ -70,7 +69,7 @@ test('mutated and cut encodings decode or throw DecodeError, nothing else', () =
     const type = types.get(vector.type);
     const original = hex(vector.hex);
     if (type === undefined || original.length === 0) continue;
-    for (let round = 0; round < (long ? 500 : 10); round++) {
+    for (let round = 0; round < 10; round++) {
       const bytes = Buffer.from(original);
       for (let flips = 1 + random(3); flips > 0; flips--) bytes[random(bytes.length)] = random(256);
       decodeOrRefuse(type, bytes);

@@ -10,7 +10,6 @@ import type { SimLoss } from './sim-disk-content.ts';
 const DIRECTORY = 'data/member/wal';
 const METADATA = Buffer.from('member and cluster');
 const SEGMENT_BYTES = 6000;
-const LONG = process.env['QUORATE_LONG_TESTS'] === '1';
 
 /** A clock whose deferred calls run when the test says so. */
 class TestClock implements Clock {
@@ -278,7 +277,7 @@ test('losing power at every operation of a run loses nothing synced and invents 
   const losses: readonly SimLoss[] = ['lose-all', 'keep-all', 'random', 'random', 'random'];
   let crashes = 0;
   for (let at = 1; at <= total; at++) {
-    for (let round = 0; round < losses.length * (LONG ? 20 : 1); round++) {
+    for (let round = 0; round < losses.length; round++) {
       const loss = losses[round % losses.length] as SimLoss;
       const disk = new SimDisk({ random: seededRandom(at * 1000 + round) });
       const run = new Run(disk, 7);

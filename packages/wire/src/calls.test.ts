@@ -5,6 +5,7 @@ import { type AddressInfo, createServer as createNetServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { seededRandom } from '@quorate/base';
 import { connectGrpc } from './client.ts';
 import { PREFIX_BYTES, writeMessagePrefix } from './grpc/packed-messages.ts';
 import { GrpcRouter } from './grpc/router.ts';
@@ -22,11 +23,12 @@ const cancelled: string[] = [];
 const held: UnaryCall[] = [];
 let heldStream: ServerStream | undefined;
 
+const random = seededRandom(1);
 const router = new GrpcRouter()
   .unary('/t.T/Echo', (call, request) => call.reply(request))
   .unary('/t.T/Later', (call, request) => {
     const copy = Buffer.from(request);
-    setTimeout(() => call.reply([copy.subarray(0, 1), copy.subarray(1)]), Math.random() * 10);
+    setTimeout(() => call.reply([copy.subarray(0, 1), copy.subarray(1)]), random.nextBelow(10));
   })
   .unary('/t.T/Fail', (call) => call.fail(5, 'käse 100%'))
   .unary('/t.T/Hold', (call) => {

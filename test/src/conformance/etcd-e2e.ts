@@ -1,10 +1,12 @@
-// etcd's own end-to-end suite (3.4, from Debian's source package) with our server, and Go's or our etcdctl.
+// etcd's own end-to-end suite (3.4, from Debian's source package) with Go's etcdctl.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { GO_ETCD } from '../harness/cluster.ts';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
 import { mapConcurrently } from '../harness/worker-pool.ts';
+import { judgeGoTest, suiteResult } from './etcd-suites.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
 import { isInstalled, runCommand } from './run-command.ts';
 
@@ -37,15 +39,9 @@ function leftOut(name: string): string | undefined {
   return waiting.find(([pattern]) => pattern.test(name))?.[1];
 }
 
-/** One run of one test. */
-interface Attempt {
-  readonly ok: boolean;
-  readonly detail: string;
-}
-
-/** Runs the tests that match `only` and apply, each in a private network, with `etcdctl` being Go's or ours. */
-export async function etcdE2e(etcdctl: 'go' | 'ours', only: RegExp): Promise<SuiteResult> {
-  const suite = `etcd's e2e suite, ${etcdctl === 'go' ? "Go's" : 'our'} etcdctl`;
+/** Runs the tests that match `only` and apply, each once and in a private network. */
+export async function etcdE2e(server: 'go' | 'quorate', only: RegExp): Promise<SuiteResult> {
+  const suite = "etcd 3.4's e2e suite";
   const reason = missing();
   if (reason !== undefined) return { suite, checks: [], skipped: reason };
   const directory = temporaryDirectory();
@@ -66,19 +62,17 @@ export async function etcdE2e(etcdctl: 'go' | 'ours', only: RegExp): Promise<Sui
     }
     const bin = join(directory.path, 'bin');
     mkdirSync(bin);
-    symlinkSync(command('etcd'), join(bin, 'etcd'));
-    symlinkSync(etcdctl === 'go' ? '/usr/bin/etcdctl' : command('etcdctl'), join(bin, 'etcdctl'));
+    symlinkSync(server === 'go' ? GO_ETCD : command('etcd'), join(bin, 'etcd'));
+    symlinkSync('/usr/bin/etcdctl', join(bin, 'etcdctl'));
     // The tests find their certificates under ../../integration, and create sockets in their working directory.
     symlinkSync(join(GOCODE, 'src', SUITE, '../../integration'), join(directory.path, 'integration'));
     mkdirSync(join(directory.path, 'tests'));
-    const attempt = async (name: string): Promise<Attempt> => {
-      const args = ['-test.run', `^${name}$`, '-test.timeout', '90s', '-bin-dir', bin];
+    const runTest = async (name: string): Promise<CheckResult | undefined> => {
+      const args = ['-test.v', '-test.run', `^${name}$`, '-test.timeout', '90s', '-bin-dir', bin];
       const cwd = mkdtempSync(join(directory.path, 'tests', 'e2e-'));
-      const { code, stdout, stderr } = await runCommand(...isolated(binary, args), {
-        cwd,
-        timeoutMs: 100_000,
-      });
-      return { ok: code === 0, detail: (stdout + stderr).slice(0, 600) };
+      const startedMs = performance.now();
+      const result = await runCommand(...isolated(binary, args), { cwd, timeoutMs: 100_000 });
+      return judgeGoTest(`e2e34/${name}`, result, startedMs);
     };
     const { stdout } = await runCommand(binary, ['-test.list', '.*']);
     const names = stdout.split('\n').filter((line) => line.startsWith('Test') && only.test(line));
@@ -87,14 +81,7 @@ export async function etcdE2e(etcdctl: 'go' | 'ours', only: RegExp): Promise<Sui
       if (left.length > 0) console.log(`left out, ${reason}: ${left.join(' ')}`);
     }
     const selected = names.filter((name) => leftOut(name) === undefined);
-    const checks = await mapConcurrently(selected, JOBS, async (name): Promise<CheckResult> => {
-      const first = await attempt(name);
-      if (first.ok) return { name, ...first };
-      // The suite has deadlines of its own: a second try tells a slow machine from a fault.
-      console.log(`second try of ${name} after: ${first.detail.replaceAll('\n', ' ').slice(0, 300)}`);
-      return { name, ...(await attempt(name)) };
-    });
-    return { suite, checks };
+    return suiteResult(suite, selected, await mapConcurrently(selected, JOBS, runTest));
   } finally {
     directory.dispose();
   }

@@ -8,7 +8,7 @@ import { command, projectRoot, temporaryDirectory } from '../harness/process.ts'
 import { mapConcurrently } from '../harness/worker-pool.ts';
 import { exclusionOf } from './etcd-suites-excluded.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
-import { isInstalled, runCommand } from './run-command.ts';
+import { type CommandResult, isInstalled, runCommand } from './run-command.ts';
 
 const MODULE = 'go.etcd.io/etcd/tests/v3';
 const SUITES = ['e2e', 'common'] as const;
@@ -83,7 +83,34 @@ export function layOut(root: string, tools: EtcdSuiteOptions['tools']): void {
   }
 }
 
-/** @returns undefined if the test skipped itself */
+/** Judges a run of a Go test with `-test.v`, and keeps its output. @returns undefined if the test skipped itself */
+export function judgeGoTest(
+  name: string,
+  { code, stdout, stderr }: CommandResult,
+  startedMs: number,
+): CheckResult | undefined {
+  const test = name.slice(name.indexOf('/') + 1);
+  const log = join(LOGS, `${name.replace('/', '-')}.log`);
+  mkdirSync(LOGS, { recursive: true });
+  writeFileSync(log, stdout + stderr);
+  const ok = code === 0 && stdout.includes(`--- PASS: ${test} `);
+  // Go also reports a pass when every subtest skipped itself.
+  const skipped = code === 0 && stdout.includes('--- SKIP: ') && !stdout.includes(`--- PASS: ${test}/`);
+  const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
+  console.log(`${skipped ? 'skip' : ok ? 'pass' : 'FAIL'} ${name} ${seconds} s`);
+  return skipped ? undefined : { name, ok, detail: `see ${log}` };
+}
+
+/** `results` are those of `judgeGoTest`, in the order of `names`. */
+export function suiteResult(
+  suite: string,
+  names: readonly string[],
+  results: readonly (CheckResult | undefined)[],
+): SuiteResult {
+  const skippedChecks = names.filter((_, at) => results[at] === undefined);
+  return { suite, checks: results.filter((result) => result !== undefined), skippedChecks };
+}
+
 async function runTest(
   root: string,
   name: string,
@@ -97,7 +124,7 @@ async function runTest(
   if (NEEDS_PREVIOUS_RELEASE.test(name)) flags.push(`-bin-last-release=${PREVIOUS_RELEASE}`);
   const startedMs = performance.now();
   const testCommand = isolated(join(BINARIES, suite), flags, { localAddresses: LOCAL_ADDRESSES[name] });
-  const { code, stdout, stderr } = await runCommand(...testCommand, {
+  const result = await runCommand(...testCommand, {
     cwd,
     env: {
       // The suites start thousands of processes.
@@ -106,14 +133,7 @@ async function runTest(
     },
     timeoutMs: (TEST_TIMEOUT_SECONDS + 10) * 1000,
   });
-  const log = join(LOGS, `${suite}-${test}.log`);
-  writeFileSync(log, stdout + stderr);
-  const ok = code === 0 && stdout.includes(`--- PASS: ${test} `);
-  // Go also reports a pass when every subtest skipped itself.
-  const skipped = code === 0 && stdout.includes('--- SKIP: ') && !stdout.includes(`--- PASS: ${test}/`);
-  const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-  console.log(`${skipped ? 'skip' : ok ? 'pass' : 'FAIL'} ${name} ${seconds} s`);
-  return skipped ? undefined : { name, ok, detail: `see ${log}` };
+  return judgeGoTest(name, result, startedMs);
 }
 
 /** Builds the suites where needed, and runs the selected tests that are not excluded. */
@@ -122,7 +142,6 @@ export async function etcdSuites({ only, tools, jobs }: EtcdSuiteOptions): Promi
   const skipped = isInstalled('go') ? noIsolation : 'Go is not installed';
   if (skipped !== false) return { suite: title, checks: [], skipped };
   buildMissing(SUITES, TOOLS);
-  mkdirSync(LOGS, { recursive: true });
   const directory = temporaryDirectory();
   try {
     layOut(directory.path, tools);
@@ -131,13 +150,13 @@ export async function etcdSuites({ only, tools, jobs }: EtcdSuiteOptions): Promi
       return (listed.match(/^Test\w+/gm) ?? []).map((test) => `${suite}/${test}`);
     }).filter((name) => only.test(name));
     if (names.some((name) => NEEDS_PREVIOUS_RELEASE.test(name))) buildPreviousRelease();
-    const results = await mapConcurrently(names, jobs, async (name) => {
+    const selected = names.filter((name) => {
       const reason = exclusionOf(name);
-      if (reason === undefined) return runTest(directory.path, name, tools);
-      console.log(`excluded ${name}: ${reason}`);
-      return undefined;
+      if (reason !== undefined) console.log(`excluded ${name}: ${reason}`);
+      return reason === undefined;
     });
-    return { suite: title, checks: results.filter((result) => result !== undefined) };
+    const results = await mapConcurrently(selected, jobs, (name) => runTest(directory.path, name, tools));
+    return suiteResult(title, selected, results);
   } finally {
     directory.dispose();
   }

@@ -2,7 +2,7 @@
 // `node test/dist/conformance/main.js [SUITE …]` with suites out of: etcdctl random clients http h2spec e2e.
 // The random requests are the same in every run, but for `random --seed S --requests N --rounds R`: N for each API, in R
 // rounds with a seed each, S being the first.
-// `e2e [--only REGEXP]` runs etcd 3.4's suite.
+// `e2e [--only REGEXP] [--server go]` runs etcd 3.4's suite; with `--server go` on Go etcd, to see whether a test is flaky there.
 // `etcd37 [--only REGEXP] [--tools go|quorate] [--jobs N]` runs etcd 3.7's suites; it is long and runs only when named.
 // So do `robustness [--only REGEXP]`, which is etcd's robustness suite, and `deploy`, `kubernetes`, `patroni` and `etcd33`: see scenarios/suites.ts.
 // For those, `--only REGEXP` selects scenarios by title.
@@ -28,6 +28,7 @@ const { values: options, positionals: wanted } = parseArgs({
     requests: { type: 'string', default: '4000' },
     rounds: { type: 'string', default: '1' },
     only: { type: 'string', default: '.' },
+    server: { type: 'string', default: 'quorate' },
     tools: { type: 'string', default: 'go' },
     jobs: { type: 'string', default: '2' },
   },
@@ -95,7 +96,7 @@ if (wants('h2spec')) {
   // One of its cases opens one stream more than the limit allows: without a limit it would never end.
   record(await withMember(({ clientPort }) => h2spec(clientPort), ['--max-concurrent-streams', '100']));
 }
-if (wants('e2e')) record(await etcdE2e('go', new RegExp(options.only)));
+if (wants('e2e')) record(await etcdE2e(options.server === 'go' ? 'go' : 'quorate', new RegExp(options.only)));
 if (wanted.includes('etcd37')) {
   const tools = options.tools === 'go' ? 'go' : 'quorate';
   record(await etcdSuites({ only: new RegExp(options.only), tools, jobs: Number(options.jobs) }));
@@ -107,6 +108,6 @@ for (const scenario of wanted.flatMap((suite) => SCENARIO_SUITES[suite] ?? [])) 
 
 const checks = results.flatMap((suite) => suite.checks);
 const failed = checks.filter(({ ok }) => !ok).length;
-const skipped = results.filter((suite) => suite.skipped !== undefined).length;
+const skipped = results.flatMap((suite) => suite.skipped ?? suite.skippedChecks ?? []).length;
 console.log(`${checks.length - failed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
 process.exitCode = failed === 0 ? 0 : 1;

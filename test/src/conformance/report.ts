@@ -13,18 +13,21 @@ export interface SuiteResult {
   readonly suite: string;
   readonly checks: readonly CheckResult[];
   readonly skipped?: string;
+  /** The names of tests that skipped themselves. */
+  readonly skippedChecks?: readonly string[];
 }
 
 /** Prints a suite: its count, and each failure. */
-export function printSuite({ suite, checks, skipped }: SuiteResult): void {
+export function printSuite({ suite, checks, skipped, skippedChecks = [] }: SuiteResult): void {
   if (skipped !== undefined) {
-    console.log(`${suite}: skipped, ${skipped}`);
+    console.log(`SKIPPED: ${suite} # ${skipped}`);
     return;
   }
   const failures = checks.filter(({ ok }) => !ok);
   console.log(`${suite}: ${checks.length - failures.length} of ${checks.length}`);
+  for (const name of skippedChecks) console.log(`SKIPPED: ${suite}: ${name} # it skipped itself`);
   for (const { name, detail } of failures) {
-    console.log(`  failed: ${name}`);
+    console.log(`FAILED: ${suite}: ${name}`);
     if (detail !== undefined) console.log(detail.replace(/^/gm, '    '));
   }
 }

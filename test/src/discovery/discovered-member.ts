@@ -1,7 +1,7 @@
 // Members, ours and Go's, that are told where to look for their cluster instead of who is in it.
-import { type ChildProcess, spawn } from 'node:child_process';
-import { command, isHealthy, temporaryDirectory } from '../harness/process.ts';
-import { quietPort } from './ports.ts';
+import { Child } from '../harness/child.ts';
+import { programOf } from '../harness/cluster.ts';
+import { addressFlags, freePort, isHealthy, temporaryDirectory } from '../harness/process.ts';
 
 export interface DiscoveredMember {
   readonly name: string;
@@ -27,72 +27,36 @@ export interface DiscoveredMemberOptions {
   readonly wrapper?: readonly string[];
 }
 
-const READY_TIMEOUT_MS = 60_000;
-
-interface Running {
-  readonly child: ChildProcess;
-  readonly ended: Promise<number | NodeJS.Signals>;
-}
-
 /** Starts a member; whether it becomes ready depends on the others. */
 export async function startDiscovered(options: DiscoveredMemberOptions): Promise<DiscoveredMember> {
   const { name, kind = 'ours', wrapper = [] } = options;
   const directory = temporaryDirectory();
-  const clientPort = await quietPort();
-  const peerPort = options.peerPort ?? (await quietPort());
-  const [client, peer] = [`http://127.0.0.1:${clientPort}`, `http://127.0.0.1:${peerPort}`];
+  const clientPort = await freePort();
+  const peerPort = options.peerPort ?? (await freePort());
   const words = [
     ...wrapper,
-    ...(kind === 'go'
-      ? ['/usr/bin/etcd', '--enable-v2', '--logger', 'zap']
-      : [process.execPath, command('etcd')]),
+    ...programOf(kind),
+    ...(kind === 'go' ? ['--enable-v2', '--logger', 'zap'] : []),
     ...['--name', name, '--data-dir', `${directory.path}/data`],
-    ...['--listen-client-urls', client, '--advertise-client-urls', client],
-    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+    ...addressFlags(clientPort, peerPort),
     ...options.args,
   ];
-  let log = '';
-  const start = (): Running => {
-    const child = spawn(words[0] as string, words.slice(1), { stdio: ['ignore', 'pipe', 'pipe'] });
-    for (const stream of [child.stdout, child.stderr]) {
-      stream?.on('data', (chunk: Buffer) => {
-        log += chunk.toString();
-      });
-    }
-    const ended = new Promise<number | NodeJS.Signals>((resolve) => {
-      child.once('exit', (code, signal) => resolve(code ?? (signal as NodeJS.Signals)));
-    });
-    return { child, ended };
-  };
-  let running = start();
-  const hasEnded = (): boolean => running.child.exitCode !== null || running.child.signalCode !== null;
-  const end = async (signal: NodeJS.Signals): Promise<void> => {
-    if (!hasEnded()) running.child.kill(signal);
-    await running.ended;
-  };
+  let earlierOutput = '';
+  let child = new Child(words);
   return {
     name,
     clientPort,
     peerPort,
-    output: () => log,
-    ready: async () => {
-      const deadline = performance.now() + READY_TIMEOUT_MS;
-      while (!(await isHealthy(clientPort))) {
-        if (hasEnded()) throw new Error(`${name} ended before it was ready:\n${log}`);
-        if (performance.now() > deadline) throw new Error(`${name} did not become ready:\n${log}`);
-        await new Promise((resolve) => setTimeout(resolve, 50));
-      }
-    },
+    output: () => earlierOutput + child.output,
+    ready: () => child.waitFor(`${name} to become ready`, () => isHealthy(clientPort)),
     get ended() {
-      return running.ended;
+      return child.ended;
     },
     restart: async (signal) => {
-      await end(signal);
-      running = start();
+      await child.end(signal);
+      earlierOutput += child.output;
+      child = new Child(words);
     },
-    dispose: async () => {
-      await end('SIGKILL');
-      directory.dispose();
-    },
+    dispose: () => child.end('SIGKILL').then(directory.dispose),
   };
 }

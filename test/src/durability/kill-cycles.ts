@@ -9,6 +9,7 @@ import {
   startMember,
   temporaryDirectory,
 } from '../harness/process.ts';
+import { random } from '../harness/random.ts';
 import { Ledger } from './ledger.ts';
 import { startLoad } from './load.ts';
 import { verify } from './verify.ts';
@@ -83,12 +84,12 @@ async function runOnOneDirectory(
     for (let kills = 0; kills < cycles; ) {
       member ??= await start();
       const load = await startLoad(member.clientPort, ledger);
-      await new Promise((resolve) => setTimeout(resolve, Math.random() * options.maxLoadMs));
+      await new Promise((resolve) => setTimeout(resolve, random() * options.maxLoadMs));
       await kill(member);
       await load.finished;
       kills++;
-      for (; kills < cycles && Math.random() < START_KILLS; kills++) {
-        member = await start(Math.random() * START_KILL_MS);
+      for (; kills < cycles && random() < START_KILLS; kills++) {
+        member = await start(random() * START_KILL_MS);
         await kill(member);
         if (!member.output().includes(READY_MESSAGE)) report.duringStart++;
       }

@@ -1,4 +1,5 @@
 // Mixed v2 and v3 load that runs until the server goes away.
+
 import { Agent, request as httpRequest } from 'node:http';
 import { GrpcCode, systemClock } from '@quorate/base';
 import {
@@ -11,6 +12,7 @@ import {
   TxnResponse,
 } from '@quorate/proto';
 import { connectGrpc, type GrpcChannel, GrpcError } from '@quorate/wire';
+import { random } from '../harness/random.ts';
 import type { Ledger } from './ledger.ts';
 
 const KEYS_PER_CLIENT = 5;
@@ -139,10 +141,10 @@ async function writeBallast(channel: GrpcChannel, ledger: Ledger): Promise<void>
 }
 
 async function compact(channel: GrpcChannel, ledger: Ledger): Promise<void> {
-  const revision = Math.floor(ledger.highestRevision * (1 - Math.random() ** 3));
+  const revision = Math.floor(ledger.highestRevision * (1 - random() ** 3));
   if (revision <= ledger.compaction.asked) return;
   ledger.compaction.asked = revision;
-  const request = CompactionRequest.create({ revision, physical: Math.random() < 0.5 });
+  const request = CompactionRequest.create({ revision, physical: random() < 0.5 });
   await channel.unary('/etcdserverpb.KV/Compact', CompactionRequest.encode(request));
   ledger.compaction.acknowledged = revision;
 }
@@ -157,7 +159,7 @@ async function defragment(channel: GrpcChannel, ledger: Ledger): Promise<void> {
 /** Compacts and defragments up to the kill, in any order and at the same time. */
 async function maintain(channel: GrpcChannel, ledger: Ledger, stopped: () => boolean): Promise<void> {
   const pause = (): Promise<void> =>
-    new Promise((resolve) => setTimeout(resolve, Math.random() * MAINTENANCE_PAUSE_MS));
+    new Promise((resolve) => setTimeout(resolve, random() * MAINTENANCE_PAUSE_MS));
   while (!stopped()) {
     await Promise.all([
       pause().then(() => compact(channel, ledger)),
@@ -187,8 +189,8 @@ export async function startLoad(port: number, ledger: Ledger): Promise<RunningLo
     connectGrpc({ host: '127.0.0.1', port }, { clock: systemClock }),
   );
   await Promise.all(channels.map((channel) => channel.ready()));
-  const isMaintained = Math.random() < MAINTENANCE;
-  if (isMaintained && Math.random() < BALLAST) await writeBallast(channels[0] as GrpcChannel, ledger);
+  const isMaintained = random() < MAINTENANCE;
+  if (isMaintained && random() < BALLAST) await writeBallast(channels[0] as GrpcChannel, ledger);
   const clients = [
     ...Array.from({ length: 16 }, (_, n) => v3Client(channels[n % 2] as GrpcChannel, n, ledger, stopped)),
     ...Array.from({ length: 4 }, (_, n) => v2Client(port, n, ledger, stopped)),

@@ -15,8 +15,8 @@ import {
   v2Client,
 } from './front-ends.ts';
 
-/** The promise is 5 s. The default allows for a loaded machine, but not for the 30 s that a ping takes to time out. */
-const RECOVERY_MS = Number(process.env['FAULT_RECOVERY_MS'] ?? 20_000);
+/** How soon each front end must have recovered, once a healthy member is available. */
+const RECOVERY_MS = 5000;
 
 interface Application {
   readonly front: FrontEnd;

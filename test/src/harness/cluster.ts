@@ -1,10 +1,11 @@
 // Clusters of real processes, ours and Go's, driven through the JSON gateway that both have.
-import { type ChildProcess, spawn } from 'node:child_process';
+
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { HashKVRequest, HashKVResponse, services } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
-import { command, freePort, temporaryDirectory } from './process.ts';
+import { Child } from './child.ts';
+import { addressFlags, command, freePort, temporaryDirectory } from './process.ts';
 
 export const GO_ETCD = '/usr/bin/etcd';
 export const hasGoEtcd = existsSync(GO_ETCD);
@@ -71,8 +72,7 @@ export class TestMember {
   log = '';
   /** Replaces the command of its kind. */
   program: [string, ...string[]] | undefined;
-  #child: ChildProcess | undefined;
-  #ended: Promise<void> = Promise.resolve();
+  #child: Child | undefined;
 
   constructor(name: string, kind: MemberKind, clientPort: number, peerPort: number, dataDir: string) {
     this.name = name;
@@ -96,40 +96,33 @@ export class TestMember {
   }
 
   get running(): boolean {
-    return this.#child !== undefined && this.#child.exitCode === null && this.#child.signalCode === null;
+    return this.#child?.running === true;
   }
 
   start(args: readonly string[]): void {
     const all = [
       ...['--name', this.name, '--data-dir', this.dataDir],
-      ...['--listen-client-urls', this.clientURL, '--advertise-client-urls', this.clientURL],
-      ...['--listen-peer-urls', this.peerURL, '--initial-advertise-peer-urls', this.peerURL],
+      ...addressFlags(this.clientPort, this.peerPort, this.peerScheme),
       ...(this.kind === 'go' ? ['--logger', 'zap', '--log-outputs', 'stderr', '--enable-v2'] : []),
       ...args,
     ];
-    const [program, ...before] = this.program ?? programOf(this.kind);
-    const child = spawn(program, [...before, ...all], { stdio: ['ignore', 'pipe', 'pipe'] });
-    const keep = (chunk: Buffer): void => {
-      this.log += chunk.toString();
+    const onOutput = (text: string): void => {
+      this.log += text;
     };
-    child.stdout?.on('data', keep);
-    child.stderr?.on('data', keep);
-    this.#child = child;
-    this.#ended = new Promise((resolve) => child.once('exit', () => resolve()));
+    this.#child = new Child([...(this.program ?? programOf(this.kind)), ...all], { onOutput });
   }
 
   async end(signal: NodeJS.Signals): Promise<void> {
-    if (this.running) this.#child?.kill(signal);
-    await this.#ended;
+    await this.#child?.end(signal);
   }
 
   /** Waits until the process ends by itself. */
-  ended(): Promise<void> {
-    return this.#ended;
+  async ended(): Promise<void> {
+    await this.#child?.ended;
   }
 
   signal(signal: NodeJS.Signals): void {
-    this.#child?.kill(signal);
+    this.#child?.signal(signal);
   }
 
   /** Asks the JSON gateway. @throws GatewayError, or another when there is no answer */

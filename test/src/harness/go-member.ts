@@ -1,49 +1,27 @@
-// A single Go etcd with its v2 API on, for comparisons.
-import { spawn } from 'node:child_process';
-import { freePort, isHealthy, temporaryDirectory } from './process.ts';
+// A single Go etcd 3.4 with its v2 API on, for comparisons.
+import { Child } from './child.ts';
+import { GO_ETCD } from './cluster.ts';
+import { addressFlags, freePort, isHealthy, START_TIMEOUT_MS, temporaryDirectory } from './process.ts';
 
-/** A running Go etcd. */
 export interface GoMember {
   readonly clientPort: number;
   readonly peerPort: number;
+  readonly child: Child;
+  /** Stops it, and removes the data directory unless the caller named one. */
   dispose(): Promise<void>;
 }
 
-/** Starts /usr/bin/etcd and waits until it is healthy. */
-export async function startGoMember(): Promise<GoMember> {
+/** Starts the member and waits until it is healthy. `args` override the default flags. */
+export async function startGoMember(dataDir?: string, args: readonly string[] = []): Promise<GoMember> {
   const directory = temporaryDirectory();
   const [clientPort, peerPort] = [await freePort(), await freePort()];
-  const [client, peer] = [`http://127.0.0.1:${clientPort}`, `http://127.0.0.1:${peerPort}`];
-  const child = spawn(
-    '/usr/bin/etcd',
-    [
-      ...['--name', 'm', '--data-dir', `${directory.path}/data`, '--enable-v2'],
-      ...['--listen-client-urls', client, '--advertise-client-urls', client],
-      ...[
-        '--listen-peer-urls',
-        peer,
-        '--initial-advertise-peer-urls',
-        peer,
-        '--initial-cluster',
-        `m=${peer}`,
-      ],
-      ...['--logger', 'zap', '--log-level', 'error'],
-    ],
-    { stdio: 'ignore' },
-  );
-  const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-  const deadline = performance.now() + 20_000;
-  while (!(await isHealthy(clientPort))) {
-    if (performance.now() > deadline) throw new Error('Go etcd did not become healthy');
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  return {
-    clientPort,
-    peerPort,
-    dispose: async () => {
-      child.kill('SIGTERM');
-      await ended;
-      directory.dispose();
-    },
-  };
+  const child = new Child([
+    GO_ETCD,
+    ...['--name', 'm', '--data-dir', dataDir ?? `${directory.path}/data`, '--enable-v2'],
+    ...addressFlags(clientPort, peerPort),
+    ...['--initial-cluster', `m=http://127.0.0.1:${peerPort}`, '--logger', 'zap', '--log-level', 'error'],
+    ...args,
+  ]);
+  await child.waitFor('Go etcd to become healthy', () => isHealthy(clientPort), START_TIMEOUT_MS);
+  return { clientPort, peerPort, child, dispose: () => child.end('SIGTERM').then(directory.dispose) };
 }

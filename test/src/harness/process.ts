@@ -1,5 +1,5 @@
 // Starts the real commands as processes of their own, on loopback ports that nobody uses.
-import { type ChildProcess, spawn } from 'node:child_process';
+
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -7,6 +7,7 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { Child } from './child.ts';
 
 /** The project's folder. */
 export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url));
@@ -64,6 +65,17 @@ export function temporaryDirectory(): { readonly path: string; dispose(): void }
 /** What a member logs when its start is over. */
 export const READY_MESSAGE = 'ready to serve client requests';
 
+export const START_TIMEOUT_MS = 20_000;
+
+/** The flags with which a member listens on, and advertises, two ports of 127.0.0.1. */
+export function addressFlags(clientPort: number, peerPort: number, peerScheme = 'http'): string[] {
+  const [client, peer] = [`http://127.0.0.1:${clientPort}`, `${peerScheme}://127.0.0.1:${peerPort}`];
+  return [
+    ...['--listen-client-urls', client, '--advertise-client-urls', client],
+    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+  ];
+}
+
 /** A member that runs as a process. */
 export interface MemberProcess {
   readonly clientPort: number;
@@ -84,7 +96,7 @@ export interface MemberOptions {
   readonly args?: readonly string[];
   /** What starts bin/etcd. Default: Node.js, without the part of it that is for the shell. */
   readonly launcher?: readonly [string, ...string[]];
-  /** How long it may take to serve. Default 20 s. */
+  /** How long it may take to serve. Default `START_TIMEOUT_MS`. */
   readonly readyTimeoutMs?: number;
   /** The log level is too high for the ready message: wait for /health instead. */
   readonly quiet?: boolean;
@@ -103,65 +115,35 @@ export async function isHealthy(port: number): Promise<boolean> {
 
 /** Starts a member and waits until it serves clients. @throws Error with its log when it does not */
 export async function startMember(options: MemberOptions): Promise<MemberProcess> {
-  const client = `http://127.0.0.1:${options.clientPort}`;
-  const peer = `http://127.0.0.1:${options.peerPort}`;
-  const [file, ...first] = options.launcher ?? [process.execPath];
-  const child: ChildProcess = spawn(
-    file,
-    [
-      ...first,
-      command('etcd'),
-      ...['--name', 'm', '--data-dir', options.dataDir],
-      ...['--listen-client-urls', client, '--advertise-client-urls', client],
-      ...[
-        '--listen-peer-urls',
-        peer,
-        '--initial-advertise-peer-urls',
-        peer,
-        '--initial-cluster',
-        `m=${peer}`,
-      ],
-      ...(options.args ?? []),
-    ],
-    { stdio: ['ignore', 'pipe', 'pipe'] },
+  const { clientPort, peerPort } = options;
+  const child = new Child([
+    ...(options.launcher ?? [process.execPath]),
+    command('etcd'),
+    ...['--name', 'm', '--data-dir', options.dataDir, '--initial-cluster', `m=http://127.0.0.1:${peerPort}`],
+    ...addressFlags(clientPort, peerPort),
+    ...(options.args ?? []),
+  ]);
+  const killAtMs = performance.now() + (options.killAfterMs ?? Number.POSITIVE_INFINITY);
+  const isReadyOrKilled = async (): Promise<boolean> => {
+    if (options.quiet === true ? await isHealthy(clientPort) : child.output.includes(READY_MESSAGE))
+      return true;
+    if (performance.now() <= killAtMs) return false;
+    child.signal('SIGKILL');
+    return true;
+  };
+  await child.waitFor(
+    'the member to become ready',
+    isReadyOrKilled,
+    options.readyTimeoutMs ?? START_TIMEOUT_MS,
   );
-  let log = '';
-  child.stdout?.on('data', (chunk: Buffer) => {
-    log += chunk.toString();
-  });
-  child.stderr?.on('data', (chunk: Buffer) => {
-    log += chunk.toString();
-  });
-  const ended = new Promise<number | NodeJS.Signals>((resolve) => {
-    child.once('exit', (code, signal) => resolve(code ?? (signal as NodeJS.Signals)));
-  });
-  const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
-
-  const deadline = performance.now() + (options.readyTimeoutMs ?? 20_000);
-  const killAt = performance.now() + (options.killAfterMs ?? Number.POSITIVE_INFINITY);
-  while (!(options.quiet === true ? await isHealthy(options.clientPort) : log.includes(READY_MESSAGE))) {
-    if (performance.now() > killAt) {
-      child.kill('SIGKILL');
-      break;
-    }
-    if (!isRunning()) throw new Error(`the member ended before it was ready:\n${log}`);
-    if (performance.now() > deadline) {
-      child.kill('SIGKILL');
-      throw new Error(`the member did not become ready:\n${log}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
   return {
-    clientPort: options.clientPort,
-    peerPort: options.peerPort,
-    output: () => log,
-    end: (signal) => {
-      if (isRunning()) child.kill(signal);
-      return ended;
-    },
+    clientPort,
+    peerPort,
+    output: () => child.output,
+    end: (signal) => child.end(signal),
     get running() {
-      return isRunning();
+      return child.running;
     },
-    pid: child.pid as number,
+    pid: child.pid,
   };
 }

@@ -1,7 +1,7 @@
 // The log is common ground: Go etcd goes on from a log that we wrote, and we from one of its, to the same state. The
 // key-value stores differ in format, so each side rebuilds its own by replaying the log from the beginning.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -18,7 +18,8 @@ import {
 } from '@quorate/proto';
 import { type ApplyResult, createMember, type Member, type RaftOp, silentLogger } from '@quorate/server';
 import { MemoryBackend } from '@quorate/storage';
-import { freePort, isHealthy, temporaryDirectory } from '../harness/process.ts';
+import { startGoMember } from '../harness/go-member.ts';
+import { temporaryDirectory } from '../harness/process.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));
@@ -64,6 +65,13 @@ async function startOurs(dataDir: string): Promise<Member> {
   return member;
 }
 
+/** etcd's defaults, which the Quorate member of these tests has too. */
+const GO_IDENTITY = [
+  '--name=default',
+  '--initial-advertise-peer-urls=http://localhost:2380',
+  '--initial-cluster=default=http://localhost:2380',
+];
+
 interface Go {
   ctl(...args: string[]): string;
   v2(path: string, ...curl: string[]): string;
@@ -71,27 +79,8 @@ interface Go {
 
 /** Runs Go etcd on a data directory while `work` is going on. */
 async function withGo<T>(dataDir: string, work: (go: Go) => Promise<T> | T): Promise<T> {
-  const [client, peer] = [await freePort(), await freePort()];
-  const child = spawn(
-    GO_ETCD,
-    [
-      ...['--data-dir', dataDir, '--enable-v2', '--logger', 'zap', '--log-level', 'error'],
-      ...[
-        '--listen-client-urls',
-        `http://127.0.0.1:${client}`,
-        '--advertise-client-urls',
-        `http://127.0.0.1:${client}`,
-      ],
-      ...['--listen-peer-urls', `http://127.0.0.1:${peer}`],
-    ],
-    { stdio: 'ignore' },
-  );
-  const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+  const { clientPort: client, dispose } = await startGoMember(dataDir, GO_IDENTITY);
   try {
-    while (!(await isHealthy(client))) {
-      assert.equal(child.exitCode, null, 'Go etcd refuses the data directory');
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
     return await work({
       ctl: (...args) =>
         execFileSync('/usr/bin/etcdctl', ['--endpoints', `127.0.0.1:${client}`, ...args], {
@@ -102,8 +91,7 @@ async function withGo<T>(dataDir: string, work: (go: Go) => Promise<T> | T): Pro
         execFileSync('curl', ['-s', ...curl, `http://127.0.0.1:${client}/v2/keys${path}`]).toString(),
     });
   } finally {
-    child.kill('SIGTERM');
-    await ended;
+    await dispose();
   }
 }
 

@@ -1,6 +1,5 @@
 // Starts proxies as processes, with clients that are closed when the test ends.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+
 import type { TestContext } from 'node:test';
 import { type ClientOptions, EtcdClient } from '@quorate/client';
 import {
@@ -17,6 +16,7 @@ import {
   type GrpcChannel,
   type Metadata,
 } from '@quorate/wire';
+import { Child } from '../harness/child.ts';
 import { eventually, type MemberKind, programOf } from '../harness/cluster.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
 
@@ -50,24 +50,11 @@ export async function startEtcd(
   const port = await freePort();
   const directory = temporaryDirectory();
   const words = args.map((word) => word.replace('ADDRESS', `127.0.0.1:${port}`));
-  const [program, ...leading] = programOf(kind);
-  const child = spawn(program, [...leading, ...words], { cwd: directory.path });
-  let log = '';
-  let closed = false;
-  const exited = once(child, 'close').then(() => {
-    closed = true;
-  });
-  const stop = (): Promise<unknown> => {
-    child.kill('SIGTERM');
-    return exited;
-  };
+  const child = new Child([...programOf(kind), ...words], { cwd: directory.path });
+  const stop = (): Promise<unknown> => child.end('SIGTERM').then(() => child.exited);
   t.after(() => stop().then(directory.dispose));
-  child.stderr.on('data', (chunk: Buffer) => {
-    log += chunk.toString();
-  });
-  await until(ready, () => closed || log.includes(ready));
-  if (closed) throw new Error(`exit ${child.exitCode}: ${log}`);
-  return { port, url: `http://127.0.0.1:${port}`, log: () => log, stop };
+  await child.prints(ready, TIMEOUT_MS);
+  return { port, url: `http://127.0.0.1:${port}`, log: () => child.output, stop };
 }
 
 export function startGrpcProxy(t: TestContext, endpoints: string, ...args: string[]): Promise<RunningProxy> {

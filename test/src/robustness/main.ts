@@ -1,4 +1,5 @@
 // Runs of the robustness suite by hand and in CI: `npm run robustness`.
+import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { hasGoEtcd, type MemberKind, NEWER_GO_ETCD } from '../harness/cluster.ts';
 import { FAULT_KINDS, type FaultKind } from './faults.ts';
@@ -52,7 +53,7 @@ if (values.help) {
 }
 const count = Number(values.members);
 const goCount = values.go !== undefined ? Number(values.go) : values.mixed ? Math.ceil(count / 3) : 0;
-const seed = values.seed !== undefined ? Number(values.seed) : Math.floor(Math.random() * 1e9);
+const seed = values.seed !== undefined ? Number(values.seed) : randomInt(1e9);
 const faults = values.faults?.split(',') ?? FAULT_KINDS;
 const { network } = values;
 if (!(count >= 1 && count <= 9) || !(goCount >= 0 && goCount <= count))

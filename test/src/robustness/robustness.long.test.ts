@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { testSeed } from '../harness/random.ts';
 import { runRobustness } from './run.ts';
 
 // A smoke run; CI runs more, and `npm run robustness` as much as one likes.
 test('three members keep what they promised over a partition, a kill and a pause', async (t) => {
   const result = await runRobustness({
     kinds: ['ours', 'ours', 'ours'],
-    seed: Math.floor(Math.random() * 1e9),
+    seed: testSeed,
     durationMs: 6000,
     faults: ['partition', 'isolateLeader', 'kill', 'pause'],
     times: { meanDurationMs: 600, maxDurationMs: 2000, pauseMs: 300 },

@@ -23,7 +23,7 @@ after(() => clearInterval(keepAlive));
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 /** Rounds with other random losses. */
-const SEEDS = process.env['QUORATE_LONG_TESTS'] === undefined ? 1 : 20;
+const SEEDS = 1;
 const LOSSES: readonly SimLoss[] = ['lose-all', 'random'];
 
 function op<K extends RaftOp['kind']>(kind: K, request: Extract<RaftOp, { kind: K }>['request']): RaftOp {

@@ -1,14 +1,14 @@
 // Members and tools for the tests in this folder: a Go etcd or one of ours on a given data directory, and the commands
 // of both.
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { freePort, isHealthy, projectRoot, startMember } from '../harness/process.ts';
+import { startGoMember } from '../harness/go-member.ts';
+import { freePort, projectRoot, startMember } from '../harness/process.ts';
 
 const GO_ETCD = '/usr/bin/etcd';
 const GO_ETCDCTL = '/usr/bin/etcdctl';
-const START_TIMEOUT_MS = 20_000;
 
 /** For `test`: skipped where Go's etcd is not installed. */
 export const needsGo = {
@@ -42,33 +42,18 @@ export async function utl(...args: string[]): Promise<string> {
 }
 
 export async function startGo(dataDir: string): Promise<RunningMember> {
-  const port = await freePort();
-  const endpoint = `http://127.0.0.1:${port}`;
-  const child = spawn(
-    GO_ETCD,
-    [
-      ...['--name', 'm', '--data-dir', dataDir, '--enable-v2', '--snapshot-count', '50'],
-      ...['--listen-client-urls', endpoint, '--advertise-client-urls', endpoint],
-      ...['--listen-peer-urls', `http://127.0.0.1:${await freePort()}`],
-      ...['--initial-advertise-peer-urls', PEER_URL, '--initial-cluster', `m=${PEER_URL}`],
-      ...['--logger', 'zap', '--log-level', 'error'],
-    ],
-    { stdio: 'ignore' },
-  );
-  const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-  const deadline = performance.now() + START_TIMEOUT_MS;
-  while (!(await isHealthy(port))) {
-    if (performance.now() > deadline || child.exitCode !== null) throw new Error('Go etcd did not start');
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+  const identity = ['--initial-advertise-peer-urls', PEER_URL, '--initial-cluster', `m=${PEER_URL}`];
+  const { clientPort, child, dispose } = await startGoMember(dataDir, [
+    '--snapshot-count',
+    '50',
+    ...identity,
+  ]);
+  const endpoint = `http://127.0.0.1:${clientPort}`;
   return {
     endpoint,
-    output: () => '',
+    output: () => child.output,
     ctl: (...args) => goCtl('--endpoints', endpoint, ...args),
-    end: (signal) => {
-      child.kill(signal);
-      return ended;
-    },
+    end: (signal) => child.end(signal).then(dispose),
   };
 }
 

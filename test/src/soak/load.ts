@@ -1,8 +1,10 @@
 // Load that churns: connections, watches, leases and keys come and go, in both APIs, at a steady pace that leaves the member
 // idle for most of the time, so that what grows is the member's doing and not a queue's.
+
 import { EtcdClient, V2Client, V2Error } from '@quorate/client';
 import { Compare, PutRequest, RequestOp } from '@quorate/proto';
 import { sleep } from '../harness/cluster.ts';
+import { random } from '../harness/random.ts';
 
 const KEYS = 20_000;
 const VALUE_BYTES = 256;
@@ -58,7 +60,7 @@ export class Load {
 
   async #pause(): Promise<void> {
     this.counters.operations++;
-    await sleep(this.#options.pauseMs * (0.5 + Math.random()));
+    await sleep(this.#options.pauseMs * (0.5 + random()));
   }
 
   async #v3Worker(number: number): Promise<void> {
@@ -95,7 +97,7 @@ export class Load {
 
   async #v3Operation(client: EtcdClient, lease: bigint): Promise<void> {
     const name = key(randomBelow(KEYS));
-    const dice = Math.random();
+    const dice = random();
     if (dice < 0.35) await client.kv.put(name, value());
     else if (dice < 0.6) await client.kv.get(name);
     else if (dice < 0.7) await client.kv.range({ key: name, rangeEnd: key(KEYS), limit: 100 });
@@ -116,7 +118,7 @@ export class Load {
       this.counters.connections++;
       for (let turn = 0; turn < SESSION_OPERATIONS && !this.#stopping; turn++) {
         const path = `/soak/${randomBelow(50)}/${randomBelow(100)}`;
-        const dice = Math.random();
+        const dice = random();
         if (dice < 0.5) await keys.set(path, randomText(), dice < 0.1 ? { ttl: 1 + randomBelow(30) } : {});
         else if (dice < 0.85) await keys.get(path).catch(v2KeyMissing);
         else await keys.delete(path).catch(v2KeyMissing);
@@ -142,7 +144,7 @@ export class Load {
 }
 
 function randomBelow(limit: number): number {
-  return Math.floor(Math.random() * limit);
+  return Math.floor(random() * limit);
 }
 
 function key(number: number): Buffer {
@@ -154,7 +156,7 @@ function value(): Buffer {
 }
 
 function randomText(): string {
-  return Math.random().toString(36);
+  return random().toString(36);
 }
 
 /** A lease that expired while its session was busy. */

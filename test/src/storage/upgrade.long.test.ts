@@ -5,12 +5,13 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { brotliDecompressSync } from 'node:zlib';
+import { archived, restored, scratch } from '../archive/tools.ts';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 import { projectRoot } from '../harness/process.ts';
 import { utl } from '../snapshot/tools.ts';
 import { storeFile } from './store-file.ts';
 
-type Release = '0.1' | '0.2';
+type Release = '0.1' | '0.2' | '0.3';
 
 const RELEASES = process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache', 'tools');
 
@@ -19,6 +20,16 @@ const checkoutOf = (release: Release): string => join(RELEASES, `quorate-${relea
 function needs(release: Release): { skip: string | false } {
   const isBuilt = existsSync(join(checkoutOf(release), 'dist', 'etcd.js'));
   return { skip: !isBuilt && `Quorate ${release} is not built; run .ci/run previous_release` };
+}
+
+async function stateOf(member: TestMember) {
+  return {
+    revision: (await member.status()).revision,
+    hash: await member.hashKv(0),
+    leasedKeys: (await member.call('lease/timetolive', { ID: 7, keys: true }))['keys'],
+    users: (await member.call('auth/user/list', {}))['users'],
+    v2: await member.v2('GET', '/?recursive=true&sorted=true'),
+  };
 }
 
 test('a data directory that 0.1 left in a crash opens whole, and is upgraded', async (t) => {
@@ -43,14 +54,16 @@ test('a data directory that 0.1 left in a crash opens whole, and is upgraded', a
   assert.equal(await utl('verify', '--data-dir', member.dataDir), 'OK: store format 2, revisions: 8\n');
 });
 
-/** Waits until three members have one adopted history and equal digests. */
-function agreedHistory({ members }: TestCluster): Promise<string> {
+/** Waits until three members have one history of that kind and equal digests. */
+function agreedHistory({ members }: TestCluster, kind: string): Promise<string> {
   return eventually('one history and equal digests', 60_000, async () => {
     const pages = await Promise.all(
       members.map(async ({ clientURL }) => (await fetch(`${clientURL}/metrics`)).text()),
     );
     if (!pages.every((page) => page.includes('quorate_digest_peers{result="equal"} 2'))) return undefined;
-    const ids = new Set(pages.map((page) => /history_id="(\w+)",kind="adopted"/.exec(page)?.[1]));
+    const ids = new Set(
+      pages.map((page) => new RegExp(`history_id="(\\w+)",kind="${kind}"`).exec(page)?.[1]),
+    );
     return ids.size === 1 ? [...ids][0] : undefined;
   });
 }
@@ -132,20 +145,61 @@ test(
   },
 );
 
+for (const [release, kind] of [
+  ['0.2', 'adopted'],
+  ['0.3', 'founded'],
+] as const) {
+  test(
+    `a rolling upgrade from ${release} under writes, with snapshots both ways and a rollback`,
+    needs(release),
+    async (t) => {
+      const { cluster, a, start, expectAllData } = await rollingUpgrade(t, release);
+      const history = await agreedHistory(cluster, kind);
+      await a.end('SIGTERM');
+      start(a, 'old');
+      await cluster.healthy();
+      await expectAllData();
+      await a.put('rolled', 'back');
+      await a.end('SIGTERM');
+      start(a, 'new');
+      assert.equal(await agreedHistory(cluster, kind), history);
+      for (const { log } of cluster.members) assert.doesNotMatch(log, /rejected a peer|data differs/);
+    },
+  );
+}
+
 test(
-  'a rolling upgrade from 0.2 under writes, with snapshots both ways and a rollback',
-  needs('0.2'),
+  'an archive that 0.3 wrote restores whole, also after an upgraded member has continued it',
+  needs('0.3'),
   async (t) => {
-    const { cluster, a, start, expectAllData } = await rollingUpgrade(t, '0.2');
-    const adopted = await agreedHistory(cluster);
-    await a.end('SIGTERM');
-    start(a, 'old');
+    const url = `file://${scratch(t)}/archive`;
+    const cluster = new TestCluster([`--archive-url=${url}`]);
+    t.after(() => cluster.dispose());
+    const member = await cluster.make('ours');
+    member.program = [process.execPath, join(checkoutOf('0.3'), 'bin', 'etcd')];
+    cluster.startMember(member, 'new');
     await cluster.healthy();
-    await expectAllData();
-    await a.put('rolled', 'back');
-    await a.end('SIGTERM');
-    start(a, 'new');
-    assert.equal(await agreedHistory(cluster), adopted);
-    for (const { log } of cluster.members) assert.doesNotMatch(log, /rejected a peer|data differs/);
+    await archived(url, member);
+    for (let at = 0; at < 20; at++) await member.put(`key/${at % 7}`, `value ${at}`);
+    await member.call('lease/grant', { ID: 7, TTL: 3600 });
+    await member.call('kv/put', { key: btoa('leased'), value: btoa('held'), lease: 7 });
+    await member.call('auth/user/add', { name: 'ann', password: 'secret' });
+    await member.v2('PUT', '/dir/key?value=two');
+    await member.call('kv/compaction', { revision: 10, physical: true });
+    await member.put('last', 'of 0.3');
+    await archived(url, member);
+    const written = await stateOf(member);
+    await member.end('SIGTERM');
+    assert.match(await utl('archive', 'verify', url), new RegExp(`to revision ${written.revision} `));
+    assert.deepEqual(await stateOf(await restored(t, [url, '--bump-revision=0'])), written);
+
+    member.program = undefined;
+    cluster.startMember(member, 'existing');
+    await cluster.healthy();
+    await member.put('last', 'after the upgrade');
+    await archived(url, member);
+    assert.deepEqual(await stateOf(await restored(t, [url, '--bump-revision=0'])), await stateOf(member));
+    const earlier = await restored(t, [url, `--revision=${written.revision}`, '--bump-revision=0']);
+    assert.deepEqual(await stateOf(earlier), written);
   },
 );

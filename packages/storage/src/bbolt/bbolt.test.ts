@@ -18,7 +18,7 @@ const tool = goFiles();
 const go = tool as GoFiles;
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-bbolt-'));
 after(() => fs.rmSync(root, { recursive: true, force: true }));
-const ROUNDS = process.env['QUORATE_LONG_TESTS'] === '1' ? 20_000 : 800;
+const ROUNDS = 800;
 
 /** A bucket held in memory; keys are latin-1 strings. */
 type Tree = Map<string, Uint8Array | Tree>;

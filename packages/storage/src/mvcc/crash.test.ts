@@ -92,10 +92,12 @@ const child = process.argv[2];
 if (child !== undefined && process.send === undefined && process.env['QUORATE_CRASH_CHILD'] === '1') {
   await writeForever(child);
 } else {
-  test('a killed process leaves exactly what its consistent index says', async () => {
+  test('a killed process leaves exactly what its consistent index says', async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'quorate-crash-'));
     const path = join(directory, 'db.lmdb');
-    const random = seededRandom(Date.now());
+    const seed = Number(process.env['TEST_SEED'] ?? Date.now());
+    t.diagnostic(`TEST_SEED=${seed}`);
+    const random = seededRandom(seed);
     const rounds = Number(process.env['QUORATE_CRASH_ROUNDS'] ?? 6);
     let last = 0;
     for (let round = 0; round < rounds; round++) {

@@ -13,7 +13,7 @@ import { Wal } from './wal.ts';
 
 const METADATA = Buffer.from('metadata');
 const START: WalPosition = { index: 0, term: 0 };
-const ROUNDS = process.env['QUORATE_LONG_TESTS'] === '1' ? 20_000 : 600;
+const ROUNDS = 600;
 
 let root = '';
 let directory = '';

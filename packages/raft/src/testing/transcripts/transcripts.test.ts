@@ -1,4 +1,4 @@
-// Our own transcripts (packages/raft/test), the published ones where they are at hand, and the runner itself.
+// Our own transcripts (packages/raft/test), the published ones of etcd-io/raft, and the runner itself.
 import { strict as assert } from 'node:assert';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,10 +19,12 @@ function filesIn(folder: string): string[] {
 
 for (const [name, folder] of [
   ['own', join(PACKAGE, 'test')],
-  ['published', join(PACKAGE, '../../../shared/conformance/raft')],
+  ['published', process.env['RAFT_TRANSCRIPTS'] ?? join(PACKAGE, '../../.cache/tools/raft')],
 ] as const) {
   test(`${name} transcripts produce what they say`, {
-    skip: existsSync(folder) ? false : 'not at hand',
+    skip: existsSync(folder)
+      ? false
+      : 'run .ci/run go_tools, or set RAFT_TRANSCRIPTS to a checkout of etcd-io/raft',
   }, () => {
     const files = filesIn(folder);
     assert.ok(files.length > 0);

@@ -1,5 +1,5 @@
 // The client, etcdctl and the three proxies go through each fault together. Each test prints how long each one took to
-// recover; FAULT_RECOVERY_MS=5000 holds them to the documented limit.
+// recover. They have a deadline, so this file runs alone.
 
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
