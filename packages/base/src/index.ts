@@ -1,3 +1,4 @@
+export * from './abort-listeners.ts';
 export * from './addon.ts';
 export * from './address-space.ts';
 export * from './assert.ts';

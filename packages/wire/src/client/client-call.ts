@@ -1,7 +1,7 @@
 // A gRPC call on the client: stream, unary call and its deadline in one object.
 
 import { gzipSync } from 'node:zlib';
-import { concatBytes, GrpcCode } from '@quorate/base';
+import { addAbortListener, concatBytes, GrpcCode, removeAbortListener } from '@quorate/base';
 import type { DeadlineEntry } from '../grpc/deadline-wheel.ts';
 import { MessageReader, unknownEncoding } from '../grpc/message-reader.ts';
 import { codeOfHttpStatus, codeOfReset, textOfHttpStatus, textOfReset } from '../grpc/status.ts';
@@ -126,7 +126,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
   /** Ends the call when the signal fires, which it has not yet. */
   watch(signal: AbortSignal): void {
     this.#signal = signal;
-    signal.addEventListener('abort', this.#onAbort, { once: true });
+    addAbortListener(signal, this.#onAbort);
   }
 
   onDeadline(): void {
@@ -138,7 +138,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     this.ended = true;
     this.connection.wheel.remove(this);
     this.#reader?.clear();
-    if (this.#signal !== undefined) this.#signal.removeEventListener('abort', this.#onAbort);
+    removeAbortListener(this.#signal, this.#onAbort);
     const callback = this.#callback;
     if (callback === undefined) {
       callBack(this.onEnd, status);
