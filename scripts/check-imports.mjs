@@ -36,6 +36,7 @@ const libraries = {
   '@opentelemetry/sdk-trace': ['server'],
   'age-encryption': ['server'],
   aws4fetch: ['server'],
+  croner: ['client'],
   diff: ['console'],
   jose: ['server'],
   '@node-rs/crc32': ['base', 'storage'],

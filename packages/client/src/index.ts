@@ -36,24 +36,33 @@ export {
 } from './connection/request-error.ts';
 export { Watch, type WatchOptions } from './connection/watch.ts';
 export { WatchReader, type WatchReaderOptions } from './connection/watch-reader.ts';
-export { type SchemaIssue, type StandardSchema, ValidationError } from './keyspace/codec.ts';
+export {
+  type JsonOptions,
+  type SchemaIssue,
+  type StandardSchema,
+  ValidationError,
+} from './keyspace/codec.ts';
+export type { ExpiryOptions } from './keyspace/expiry.ts';
 export type { LiveMap, LiveMapOptions } from './keyspace/live-map.ts';
 export type { Entry, ListOptions, ReadOptions, RequestOptions } from './keyspace/scope.ts';
 export { ConflictError, type Stm, type StmOptions } from './keyspace/stm.ts';
-export type { Transaction, TransactionResult } from './keyspace/transaction.ts';
+export type { DelayOption, Transaction, TransactionResult } from './keyspace/transaction.ts';
 export type { Change, Watcher, WatcherOptions } from './keyspace/watcher.ts';
 export type { Keyspace, PutOptions } from './keyspace.ts';
 export * as proxySupport from './proxy-support.ts';
 export type { ClaimOptions } from './recipes/acquire.ts';
-export type { BackgroundTask, TaskOptions } from './recipes/background-task.ts';
+export type { BackgroundTask, DrainableTask, StopOptions, TaskOptions } from './recipes/background-task.ts';
 export { type Claim, ClaimLostError } from './recipes/claim.ts';
 export { Election, NotLeaderError } from './recipes/election.ts';
-export type { Job } from './recipes/job.ts';
 export { SessionExpiredError } from './recipes/lock-queue.ts';
 export { Mutex } from './recipes/mutex.ts';
+export type { ConsumeOptions, JobHandler } from './recipes/queue/consumer.ts';
+export type { DeadLetter, DeadLetters } from './recipes/queue/dead-letters.ts';
+export type { Job } from './recipes/queue/job.ts';
+export type { PushOptions, WorkQueue } from './recipes/queue/work-queue.ts';
+export type { Schedule, ScheduledTask, ScheduleOptions, Tick } from './recipes/schedule.ts';
 export type { Semaphore } from './recipes/semaphore.ts';
 export type { LeaderTask, StandingClaim } from './recipes/standing-claim.ts';
-export type { WorkQueue } from './recipes/work-queue.ts';
 export { Session } from './session.ts';
 export { type V2Access, V2Auth, type V2Role, type V2User } from './v2/auth.ts';
 export { V2Client, type V2ClientOptions } from './v2/client.ts';

@@ -1,13 +1,20 @@
 /** The everyday API: keys under a prefix, with values of one type. */
 
 import type { Bytes } from './common/range.ts';
-import { bytesCodec, jsonCodec, type StandardSchema, textCodec } from './keyspace/codec.ts';
+import {
+  bytesCodec,
+  type JsonOptions,
+  jsonCodec,
+  roundTripCodec,
+  type StandardSchema,
+  textCodec,
+} from './keyspace/codec.ts';
+import { checkedExpiry, type ExpiryOptions, WriteLeases } from './keyspace/expiry.ts';
 import { LiveMap, type LiveMapOptions } from './keyspace/live-map.ts';
 import {
   type Entry,
   type KeysOnlyOption,
   type ListOptions,
-  positiveInteger,
   type ReadOptions,
   type RequestOptions,
   revisionOf,
@@ -17,22 +24,19 @@ import {
 import { runStm, type Stm, type StmOptions } from './keyspace/stm.ts';
 import type { SyncOptions } from './keyspace/sync.ts';
 import { Transaction } from './keyspace/transaction.ts';
+import { inTurn } from './keyspace/turns.ts';
 import { createWatcher, type Watcher, type WatcherOptions } from './keyspace/watcher.ts';
 import type { ClaimOptions } from './recipes/acquire.ts';
 import type { TaskOptions } from './recipes/background-task.ts';
 import type { Claim } from './recipes/claim.ts';
 import { campaign, holding, observeLeader, queueOf, register, tryLock } from './recipes/coordination.ts';
 import { oldestOf } from './recipes/lock-queue.ts';
+import { WorkQueue } from './recipes/queue/work-queue.ts';
+import { type Schedule, type ScheduledTask, type ScheduleOptions, schedule } from './recipes/schedule.ts';
 import { Semaphore } from './recipes/semaphore.ts';
 import { keepRegistered, type LeaderTask, lead, type StandingClaim } from './recipes/standing-claim.ts';
-import { WorkQueue } from './recipes/work-queue.ts';
 
-export interface PutOptions extends RequestOptions {
-  /** Attach the key to this lease. */
-  readonly lease?: bigint | undefined;
-  /** Attach the key to a new lease that is not renewed. */
-  readonly ttlSeconds?: number | undefined;
-}
+export interface PutOptions extends RequestOptions, ExpiryOptions {}
 
 /**
  * Reads values as `T` and writes them from `Input`; the two differ for a schema with defaults or transforms. Keys are
@@ -56,8 +60,14 @@ export class Keyspace<T, Input = T> {
   }
 
   /** The same keys with JSON values. A schema validates every read and write. */
-  json<U = unknown, UInput = U>(schema?: StandardSchema<U, UInput>): Keyspace<U, UInput> {
-    return new Keyspace(this.#scope.derive(jsonCodec(schema), ''));
+  json<U = unknown, UInput = U>(schema?: StandardSchema<U, UInput>): Keyspace<U, UInput>;
+  /** With `encode`, writes take the schema's output, so that a value that was read can be written back. */
+  json<U, UInput>(schema: StandardSchema<U, UInput>, options: JsonOptions<U, UInput>): Keyspace<U, U>;
+  json(schema?: StandardSchema<unknown>, options?: JsonOptions<unknown, unknown>): Keyspace<unknown> {
+    const codec = jsonCodec(schema);
+    return new Keyspace(
+      this.#scope.derive(options === undefined ? codec : roundTripCodec(codec, options), ''),
+    );
   }
 
   /** The same keys with binary values. */
@@ -127,12 +137,14 @@ export class Keyspace<T, Input = T> {
     const { client, codec } = this.#scope;
     const stored = this.#scope.key(key);
     const bytes = await codec.encode(value, stored);
-    let { lease } = options;
-    if (options.ttlSeconds !== undefined) {
-      if (lease !== undefined) throw new TypeError('set either lease or ttlSeconds, not both');
-      lease = (await client.lease.grant(positiveInteger('ttlSeconds', options.ttlSeconds), 0n, options)).ID;
+    const leases = new WriteLeases(client.lease, options);
+    const lease = await leases.leaseFor(checkedExpiry(options));
+    try {
+      return revisionOf(await client.kv.put(stored, bytes, { lease }, options));
+    } catch (error) {
+      await leases.revokeAfter(error);
+      throw error;
     }
-    return revisionOf(await client.kv.put(stored, bytes, { lease }, options));
   }
 
   /** Deletes a key and returns whether it existed. */
@@ -150,16 +162,21 @@ export class Keyspace<T, Input = T> {
     return new Transaction(this.#scope);
   }
 
-  /** Atomically replaces a value by `change(current)` and returns the new value. `change` runs again after a conflict. */
-  update(
+  /**
+   * Atomically replaces a value by `change(current)` and returns the new value. `change` runs again after a conflict.
+   * Concurrent updates of one key through one client take turns.
+   */
+  async update(
     key: Bytes,
     change: (current: T | undefined) => Input | Promise<Input>,
     options?: StmOptions,
   ): Promise<T> {
-    return this.stm(async (tx) => {
-      tx.put(key, await change(await tx.get(key)));
-      return (await tx.get(key)) as T;
-    }, options);
+    return inTurn(this.#scope.client, this.#scope.key(key), options?.signal, () =>
+      this.stm(async (tx) => {
+        tx.put(key, await change(await tx.get(key)));
+        return (await tx.get(key)) as T;
+      }, options),
+    );
   }
 
   /** Runs a serializable read-modify-write of several keys. `body` runs again after a conflict. Throws ConflictError. */
@@ -222,6 +239,14 @@ export class Keyspace<T, Input = T> {
   /** Campaigns until stopped, and runs `task` each time this process becomes the leader. */
   lead(name: Bytes, value: Input, task: LeaderTask<Input>, options: TaskOptions = {}): StandingClaim<Input> {
     return lead(this.#scope, name, value, task, options);
+  }
+
+  /**
+   * Runs `task` on one replica for each tick of a cron expression, until stopped. A tick starts at most once. It owns every
+   * key under `name/`. Throws RangeError for an invalid expression or time zone.
+   */
+  schedule(name: Bytes, cron: string, task: ScheduledTask, options: ScheduleOptions = {}): Schedule {
+    return schedule(this.#scope, name, cron, task, options);
   }
 
   /** The current leader, if any. Its `createRevision` is its fencing token. */

@@ -1,34 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  type Claim,
-  ClaimLostError,
-  type ClientOptions,
-  GrpcCode,
-  GrpcError,
-  ValidationError,
-} from '@quorate/client';
+import { type Claim, ClaimLostError, type ClientOptions, ValidationError } from '@quorate/client';
 import { connectGrpc } from '@quorate/wire';
-import { eventually } from '../harness/cluster.ts';
-import { Network, onEveryServer, take } from './servers.ts';
-
-const until = (what: string, condition: () => boolean | Promise<boolean>): Promise<unknown> =>
-  eventually(what, 60_000, async () => (await condition()) || undefined);
-
-/** Applies every transaction twice: its first response is lost. */
-const losingResponses: ClientOptions['dial'] = (target, options) => {
-  const channel = connectGrpc(target, options);
-  const unary = channel.unary.bind(channel);
-  channel.unary = async (path, request, settings) => {
-    const response = await unary(path, request, settings);
-    if (!path.endsWith('/Txn') || answered.has(request as object)) return response;
-    answered.add(request as object);
-    throw new GrpcError(GrpcCode.Unavailable, 'transport is closing');
-  };
-  return channel;
-};
-const answered = new WeakSet<object>();
+import { losingResponses, Network, onEveryServer, take, until } from './servers.ts';
 
 onEveryServer({ size: 1, args: ['--heartbeat-interval=20', '--election-timeout=200'] }, ({ connect }) => {
   it('queues a candidate again after an outage that outlasts its lease', async (t) => {

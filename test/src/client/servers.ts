@@ -1,8 +1,13 @@
 // Runs the client's tests against Quorate and each Go etcd that is installed.
+
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, describe, type TestContext } from 'node:test';
-import { type ClientOptions, EtcdClient } from '@quorate/client';
+import { pathToFileURL } from 'node:url';
+import { type ClientOptions, EtcdClient, GrpcCode, GrpcError } from '@quorate/client';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
-import { hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
+import { eventually, hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
+import { projectRoot } from '../harness/process.ts';
 
 const SERVERS = [
   { name: 'Quorate', kind: 'ours', skip: false },
@@ -12,6 +17,7 @@ const SERVERS = [
 
 export interface Server {
   readonly cluster: TestCluster;
+  readonly isQuorate: boolean;
   /** A client that is closed with the test. */
   connect(t: TestContext, options?: Partial<ClientOptions>): EtcdClient;
 }
@@ -28,6 +34,7 @@ export function onEveryServer(
       });
       after(() => cluster?.dispose());
       define({
+        isQuorate: kind === 'ours',
         get cluster() {
           return cluster;
         },
@@ -70,3 +77,46 @@ export async function take<T>(source: AsyncIterable<T>, count = Number.POSITIVE_
   for await (const item of source) if (items.push(item) === count) break;
   return items;
 }
+
+export const until = (what: string, condition: () => boolean | Promise<boolean>): Promise<unknown> =>
+  eventually(what, 60_000, async () => (await condition()) || undefined);
+
+/** Applies every transaction twice: its first response is lost. */
+export const losingResponses: ClientOptions['dial'] = (target, options) => {
+  const channel = connectGrpc(target, options);
+  const unary = channel.unary.bind(channel);
+  channel.unary = async (path, request, settings) => {
+    const response = await unary(path, request, settings);
+    if (!path.endsWith('/Txn') || answered.has(request as object)) return response;
+    answered.add(request as object);
+    throw new GrpcError(GrpcCode.Unavailable, 'transport is closing');
+  };
+  return channel;
+};
+const answered = new WeakSet<object>();
+
+const previousBuild = join(
+  process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache', 'tools'),
+  'quorate-0.3/dist/client.js',
+);
+
+/** Test options for the tests that use `connectPrevious`. */
+export const withPrevious = {
+  skip: !existsSync(previousBuild) && 'Quorate 0.3 is not built; run .ci/run previous_release',
+};
+
+/** A client of release 0.3 that is closed with the test. */
+export async function connectPrevious(t: TestContext, { endpoints }: EtcdClient): Promise<EtcdClient> {
+  const release = (await import(pathToFileURL(previousBuild).href)) as {
+    readonly EtcdClient: typeof EtcdClient;
+  };
+  const client = new release.EtcdClient({ endpoints });
+  t.after(() => client.close());
+  return client;
+}
+
+/** A single member that elects itself and commits quickly. */
+export const QUICK_MEMBER = {
+  size: 1,
+  args: ['--heartbeat-interval=20', '--election-timeout=200', '--unsafe-no-fsync'],
+};

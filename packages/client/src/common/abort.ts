@@ -1,4 +1,7 @@
 /** Helpers for AbortSignal that leave no listeners on long-lived signals. */
+
+import { addAbortListener, removeAbortListener } from '@quorate/base';
+import { GIVING_UP_PATIENCE_MS } from './limits.ts';
 import { manyListeners } from './many-listeners.ts';
 
 /** Calls the listener when a signal aborts, at once if one already has. Returns a function that unsubscribes. */
@@ -7,7 +10,7 @@ export function onAbort(
   listener: (reason: unknown) => void,
 ): () => void {
   const unsubscribe = (): void => {
-    for (const signal of signals) signal?.removeEventListener('abort', check);
+    for (const signal of signals) removeAbortListener(signal, check);
   };
   const check = (): void => {
     const aborted = signals.find((signal) => signal?.aborted);
@@ -15,7 +18,7 @@ export function onAbort(
     unsubscribe();
     listener(aborted.reason);
   };
-  for (const signal of signals) signal?.addEventListener('abort', check);
+  for (const signal of signals) addAbortListener(signal, check);
   check();
   return unsubscribe;
 }
@@ -41,4 +44,15 @@ export function linkedController(signals: readonly (AbortSignal | undefined)[]):
 /** Resolves when the signal aborts. */
 export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => onAbort([signal], () => resolve()));
+}
+
+/** Waits for a cleanup that never rejects. During an outage it continues in the background. */
+export function waitBriefly(cleanup: Promise<unknown>): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, GIVING_UP_PATIENCE_MS);
+    void cleanup.then(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
 }

@@ -109,6 +109,8 @@ export const RELIST_PAUSE_MS = 250;
 /** Attempts of a read-modify-write that keeps conflicting, and the longest random pause between them. */
 export const DEFAULT_STM_ATTEMPTS = 100;
 export const STM_BACKOFF_MAX_MS = 250;
+/** How long one update keeps the next update of the same key waiting. */
+export const MAX_TURN_MS = 1_000;
 
 /** TTL of the lease of a lock, leadership or registration. */
 export const DEFAULT_CLAIM_TTL_SECONDS = 10;
@@ -117,12 +119,30 @@ export const RELEASE_TIMEOUT_MS = 5_000;
 /** Pause before an acquisition is attempted again after an outage or a loss. */
 export const REACQUIRE_PAUSE_MS = 250;
 
-/** Unclaimed jobs that a consumer tries before it lists the queue again. */
-export const JOB_CANDIDATES = 16;
-/** How long a job whose handler failed stays claimed. */
+/** Unclaimed jobs that a client lists, and claims at once. */
+export const JOB_CANDIDATES = 32;
+/** Races for a job that a client may lose before it joins the idle clients. */
+export const SPARE_CLAIM_ATTEMPTS = 2;
+/** Clients that watch an idle queue. The others wait for one of these places. */
+export const QUEUE_WATCHERS = 3;
+/** How long the other watchers leave a job to the first. */
+export const QUEUE_STANDBY_MS = 250;
+/** Jobs that one consumer may run at a time. Every listing of the queue includes their claims. */
+export const MAX_CONCURRENCY = 10_000;
+/** The default wait before a failed job is delivered again. */
 export const JOB_RETRY_DELAY_MS = 1_000;
+/** How much of its error a dead letter keeps. */
+export const DEAD_LETTER_ERROR_CHARS = 1_000;
+/** The longest delay, about 30 years. A timestamp that is passed as a delay exceeds it. */
+export const MAX_DURATION_MS = 1e12;
+/** A wait for a time of day reads the clock this often, because the clock may be set or the machine suspended. */
+export const CLOCK_CHECK_MS = 10_000;
 /** How long a work queue remembers a push. A lease takes new markers for half of this time. */
 export const PUSH_MARKER_TTL_SECONDS = 120;
+
+/** How late a schedule's tick may start, by default and at least. */
+export const DEFAULT_MAX_LATENESS_MS = 60_000;
+export const MIN_LATENESS_MS = 1_000;
 
 /** Deadline of the member listing of a periodic endpoint sync. */
 export const ENDPOINT_SYNC_TIMEOUT_MS = 5_000;

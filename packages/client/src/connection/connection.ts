@@ -2,7 +2,7 @@
  * One live channel to any address of the endpoints. It reconnects when the channel is lost, to the same address first, and
  * fails over when the member cannot serve. Calls wait here for a channel, each up to its own deadline.
  */
-import { GrpcCode, systemClock, type Timer } from '@quorate/base';
+import { addAbortListener, GrpcCode, removeAbortListener, systemClock, type Timer } from '@quorate/base';
 import {
   type ClientTlsOptions,
   type ConnectOptions,
@@ -175,17 +175,17 @@ export class Connection {
       const timer = systemClock.setTimer(firstMs, useCurrent);
       const waiter: Waiter = {
         resolve: (ready) => {
-          signal?.removeEventListener('abort', onAbort);
+          removeAbortListener(signal, onAbort);
           resolve(ready);
         },
         reject: (error) => {
-          signal?.removeEventListener('abort', onAbort);
+          removeAbortListener(signal, onAbort);
           reject(error);
         },
         timer,
       };
       this.#waiters.add(waiter);
-      signal?.addEventListener('abort', onAbort, { once: true });
+      addAbortListener(signal, onAbort);
       if (this.#patience === undefined && !this.#connecting) void this.#connect();
     }).finally(() => this.hold.release());
   }

@@ -37,7 +37,7 @@ test('a read, a rejected write and an unsent write are not applied', async (t) =
   member.failures.push(errors.corrupt, errors.noLeader);
   await assert.rejects(etcd.get('a'), NotAppliedError);
   await assert.rejects(etcd.put('a', '1'), {
-    name: 'GrpcError',
+    name: 'NotAppliedError',
     code: 14,
     outcome: 'not-applied',
     reason: 'noLeader',

@@ -29,7 +29,7 @@ export function errorReason({ code, message }: Pick<GrpcError, 'code' | 'message
   return REASON_BY_MESSAGE.get(text) ?? REASON_BY_CODE[code] ?? 'other';
 }
 
-/** A failed request. `name` is `GrpcError`, and `code` and `message` are the gRPC status. */
+/** A failed request. `code` and `message` are the gRPC status. */
 export abstract class RequestError extends GrpcError {
   abstract readonly outcome: 'not-applied' | 'unknown';
   readonly reason: ErrorReason;
@@ -42,11 +42,13 @@ export abstract class RequestError extends GrpcError {
 
 /** The request changed nothing and never will. It is safe to send again. */
 export class NotAppliedError extends RequestError {
+  override readonly name: string = 'NotAppliedError';
   readonly outcome = 'not-applied';
 }
 
 /** The write may have been applied, or may still be applied later. */
 export class OutcomeUnknownError extends RequestError {
+  override readonly name: string = 'OutcomeUnknownError';
   readonly outcome = 'unknown';
 }
 

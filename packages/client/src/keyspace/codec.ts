@@ -65,6 +65,20 @@ export const textCodec: Codec<string, Bytes> = {
   },
 };
 
+export interface JsonOptions<T, Input> {
+  /** The inverse of the schema: turns a value that was read into the schema's input. */
+  readonly encode: (value: T) => Input | Promise<Input>;
+}
+
+/** A codec that writes the type that it reads. */
+export function roundTripCodec<T, Input>(
+  codec: Codec<T, Input>,
+  { encode }: JsonOptions<T, Input>,
+): Codec<T, T> {
+  if (typeof encode !== 'function') throw new TypeError('encode must be a function');
+  return { decode: codec.decode, encode: async (value, key) => codec.encode(await encode(value), key) };
+}
+
 export function jsonCodec<T, Input>(schema: StandardSchema<T, Input> | undefined): Codec<T, Input> {
   if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function') {
     throw new TypeError('schema must implement Standard Schema, as Zod, Valibot and ArkType schemas do');

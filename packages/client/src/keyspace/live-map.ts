@@ -15,8 +15,11 @@ export interface LiveMapOptions<T> extends SyncOptions {
   readonly onInvalid?: ((error: ValidationError) => void) | undefined;
 }
 
+/** `MapIterator` since TypeScript 5.6, and `IterableIterator` before. */
+type IteratorOf<T, Method extends 'keys' | 'values' | 'entries'> = ReturnType<ReadonlyMap<string, T>[Method]>;
+
 /** Always shows the state at one revision. After a permanent failure, such as a revoked permission, reads throw. */
-export class LiveMap<T> implements Iterable<[string, T]>, AsyncDisposable {
+export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
   readonly #values = new Map<string, T>();
   readonly #listeners = new Set<() => void>();
   readonly #end = manyListeners(new AbortController());
@@ -65,20 +68,24 @@ export class LiveMap<T> implements Iterable<[string, T]>, AsyncDisposable {
     return this.#current().has(key);
   }
 
-  keys(): IterableIterator<string> {
+  keys(): IteratorOf<T, 'keys'> {
     return this.#current().keys();
   }
 
-  values(): IterableIterator<T> {
+  values(): IteratorOf<T, 'values'> {
     return this.#current().values();
   }
 
-  entries(): IterableIterator<[string, T]> {
+  entries(): IteratorOf<T, 'entries'> {
     return this.#current().entries();
   }
 
-  [Symbol.iterator](): IterableIterator<[string, T]> {
+  [Symbol.iterator](): IteratorOf<T, 'entries'> {
     return this.entries();
+  }
+
+  forEach(callback: (value: T, key: string, map: ReadonlyMap<string, T>) => void, thisArg?: unknown): void {
+    for (const [key, value] of this) callback.call(thisArg, value, key, this);
   }
 
   /** Resolves once the condition holds. Rejects if the signal aborts or the map stops first. */

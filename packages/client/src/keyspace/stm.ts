@@ -1,15 +1,24 @@
 /** Software transactional memory: read at one revision, buffer the writes, commit if nothing that was read has changed. */
-import { CompareTarget, type KeyValue, type RangeResponse } from '@quorate/proto';
+import {
+  CompareTarget,
+  type KeyValue,
+  type MessageInit,
+  type RangeResponse,
+  type RequestOp,
+} from '@quorate/proto';
 import { DEFAULT_STM_ATTEMPTS, STM_BACKOFF_MAX_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
 import { sleep } from '../connection/connection.ts';
-import type { Kv } from '../connection/kv.ts';
 import { hasReason } from '../connection/request-error.ts';
+import type { Services } from '../connection/services.ts';
+import { checkedExpiry, type ExpiryOptions, WriteLeases } from './expiry.ts';
 import { positiveInteger, type RequestOptions, revisionOf, type Scope, type Scoped } from './scope.ts';
 
 export interface StmOptions extends RequestOptions {
   /** Attempts before ConflictError is thrown. Default: 100. */
   readonly maxAttempts?: number | undefined;
+  /** The keys that are written expire after this time, unless their `put` has a `lease` or `ttlSeconds` of its own. */
+  readonly ttlSeconds?: number | undefined;
 }
 
 /** Every attempt of a read-modify-write conflicted with another writer. Nothing was written. */
@@ -28,8 +37,8 @@ export class ConflictError extends Error {
 export interface Stm<T, Input = T> {
   /** Reads from the transaction's snapshot, or its own earlier write. */
   get(key: Bytes): Promise<T | undefined>;
-  /** Buffers a write. A key that the transaction has read keeps its lease unless another is given; 0n detaches it. */
-  put(key: Bytes, value: Input, options?: { readonly lease?: bigint | undefined }): void;
+  /** Buffers a write. A key that the transaction has read keeps its lease unless an expiry is given; lease 0n detaches it. */
+  put(key: Bytes, value: Input, options?: ExpiryOptions): void;
   delete(key: Bytes): void;
   /** The same transaction, with the keys and values of another keyspace. */
   in<U, UInput>(keyspace: Scoped<U, UInput>): Stm<U, UInput>;
@@ -43,7 +52,7 @@ export async function runStm<T, Input, Result>(
 ): Promise<Result> {
   const maxAttempts = positiveInteger('maxAttempts', options.maxAttempts ?? DEFAULT_STM_ATTEMPTS);
   for (let count = 1; ; count++) {
-    const attempt = new Attempt(scope.client.kv, options);
+    const attempt = new Attempt(scope.client, options);
     try {
       const result = await body(attempt.view(scope));
       if (await attempt.commit()) return result;
@@ -59,12 +68,12 @@ interface Write {
   readonly key: Buffer;
   /** Absent for a delete. */
   readonly value?: Promise<Uint8Array>;
-  readonly lease?: bigint | undefined;
+  readonly expiry?: ExpiryOptions;
 }
 
 class Attempt {
-  readonly #kv: Kv;
-  readonly #options: RequestOptions;
+  readonly #client: Services;
+  readonly #options: StmOptions;
   /** Both maps are keyed by the stored key in hex. */
   readonly #reads = new Map<string, Promise<KeyValue | undefined>>();
   readonly #writes = new Map<string, Write>();
@@ -72,8 +81,8 @@ class Attempt {
   #firstRead: Promise<RangeResponse> | undefined;
   #isFinished = false;
 
-  constructor(kv: Kv, options: RequestOptions) {
-    this.#kv = kv;
+  constructor(client: Services, options: StmOptions) {
+    this.#client = client;
     this.#options = options;
   }
 
@@ -89,7 +98,12 @@ class Attempt {
         const value = scope.codec.encode(input, key);
         // An invalid value is reported by the commit.
         value.catch(() => {});
-        this.#write({ key, value, lease: options?.lease });
+        const hasOwn = options?.lease !== undefined || options?.ttlSeconds !== undefined;
+        this.#write({
+          key,
+          value,
+          expiry: checkedExpiry(hasOwn ? options : { ttlSeconds: this.#options.ttlSeconds }),
+        });
       },
       delete: (relative) => this.#write({ key: scope.key(relative) }),
       in: (keyspace) => this.view(scope.sibling(keyspace)),
@@ -107,14 +121,24 @@ class Attempt {
         modRevision: (await read)?.modRevision ?? 0,
       })),
     );
-    const success = await Promise.all(
-      [...this.#writes].map(async ([id, { key, value, lease }]) =>
-        value === undefined
-          ? { requestDeleteRange: { key } }
-          : { requestPut: { key, value: await value, lease: lease ?? (await this.#reads.get(id))?.lease } },
-      ),
-    );
-    return (await this.#kv.txn({ compare, success }, this.#options)).succeeded;
+    const leases = new WriteLeases(this.#client.lease, this.#options);
+    try {
+      const success: MessageInit<RequestOp>[] = [];
+      for (const [id, { key, value, expiry = {} }] of this.#writes) {
+        if (value === undefined) success.push({ requestDeleteRange: { key } });
+        else {
+          const bytes = await value;
+          const lease = (await leases.leaseFor(expiry)) ?? (await this.#reads.get(id))?.lease;
+          success.push({ requestPut: { key, value: bytes, lease } });
+        }
+      }
+      const { succeeded } = await this.#client.kv.txn({ compare, success }, this.#options);
+      if (!succeeded) await leases.revoke();
+      return succeeded;
+    } catch (error) {
+      await leases.revokeAfter(error);
+      throw error;
+    }
   }
 
   #write(write: Write): void {
@@ -132,7 +156,7 @@ class Attempt {
 
   async #fetch(key: Buffer): Promise<KeyValue | undefined> {
     const revision = this.#firstRead === undefined ? 0 : revisionOf(await this.#firstRead);
-    const response = this.#kv.range({ key, revision }, this.#options);
+    const response = this.#client.kv.range({ key, revision }, this.#options);
     this.#firstRead ??= response;
     return (await response).kvs[0];
   }

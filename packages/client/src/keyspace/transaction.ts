@@ -1,15 +1,18 @@
 /** Builds a transaction in one expression: conditions, operations, `else()`, more operations, `commit()`. */
+
 import {
   type Compare,
   CompareResult,
   CompareTarget,
   type MessageInit,
   type RequestOp,
+  type TxnResponse,
   wrongType,
 } from '@quorate/proto';
 import type { Bytes } from '../common/range.ts';
 import type { Codec } from './codec.ts';
-import { type RequestOptions, revisionOf, type Scope, type Scoped } from './scope.ts';
+import { checkedExpiry, type ExpiryOptions, WriteLeases } from './expiry.ts';
+import { type RequestOptions, revisionOf, SCOPE, type Scope, type Scoped } from './scope.ts';
 
 const OPERATORS = {
   '==': CompareResult.EQUAL,
@@ -41,12 +44,27 @@ export function stillHeld({ key, lease }: LeasedKey): MessageInit<Compare> {
   return { key, target: CompareTarget.LEASE, lease };
 }
 
+export interface DelayOption {
+  /** The job is not delivered before this time has passed. Default: 0. */
+  readonly delayMs?: number | undefined;
+}
+
+/** The method by which a work queue describes a new job to a transaction. */
+export const NEW_JOB: unique symbol = Symbol('new job');
+
+export interface JobSink<Input> extends Scoped<unknown, Input> {
+  [NEW_JOB](
+    value: Input,
+    options: DelayOption,
+  ): Promise<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
+}
+
 /** Encoding waits for `commit`, because a schema may be asynchronous. */
 type Step =
   | { readonly kind: 'if'; readonly build: () => Promise<MessageInit<Compare>> }
   | {
       readonly kind: 'operation';
-      readonly build: () => Promise<MessageInit<RequestOp>>;
+      readonly build: (leases: WriteLeases) => Promise<MessageInit<RequestOp>>;
       readonly codec: Codec<unknown, never>;
     }
   | { readonly kind: 'else' };
@@ -108,15 +126,30 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     return this.#operation(async () => ({ requestRange: { key: this.#scope.key(key) } }));
   }
 
-  put(
-    key: Bytes,
-    value: Input,
-    { lease }: { readonly lease?: bigint | undefined } = {},
-  ): Transaction<T, Input, Reads, Success> {
+  put(key: Bytes, value: Input, options?: ExpiryOptions): Transaction<T, Input, Reads, Success> {
     const stored = this.#scope.key(key);
-    return this.#operation(async () => ({
-      requestPut: { key: stored, value: await this.#scope.codec.encode(value, stored), lease },
+    const expiry = checkedExpiry(options);
+    return this.#operation(async (leases) => ({
+      requestPut: {
+        key: stored,
+        value: await this.#scope.codec.encode(value, stored),
+        lease: await leases.leaseFor(expiry),
+      },
     }));
+  }
+
+  /** Enqueues a job if this branch runs. The queue may belong to any keyspace of the same client. */
+  push<Value>(
+    queue: JobSink<Value>,
+    value: Value,
+    options: DelayOption = {},
+  ): Transaction<T, Input, Reads, Success> {
+    if (queue?.[SCOPE]?.client !== this.#scope.client || !(NEW_JOB in queue))
+      throw new TypeError('push() needs a queue of the same client');
+    return this.#operation(async () => {
+      const job = await queue[NEW_JOB](value, options);
+      return { requestPut: { key: job.key, value: job.value } };
+    });
   }
 
   delete(key: Bytes): Transaction<T, Input, Reads, Success> {
@@ -144,22 +177,17 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     options?: RequestOptions,
   ): Promise<Success extends undefined ? TransactionResult<Reads, []> : TransactionResult<Success, Reads>>;
   async commit(options?: RequestOptions): Promise<TransactionResult<unknown, unknown>> {
-    const compare: MessageInit<Compare>[] = [];
-    const success: Branch = { operations: [], codecs: [] };
-    const failure: Branch = { operations: [], codecs: [] };
-    let branch = success;
-    for (const step of this.#steps) {
-      if (step.kind === 'if') compare.push(await step.build());
-      else if (step.kind === 'else') branch = failure;
-      else {
-        branch.operations.push(await step.build());
-        branch.codecs.push(step.codec);
-      }
-    }
-    const response = await this.#scope.client.kv.txn(
-      { compare, success: success.operations, failure: failure.operations },
-      options,
-    );
+    const newBranch = (): Branch => ({
+      operations: [],
+      codecs: [],
+      leases: new WriteLeases(this.#scope.client.lease, options),
+    });
+    const [success, failure] = [newBranch(), newBranch()];
+    const response = await this.#send(success, failure, options).catch(async (error: unknown) => {
+      await Promise.all([success.leases.revokeAfter(error), failure.leases.revokeAfter(error)]);
+      throw error;
+    });
+    await (response.succeeded ? failure : success).leases.revoke();
     const result = { succeeded: response.succeeded, revision: revisionOf(response) };
     const { codecs } = response.succeeded ? success : failure;
     const values = response.responses.flatMap(({ responseRange }, index) => {
@@ -179,6 +207,23 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     }
   }
 
+  async #send(success: Branch, failure: Branch, options: RequestOptions | undefined): Promise<TxnResponse> {
+    const compare: MessageInit<Compare>[] = [];
+    let branch = success;
+    for (const step of this.#steps) {
+      if (step.kind === 'if') compare.push(await step.build());
+      else if (step.kind === 'else') branch = failure;
+      else {
+        branch.operations.push(await step.build(branch.leases));
+        branch.codecs.push(step.codec);
+      }
+    }
+    return this.#scope.client.kv.txn(
+      { compare, success: success.operations, failure: failure.operations },
+      options,
+    );
+  }
+
   #condition(build: () => Promise<MessageInit<Compare>>): Transaction<T, Input, Reads, Success> {
     if (this.#steps.some(({ kind }) => kind !== 'if'))
       throw new TypeError('conditions must come before operations and else()');
@@ -186,7 +231,7 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
   }
 
   #operation<Next extends unknown[]>(
-    build: () => Promise<MessageInit<RequestOp>>,
+    build: (leases: WriteLeases) => Promise<MessageInit<RequestOp>>,
   ): Transaction<T, Input, Next, Success> {
     return new Transaction(this.#scope, [
       ...this.#steps,
@@ -199,6 +244,7 @@ interface Branch {
   readonly operations: MessageInit<RequestOp>[];
   /** One for each operation. */
   readonly codecs: Codec<unknown, never>[];
+  readonly leases: WriteLeases;
 }
 
 function choose<Name extends string>(

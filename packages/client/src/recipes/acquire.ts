@@ -1,8 +1,8 @@
 /** What every acquisition shares: its time limit, its own lease, and waiting through outages. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '@quorate/base';
-import { abortable, linkedController } from '../common/abort.ts';
-import { DEFAULT_CLAIM_TTL_SECONDS, GIVING_UP_PATIENCE_MS, REACQUIRE_PAUSE_MS } from '../common/limits.ts';
+import { linkedController, waitBriefly } from '../common/abort.ts';
+import { DEFAULT_CLAIM_TTL_SECONDS, REACQUIRE_PAUSE_MS } from '../common/limits.ts';
 import { hasReason, isTransient } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 import { positiveInteger } from '../keyspace/scope.ts';
@@ -84,11 +84,7 @@ export async function takeWith<Result extends { readonly held: boolean } | undef
     throw session.lostSignal.aborted ? new SessionExpiredError() : error;
   } finally {
     unlink();
-    // During an outage the revocation continues in the background.
-    if (!isHeld)
-      await abortable(AbortSignal.timeout(GIVING_UP_PATIENCE_MS), session[Symbol.asyncDispose]()).catch(
-        () => {},
-      );
+    if (!isHeld) await waitBriefly(session[Symbol.asyncDispose]());
   }
 }
 

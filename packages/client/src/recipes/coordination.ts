@@ -1,4 +1,5 @@
 /** Acquires locks, leaderships and registrations. Each has its own lease, so callers in one process exclude each other. */
+
 import { CompareTarget, EventType, type KeyValue } from '@quorate/proto';
 import { type Bytes, bytesOf } from '../common/range.ts';
 import { isTransient } from '../connection/request-error.ts';
@@ -15,7 +16,8 @@ import {
   withinLimit,
 } from './acquire.ts';
 import { Claim, ClaimLostError } from './claim.ts';
-import { enter, olderThan, waitForTurn } from './lock-queue.ts';
+import { enter, olderThan, type Place, waitForTurn } from './lock-queue.ts';
+import { waitForPermit } from './permit-queue.ts';
 import { Session } from './session.ts';
 
 /** The prefix of the candidates' keys, relative to the namespace. */
@@ -41,9 +43,9 @@ export async function campaign<Input>(
   const bytes = await codec.encode(value, prefix);
   let previous: Session | undefined;
   const wait = async (session: Session, signal: AbortSignal): Promise<Claim<Input>> => {
-    const place = await enter(session, prefix, bytes, { signal, idempotent: true });
-    if (place.owner?.createRevision !== place.createRevision)
-      await waitForTurn(session, prefix, place, signal, permits);
+    const place = await (permits > 1
+      ? waitForPermit(session, prefix, permits, signal)
+      : waitForLock(session, prefix, bytes, signal));
     return new Claim(session, codec, place.key, place.createRevision);
   };
   const queueUp = async (signal: AbortSignal): Promise<Claim<Input>> => {
@@ -63,6 +65,17 @@ export async function campaign<Input>(
       (error) => previous !== undefined && isRecoverable(error),
     ),
   );
+}
+
+async function waitForLock(
+  session: Session,
+  prefix: Uint8Array,
+  value: Uint8Array,
+  signal: AbortSignal,
+): Promise<Place> {
+  const place = await enter(session, prefix, value, { signal, idempotent: true });
+  if (place.owner?.createRevision !== place.createRevision) await waitForTurn(session, prefix, place, signal);
+  return place;
 }
 
 export async function tryLock(

@@ -1,4 +1,5 @@
 /** Leader election: candidates queue, the oldest leads, everybody may observe. */
+import { addAbortListener, removeAbortListener } from '@quorate/base';
 import {
   EventType,
   PutRequest,
@@ -131,8 +132,8 @@ export class Election {
         return;
       }
       const finish = (): void => {
-        signal?.removeEventListener('abort', finish);
-        closeSignal.removeEventListener('abort', finish);
+        removeAbortListener(signal, finish);
+        removeAbortListener(closeSignal, finish);
         watch.cancel();
         resolve();
       };
@@ -159,9 +160,9 @@ export class Election {
           },
         },
       );
-      signal?.addEventListener('abort', finish, { once: true });
+      addAbortListener(signal, finish);
       // The next question fails then, which tells the observer.
-      closeSignal.addEventListener('abort', finish, { once: true });
+      addAbortListener(closeSignal, finish);
     });
   }
 }

@@ -2,9 +2,11 @@
  * What locks and elections share, as etcd's client libraries agree on it: each candidate creates a key
  * `<name>/<lease in hex>` under its lease; the key created first holds; a candidate waits until no older key is left.
  */
+import { addAbortListener, removeAbortListener } from '@quorate/base';
 import {
   Compare,
   CompareTarget,
+  type Event,
   EventType,
   type KeyValue,
   PutRequest,
@@ -36,6 +38,8 @@ export interface Place {
   readonly header: ResponseHeader | undefined;
   /** The key that holds at the moment, if any does. */
   readonly owner: KeyValue | undefined;
+  /** The number of keys in the queue, including this one. */
+  readonly length: number;
   /** False if the candidate's key was there already. */
   readonly entered: boolean;
   /** What the candidate's key held if it was there already. */
@@ -85,13 +89,14 @@ export async function enter(
     createRevision: response.succeeded ? (response.header?.revision ?? 0) : (present?.createRevision ?? 0),
     header: response.header,
     owner: response.responses[1]?.responseRange?.kvs[0],
+    length: response.responses[1]?.responseRange?.count ?? 0,
     entered: response.succeeded,
     value: present?.value ?? value,
   };
 }
 
 /**
- * Waits until fewer than `permits` keys are older than the place. Rejects when the signal fires, and with SessionExpiredError
+ * Waits until no key is older than the place. Rejects when the signal fires, and with SessionExpiredError
  * when the session ends or the client is closed, or if the place itself is gone by then: it is no longer ahead of anybody.
  */
 export async function waitForTurn(
@@ -99,26 +104,29 @@ export async function waitForTurn(
   prefix: Uint8Array,
   place: Place,
   signal: AbortSignal | undefined,
-  permits = 1,
 ): Promise<ResponseHeader | undefined> {
   const { client } = session;
   for (;;) {
     signal?.throwIfAborted();
-    const response = await client.kv.range(olderThan(prefix, place, permits), { signal });
-    const before = response.kvs[permits - 1];
+    const response = await client.kv.range(olderThan(prefix, place, 1), { signal });
+    const before = response.kvs[0];
     if (before === undefined) {
       const own = await client.kv.get(place.key, { signal });
       if (own?.createRevision !== place.createRevision) throw new SessionExpiredError();
       return response.header;
     }
-    // A lock waits for its predecessor alone. A permit becomes free when any older key is deleted.
-    await waitForDelete(
+    await waitInSession(
       session,
-      permits === 1 ? { key: before.key } : prefixRange(prefix),
+      { key: before.key },
       (response.header?.revision ?? 0) + 1,
       signal,
+      isDeletion,
     );
   }
+}
+
+export function isDeletion({ type }: Event): boolean {
+  return type === EventType.DELETE;
 }
 
 /** The keys that are older than the place, newest first. */
@@ -132,12 +140,13 @@ export function olderThan(prefix: Uint8Array, place: Place, limit: number): Rang
   });
 }
 
-/** Waits until a key of the range is deleted at or after the revision. */
-function waitForDelete(
+/** Waits for a matching event at or after the revision. Rejects like `waitForTurn`. */
+export function waitInSession(
   session: Session,
   range: { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array },
   startRevision: number,
   signal: AbortSignal | undefined,
+  matches: (event: Event) => boolean,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const { client } = session;
@@ -150,9 +159,8 @@ function waitForDelete(
       {
         requireLeader: true,
         onResponse: (response: WatchResponse) => {
-          const deleted = response.events.some((event) => event.type === EventType.DELETE);
           // Where history is missing the caller looks again.
-          if (deleted || isHistoryLost(watch.error)) finish(resolve);
+          if (response.events.some(matches) || isHistoryLost(watch.error)) finish(resolve);
           else if (response.canceled) finish(() => reject(watch.error as Error));
         },
       },
@@ -160,12 +168,12 @@ function waitForDelete(
     const aborted = (): void => finish(() => reject(signal?.reason as Error));
     const expired = (): void => finish(() => reject(new SessionExpiredError()));
     const finish = (then: () => void): void => {
-      signal?.removeEventListener('abort', aborted);
-      for (const end of ends) end.removeEventListener('abort', expired);
+      removeAbortListener(signal, aborted);
+      for (const end of ends) removeAbortListener(end, expired);
       watch.cancel();
       then();
     };
-    signal?.addEventListener('abort', aborted, { once: true });
-    for (const end of ends) end.addEventListener('abort', expired, { once: true });
+    addAbortListener(signal, aborted);
+    for (const end of ends) addAbortListener(end, expired);
   });
 }

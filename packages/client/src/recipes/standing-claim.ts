@@ -1,10 +1,12 @@
 /** Leadership and registration that are acquired again after a loss. */
+
 import { EventType } from '@quorate/proto';
 import { aborted, linkedController } from '../common/abort.ts';
 import type { Bytes } from '../common/range.ts';
 import { revisionOf, type Scope } from '../keyspace/scope.ts';
 import { waitForEvent } from '../keyspace/watcher.ts';
-import { type BackgroundTask, startTask, type TaskOptions } from './background-task.ts';
+import { isRecoverable } from './acquire.ts';
+import { type BackgroundTask, labelOf, report, startTask, type TaskOptions } from './background-task.ts';
 import type { Claim } from './claim.ts';
 import { campaign, holding, queueOf, register, registerIfUnchanged } from './coordination.ts';
 
@@ -26,7 +28,24 @@ export function lead<Input>(
   queueOf(name);
   if (typeof task !== 'function') throw new TypeError('the task of lead() must be a function');
   const { ttlSeconds } = options;
-  return keepHolding(scope, options, (signal) => campaign(scope, name, value, { ttlSeconds, signal }), task);
+  const label = labelOf('lead', name);
+  const reportingTask: LeaderTask<Input> = async (signal, leadership) => {
+    try {
+      await task(signal, leadership);
+    } catch (error) {
+      // The loop recovers from such an error, and reports it only to `onError`.
+      if (options.onError === undefined && !signal.aborted && isRecoverable(error))
+        report(options, `${label} resigns and campaigns again`, error);
+      throw error;
+    }
+  };
+  return keepHolding(
+    scope,
+    options,
+    label,
+    (signal) => campaign(scope, name, value, { ttlSeconds, signal }),
+    reportingTask,
+  );
 }
 
 export function keepRegistered<Input>(
@@ -64,17 +83,19 @@ export function keepRegistered<Input>(
       : registerAgain(last.lease, signal));
     return last;
   };
-  return keepHolding(scope, options, acquire, () => {});
+  return keepHolding(scope, options, labelOf('keepRegistered', relative), acquire, () => {});
 }
 
-function keepHolding<Input>(
+/** Runs `task` with each claim that `acquire` yields, and keeps the claim until it is lost or the task is stopped. */
+export function keepHolding<Input>(
   { client }: Scope<unknown, Input>,
   options: TaskOptions,
+  label: string,
   acquire: (stopping: AbortSignal) => Promise<Claim<Input>>,
   task: LeaderTask<Input>,
 ): StandingClaim<Input> {
   let claim: Claim<Input> | undefined;
-  const background = startTask(client, options, async (stopping) => {
+  const round = async (stopping: AbortSignal): Promise<void> => {
     claim = await acquire(stopping);
     await holding(claim, async (held) => {
       const { controller, unlink } = linkedController([stopping, held.signal]);
@@ -87,9 +108,12 @@ function keepHolding<Input>(
         controller.abort();
       }
     });
-  });
+  };
+  const background = startTask(client, options, { label, round });
   return {
     ...background,
+    // A claim has no work to drain.
+    stop: () => background.stop(),
     get claim() {
       return claim?.held === true ? claim : undefined;
     },

@@ -1,9 +1,11 @@
 /** Plain HTTP requests to any of the endpoints: failover, redirects, basic authentication, deadlines. */
+
 import { type ClientRequest, type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
 import { describeTlsError, TlsAgent } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions } from '@quorate/wire';
+import { linkedController } from '../common/abort.ts';
 import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../common/limits.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
 
@@ -100,7 +102,12 @@ export class V2Http {
       let response: V2Response;
       try {
         const path = typeof request.path === 'string' ? request.path : request.path();
-        response = await this.#follow(new URL(path, endpoint), request);
+        // node:http would add a listener to the caller's signal for each request.
+        const { controller, unlink } = linkedController([request.signal]);
+        response = await this.#follow(new URL(path, endpoint), {
+          ...request,
+          signal: controller.signal,
+        }).finally(unlink);
       } catch (error) {
         request.signal?.throwIfAborted();
         if (error instanceof V2DeadlineError) throw error;

@@ -1,17 +1,12 @@
 /** One delivery of a work queue's job. */
-import type { Services } from '../connection/services.ts';
-import type { RequestOptions } from '../keyspace/scope.ts';
-import { stillHeld } from '../keyspace/transaction.ts';
-import { type Claim, ClaimLostError } from './claim.ts';
+import type { RequestOptions, Scope } from '../../keyspace/scope.ts';
+import { stillHeld } from '../../keyspace/transaction.ts';
+import { type Claim, ClaimLostError } from '../claim.ts';
+import type { Delivery } from './delivery.ts';
+import { keyIn, lazyValue, type QueueScope } from './layout.ts';
 
-interface Delivery<T> {
-  readonly id: string;
-  readonly deliveries: number;
-  readonly claim: Claim;
-  /** Returns the decoded value, or throws why there is none. */
-  readonly value: () => T;
-  /** What an acknowledgement deletes. */
-  readonly keys: readonly Uint8Array[];
+export async function jobOf<T>(scope: Scope<T, never>, delivery: Delivery): Promise<Job<T>> {
+  return new Job(scope, delivery, await lazyValue(scope, delivery.bytes, keyIn(scope, 'jobs', delivery.id)));
 }
 
 /** Delivered again unless it is acknowledged before its claim ends. */
@@ -22,21 +17,21 @@ export class Job<T> implements AsyncDisposable {
   readonly deliveries: number;
   /** For `ifHeld`, and for its `signal`. */
   readonly claim: Claim;
-  readonly #client: Services;
-  readonly #delivery: Delivery<T>;
+  readonly #scope: QueueScope;
+  readonly #value: () => T;
   #isAcknowledged = false;
 
-  constructor(client: Services, delivery: Delivery<T>) {
+  constructor(scope: QueueScope, delivery: Delivery, value: () => T) {
     this.id = delivery.id;
     this.deliveries = delivery.deliveries;
     this.claim = delivery.claim;
-    this.#client = client;
-    this.#delivery = delivery;
+    this.#scope = scope;
+    this.#value = value;
   }
 
   /** Throws ValidationError for an invalid value. Such a job is still delivered, so that it can be acknowledged. */
   get value(): T {
-    return this.#delivery.value();
+    return this.#value();
   }
 
   get held(): boolean {
@@ -47,10 +42,12 @@ export class Job<T> implements AsyncDisposable {
   async ack(options?: RequestOptions): Promise<void> {
     if (this.#isAcknowledged) return;
     // The claim's key stays until the release, so a repeated request succeeds too.
-    const { succeeded } = await this.#client.kv.txn(
+    const { succeeded } = await this.#scope.client.kv.txn(
       {
         compare: [stillHeld(this.claim)],
-        success: this.#delivery.keys.map((key) => ({ requestDeleteRange: { key } })),
+        success: (['jobs', 'deliveries'] as const).map((folder) => ({
+          requestDeleteRange: { key: keyIn(this.#scope, folder, this.id) },
+        })),
       },
       { ...options, idempotent: true },
     );

@@ -1,0 +1,62 @@
+/**
+ * Serializes a client's updates of one key, which would otherwise conflict with each other. This only saves requests:
+ * the transaction's conditions keep an update correct, so it is always safe to run one out of turn.
+ */
+import { onAbort } from '../common/abort.ts';
+import { MAX_TURN_MS } from '../common/limits.ts';
+import { isTransient } from '../connection/request-error.ts';
+import type { Services } from '../connection/services.ts';
+
+/** By stored key in hex. An entry exists while an update has the turn, and holds the functions that start the others. */
+const linesByClient = new WeakMap<Services, Map<string, Set<() => void>>>();
+
+export async function inTurn<Result>(
+  client: Services,
+  key: Buffer,
+  signal: AbortSignal | undefined,
+  update: () => Promise<Result>,
+): Promise<Result> {
+  const lines = linesByClient.get(client) ?? new Map<string, Set<() => void>>();
+  linesByClient.set(client, lines);
+  const id = key.toString('hex');
+  const line = lines.get(id) ?? new Set();
+  if (!lines.has(id)) lines.set(id, line);
+  else if (!(await waitInLine(line, signal))) return update();
+
+  let hasTurn = true;
+  const passOn = (): void => {
+    if (!hasTurn) return;
+    hasTurn = false;
+    const [next] = line;
+    if (next !== undefined) next();
+    else if (lines.get(id) === line) lines.delete(id);
+  };
+  // The callback may itself wait for an update of this key.
+  const timer = setTimeout(passOn, MAX_TURN_MS);
+  try {
+    return await update();
+  } catch (error) {
+    // In an outage, the others would time out one after the other.
+    if (isTransient(error) && signal?.aborted !== true) for (const start of line) start();
+    throw error;
+  } finally {
+    clearTimeout(timer);
+    passOn();
+  }
+}
+
+/** False if the signal aborts first. */
+function waitInLine(line: Set<() => void>, signal: AbortSignal | undefined): Promise<boolean> {
+  return new Promise((resolve) => {
+    const start = (): void => {
+      line.delete(start);
+      unsubscribe();
+      resolve(true);
+    };
+    line.add(start);
+    const unsubscribe = onAbort([signal], () => {
+      line.delete(start);
+      resolve(false);
+    });
+  });
+}

@@ -1,0 +1,50 @@
+/**
+ * The wait for a semaphore's permit: the oldest `permits` keys of a lock queue hold one each.
+ *
+ * Any deletion may free a permit, but only for the first waiter, so only that one watches the whole queue. Each of the others
+ * watches its predecessor, which rewrites its key on getting a permit. A key's value promises that; a waiter behind a key
+ * without the promise, such as that of a 0.3 client, watches the whole queue too.
+ */
+import { prefixRange } from '../common/range.ts';
+import { revisionOf } from '../keyspace/scope.ts';
+import {
+  createdAt,
+  enter,
+  isDeletion,
+  olderThan,
+  type Place,
+  SessionExpiredError,
+  waitInSession,
+} from './lock-queue.ts';
+import type { Session } from './session.ts';
+
+/** May be called again with the same session after a transient error. */
+export async function waitForPermit(
+  session: Session,
+  prefix: Uint8Array,
+  permits: number,
+  signal: AbortSignal,
+): Promise<Place> {
+  const { kv } = session.client;
+  // Callers with another number of permits get theirs at other times, so the promise does not hold for them.
+  const promise = Buffer.from(`permits=${permits}`);
+  const place = await enter(session, prefix, promise, { signal, idempotent: true });
+  if (place.entered && place.length <= permits) return place;
+  for (;;) {
+    const response = await kv.range(olderThan(prefix, place, permits + 1), { signal });
+    const { kvs: older } = response;
+    const [predecessor] = older;
+    if (predecessor === undefined || older.length < permits) break;
+    const next = revisionOf(response) + 1;
+    if (older.length > permits && promise.equals(predecessor.value))
+      await waitInSession(session, { key: predecessor.key }, next, signal, () => true);
+    else await waitInSession(session, prefixRange(prefix), next, signal, isDeletion);
+  }
+  const { key, createRevision } = place;
+  const { succeeded } = await kv.txn(
+    { compare: [createdAt(key, createRevision)], success: [{ requestPut: { key, lease: session.leaseId } }] },
+    { signal, idempotent: true },
+  );
+  if (!succeeded) throw new SessionExpiredError();
+  return place;
+}

@@ -1,0 +1,171 @@
+/** Runs a handler on a queue's jobs, and decides what becomes of a job that fails. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { linkedController, waitBriefly } from '../../common/abort.ts';
+import { JOB_CANDIDATES, JOB_RETRY_DELAY_MS, MAX_CONCURRENCY, MAX_TIMER_MS } from '../../common/limits.ts';
+import { duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
+import { ttlOf } from '../acquire.ts';
+import {
+  type DrainableTask,
+  describe,
+  isCausedByAbort,
+  labelOf,
+  report,
+  startTask,
+  type TaskOptions,
+} from '../background-task.ts';
+import { bury } from './dead-letters.ts';
+import { type Delivery, expedite, moveJob } from './delivery.ts';
+import { takeJob } from './dispatcher.ts';
+import { type Job, jobOf } from './job.ts';
+import { delayedKey } from './layout.ts';
+
+/** `signal` aborts when the job's claim is lost, its time is up, or the consumer is stopped without draining. */
+export type JobHandler<T> = (job: Job<T>, signal: AbortSignal) => unknown;
+
+export interface ConsumeOptions extends TaskOptions {
+  /** How many jobs run at a time. Default: 1. */
+  readonly concurrency?: number | undefined;
+  /** The wait before a failed job is delivered again. Default: 1000. */
+  readonly retryDelayMs?: number | undefined;
+  /** The wait doubles with each delivery, up to this limit. Default: `retryDelayMs`, so that it does not grow. */
+  readonly maxRetryDelayMs?: number | undefined;
+  /** A job that is not done after this many deliveries becomes a dead letter. Default: no limit. */
+  readonly maxDeliveries?: number | undefined;
+  /** A job that runs longer has failed. Its handler is aborted and no longer awaited. Default: no limit. */
+  readonly jobTimeoutMs?: number | undefined;
+}
+
+export function consume<T>(
+  scope: Scope<T, never>,
+  handler: JobHandler<T>,
+  options: ConsumeOptions,
+): DrainableTask {
+  if (typeof handler !== 'function') throw new TypeError('the handler of consume() must be a function');
+  const consumer = new Consumer(scope, handler, options);
+  return startTask(scope.client, options, {
+    label: labelOf('consume', scope.key('').subarray(0, -1)),
+    concurrency: atMost('concurrency', options.concurrency ?? 1, MAX_CONCURRENCY),
+    round: (stopping, draining) => consumer.handleOne(stopping, draining),
+    cleanUp: () => consumer.returnRetries(),
+  });
+}
+
+function atMost(name: string, value: number, limit: number): number {
+  if (positiveInteger(name, value) > limit)
+    throw new RangeError(`${name} must be at most ${limit}, got ${value}`);
+  return value;
+}
+
+class Consumer<T> {
+  readonly #scope: Scope<T, never>;
+  readonly #handler: JobHandler<T>;
+  readonly #options: ConsumeOptions;
+  readonly #retryDelayMs: number;
+  readonly #maxRetryDelayMs: number;
+  readonly #maxDeliveries: number;
+  /** The keys of the latest jobs that were delayed by default, by ID. */
+  readonly #retries = new Map<string, Uint8Array>();
+
+  constructor(scope: Scope<T, never>, handler: JobHandler<T>, options: ConsumeOptions) {
+    const {
+      retryDelayMs = JOB_RETRY_DELAY_MS,
+      maxRetryDelayMs = retryDelayMs,
+      maxDeliveries,
+      jobTimeoutMs,
+    } = options;
+    this.#scope = scope;
+    this.#handler = handler;
+    this.#options = options;
+    this.#retryDelayMs = duration('retryDelayMs', retryDelayMs);
+    this.#maxRetryDelayMs = duration('maxRetryDelayMs', maxRetryDelayMs);
+    if (maxRetryDelayMs < retryDelayMs)
+      throw new RangeError(`maxRetryDelayMs must be at least retryDelayMs, which is ${retryDelayMs}`);
+    this.#maxDeliveries =
+      maxDeliveries === undefined
+        ? Number.POSITIVE_INFINITY
+        : positiveInteger('maxDeliveries', maxDeliveries);
+    if (jobTimeoutMs !== undefined) atMost('jobTimeoutMs', jobTimeoutMs, MAX_TIMER_MS);
+  }
+
+  async handleOne(stopping: AbortSignal, draining: AbortSignal): Promise<void> {
+    const delivery = await takeJob(this.#scope, ttlOf(this.#options), draining);
+    const { claim, deliveries } = delivery;
+    if (deliveries > this.#maxDeliveries) {
+      const error = new Error(`job ${delivery.id} was not acknowledged in ${deliveries - 1} deliveries`);
+      return this.#fail(delivery, deliveries - 1, error, stopping);
+    }
+    const job = await jobOf(this.#scope, delivery);
+    try {
+      await this.#run(job, stopping);
+    } catch (error) {
+      if (!stopping.aborted) return this.#fail(delivery, deliveries, error, stopping);
+      if (!isCausedByAbort(error, stopping)) report(this.#options, 'a job failed', error);
+      return claim.release();
+    }
+    await job.ack({ signal: claim.signal }).finally(() => claim.release());
+  }
+
+  /** Without retry options, a stop leaves failed jobs ready, where consumers of 0.3 see them too. */
+  returnRetries(): Promise<void> {
+    return waitBriefly(
+      Promise.allSettled([...this.#retries].map(([id, key]) => expedite(this.#scope, id, key))),
+    );
+  }
+
+  async #run(job: Job<T>, stopping: AbortSignal): Promise<void> {
+    const { jobTimeoutMs } = this.#options;
+    const { controller, unlink } = linkedController([stopping, job.claim.signal]);
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      controller.signal.throwIfAborted();
+      await new Promise((resolve, reject) => {
+        const expire = (): void => {
+          const error = new DOMException(
+            `job ${job.id} did not finish within ${jobTimeoutMs} ms`,
+            'TimeoutError',
+          );
+          reject(error);
+          controller.abort(error);
+        };
+        if (jobTimeoutMs !== undefined) timer = setTimeout(expire, jobTimeoutMs);
+        Promise.resolve(this.#handler(job, controller.signal)).then(resolve, reject);
+      });
+    } finally {
+      clearTimeout(timer);
+      unlink();
+    }
+  }
+
+  async #fail(delivery: Delivery, deliveries: number, error: unknown, stopping: AbortSignal): Promise<void> {
+    const { claim } = delivery;
+    report(this.#options, 'a job failed', error);
+    const delayMs = Math.min(this.#retryDelayMs * 2 ** Math.min(deliveries - 1, 64), this.#maxRetryDelayMs);
+    try {
+      if (deliveries >= this.#maxDeliveries)
+        await bury(this.#scope, delivery, deliveries, describe(error), claim.signal);
+      else await this.#postpone(delivery, delayMs);
+    } catch (cause) {
+      if (claim.held) {
+        // The job may be too large to move, or the store full. Then its claim keeps it out of the way.
+        report(this.#options, 'a failed job could not be set aside', cause);
+        const holdMs = Math.min(Math.max(delayMs, JOB_RETRY_DELAY_MS), MAX_TIMER_MS);
+        void delay(holdMs, undefined, { signal: stopping })
+          .catch(() => {})
+          .then(() => claim.release());
+        return;
+      }
+    }
+    await claim.release();
+  }
+
+  async #postpone(delivery: Delivery, delayMs: number): Promise<void> {
+    const { id, bytes, claim } = delivery;
+    const key = delayedKey(this.#scope, id, delayMs);
+    await moveJob(this.#scope, delivery, [{ requestPut: { key, value: bytes } }], claim.signal);
+    if (this.#options.retryDelayMs !== undefined || this.#options.maxRetryDelayMs !== undefined) return;
+    this.#retries.delete(id);
+    this.#retries.set(id, key);
+    const [oldest = id] = this.#retries.keys();
+    if (this.#retries.size > JOB_CANDIDATES) this.#retries.delete(oldest);
+  }
+}

@@ -1,0 +1,88 @@
+/** The transactions that claim a job, and that move a claimed job elsewhere. */
+import type { MessageInit, RequestOp } from '@quorate/proto';
+import { RELEASE_TIMEOUT_MS } from '../../common/limits.ts';
+import { bytesCodec } from '../../keyspace/codec.ts';
+import { stillHeld } from '../../keyspace/transaction.ts';
+import { Claim } from '../claim.ts';
+import { createdAt } from '../lock-queue.ts';
+import type { Session } from '../session.ts';
+import { exists, keyIn, type QueueScope } from './layout.ts';
+import type { Candidate } from './survey.ts';
+
+/** A claimed job, with its value as stored. */
+export interface Delivery {
+  readonly id: string;
+  readonly deliveries: number;
+  readonly claim: Claim;
+  readonly bytes: Uint8Array;
+  readonly held: boolean;
+}
+
+/** Undefined if another consumer was faster. */
+export async function claimJob(
+  scope: QueueScope,
+  session: Session,
+  { id, key, dueMs, createRevision }: Candidate,
+  signal: AbortSignal,
+): Promise<Delivery | undefined> {
+  const { kv } = scope.client;
+  const [jobKey, claimKey, counterKey] = [
+    keyIn(scope, 'jobs', id),
+    keyIn(scope, 'claims', id),
+    keyIn(scope, 'deliveries', id),
+  ];
+  const move: MessageInit<RequestOp>[] = [];
+  if (dueMs > 0) {
+    const delayed = await kv.get(key, { signal });
+    if (delayed === undefined) return undefined;
+    move.push({ requestDeleteRange: { key } }, { requestPut: { key: jobKey, value: delayed.value } });
+  }
+  const reads = [jobKey, claimKey, counterKey].map((key) => ({ requestRange: { key } }));
+  const { responses } = await kv.txn(
+    {
+      compare: [createdAt(key, createRevision), createdAt(claimKey, 0)],
+      success: [
+        ...move,
+        { requestPut: { key: claimKey, lease: session.leaseId } },
+        { requestPut: { key: counterKey } },
+        ...reads,
+      ],
+      // A resent request finds its own claim here.
+      failure: reads,
+    },
+    { signal, idempotent: true },
+  );
+  const [job, owner, counter] = responses
+    .slice(-reads.length)
+    .map(({ responseRange }) => responseRange?.kvs[0]);
+  if (job === undefined || owner?.lease !== session.leaseId) return undefined;
+  const claim = new Claim(session, bytesCodec, claimKey, owner.createRevision);
+  return { id, deliveries: counter?.version ?? 1, claim, bytes: job.value, held: claim.held };
+}
+
+/** Takes the job out of `jobs/` together with `operations`. Does nothing if its claim has ended or it was acknowledged. */
+export async function moveJob(
+  scope: QueueScope,
+  { id, claim }: Delivery,
+  operations: readonly MessageInit<RequestOp>[],
+  signal: AbortSignal,
+): Promise<void> {
+  const key = keyIn(scope, 'jobs', id);
+  await scope.client.kv.txn(
+    { compare: [stillHeld(claim), exists(key)], success: [{ requestDeleteRange: { key } }, ...operations] },
+    { signal, idempotent: true },
+  );
+}
+
+/** Makes a delayed job ready at once, if it is still there. */
+export async function expedite(scope: QueueScope, id: string, key: Uint8Array): Promise<void> {
+  const { kv } = scope.client;
+  const settings = { timeoutMs: RELEASE_TIMEOUT_MS, idempotent: true };
+  const delayed = await kv.get(key, settings);
+  if (delayed === undefined) return;
+  const success = [
+    { requestDeleteRange: { key } },
+    { requestPut: { key: keyIn(scope, 'jobs', id), value: delayed.value } },
+  ];
+  await kv.txn({ compare: [createdAt(key, delayed.createRevision)], success }, settings);
+}

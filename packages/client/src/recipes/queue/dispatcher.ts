@@ -1,0 +1,141 @@
+/**
+ * Finds jobs for all of a client's waiting `take` calls and consumers on one queue. It first tries to claim what is there.
+ * If that leaves a taker without a job, it continues from a place among the idle clients, which bounds the competition.
+ */
+import { onAbort, waitBriefly } from '../../common/abort.ts';
+import { DEFAULT_CLAIM_TTL_SECONDS, SPARE_CLAIM_ATTEMPTS } from '../../common/limits.ts';
+import { manyListeners } from '../../common/many-listeners.ts';
+import type { Services } from '../../connection/services.ts';
+import { acquireOnce, persevere } from '../acquire.ts';
+import { claimJob, type Delivery } from './delivery.ts';
+import { IdlePlace } from './idle-place.ts';
+import type { QueueScope } from './layout.ts';
+import { type Candidate, survey } from './survey.ts';
+
+interface Taker {
+  readonly ttlSeconds: number;
+  readonly signal: AbortSignal;
+  readonly resolve: (delivery: Delivery) => void;
+  readonly reject: (error: unknown) => void;
+  /** Settles when the taker's latest attempt has either claimed a job or revoked its lease. */
+  attempt?: Promise<unknown>;
+}
+
+/** By the queue's prefix in hex. A dispatcher exists while it has takers. */
+const dispatchersByClient = new WeakMap<Services, Map<string, Dispatcher>>();
+
+/** Waits for a job through any outage. Rejects with the signal's reason, or with a permanent error. */
+export function takeJob(scope: QueueScope, ttlSeconds: number, signal: AbortSignal): Promise<Delivery> {
+  const dispatchers = dispatchersByClient.get(scope.client) ?? new Map<string, Dispatcher>();
+  dispatchersByClient.set(scope.client, dispatchers);
+  const id = scope.key('').toString('hex');
+  const dispatcher = dispatchers.get(id) ?? new Dispatcher(scope, () => dispatchers.delete(id));
+  dispatchers.set(id, dispatcher);
+  return dispatcher.take(ttlSeconds, signal);
+}
+
+class Dispatcher {
+  readonly #scope: QueueScope;
+  readonly #onEnd: () => void;
+  /** In the order of arrival. */
+  readonly #takers = new Set<Taker>();
+  /** Aborts when the last taker is gone. */
+  readonly #end = manyListeners(new AbortController());
+  #running: Promise<void> | undefined;
+  #place: IdlePlace | undefined;
+  #needsPlace = false;
+  #claimCount = 0;
+
+  constructor(scope: QueueScope, onEnd: () => void) {
+    this.#scope = scope;
+    this.#onEnd = onEnd;
+  }
+
+  async take(ttlSeconds: number, signal: AbortSignal): Promise<Delivery> {
+    let taker!: Taker;
+    const delivery = new Promise<Delivery>((resolve, reject) => {
+      taker = { ttlSeconds, signal, resolve, reject };
+    });
+    this.#takers.add(taker);
+    const unsubscribe = onAbort([signal], (reason) => {
+      if (this.#remove(taker)) taker.reject(reason);
+    });
+    this.#running ??= this.#run();
+    try {
+      return await delivery;
+    } catch (error) {
+      // The caller may close the client next, and a key that is left to expire would delay other consumers.
+      await waitBriefly(Promise.allSettled([taker.attempt, this.#end.signal.aborted && this.#running]));
+      throw error;
+    } finally {
+      unsubscribe();
+    }
+  }
+
+  /** False if the taker is no longer waiting. */
+  #remove(taker: Taker): boolean {
+    if (!this.#takers.delete(taker)) return false;
+    if (this.#takers.size === 0) {
+      this.#onEnd();
+      this.#end.abort();
+    }
+    return true;
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#end;
+    try {
+      while (!signal.aborted) await persevere(this.#scope.client, signal, () => this.#round(signal));
+    } catch (error) {
+      for (const taker of this.#takers) if (this.#remove(taker)) taker.reject(error);
+    }
+    await this.#place?.release();
+  }
+
+  async #round(signal: AbortSignal): Promise<void> {
+    if (this.#needsPlace && this.#place?.held !== true) {
+      void this.#place?.release();
+      const [{ ttlSeconds = DEFAULT_CLAIM_TTL_SECONDS } = {}] = this.#takers;
+      this.#place = await IdlePlace.take(
+        this.#scope,
+        Math.min(ttlSeconds, DEFAULT_CLAIM_TTL_SECONDS),
+        signal,
+      );
+    }
+    const state = await survey(this.#scope, this.#claimCount, signal);
+    this.#claimCount = state.claimCount;
+    if (this.#place !== undefined && !(await this.#place.mayClaim(state, signal))) return;
+
+    const takers = [...this.#takers].slice(0, state.candidates.length);
+    // Without a place, any number of clients may be competing for the same jobs, so the attempts are limited.
+    const candidates = state.candidates.slice(
+      0,
+      this.#place === undefined ? takers.length + SPARE_CLAIM_ATTEMPTS : undefined,
+    );
+    const attempts = takers.map((taker) => (taker.attempt = this.#serve(taker, candidates)));
+    const results = await Promise.allSettled(attempts);
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    this.#needsPlace ||= takers.length === 0 || takers.some((taker) => this.#takers.has(taker));
+  }
+
+  /** Removes the candidates that it tries. The lease ends with the attempt, so a delayed request cannot claim a job later. */
+  async #serve(taker: Taker, candidates: Candidate[]): Promise<void> {
+    const scope = this.#scope;
+    const { ttlSeconds, signal } = taker;
+    const first = candidates.shift();
+    try {
+      const delivery = await acquireOnce(scope.client, { ttlSeconds, signal }, async (session, untilLost) => {
+        for (let candidate = first; candidate !== undefined; candidate = candidates.shift()) {
+          const claimed = await claimJob(scope, session, candidate, untilLost);
+          if (claimed !== undefined) return claimed;
+        }
+        return undefined;
+      });
+      if (delivery === undefined) return;
+      if (this.#remove(taker)) taker.resolve(delivery);
+      else await delivery.claim.release();
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * A client's place among those that wait for a job. Only the first QUEUE_WATCHERS of them look at the queue, so a job costs
+ * the same however many wait. The first takes the job, and the others stand by in case it has crashed or frozen.
+ */
+
+import { EventType } from '@quorate/proto';
+import { onAbort } from '../../common/abort.ts';
+import { CLOCK_CHECK_MS, QUEUE_STANDBY_MS, QUEUE_WATCHERS } from '../../common/limits.ts';
+import { isHistoryLost } from '../../connection/request-error.ts';
+import { advance } from '../../connection/watch-position.ts';
+import { bytesCodec } from '../../keyspace/codec.ts';
+import { follow } from '../../keyspace/watcher.ts';
+import type { Claim } from '../claim.ts';
+import { campaign } from '../coordination.ts';
+import { parseKey, type QueueScope } from './layout.ts';
+import type { Survey } from './survey.ts';
+
+export class IdlePlace {
+  readonly #scope: QueueScope;
+  readonly #claim: Claim;
+  /** When this client first saw the current run of unclaimed jobs. */
+  #backlogSinceMs: number | undefined;
+  #isWatching = false;
+  /** The latest revisions at which a job may have become free, and at which an idle client left. */
+  #jobRevision = 0;
+  #leaveRevision = 0;
+  #failure: { readonly error: unknown } | undefined;
+  #wake = (): void => {};
+
+  private constructor(scope: QueueScope, claim: Claim) {
+    this.#scope = scope;
+    this.#claim = claim;
+  }
+
+  /** Waits to become a watcher. */
+  static async take(scope: QueueScope, ttlSeconds: number, signal: AbortSignal): Promise<IdlePlace> {
+    const claim = await campaign(
+      scope.derive(bytesCodec, ''),
+      'idle',
+      '',
+      { ttlSeconds, signal },
+      QUEUE_WATCHERS,
+    );
+    return new IdlePlace(scope, claim);
+  }
+
+  get held(): boolean {
+    return this.#claim.held;
+  }
+
+  release(): Promise<void> {
+    return this.#claim.release();
+  }
+
+  /** True if this client should claim the survey's jobs. Otherwise waits until a new survey is worthwhile. */
+  async mayClaim(
+    { revision, candidates, nextDueMs, firstIdle }: Survey,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    if (!this.#isWatching) void this.#watch(revision);
+    if (candidates.length === 0) {
+      this.#backlogSinceMs = undefined;
+      await this.#wait(signal, () => (this.#jobRevision > revision ? 0 : nextDueMs - Date.now()));
+      return false;
+    }
+    if (firstIdle === undefined || Buffer.compare(firstIdle, this.#claim.key) === 0) return true;
+    this.#backlogSinceMs ??= performance.now();
+    const untilMs = this.#backlogSinceMs + QUEUE_STANDBY_MS;
+    if (performance.now() >= untilMs) return true;
+    await this.#wait(signal, () => (this.#leaveRevision > revision ? 0 : untilMs - performance.now()));
+    return false;
+  }
+
+  /** Runs while the place is held. If events are missing, it gives the place up, so that the client starts afresh. */
+  async #watch(revision: number): Promise<void> {
+    this.#isWatching = true;
+    const scope = this.#scope;
+    const after = advance(undefined, { clusterId: 0n, revision });
+    const options = { startRevision: revision + 1, after, signal: this.#claim.signal };
+    let removedId: string | undefined;
+    try {
+      for await (const { events } of follow(scope.client, scope.range(''), options)) {
+        for (const { type, kv } of events) {
+          if (kv === undefined) continue;
+          const { folder, id } = parseKey(scope, kv.key);
+          if (type === EventType.PUT) {
+            if (folder === 'jobs' || folder === 'delayed') this.#jobRevision = kv.modRevision;
+            if (id === removedId) removedId = undefined;
+          } else if (folder === 'idle') this.#leaveRevision = kv.modRevision;
+          else if (folder === 'jobs') removedId = id;
+          // The end of a claim frees no job if that job was just acknowledged.
+          else if (folder === 'claims' && id !== removedId) this.#jobRevision = kv.modRevision;
+        }
+        this.#wake();
+      }
+    } catch (error) {
+      if (!isHistoryLost(error)) this.#failure = { error };
+      void this.release();
+    }
+  }
+
+  /** Returns when no time remains, the signal aborts or the place is lost. Throws the error that ended the watch. */
+  async #wait(signal: AbortSignal, remainingMs: () => number): Promise<void> {
+    const unsubscribe = onAbort([signal, this.#claim.signal], () => this.#wake());
+    while (!signal.aborted && this.held && remainingMs() > 0) {
+      let timer: NodeJS.Timeout | undefined;
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+        timer = setTimeout(resolve, Math.min(remainingMs(), CLOCK_CHECK_MS));
+      });
+      clearTimeout(timer);
+    }
+    unsubscribe();
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+}
