@@ -49,13 +49,15 @@ const libraries = {
 /** The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included. */
 const serverLayers = [
   ['embed'],
+  ['lifecycle'],
   ['bootstrap'],
   ['gateway', 'ops'],
   ['api'],
   ['dispatch'],
-  ['corruption', 'compactor', 'backup', 'archive', 'heal', 'tls'],
+  ['corruption', 'compactor', 'backup', 'archive', 'tls'],
   ['peer', 'snapshot', 'discovery'],
   ['member'],
+  ['evidence'],
   ['apply', 'datadir'],
   ['auth', 'lease', 'membership'],
   ['config'],

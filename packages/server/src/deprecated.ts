@@ -12,18 +12,18 @@ import { openObjectStore } from './archive/stores/open-store.ts';
 import { EntryBuffer } from './archive/upload/entry-buffer.ts';
 import { objectWriter } from './archive/upload/object-writer.ts';
 import { Uploader } from './archive/upload/uploader.ts';
-import { recoverMember } from './bootstrap/recover.ts';
 import { openReplayState } from './bootstrap/replay-state.ts';
-import { checkQuorumIsLost } from './bootstrap/running-quorum.ts';
-import { chooseSurvivor, needsRecovery, surveyMember } from './bootstrap/survey.ts';
 import { flagTable } from './config/flag-table.ts';
 import { helpText, usage } from './config/help.ts';
 import { parseListenUrl } from './config/url-settings.ts';
 import { dataPaths, lockDataDir } from './datadir/data-dir.ts';
 import { findPeerUrls, isClusterFull } from './discovery/find-peers.ts';
-import { listenAll } from './embed/listeners.ts';
-import { archivedMember } from './embed/start-archive.ts';
-import { Healer } from './heal/healer.ts';
+import { Healer } from './lifecycle/healer.ts';
+import { listenAll } from './lifecycle/instance/listeners.ts';
+import { archivedMember } from './lifecycle/instance/start-archive.ts';
+import { recoverMember } from './lifecycle/recover/recover.ts';
+import { checkQuorumIsLost } from './lifecycle/recover/running-quorum.ts';
+import { chooseSurvivor, needsRecovery, surveyMember } from './lifecycle/recover/survey.ts';
 import { createGuard, restrictsOrigins } from './ops/http-guard.ts';
 import { notifySystemd } from './ops/systemd-notify.ts';
 import { changeRoster, standingOf } from './peer/requests/healing-service.ts';
@@ -95,12 +95,12 @@ export declare namespace healSupport {
   type RosterChange = import('./contracts/healing.ts').RosterChange;
   type Standing = import('./contracts/healing.ts').Standing;
   type DataPaths = import('./datadir/data-dir.ts').DataPaths;
-  type RunningPeer = import('./heal/decide.ts').RunningPeer;
-  type Healer<S extends Started> = import('./heal/healer.ts').Healer<S>;
-  type Started = import('./heal/healer.ts').Started;
-  type HealNetwork = import('./heal/parts.ts').HealNetwork;
-  type Reception = import('./heal/parts.ts').Reception;
-  type Seeds = import('./heal/parts.ts').Seeds;
+  type RunningPeer = import('./lifecycle/join/decide.ts').RunningPeer;
+  type Healer<S extends Started> = import('./lifecycle/healer.ts').Healer<S>;
+  type Started = import('./lifecycle/healer.ts').Started;
+  type HealNetwork = import('./lifecycle/parts.ts').HealNetwork;
+  type Reception = import('./lifecycle/parts.ts').Reception;
+  type Seeds = import('./lifecycle/parts.ts').Seeds;
 }
 
 /** @deprecated Internal to Quorate. */
@@ -112,7 +112,7 @@ export const recoverSupport = {
   surveyMember,
 } as const;
 export declare namespace recoverSupport {
-  type RecoverOptions = import('./bootstrap/recover.ts').RecoverOptions;
-  type Recovery = import('./bootstrap/recover.ts').Recovery;
-  type Survivor = import('./bootstrap/survey.ts').Survivor;
+  type RecoverOptions = import('./lifecycle/recover/recover.ts').RecoverOptions;
+  type Recovery = import('./lifecycle/recover/recover.ts').Recovery;
+  type Survivor = import('./lifecycle/recover/survey.ts').Survivor;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loadCommand, type ServerConfig, withFlagDefaults } from '../config/index.ts';
-import { memberOptions } from '../embed/member-options.ts';
+import { memberOptions } from '../lifecycle/instance/member-options.ts';
 import type { MemberOptions } from './options.ts';
 import { memberSettings } from './settings.ts';
 

@@ -8,6 +8,7 @@ import type { ArchiveCounters } from '../archive/upload/archived-member.ts';
 import type { BackupCounters } from '../backup/scheduler.ts';
 import type { HasAgreement } from '../contracts/agreement.ts';
 import type { HasFitness } from '../contracts/fitness.ts';
+import { LIFECYCLE_STATES, type LifecycleView } from '../contracts/lifecycle.ts';
 import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
 import type { AuditCounters } from '../dispatch/audit-log.ts';
 import { addAgreementMetrics } from './metrics/agreement-metrics.ts';
@@ -26,6 +27,8 @@ import { addV2HttpMetrics } from './metrics/v2-http-metrics.ts';
 /** The metrics of one member. The observers take what cannot be read off the member when the page is asked for. */
 export interface Metrics {
   readonly memberObserver: MemberObserver;
+  /** The state of the process, which the health pages show too. */
+  readonly lifecycle: LifecycleView | undefined;
   /** How far the start has come: revisions of the store read. */
   readonly revisionsRestored: number;
   readonly v3Observer: V3Observer;
@@ -62,8 +65,16 @@ class LabelledCounter {
 }
 
 /** Makes the metrics of a member that is about to start, and of those that replace it in this process. */
-export function createMetrics(certificateExpiries: () => Sample[] = () => []): Metrics {
+export function createMetrics(
+  certificateExpiries: () => Sample[] = () => [],
+  lifecycle?: LifecycleView,
+): Metrics {
   const page = new Exposition();
+  page.gauges(
+    'quorate_lifecycle_state',
+    '1 for the current state of the process, and 0 for the others.',
+    () => LIFECYCLE_STATES.map((state) => [{ state }, Number(state === lifecycle?.name)]),
+  );
   page.gauges(
     'quorate_tls_certificate_expiry_timestamp_seconds',
     'When the first certificate in a certificate or CA file expires.',
@@ -110,6 +121,7 @@ export function createMetrics(certificateExpiries: () => Sample[] = () => []): M
 
   return {
     memberObserver: memberTimes,
+    lifecycle,
     get revisionsRestored() {
       return memberTimes.revisionsRestored;
     },

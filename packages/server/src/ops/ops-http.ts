@@ -2,6 +2,7 @@
 import { API_LEVEL } from '@quorate/base';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import { publicArguments } from '../config/index.ts';
+import { type LifecycleView, lifecycleLine } from '../contracts/lifecycle.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { Logger } from '../log/logger.ts';
 import { type Check, checkHealth, livezChecks, readyzChecks } from './health.ts';
@@ -15,6 +16,7 @@ export interface OpsOptions {
   metrics(): Promise<{ readonly contentType: string; readonly body: string }>;
   /** Counts the answers of the health pages. */
   readonly counters: HealthCounters;
+  readonly lifecycle?: LifecycleView | undefined;
   /** For a port that opens before the client port: whether that one accepts connections. */
   readonly servesClients?: () => boolean;
 }
@@ -84,6 +86,8 @@ export function createOpsHandler(
       failed = true;
       lines.push(`[-]client_listener failed: ${NOT_LISTENING}\n`);
     }
+    if (group === '/readyz' && only === '' && options.lifecycle !== undefined)
+      lines.push(lifecycleLine(options.lifecycle));
     if (failed) {
       options.logger.warn(`serving ${group} false`, { checks: lines.join('').trim() });
       respond(response, 503, TEXT, lines.join(''));

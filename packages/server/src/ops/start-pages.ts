@@ -1,6 +1,7 @@
 // The pages of --listen-metrics-urls, which are there before the member is: a long restore can be watched, and nobody
 // takes it for a process that hangs.
 import type { HttpHandler, HttpRequest, HttpResponse } from '@quorate/wire';
+import { lifecycleLine } from '../contracts/lifecycle.ts';
 import type { Metrics } from './metrics.ts';
 import { respond } from './ops-http.ts';
 
@@ -35,12 +36,18 @@ export class StartPages {
       this.#phase === 'restore'
         ? `${this.#metrics.revisionsRestored} revisions read`
         : 'not a member of a cluster; see the log';
+    const { lifecycle } = this.#metrics;
     switch (path) {
       case '/livez':
         respond(response, 200, TEXT, 'ok\n');
         return true;
       case '/readyz':
-        respond(response, 503, TEXT, `[-]${this.#phase} failed: ${progress}\n`);
+        respond(
+          response,
+          503,
+          TEXT,
+          `[-]${this.#phase} failed: ${progress}\n${lifecycle ? lifecycleLine(lifecycle) : ''}`,
+        );
         return true;
       case '/health':
         respond(

@@ -3,6 +3,7 @@
 import { hex64 } from '@quorate/base';
 import { compareHistories, historyHash } from '@quorate/storage';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
+import { type LocalView, rejectionOf, verdictOf, verdictOnUnknown } from '../../evidence/history-rules.ts';
 import { storedMembers } from '../../membership/cluster.ts';
 import { duplicate, type WrongHistoryError } from '../../membership/wrong-history.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../limits.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { MemberContext } from '../member-parts.ts';
-import { type LocalView, rejectionOf, verdictOf, verdictOnUnknown } from './rules.ts';
 
 /** What responded to the last request at a member's peer URLs. */
 interface Response {

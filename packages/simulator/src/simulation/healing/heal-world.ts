@@ -55,7 +55,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
   constructor(seed: number, drawn: SimSettings, onTrace?: (line: string) => void) {
     this.seed = seed;
     this.draw = new Draw(seed, 'self-heal');
-    // Requests here stand for TCP connections, which lose little. Founding relies on pre-votes; see heal/DESIGN.md.
+    // Requests here stand for TCP connections, which lose little. Founding relies on pre-votes; see lifecycle/DESIGN.md.
     const fixed = { preVote: true, otherSettings: 0, quotaBytes: 0, loss: Math.min(drawn.loss, 0.01) };
     this.settings = { ...drawn, ...fixed };
     this.#onTrace = onTrace;

@@ -1,14 +1,17 @@
-// A machine whose process is the product's `Healer`, under a supervisor that restarts it. The member that the process starts
+// A machine whose process is the product's `Supervisor`, under a service manager that restarts it. The member that the process starts
 // is a `SimNode`, which may end and start again while the process lives.
 import { AssertionError, type FatalError } from '@quorate/base';
 import type { MemberLogger } from '@quorate/server';
 import {
   type DataPaths,
   dataPaths,
-  Healer,
+  HealRoute,
+  type Instance,
+  type InstanceEvents,
+  LifecycleState,
   type MemberOrigin,
   type Reception,
-  type Started,
+  Supervisor,
 } from '@quorate/server/internal';
 import { Draw } from '../draw.ts';
 import { SimClock } from '../sim-clock.ts';
@@ -17,10 +20,12 @@ import { SimHealNetwork } from './heal-network.ts';
 import type { HealWorld } from './heal-world.ts';
 import type { Lineage } from './lineage.ts';
 
-/** A call of the healer's `start`, until its member has ended. */
+/** One instance, from the supervisor's call of `open` until its member has ended. */
 interface Attempt {
   readonly origin: MemberOrigin;
+  opened(): void;
   ready(): void;
+  replaced(): void;
   failed(error: unknown): void;
 }
 
@@ -33,7 +38,7 @@ export class Machine {
   lineage: Lineage | undefined;
   /** Set while the process waits without a member. */
   reception: Reception | undefined;
-  /** Whether the supervisor restarts it. */
+  /** Whether the service manager restarts it. */
   isEnabled = false;
   isRunning = false;
   isServing = false;
@@ -80,6 +85,7 @@ export class Machine {
 
   memberStarted(): void {
     const attempt = this.#attempt;
+    attempt?.opened();
     this.node.member?.onReady(() => {
       this.isServing = true;
       attempt?.ready();
@@ -97,7 +103,7 @@ export class Machine {
     const attempt = this.#attempt;
     this.isServing = false;
     this.clock.defer(() => {
-      if (attempt !== undefined && attempt === this.#attempt) this.node.start({ origin: attempt.origin });
+      if (attempt !== undefined && attempt === this.#attempt) attempt.replaced();
     });
   }
 
@@ -115,7 +121,9 @@ export class Machine {
       this.kill();
     };
     this.isRunning = true;
+    const state = new LifecycleState({ info: (message, fields) => node.logger.info(message, fields) });
     const parts = {
+      state,
       name: node.name,
       peerURLs: [node.url],
       mayFound: true,
@@ -127,46 +135,53 @@ export class Machine {
       network: new SimHealNetwork(world, this),
       archiveHoldsData: async () => world.incidents.archiveHoldsData,
     };
-    const start = this.#startMember.bind(this);
-    new Healer(parts, { start, onFatal: exit, whenRemoved: 'wait' }).run().catch(exit);
+    new Supervisor({
+      state,
+      route: new HealRoute(parts, 'wait'),
+      host: { open: ({ origin }, events, replaced) => this.#open(origin!, events, replaced !== undefined) },
+      onFatal: exit,
+    })
+      .run()
+      .catch(exit);
   }
 
-  #startMember(
-    origin: MemberOrigin,
-    signal: AbortSignal,
-    onFatal: (error: FatalError) => void,
-  ): Promise<Started> {
+  #open(origin: MemberOrigin, events: InstanceEvents, isRestart: boolean): Promise<Instance> {
     const { node } = this;
-    if (origin.identity !== undefined) {
+    if (origin.identity !== undefined && !isRestart) {
       this.lineage = this.#world.incidents.identified(this, origin.identity);
       node.forgetStore();
     }
-    const stop = async (): Promise<void> => {
-      this.#attempt = undefined;
-      node.kill();
-    };
+    let endWait: (isReady: boolean) => void = () => {};
+    const served = new Promise<boolean>((resolve) => {
+      endWait = resolve;
+    });
     return new Promise((resolve, reject) => {
-      let member = node.member;
-      const started = {
-        get member() {
-          member = node.member ?? member;
-          return member!;
-        },
-        wasDialledBy: (id: bigint) => this.#world.nodeOf(id)?.isUp === true,
-        stop,
-      };
+      let isOpen = false;
       const attempt: Attempt = {
         origin,
-        ready: () => {
-          member = node.member;
-          resolve(started);
+        opened: () => {
+          isOpen = true;
+          resolve({
+            member: node.member!,
+            wasDialledBy: (id) => this.#world.nodeOf(id)?.isUp === true,
+            serve: (signal) => {
+              signal.addEventListener('abort', () => endWait(false));
+              return signal.aborted ? Promise.resolve(false) : served;
+            },
+            stop: async () => {
+              if (this.#attempt !== attempt) return;
+              this.#attempt = undefined;
+              node.kill();
+            },
+          });
         },
-        failed: (error) => (member === undefined ? reject(error) : onFatal(error as FatalError)),
+        ready: () => endWait(true),
+        replaced: () => {
+          endWait(false);
+          events.onReplaced();
+        },
+        failed: (error) => (isOpen ? events.onFatal(error as FatalError) : reject(error)),
       };
-      signal.addEventListener('abort', () => {
-        if (member === undefined && this.#attempt === attempt)
-          stop().then(() => reject(signal.reason), reject);
-      });
       this.#attempt = attempt;
       node.start({ origin });
     });

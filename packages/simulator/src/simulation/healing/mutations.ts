@@ -1,4 +1,4 @@
-// A deliberate bug for each rule of --self-heal; see server/src/heal/DESIGN.md.
+// A deliberate bug for each rule of --self-heal; see server/src/lifecycle/DESIGN.md.
 import type { Mutation } from '../mutations.ts';
 import type { Incident } from '../settings.ts';
 
@@ -15,7 +15,7 @@ function mutation(
   };
   return {
     name: `self-heal: ${name}`,
-    file: `server/dist/heal/${file}.js`,
+    file: `server/dist/lifecycle/${file}.js`,
     find,
     replace,
     profile: 'mixed',
@@ -28,38 +28,38 @@ const FOUND = "{ action: 'found', cluster: seen.plan, foundedWith: [] }";
 export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a member with data does not restart',
-    'healer',
+    'join/heal-route',
     '&& hasData(parts.disk, parts.paths)',
     '&& false',
     'wipe',
   ),
-  mutation('empty members never found a cluster', 'decide', '!seen.hasListened ||', 'true ||', 'wipe'),
+  mutation('empty members never found a cluster', 'join/decide', '!seen.hasListened ||', 'true ||', 'wipe'),
   mutation(
     'silent peers mean a new cluster',
-    'decide',
+    'join/decide',
     'if (missing.length > 0)',
     `if (missing.length > 0) return ${FOUND}; if (false)`,
     'wipe',
   ),
   mutation(
     'a wiped founder takes its old ID',
-    'decide',
+    'join/decide',
     'standing.foundedWith.includes(token) &&',
     '',
     'wipe',
   ),
   mutation(
     'the former identity stays',
-    'find-place',
+    'join/find-place',
     'for (const id of replaces)',
     'for (const id of [])',
     'wipe',
   ),
   mutation(
     'the learner is not promoted',
-    'healer',
-    'await promote(parts, started, attempt.signal);',
-    '',
+    'join/heal-route',
+    'if (!learner.member.isLearner())',
+    'if (true)',
     'wipe',
   ),
   mutation('a damaged WAL ends the process', 'local-data', '!(cause instanceof WalError)', 'true', 'damage'),
@@ -72,30 +72,30 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a cluster without a quorum is founded again',
-    'decide',
+    'join/decide',
     'if (established !== undefined)',
     `if (established !== undefined && typeof seen.plan !== 'string') return ${FOUND}; if (established)`,
     'recover',
   ),
   mutation(
     'data of a predecessor is not set aside',
-    'decide',
+    'join/decide',
     "return relation === 'successor';",
     'return false;',
     'recoverTooEarly',
   ),
   mutation(
     'data of an unrelated history is set aside',
-    'decide',
+    'join/decide',
     'import { compareHistories }',
     "const compareHistories = (a, b) => compare(a, b).replace('unrelated', 'successor'); import { compareHistories as compare }",
     'refound',
     'revive',
   ),
-  mutation('the archive is ignored', 'decide', "if (archive === 'holds data')", 'if (false)', 'restore'),
+  mutation('the archive is ignored', 'join/decide', "if (archive === 'holds data')", 'if (false)', 'restore'),
   mutation(
     'a sole founder ignores who dials it',
-    'find-place',
+    'join/find-place',
     'this.#callers.set(key, this.#parts.clock.nowMs());',
     '{}',
     'wipe',

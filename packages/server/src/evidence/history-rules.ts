@@ -1,0 +1,102 @@
+// Decides from reports whether two members may exchange Raft messages, and whether this member must stop. No I/O and no state.
+import { compareHistories } from '@quorate/storage';
+import type { PeerReport, Rejection } from '../contracts/peer-report.ts';
+import {
+  lostData,
+  outvoted,
+  refounded,
+  replacedByUnrelated,
+  superseded,
+  type WrongHistoryError,
+} from '../membership/wrong-history.ts';
+
+/** What the rules need of this member beyond its report. */
+export interface LocalView {
+  /** The term of an applied entry; undefined if it is compacted. */
+  termAt(index: number): number | undefined;
+  /** Whether a peer of this history knows that member as started. */
+  isVouchedFor(id: bigint): boolean;
+}
+
+/** Why `own` must not exchange messages with a peer of the same cluster ID. `own` must not be newer than `peer`. */
+export function rejectionOf(own: PeerReport, peer: PeerReport, local: LocalView): Rejection | undefined {
+  const relation = compareHistories(own.history, peer.history);
+  if (relation !== 'same' && relation !== 'unknown') return relation;
+  if (own.isFresh && peer.started.includes(own.memberId)) return 'own-data-lost';
+  if (peer.isFresh && own.started.includes(peer.memberId)) return 'data-lost';
+  if (isForked(own, peer, local)) return 'forked';
+  if (isStranger(own, peer) && !local.isVouchedFor(peer.memberId)) return 'stranger';
+  return undefined;
+}
+
+/** Applied entries are committed. In one log they have one term each, and terms never decrease. */
+function isForked(own: PeerReport, peer: PeerReport, local: LocalView): boolean {
+  if (own.appliedIndex === 0 || peer.appliedIndex === 0) return false;
+  if (peer.appliedIndex > own.appliedIndex) return peer.appliedTerm < own.appliedTerm;
+  const term = peer.appliedIndex === own.appliedIndex ? own.appliedTerm : local.termAt(peer.appliedIndex);
+  return term === undefined ? peer.appliedTerm > own.appliedTerm : peer.appliedTerm !== term;
+}
+
+function isStranger(own: PeerReport, peer: PeerReport): boolean {
+  if (peer.history !== undefined || !peer.hasRunBefore) return false;
+  if (own.history?.id === undefined || own.history.kind === 'adopted') return false;
+  // Until it has applied its own attributes, a late starter does not know who else has started.
+  return own.started.includes(own.memberId) && !own.started.includes(peer.memberId);
+}
+
+/**
+ * Whether this member must stop, given what responds at the other voters' peer URLs. Requests do not count here: anybody's
+ * test copy can send them.
+ * @param responses by the ID of the voter that was asked; only those of this cluster ID
+ */
+export function verdictOf(
+  own: PeerReport,
+  voters: number,
+  responses: ReadonlyMap<bigint, { readonly report: PeerReport; readonly rejection: Rejection | undefined }>,
+): WrongHistoryError | undefined {
+  const against: bigint[] = [];
+  for (const [id, { report, rejection }] of responses) {
+    const isNamed = report.history?.id !== undefined;
+    if (own.isFresh) {
+      // A restored member waits instead, because its peers may be about to be restored too.
+      const exists = rejection === 'own-data-lost' || (rejection === 'unrelated' && isNamed);
+      if (exists && own.history?.kind === 'founded') return lostData(own.memberId);
+      continue;
+    }
+    if (isNamed && report.memberId === id && replaces(report, own)) return superseded(id);
+    const isOther = isNamed && (rejection === 'unrelated' || rejection === 'successor');
+    if (isOther || rejection === 'forked' || report.rejection === 'forked' || report.rejection === 'stranger')
+      against.push(id);
+  }
+  return 2 * against.length > voters ? outvoted(against) : undefined;
+}
+
+/** A restore is deliberate, so it also replaces an older history that its snapshot file did not name, once it has a leader. */
+function replaces({ history: other, leaderId }: PeerReport, { history: own }: PeerReport): boolean {
+  const relation = compareHistories(own, other);
+  if (relation !== 'unrelated' || own?.id === undefined || other === undefined)
+    return relation === 'successor';
+  const isDeliberate = other.kind === 'restored' || other.kind === 'recovered';
+  return isDeliberate && leaderId !== 0n && other.beganMs > own.beganMs;
+}
+
+/**
+ * Whether this member has refounded the cluster of a sender that it does not know, and so never asks. That cluster still
+ * exists if it has a leader, or if the sender was running when this member founded its own. If the sender's history began later,
+ * this member also stops, but it is the others who began again.
+ */
+export function verdictOnUnknown(
+  own: PeerReport,
+  sender: PeerReport,
+  wallMs: number,
+): WrongHistoryError | undefined {
+  const { history } = own;
+  if (history?.kind !== 'founded' || history.id === undefined || sender.history?.id === undefined)
+    return undefined;
+  if (sender.history.id === history.id || !sender.started.includes(own.memberId)) return undefined;
+  const ageMs = wallMs - history.beganMs;
+  const exists = sender.leaderId !== 0n || (ageMs >= 0 && sender.uptimeMs > ageMs);
+  if (!exists) return undefined;
+  const isOlder = history.beganMs < sender.history.beganMs;
+  return isOlder ? replacedByUnrelated(sender.memberId) : refounded(sender.memberId);
+}

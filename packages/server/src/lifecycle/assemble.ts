@@ -1,0 +1,97 @@
+// Builds the supervisor of a real server: what its members share, the host that runs them, and the route that the flags choose.
+import { type FatalError, nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { archiveHoldsData } from '../archive/holds-data.ts';
+import { forgetForce, recordForce } from '../bootstrap/forgotten-force.ts';
+import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
+import { dataPaths } from '../datadir/data-dir.ts';
+import type { Logger } from '../log/logger.ts';
+import { createMetrics } from '../ops/metrics.ts';
+import { SnapshotReceiveCounters } from '../peer/snapshot/receive-counters.ts';
+import { memberTls } from '../tls/tls.ts';
+import { RunningInstance } from './instance/instance.ts';
+import { logStart } from './instance/log-start.ts';
+import { startRequestObservers } from './instance/request-observers.ts';
+import type { Shared } from './instance/shared.ts';
+import { flagsRoute } from './join/flags-route.ts';
+import { RealHealNetwork } from './join/heal-network.ts';
+import { HealRoute } from './join/heal-route.ts';
+import { deleteJoinRecord } from './join/join-record.ts';
+import { joinRoute } from './join/join-route.ts';
+import type { HealParts } from './parts.ts';
+import type { Host, Route } from './route.ts';
+import { LifecycleState } from './state.ts';
+import { Supervisor } from './supervisor.ts';
+
+export interface AssembledServer {
+  readonly supervisor: Supervisor<RunningInstance>;
+  /** Closes what the members share, after the supervisor has stopped. */
+  close(): Promise<void>;
+}
+
+/** @throws FatalError (rejects) */
+export async function assembleServer(
+  config: ServerConfig,
+  logger: Logger,
+  onFatal: (error: FatalError) => void,
+): Promise<AssembledServer> {
+  logStart(config, logger);
+  const tls = await memberTls(config, logger);
+  const state = new LifecycleState(logger.named('server/lifecycle'));
+  const metrics = createMetrics(tls.expiries, state);
+  const route = chooseRoute(config, { logger, tls, metrics, state });
+  const observers = await startRequestObservers(config, metrics.audit, logger);
+  const host = createHost(config, {
+    logger,
+    tls,
+    metrics,
+    state,
+    requestObserver: observers.observer,
+    snapshots: new SnapshotReceiveCounters(),
+    resyncs: { count: 0 },
+    callers: new Set(),
+  });
+  return { supervisor: new Supervisor({ host, route, state, onFatal }), close: observers.close };
+}
+
+function createHost(config: ServerConfig, shared: Shared): Host<RunningInstance> {
+  const paths = dataPaths(config.dataDir, config.walDir);
+  // The flag is for the members from before the start. Those that are added later stay.
+  let forceNewCluster = config.forceNewCluster === true;
+  if (!forceNewCluster) forgetForce(nodeDisk, paths);
+  return {
+    open: async (settings, events, replaced) => {
+      config.beforeMemberStarts?.();
+      const parts = { ...shared, config: withFlagDefaults({ ...config, ...settings, forceNewCluster }) };
+      const instance = await RunningInstance.open(parts, events, replaced);
+      if (forceNewCluster) recordForce(nodeDisk, paths, shared.logger);
+      forceNewCluster = false;
+      // This start takes over an unfinished --join, so a later --join must not discard the data.
+      if (config.join === undefined) instance.member.onReady(() => deleteJoinRecord(paths));
+      return instance;
+    },
+  };
+}
+
+function chooseRoute(
+  config: ServerConfig,
+  shared: Pick<Shared, 'logger' | 'tls' | 'metrics' | 'state'>,
+): Route<RunningInstance> {
+  const { selfHeal, join, archive } = config;
+  const { logger, state } = shared;
+  if (selfHeal === undefined)
+    return join ? joinRoute({ config, settings: join, logger, state }) : flagsRoute();
+  const parts: HealParts = {
+    name: config.name,
+    peerURLs: config.initialAdvertisePeerUrls,
+    mayFound: config.initialClusterState === 'new',
+    paths: dataPaths(config.dataDir, config.walDir),
+    disk: nodeDisk,
+    clock: systemClock,
+    random: systemRandom,
+    logger: logger.named('server/self-heal'),
+    state,
+    network: new RealHealNetwork({ ...shared, config }, selfHeal.credentials),
+    archiveHoldsData: archive && ((cancel) => archiveHoldsData(archive.url, cancel)),
+  };
+  return new HealRoute(parts, selfHeal.whenRemoved);
+}

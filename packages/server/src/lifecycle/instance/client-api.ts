@@ -1,0 +1,71 @@
+// The client side of an instance: the v3 services, and the ports that serve them with the v2 API and the HTTP pages.
+import { systemClock, systemRandom } from '@quorate/base';
+import { GrpcRouter } from '@quorate/wire';
+import { registerV3, type V3Server } from '../../api/v3/register.ts';
+import type { Member } from '../../member/member.ts';
+import { slowRequestLog } from '../../ops/slow-requests.ts';
+import { banner } from './banner.ts';
+import { clientPages } from './client-pages.ts';
+import { clientUrlsOf } from './console-pages.ts';
+import { warnAboutOpenApi } from './open-api-warning.ts';
+import type { Ports } from './ports.ts';
+import type { InstanceParts } from './shared.ts';
+
+export class ClientApi {
+  readonly #parts: InstanceParts;
+  readonly #member: Member;
+  readonly #router = new GrpcRouter();
+  readonly #v3: V3Server;
+  #isListening = false;
+
+  constructor(parts: InstanceParts, member: Member) {
+    const { config, logger, metrics, requestObserver } = parts;
+    this.#parts = parts;
+    this.#member = member;
+    this.#v3 = registerV3(this.#router, member, {
+      clock: systemClock,
+      random: systemRandom,
+      clientCertAuth: config.clientTls.clientCertAuth,
+      requestObserver,
+      maxTxnOps: config.maxTxnOps,
+      maxRequestBytes: config.maxRequestBytes,
+      watchProgressIntervalMs: config.watchProgressNotifyIntervalMs,
+      electionTimeoutMs: config.electionTimeoutMs,
+      logger: logger.named('v3rpc/maintenance'),
+      observer: metrics.v3Observer,
+      slowRequestLog: slowRequestLog({
+        thresholdMs: config.warningUnaryRequestDurationMs,
+        clock: systemClock,
+        logger: logger.named('v3rpc'),
+      }),
+    });
+  }
+
+  get isListening(): boolean {
+    return this.#isListening;
+  }
+
+  /** The member must be ready. @throws FatalError (rejects) */
+  async listen(ports: Ports): Promise<void> {
+    const { config, logger, metrics, requestObserver } = this.#parts;
+    const [member, router] = [this.#member, this.#router];
+    if (config.enableV2) warnAboutOpenApi(member, systemClock, logger.named('server/auth'));
+    const http = clientPages(config, member, metrics, router, this.#v3, logger, requestObserver);
+    const listeners = await ports.openToClients(http, router, () => clientUrlsOf(member));
+    this.#isListening = true;
+    metrics.bindGrpc(router, config.metrics === 'extensive');
+    logger.named('api/capability').info('enabled capabilities for version', {
+      'cluster-version': member.membership.clusterVersion()?.split('.').slice(0, 2).join('.'),
+    });
+    logger.info('ready to serve client requests');
+    for (const { host, port, path } of listeners) {
+      logger.named('embed/serve').info('serving client traffic', { address: path ?? `${host}:${port}` });
+    }
+    if (config.showBanner !== false && config.logFormat !== 'json' && process.stderr.isTTY === true)
+      process.stderr.write(banner(config));
+  }
+
+  close(): void {
+    this.#v3.close();
+  }
+}

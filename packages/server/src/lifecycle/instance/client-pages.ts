@@ -1,0 +1,68 @@
+// What HTTP clients find on the client port: the v2 API, health and metrics, the gateway.
+
+import { systemClock } from '@quorate/base';
+import type { GrpcRouter, HttpHandler } from '@quorate/wire';
+import { createV2Handler } from '../../api/v2/index.ts';
+import type { V3Server } from '../../api/v3/register.ts';
+import type { ServerConfig } from '../../config/index.ts';
+import type { RequestObserver } from '../../dispatch/completion.ts';
+import { COMMON_NAME_IGNORED, reliesOnCommonName } from '../../gateway/common-name.ts';
+import { createGateway } from '../../gateway/gateway.ts';
+import type { Logger } from '../../log/logger.ts';
+import type { Member } from '../../member/member.ts';
+import { createGuard, openAccessHeaders } from '../../ops/http-guard.ts';
+import type { Metrics } from '../../ops/metrics.ts';
+import { createOpsHandler, respond, serveDebugVars } from '../../ops/ops-http.ts';
+import { clientUrlsOf, consolePages } from './console-pages.ts';
+
+export function clientPages(
+  config: ServerConfig,
+  member: Member,
+  metrics: Metrics,
+  router: GrpcRouter,
+  { answers, activity }: V3Server,
+  logger: Logger,
+  requestObserver: RequestObserver | undefined,
+): HttpHandler {
+  const guard = createGuard(config, () => clientUrlsOf(member));
+  const ops = createOpsHandler(member, {
+    logger: logger.named('etcdhttp/health'),
+    metrics: metrics.render,
+    counters: metrics.health,
+    lifecycle: metrics.lifecycle,
+  });
+  const openAccess = openAccessHeaders(config);
+  const v2 = config.enableV2
+    ? createV2Handler(member, systemClock, {
+        auth: member.auth,
+        clientCertAuth: config.clientTls.clientCertAuth,
+        requestObserver,
+        activity,
+        counters: metrics.v2Keys,
+        commonHeaders: openAccess ?? {},
+      })
+    : undefined;
+  const gateway = config.enableGrpcGateway ? createGateway(router, systemClock, answers, config) : undefined;
+  const ui = consolePages(config, member);
+  return (request, response) => {
+    // v2 is the hot path of plain HTTP: where nobody is kept out it writes the guard's headers with its own.
+    const unguarded = openAccess !== undefined && request.method !== 'OPTIONS';
+    if (unguarded && v2?.(request, response) === true) return;
+    if (guard(request, response)) return;
+    if (!unguarded && v2?.(request, response) === true) return;
+    if (ops(request, response) || serveDebugVars(member, request, response)) return;
+    if (
+      config.clientTls.clientCertAuth &&
+      member.auth.enabled &&
+      gateway !== undefined &&
+      reliesOnCommonName(request)
+    ) {
+      respond(response, 400, 'text/plain; charset=utf-8', COMMON_NAME_IGNORED);
+      return;
+    }
+    if (gateway?.(request, response) === true) return;
+    if (ui(request, response)) return;
+    response.setHeader('X-Content-Type-Options', 'nosniff');
+    respond(response, 404, 'text/plain; charset=utf-8', '404 page not found\n');
+  };
+}

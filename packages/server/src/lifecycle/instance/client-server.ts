@@ -1,0 +1,58 @@
+// The server that clients talk to, with the limits that the settings ask for.
+import { systemClock } from '@quorate/base';
+import {
+  createServer,
+  DEFAULT_LIMITS,
+  type GrpcRouter,
+  type HttpHandler,
+  type ServerOptions,
+  type UpgradeHandler,
+  type WireServer,
+} from '@quorate/wire';
+import { MAX_ANSWERS_BYTES } from '../../apply/limits.ts';
+import type { ServerConfig } from '../../config/index.ts';
+import { createWebSockets } from '../../gateway/websocket.ts';
+import { createUpgradeGuard, type MemberUrls } from '../../ops/http-guard.ts';
+import { CLIENT_CONNECTIONS, PEER_CONNECTIONS } from './connection-limits.ts';
+
+/** Extra room over --max-request-bytes that a gRPC message may take, as in etcd. */
+const GRPC_OVERHEAD_BYTES = 512 * 1024;
+
+/** Requests of the largest size that may be coming in at a time, if that is more than by default. One client gets half. */
+const LARGEST_REQUESTS_AT_ONCE = 16;
+
+export function createClientServer(
+  config: ServerConfig,
+  http: HttpHandler,
+  grpc: GrpcRouter | undefined,
+  onConnectionError: NonNullable<ServerOptions['onConnectionError']>,
+  memberUrls?: MemberUrls,
+): WireServer {
+  const maxReceiveMessageBytes = config.maxRequestBytes + GRPC_OVERHEAD_BYTES;
+  const mayUpgrade = createUpgradeGuard(config, memberUrls);
+  const webSockets = createWebSockets(http, config.maxRequestBytes);
+  const upgrade: UpgradeHandler = (request, socket, head) =>
+    mayUpgrade(request) && webSockets(request, socket, head);
+  return createServer({
+    ...(grpc === undefined ? {} : { grpc }),
+    http,
+    ...(grpc !== undefined && config.enableGrpcGateway ? { upgrade } : {}),
+    clock: systemClock,
+    limits: {
+      // Without gRPC it is for metrics and health, which are asked for when clients are too many, too.
+      ...(grpc === undefined ? PEER_CONNECTIONS : CLIENT_CONNECTIONS),
+      maxReceiveMessageBytes,
+      maxBufferedBytes: Math.max(
+        DEFAULT_LIMITS.maxBufferedBytes,
+        LARGEST_REQUESTS_AT_ONCE * maxReceiveMessageBytes,
+      ),
+      // Who takes nothing is cut before its answers, on however many connections, leave no room for those of others.
+      maxAllUntakenAnswerBytes: MAX_ANSWERS_BYTES / 2,
+      maxConcurrentStreams: config.maxConcurrentStreams,
+      keepaliveMinTimeMs: config.grpcKeepaliveMinTimeMs,
+      keepaliveIntervalMs: config.grpcKeepaliveIntervalMs || Number.POSITIVE_INFINITY,
+      keepaliveTimeoutMs: config.grpcKeepaliveTimeoutMs || Number.POSITIVE_INFINITY,
+    },
+    onConnectionError,
+  });
+}

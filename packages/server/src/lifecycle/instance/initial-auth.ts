@@ -1,0 +1,55 @@
+// --root-password-file: enables v3 authentication before the client port opens, so that it is never open without it.
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errors, FatalError } from '@quorate/base';
+import { ROOT } from '../../auth/auth-store.ts';
+import type { Logger } from '../../contracts/logger.ts';
+import type { RaftOp } from '../../contracts/member-api.ts';
+import type { Member } from '../../member/member.ts';
+
+const RETRY_INTERVAL_MS = 500;
+
+type WithoutEnvelope<Op> = Op extends RaftOp ? Pick<Op, 'kind' | 'request'> : never;
+
+/** Undefined if no file is named. @throws FatalError */
+export function readRootPassword(file: string): string | undefined {
+  if (file === '') return undefined;
+  let password: string;
+  try {
+    password = readFileSync(file, 'utf8');
+  } catch (cause) {
+    throw new FatalError(`cannot read --root-password-file: ${(cause as Error).message}`, { cause });
+  }
+  // Not trimmed: other readers of the same file or Secret would keep the line break, and then fail to log in.
+  if (!/^[^\r\n]+$/.test(password))
+    throw new FatalError(`--root-password-file ${file} must hold a password without a line break`);
+  return password;
+}
+
+/** Resolves once authentication is enabled or the member stops. Several members may run this at once. */
+export async function ensureAuth(member: Member, password: string, logger: Logger): Promise<void> {
+  const propose = (op: WithoutEnvelope<RaftOp>): Promise<unknown> =>
+    new Promise((done, failed) =>
+      member.propose({ ...op, raw: undefined, requester: undefined }, { cancelled: false, done, failed }),
+    );
+  const isPending = (): boolean => !member.isStopping() && !member.auth.enabled;
+  while (isPending()) {
+    try {
+      const fields = await member.auth.authenticator.preparePassword({ password, hashedPassword: '' });
+      const user = { name: ROOT, ...fields };
+      await propose({ kind: 'authUserAdd', request: { ...user, options: { noPassword: false } } }).catch(
+        (error: unknown) => {
+          if (error !== errors.userAlreadyExist) throw error;
+          return propose({ kind: 'authUserChangePassword', request: user });
+        },
+      );
+      await propose({ kind: 'authUserGrantRole', request: { user: ROOT, role: ROOT } });
+      await propose({ kind: 'authEnable', request: {} });
+      logger.info('enabled authentication with the password in --root-password-file');
+    } catch (error) {
+      if (!isPending()) return;
+      logger.warn('failed to enable authentication; retrying', { error: (error as Error).message });
+      await sleep(RETRY_INTERVAL_MS);
+    }
+  }
+}

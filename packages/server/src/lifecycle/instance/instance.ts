@@ -1,0 +1,220 @@
+// One run of a member, from opening its ports to closing them. It owns everything that it opens, in this order: the archive,
+// the ports, the lock on the data directory, the member, its services and the client API.
+import { type DiskLock, type FatalError, hex64, nodeDisk, systemClock } from '@quorate/base';
+import { type DataPaths, dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
+import type { Member } from '../../member/member.ts';
+import { enabledFeatures } from '../../ops/features.ts';
+import { createOpsHandler } from '../../ops/ops-http.ts';
+import { StartPages } from '../../ops/start-pages.ts';
+import { exportForDowngrade } from '../../snapshot/downgrade-export.ts';
+import { MAX_CALLERS } from '../limits.ts';
+import { DamageResponse } from '../resync/damage-response.ts';
+import type { Instance, InstanceEvents } from '../route.ts';
+import { ClientApi } from './client-api.ts';
+import { ensureAuth, readRootPassword } from './initial-auth.ts';
+import { warnAboutMembership } from './membership-warning.ts';
+import { openMember } from './open-member.ts';
+import { PeerNetwork } from './peer-network.ts';
+import { Ports } from './ports.ts';
+import { startServices } from './services.ts';
+import type { InstanceParts } from './shared.ts';
+import { type Archiving, prepareArchive } from './start-archive.ts';
+
+/** How long open calls may take to end at a graceful stop. */
+const CLOSE_TIMEOUT_MS = 5_000;
+/** The same before a restart with a new store. The cluster is without this member for as long as it waits. */
+const RESTART_CLOSE_TIMEOUT_MS = 100;
+
+export class RunningInstance implements Instance {
+  readonly #parts: InstanceParts;
+  readonly #events: InstanceEvents;
+  readonly #paths: DataPaths;
+  readonly #rootPassword: string | undefined;
+  readonly #ports: Ports;
+  readonly #network: PeerNetwork;
+  readonly #damage: DamageResponse;
+  /** Aborted when the member has failed or must restart, and so will not become ready. */
+  readonly #over = new AbortController();
+  #archive: Archiving | undefined;
+  #lock: DiskLock | undefined;
+  #member!: Member;
+  #api!: ClientApi;
+  #stopServices!: () => void;
+  #isReady = false;
+  #isReplaced = false;
+  #stopped: Promise<void> | undefined;
+
+  /** @throws FatalError (rejects), with everything closed */
+  static async open(
+    parts: InstanceParts,
+    events: InstanceEvents,
+    replaced: RunningInstance | undefined,
+  ): Promise<RunningInstance> {
+    const instance = new RunningInstance(parts, events);
+    const pages = new StartPages(parts.metrics);
+    try {
+      await instance.#openMember(pages, replaced);
+    } catch (error) {
+      instance.#ports.close();
+      instance.#network.close();
+      instance.#damage.stop();
+      await instance.#release();
+      throw error;
+    }
+    instance.#connect(pages);
+    return instance;
+  }
+
+  private constructor(parts: InstanceParts, events: InstanceEvents) {
+    const { config, logger, tls, resyncs } = parts;
+    this.#parts = parts;
+    this.#events = events;
+    this.#paths = dataPaths(config.dataDir, config.walDir);
+    this.#rootPassword = readRootPassword(config.rootPasswordFile);
+    this.#ports = new Ports(parts);
+    this.#network = new PeerNetwork(config, tls.toPeers, systemClock, logger);
+    this.#damage = new DamageResponse({
+      clock: systemClock,
+      logger: logger.named('server/corruption'),
+      attempts: resyncs,
+      restart: config.refillCorruptMember ? () => this.#replace() : undefined,
+    });
+  }
+
+  get member(): Member {
+    return this.#member;
+  }
+
+  wasDialledBy(id: bigint): boolean {
+    return this.#parts.callers.has(hex64(id));
+  }
+
+  wasDialled(): boolean {
+    return this.#parts.callers.size > 0;
+  }
+
+  async serve(signal: AbortSignal): Promise<boolean> {
+    const member = this.#member;
+    const ready = new Promise<void>((resolve) => member.onReady(resolve)).then(() => this.#enableAuth());
+    this.#isReady = await unlessAborted(ready, [signal, this.#over.signal]);
+    this.#network.expectNoStore();
+    if (member.failure !== undefined) throw member.failure;
+    if (this.#isReady) await this.#api.listen(this.#ports);
+    return this.#isReady;
+  }
+
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop();
+    return this.#stopped;
+  }
+
+  async #openMember(pages: StartPages, replaced: RunningInstance | undefined): Promise<void> {
+    const { config, logger, metrics, callers } = this.#parts;
+    const network = this.#network;
+    // A member without data that joins gets all of it from the leader, and there is nothing else to do while it starts.
+    if (config.initialClusterState === 'existing' && nodeDisk.stat(this.#paths.walDir) === undefined)
+      network.expectStore();
+    if (config.archive !== undefined)
+      this.#archive = await prepareArchive(config, config.archive, metrics, logger.named('server/archive'));
+    await this.#ports.open((request, response) => {
+      if (request.url?.startsWith('/raft/stream/') && callers.size < MAX_CALLERS)
+        callers.add(String(request.headers['x-server-from']));
+      network.handler(request, response);
+    }, pages.handler);
+    this.#lock = lockDataDir(nodeDisk, this.#paths);
+    this.#member = await openMember(this.#parts, {
+      network,
+      damage: this.#damage,
+      received: replaced === undefined ? undefined : replaced.#network.stagedIndex,
+      onApplied: this.#archive?.onApplied,
+      onReplaced: () => this.#replace(),
+      onFatal: (error) => this.#fail(error),
+    });
+  }
+
+  /** Connects the running member to its peers, the health pages, the metrics and its services. */
+  #connect(pages: StartPages): void {
+    const { config, logger, metrics, snapshots } = this.#parts;
+    const [member, network] = [this.#member, this.#network];
+    this.#damage.start(member);
+    network.open(member, snapshots);
+    void warnAboutMembership(config, member, logger.named('server/member'));
+    metrics.bindMember(member, enabledFeatures(config));
+    metrics.bindNetwork({
+      memberId: member.memberId,
+      servers: () => this.#ports.clientServers,
+      peers: () => network.peers(),
+      snapshots,
+    });
+    this.#api = new ClientApi(this.#parts, member);
+    // Health checks are served before there is a quorum, so that they report the missing peers.
+    pages.memberIsThere(
+      createOpsHandler(member, {
+        logger: logger.named('etcdhttp/metrics'),
+        metrics: metrics.render,
+        counters: metrics.health,
+        lifecycle: metrics.lifecycle,
+        servesClients: () => this.#api.isListening,
+      }),
+    );
+    this.#archive?.start(member);
+    this.#stopServices = startServices(this.#parts, member, network.askHash, () => this.#replace());
+  }
+
+  /** @returns false if the member stopped before --root-password-file took effect */
+  async #enableAuth(): Promise<boolean> {
+    if (this.#rootPassword === undefined) return true;
+    await ensureAuth(this.#member, this.#rootPassword, this.#parts.logger.named('server/auth'));
+    return this.#member.auth.enabled;
+  }
+
+  #replace(): void {
+    this.#isReplaced = true;
+    this.#over.abort();
+    this.#events.onReplaced();
+  }
+
+  #fail(error: FatalError): void {
+    if (this.#isReady && this.#damage.recoversFrom(error)) return;
+    this.#over.abort();
+    this.#events.onFatal(error);
+  }
+
+  async #stop(): Promise<void> {
+    const { config, logger } = this.#parts;
+    const member = this.#member;
+    logger.info('closing etcd server', { name: config.name, 'data-dir': config.dataDir });
+    this.#network.expectNoStore();
+    this.#stopServices();
+    this.#damage.stop();
+    this.#api.close();
+    await this.#ports.drainClients(this.#isReplaced ? RESTART_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);
+    try {
+      // Peers are served to the end, because a leader hands over on the way out.
+      await member.stop();
+      if (!this.#isReplaced && member.failure === undefined)
+        await exportForDowngrade(member.membership, this.#paths, logger);
+    } finally {
+      await this.#release();
+      this.#ports.close();
+    }
+  }
+
+  async #release(): Promise<void> {
+    await this.#archive?.close();
+    this.#lock?.release();
+  }
+}
+
+/** The result of `work`, or false as soon as one of the signals is aborted. */
+function unlessAborted(work: Promise<boolean>, signals: readonly AbortSignal[]): Promise<boolean> {
+  let giveUp: () => void = () => {};
+  return new Promise<boolean>((resolve, reject) => {
+    giveUp = () => resolve(false);
+    work.then(resolve, reject);
+    for (const signal of signals) signal.addEventListener('abort', giveUp);
+    if (signals.some(({ aborted }) => aborted)) giveUp();
+  }).finally(() => {
+    for (const signal of signals) signal.removeEventListener('abort', giveUp);
+  });
+}

@@ -1,0 +1,54 @@
+// The background work beside a running member: backups, compaction, corruption checks and the quarantine.
+import { systemClock } from '@quorate/base';
+import type { Asking } from '../../corruption/ask-all.ts';
+import { startChecks } from '../../corruption/checks.ts';
+import { dataPaths } from '../../datadir/data-dir.ts';
+import type { Member } from '../../member/member.ts';
+import { requestTimeoutMs } from '../../member/settings.ts';
+import type { AskHash } from '../../peer/requests/hash.ts';
+import { Quarantine } from '../resync/quarantine.ts';
+import { orderPath, writeOrder } from '../resync/resync-order.ts';
+import type { InstanceParts } from './shared.ts';
+import { startBackups } from './start-backups.ts';
+import { startCompactor } from './start-compactor.ts';
+
+/** @param restart called when a resync has been ordered @returns the function that stops them */
+export function startServices(
+  { config, logger, metrics, resyncs }: InstanceParts,
+  member: Member,
+  ask: AskHash,
+  restart: () => void,
+): () => void {
+  startBackups(config, member, metrics, logger.named('server/backup'));
+  const compactor = startCompactor(config, member, logger.named('server/compactor'));
+  const asking: Asking = {
+    member,
+    ask,
+    timeoutMs: requestTimeoutMs(config.electionTimeoutMs),
+    logger: logger.named('server/corruption'),
+  };
+  const stopChecks = startChecks(
+    asking,
+    {
+      intervalMs: config.corruptCheckTimeMs,
+      compactionIntervalMs: config.compactHashCheck ? config.compactHashCheckTimeMs : 0,
+    },
+    systemClock,
+  );
+  const quarantine = config.refillCorruptMember
+    ? new Quarantine({
+        ...asking,
+        clock: systemClock,
+        resyncs: resyncs.count,
+        resync: (order) => {
+          writeOrder(orderPath(dataPaths(config.dataDir, config.walDir).memberDir), order);
+          restart();
+        },
+      })
+    : undefined;
+  return () => {
+    compactor?.stop();
+    stopChecks();
+    quarantine?.stop();
+  };
+}

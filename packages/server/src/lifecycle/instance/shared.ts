@@ -1,0 +1,25 @@
+// What outlives an instance: the process creates it once, and gives it to one member after the other.
+import type { ServerConfig, withFlagDefaults } from '../../config/index.ts';
+import type { RequestObserver } from '../../dispatch/completion.ts';
+import type { Logger } from '../../log/logger.ts';
+import type { Metrics } from '../../ops/metrics.ts';
+import type { SnapshotReceiveCounters } from '../../peer/snapshot/receive-counters.ts';
+import type { MemberTls } from '../../tls/tls.ts';
+import type { ResyncAttempts } from '../resync/resync.ts';
+import type { LifecycleState } from '../state.ts';
+
+export interface Shared {
+  readonly logger: Logger;
+  readonly tls: MemberTls;
+  readonly metrics: Metrics;
+  readonly state: LifecycleState;
+  readonly requestObserver: RequestObserver | undefined;
+  readonly snapshots: SnapshotReceiveCounters;
+  readonly resyncs: ResyncAttempts;
+  /** The hex IDs of the members that have opened a stream to this process. */
+  readonly callers: Set<string>;
+}
+
+export interface InstanceParts extends Shared {
+  readonly config: ServerConfig & ReturnType<typeof withFlagDefaults>;
+}

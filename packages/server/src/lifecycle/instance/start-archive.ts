@@ -1,0 +1,113 @@
+// Connects the archive's uploader to a member.
+
+import { type Clock, systemClock, systemRandom } from '@quorate/base';
+import { ConfState } from '@quorate/proto';
+import type { ApplySettings } from '../../archive/format/manifest.ts';
+import { NO_HISTORY } from '../../archive/format/names.ts';
+import { openObjectStore } from '../../archive/stores/open-store.ts';
+import type { ArchivedMember } from '../../archive/upload/archived-member.ts';
+import { EncryptionThread } from '../../archive/upload/encryption-thread.ts';
+import { EntryBuffer } from '../../archive/upload/entry-buffer.ts';
+import { objectWriter } from '../../archive/upload/object-writer.ts';
+import { readStopPoint, writeStopPoint } from '../../archive/upload/stop-point.ts';
+import { Uploader } from '../../archive/upload/uploader.ts';
+import type { ArchiveSettings } from '../../config/archive-settings.ts';
+import { memberFields } from '../../config/flag-fields.ts';
+import type { ServerConfig } from '../../config/index.ts';
+import type { HasAgreement } from '../../contracts/agreement.ts';
+import type { Logger } from '../../contracts/logger.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
+import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../corruption/alarm.ts';
+import { readBarrier } from '../../corruption/ask-all.ts';
+import { dataPaths } from '../../datadir/data-dir.ts';
+import type { MemberOptions } from '../../member/options.ts';
+import type { Metrics } from '../../ops/metrics.ts';
+import { votersOf } from '../../snapshot/conf-state.ts';
+import { SnapshotProvider } from '../../snapshot/provider.ts';
+
+export interface Archiving {
+  /** For `createMember`, so that the entries that a restart replays are seen too. */
+  readonly onApplied: NonNullable<MemberOptions['onApplied']>;
+  /** Uploads from when the member is ready. */
+  start(member: MemberApi): void;
+  /** After the member has stopped, or has failed to start. Never rejects. */
+  close(): Promise<void>;
+}
+
+/** @throws FatalError (rejects) for an invalid recipient */
+export async function prepareArchive(
+  config: ServerConfig,
+  { url, retentionMs, recipients }: ArchiveSettings,
+  metrics: Metrics,
+  logger: Logger,
+): Promise<Archiving> {
+  const { memberDir } = dataPaths(config.dataDir, config.walDir);
+  const closing = new AbortController();
+  const store = openObjectStore(url, closing.signal);
+  const thread = recipients.length === 0 ? undefined : await EncryptionThread.start(recipients);
+  const buffer = new EntryBuffer(systemClock, { stoppedAt: readStopPoint(memberDir) });
+  const counters = metrics.bindArchive();
+  const { maxLearners, heartbeatIntervalMs, electionTimeoutMs } = memberFields(config);
+  const settings = {
+    maxLearners,
+    heartbeatIntervalMs,
+    electionTimeoutMs,
+    bcryptCost: config.auth?.bcryptCost,
+  };
+  let uploader: Uploader | undefined;
+  return {
+    onApplied: (entry, revision) => buffer.add(entry, revision),
+    start(member) {
+      uploader = new Uploader({
+        member: archivedMember(member, settings, systemClock),
+        buffer,
+        store,
+        write: objectWriter(store, thread?.encrypt, counters),
+        retentionMs,
+        counters,
+        clock: systemClock,
+        random: systemRandom,
+        logger,
+      });
+      member.onReady(() => uploader?.start());
+      member.onStopping(() => uploader?.stop());
+    },
+    async close() {
+      await uploader?.finish();
+      closing.abort();
+      await thread?.close();
+      const point = buffer.pointAt(buffer.lastIndex);
+      if (point === undefined) return;
+      await writeStopPoint(memberDir, point).catch((error: Error) =>
+        logger.warn('cannot record the archive position', { error: error.message }),
+      );
+    },
+  };
+}
+
+export function archivedMember(
+  member: MemberApi & HasAgreement,
+  settings: ApplySettings,
+  clock: Clock,
+): ArchivedMember {
+  const { memberId, clusterId, backend, v2 } = member;
+  return {
+    memberId,
+    clusterId,
+    settings,
+    history: () => member.agreement?.history()?.id ?? NO_HISTORY,
+    leaderId: () => member.leaderId(),
+    isSuspect: () => hasCorruptAlarm(member, memberId) || hasCorruptAlarm(member, UNKNOWN_MEMBER),
+    catchUp: () => readBarrier(member),
+    async openState(pinning) {
+      const applied = () => {
+        pinning();
+        const { voters, learners } = votersOf(member.membership.members());
+        const confState = ConfState.create({ voters: [...voters], learners: [...learners] });
+        return { index: member.appliedIndex(), term: member.term(), confState };
+      };
+      const { snapshot, store } = await new SnapshotProvider({ backend, v2, clock, applied }).open(false);
+      return { v2: snapshot.data, store };
+    },
+  };
+}

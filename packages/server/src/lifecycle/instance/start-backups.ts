@@ -1,0 +1,45 @@
+// Connects scheduled backups to a member.
+import { hex64, systemClock } from '@quorate/base';
+import { BackupDirectory } from '../../backup/backup-directory.ts';
+import { BackupScheduler } from '../../backup/scheduler.ts';
+import type { ServerConfig } from '../../config/index.ts';
+import type { Logger } from '../../contracts/logger.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
+import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../corruption/alarm.ts';
+import { readBarrier } from '../../corruption/ask-all.ts';
+import type { Metrics } from '../../ops/metrics.ts';
+import { openMaintenanceSnapshot, type StoreFile } from '../../snapshot/index.ts';
+
+/** Backups run from when the member is ready until it stops. */
+export function startBackups(
+  config: ServerConfig,
+  member: MemberApi,
+  metrics: Metrics,
+  logger: Logger,
+): void {
+  const settings = config.backup;
+  if (settings === undefined) return;
+  const prefix = `backup-${hex64(member.clusterId)}-${hex64(member.memberId)}-`;
+  const scheduler = new BackupScheduler({
+    settings,
+    directory: new BackupDirectory(settings.directory, prefix, [
+      config.dataDir,
+      config.walDir || config.dataDir,
+    ]),
+    openSnapshot: () => openSoundSnapshot(member),
+    counters: metrics.bindBackups(settings.intervalMs),
+    clock: systemClock,
+    logger,
+  });
+  member.onReady(() => scheduler.start());
+  member.onStopping(() => scheduler.stop());
+}
+
+/** Stale or suspect data must not count as a success, nor push good backups out. */
+async function openSoundSnapshot(member: MemberApi): Promise<StoreFile> {
+  await readBarrier(member);
+  if (hasCorruptAlarm(member, member.memberId) || hasCorruptAlarm(member, UNKNOWN_MEMBER)) {
+    throw new Error('a CORRUPT alarm is active for this member');
+  }
+  return openMaintenanceSnapshot(member, { member, clock: systemClock, isAllowed: () => true });
+}

@@ -1,0 +1,43 @@
+// Automatic compaction for a member.
+import { type EtcdError, errors, systemClock } from '@quorate/base';
+import { CompactionRequest } from '@quorate/proto';
+import type { Compactor, CompactorHost } from '../../compactor/compactor.ts';
+import { createCompactor } from '../../compactor/create-compactor.ts';
+import type { ServerConfig } from '../../config/index.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
+import type { Logger } from '../../log/logger.ts';
+
+/** Starts automatic compaction where it is on; only a leader compacts. */
+export function startCompactor(
+  config: ServerConfig,
+  member: MemberApi,
+  logger: Logger,
+): Compactor | undefined {
+  const host: CompactorHost = {
+    clock: systemClock,
+    revision: () => member.revision(),
+    compact: (revision, done) => {
+      const request = CompactionRequest.create({ revision });
+      member.propose(
+        { kind: 'compaction', request, raw: undefined, requester: undefined },
+        {
+          cancelled: false,
+          done: () => done(undefined),
+          failed: (error: EtcdError) =>
+            done({ message: error.message, isCompacted: error === errors.compacted }),
+        },
+      );
+    },
+    log: (level, message, fields) => logger[level](message, fields),
+  };
+  const compactor = createCompactor(host, config.autoCompaction);
+  if (compactor === undefined) return undefined;
+  compactor.start();
+  const follow = (): void => {
+    if (member.isLeader()) compactor.resume();
+    else compactor.pause();
+  };
+  member.onLeaderChange(follow);
+  follow();
+  return compactor;
+}

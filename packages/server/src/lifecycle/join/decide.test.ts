@@ -1,0 +1,166 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { foundCluster, type History } from '@quorate/storage';
+import { type MemberStanding, type Standing, UnusableData } from '../../contracts/healing.ts';
+import { decide, judgeStart, type Observation, type Peer } from './decide.ts';
+
+const url = (name: string): string[] => [`http://${name}:2380`];
+const plan = foundCluster(new Map(['a', 'b', 'c'].map((name) => [name, url(name)])), 'token', 'a');
+const silent: Standing = { kind: 'silent', reason: 'refused' };
+const empty = (token: string, founds = plan.clusterId): Standing => ({ kind: 'waiting', token, founds });
+const member = (fields: Partial<MemberStanding> = {}): MemberStanding => ({
+  kind: 'member',
+  clusterId: plan.clusterId,
+  members: plan.members,
+  history: undefined,
+  hasQuorum: true,
+  isPristine: false,
+  foundedWith: [],
+  acceptsChanges: false,
+  ...fields,
+});
+const pristine = member({ hasQuorum: false, isPristine: true });
+const damaged = new UnusableData('damaged log', 'the WAL is damaged');
+
+/** What member `a` sees of `b` and `c`, twice in a row. */
+function seeing(b: Standing, c: Standing, rest: Partial<Observation> = {}, more: Peer[] = []): Observation {
+  const peers: Peer[] = [
+    { role: 'own', urls: url('a'), standing: empty('a') },
+    { role: 'founder', urls: url('b'), standing: b },
+    { role: 'founder', urls: url('c'), standing: c },
+    ...more,
+  ];
+  const own = { name: 'a', token: 'a', unusable: undefined, history: undefined, plan };
+  return { ...own, peers, previous: peers, hasListened: true, archive: 'empty', ...rest };
+}
+
+function outcome(seen: Observation): string {
+  const decision = decide(seen);
+  if (decision.action === 'join') return `join, replacing [${decision.replaces}]`;
+  return 'reason' in decision ? `${decision.action}: ${decision.reason}` : decision.action;
+}
+
+const REPLACES_A = `join, replacing [${plan.local.id}]`;
+
+test('founds when all others are empty or founding, and remembers whom it saw', () => {
+  assert.deepEqual(decide(seeing(empty('b'), empty('c'))), {
+    action: 'found',
+    cluster: plan,
+    foundedWith: ['b', 'c'],
+  });
+  assert.equal(outcome(seeing(pristine, empty('c'))), 'found');
+});
+
+test('founds only after two equal surveys and the time to be dialled', () => {
+  const previous = seeing(empty('b'), empty('earlier')).peers;
+  assert.equal(outcome(seeing(empty('b'), empty('c'), { previous })), 'survey again');
+  assert.equal(outcome(seeing(empty('b'), empty('c'), { hasListened: false })), 'survey again');
+});
+
+test('does not found without every member, and says who is missing', () => {
+  assert.match(outcome(seeing(empty('b'), silent)), /^wait.*http:\/\/c:2380 does not respond \(refused\)/);
+  assert.match(
+    outcome(seeing(empty('b'), empty('c', 7n))),
+    /^wait.*c:2380 is empty, and would found cluster 7/,
+  );
+  assert.match(outcome(seeing(empty('b'), empty('b'))), /^wait.*same process/);
+  assert.match(outcome(seeing(empty('b'), empty('a'))), /^wait.*same process/);
+  assert.match(outcome(seeing(empty('b'), empty('c'), { plan: 'it is not listed' })), /^wait.*not listed/);
+  const caller: Peer = { role: 'learned', urls: url('d'), standing: silent };
+  assert.match(outcome(seeing(empty('b'), empty('c'), {}, [caller])), /^wait.*d:2380/);
+});
+
+test('takes its founding ID in a running cluster only if a founder saw this very process', () => {
+  assert.equal(outcome(seeing(member({ foundedWith: ['a'] }), silent)), 'found');
+  assert.equal(outcome(seeing(member({ foundedWith: ['earlier'] }), silent)), REPLACES_A);
+});
+
+test('waits for a cluster without a quorum, and names recover', () => {
+  assert.match(outcome(seeing(member({ hasQuorum: false }), empty('c'))), /^wait.*etcdutl recover/);
+});
+
+test('takes a majority of responding Go members for a quorum', () => {
+  const go = member({ hasQuorum: undefined });
+  assert.equal(outcome(seeing(go, go)), REPLACES_A);
+  assert.match(outcome(seeing(go, silent)), /^wait.*no quorum/);
+});
+
+test('does not choose between two clusters', () => {
+  assert.match(outcome(seeing(member(), member({ clusterId: 7n }))), /^wait.*different clusters/);
+});
+
+test('a new member removes nobody, and a moved one removes its namesake unless that responds', () => {
+  const others = plan.members.filter(({ name }) => name !== 'a');
+  assert.equal(outcome(seeing(member({ members: others }), silent)), 'join, replacing []');
+  const moved = member({ members: [...others, { ...plan.local, peerURLs: url('old') }] });
+  const old = (standing: Standing): Peer[] => [{ role: 'learned', urls: url('old'), standing }];
+  assert.equal(outcome(seeing(moved, moved)), 'survey again');
+  assert.equal(outcome(seeing(moved, moved, {}, old(silent))), REPLACES_A);
+  assert.match(outcome(seeing(moved, moved, {}, old(moved))), /^wait.*change --name/);
+});
+
+test('never removes a member that responds at its own peer URL', () => {
+  const seen = seeing(member(), member());
+  const peers = seen.peers.with(0, { role: 'own', urls: url('a'), standing: member() });
+  assert.match(outcome({ ...seen, peers }), /^wait.*another process/);
+});
+
+test('damaged data is replaced through a quorum, and never leads to a new cluster', () => {
+  const unusable = damaged;
+  assert.equal(outcome(seeing(member(), member(), { unusable })), REPLACES_A);
+  assert.match(outcome(seeing(empty('b'), empty('c'), { unusable })), /^wait: no peer has a cluster/);
+  assert.equal(outcome(seeing(silent, silent, { unusable, peers: [] })), 'exit: the WAL is damaged');
+});
+
+test('an archive that holds data prevents founding, but not joining', () => {
+  assert.equal(outcome(seeing(empty('b'), empty('c'), { archive: 'unknown' })), 'inspect archive');
+  assert.match(outcome(seeing(empty('b'), empty('c'), { archive: 'holds data' })), /^exit.*archive restore/);
+  assert.equal(outcome(seeing(member(), member(), { archive: 'holds data' })), REPLACES_A);
+});
+
+const history = (id: string, ...ancestors: string[]): History => ({
+  kind: 'recovered',
+  origin: id,
+  id,
+  ancestors,
+  beganMs: 1,
+});
+const [old, next, other] = [history('1'), history('2', '1'), history('3')];
+
+test('data is set aside only for a cluster that continues its history', () => {
+  const own = { unusable: new UnusableData('superseded', 'superseded'), history: old };
+  assert.equal(outcome(seeing(member({ history: next }), member({ history: old }), own)), REPLACES_A);
+  assert.match(
+    outcome(seeing(member({ history: next, hasQuorum: false }), member({ history: old }), own)),
+    /^wait/,
+  );
+  for (const unusable of [own.unusable, damaged])
+    assert.match(
+      outcome(seeing(member({ history: other }), silent, { ...own, unusable })),
+      /^exit.*leaves it alone/,
+    );
+  assert.match(
+    outcome(seeing(member({ history: old }), member({ history: other }))),
+    /^wait.*different clusters/,
+  );
+});
+
+test('a peer that has not learned its history yet does not prove that the cluster is unrelated', () => {
+  const own = { unusable: new UnusableData('superseded', 'superseded'), history: old };
+  assert.match(outcome(seeing(member(), silent, own)), /^wait.*c:2380 does not respond/);
+  assert.match(outcome(seeing(member(), member(), own)), /^exit.*leaves it alone/);
+});
+
+test('a member that does not become ready learns from a quorum that it never will', () => {
+  const verdict = (standing: Standing, memberId = plan.local.id): string | undefined => {
+    const error = judgeStart({ memberId, clusterId: plan.clusterId, history: old, peerURLs: url('a') }, [
+      standing,
+    ]);
+    return error instanceof UnusableData ? error.trouble : error && 'exit';
+  };
+  assert.equal(verdict(member({ history: old })), undefined);
+  assert.equal(verdict(member({ history: old }), 7n), 'removed');
+  assert.equal(verdict(member({ history: old, hasQuorum: undefined }), 7n), undefined);
+  assert.equal(verdict(member({ history: next })), 'superseded');
+  assert.equal(verdict(member({ history: other }), 7n), 'exit');
+});

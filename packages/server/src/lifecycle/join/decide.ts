@@ -1,0 +1,250 @@
+// What a member without usable data does next, as a pure function of what it has observed. DESIGN.md gives the reasons.
+import { FatalError, hex64 } from '@quorate/base';
+import { compareHistories, type FoundedCluster, type History } from '@quorate/storage';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import {
+  type MemberStanding,
+  type OpenedIdentity,
+  type Standing,
+  UnusableData,
+} from '../../contracts/healing.ts';
+
+export interface Peer {
+  readonly urls: readonly string[];
+  /** `own`: this member's URLs. `founder`: in the configuration. `learned`: listed by a peer, or has dialled this member. */
+  readonly role: 'own' | 'founder' | 'learned';
+  readonly standing: Standing;
+}
+
+export interface RunningPeer extends Peer {
+  readonly standing: MemberStanding;
+}
+
+export interface Observation {
+  readonly name: string;
+  readonly token: string;
+  /** Why this member's data cannot be used. Undefined if it has none. */
+  readonly unusable: UnusableData | undefined;
+  /** The history of that data, if it is known. */
+  readonly history: History | undefined;
+  /** The cluster that the configuration describes, or the reason why this member cannot found one. */
+  readonly plan: FoundedCluster | string;
+  readonly peers: readonly Peer[];
+  /** The survey that ended before this one began. */
+  readonly previous: readonly Peer[];
+  /** Whether the members of an existing cluster have had time to dial this one. */
+  readonly hasListened: boolean;
+  readonly archive: 'unknown' | 'empty' | 'holds data';
+}
+
+export type Decision =
+  | { readonly action: 'found'; readonly cluster: FoundedCluster; readonly foundedWith: readonly string[] }
+  /** Remove `replaces` through one of `via`, then join as a learner. */
+  | { readonly action: 'join'; readonly via: readonly RunningPeer[]; readonly replaces: readonly bigint[] }
+  | { readonly action: 'inspect archive' }
+  | { readonly action: 'survey again' }
+  | { readonly action: 'wait' | 'exit'; readonly reason: string };
+
+/** The name of members that were given none. It identifies nobody. */
+const DEFAULT_NAME = 'default';
+const UNRELATED =
+  'The running cluster does not continue the history of this data, so --self-heal leaves it alone. To join that cluster, empty the data directory';
+const AGAIN: Decision = { action: 'survey again' };
+
+const wait = (reason: string): Decision => ({ action: 'wait', reason });
+const isRunning = (peer: Peer): peer is RunningPeer => peer.standing.kind === 'member';
+
+export function sharesUrl(these: readonly string[], those: readonly string[]): boolean {
+  return these.some((url) => those.includes(url));
+}
+
+export function decide(seen: Observation): Decision {
+  const others = seen.peers.filter((peer) => !isSelf(seen, peer));
+  const twin = others.find(({ role }) => role === 'own');
+  if (twin !== undefined) return wait(`another process responds at this member's peer URL ${twin.urls}`);
+  const running = others.filter(isRunning);
+  const invitation = invitationToFound(seen, running);
+  if (invitation !== undefined) return invitation;
+  // A cluster that has a successor is about to stop.
+  const quorate = withQuorum(running).filter(({ standing }) => !hasSuccessor(standing.history, running));
+  const joinable = quorate.filter(({ standing }) => mayReplaceData(seen, standing));
+  if (joinable.length > 0) return join(seen, joinable);
+  if (quorate.length > 0 && !hasSuccessor(seen.history, running))
+    return leaveDataAlone(seen, quorate, others);
+  const { unusable } = seen;
+  // Nobody can replace a lone member, and the next start may be able to resync a damaged store.
+  if (unusable !== undefined && (others.length === 0 || unusable.trouble === 'damaged store'))
+    return seen.hasListened ? { action: 'exit', reason: unusable.message } : AGAIN;
+  const established = running.find(({ standing }) => !isFounding(seen, standing));
+  if (established !== undefined) return wait(noQuorum(established));
+  if (unusable !== undefined) return wait(`no peer has a cluster to join; ${describeAll(others)}`);
+  return found(seen, others);
+}
+
+/** The peers through which the membership can be changed. Those that need no credentials come first. */
+export function withQuorum(peers: readonly Peer[]): RunningPeer[] {
+  const running = peers.filter(isRunning);
+  const majorityResponds = ({ clusterId, members }: MemberStanding): boolean => {
+    const voters = members.filter(({ isLearner }) => !isLearner);
+    const responding = voters.filter(({ peerURLs }) =>
+      running.some(({ urls, standing }) => standing.clusterId === clusterId && sharesUrl(urls, peerURLs)),
+    );
+    return 2 * responding.length > voters.length;
+  };
+  const quorate = running.filter(({ standing }) => standing.hasQuorum ?? majorityResponds(standing));
+  const accepting = quorate.filter(({ standing }) => standing.acceptsChanges);
+  return [...accepting, ...quorate.filter((peer) => !accepting.includes(peer))];
+}
+
+/** Why a member that is not ready never will be. Only a linearizable member list counts. */
+export function judgeStart(
+  own: OpenedIdentity & { readonly history: History | undefined; readonly peerURLs: readonly string[] },
+  standings: readonly Standing[],
+): FatalError | undefined {
+  for (const standing of standings) {
+    if (standing.kind !== 'member' || standing.hasQuorum !== true) continue;
+    const relation = compareHistories(own.history, standing.history);
+    const cluster = `cluster ${hex64(standing.clusterId)}`;
+    const isSameId = standing.clusterId === own.clusterId;
+    if (relation === 'successor')
+      return new UnusableData('superseded', `${cluster} was restored or recovered without this member`);
+    if (relation === 'unrelated') {
+      // A restored member without an ID may be waiting for its peers to be restored too.
+      const isExpected =
+        isSameId || standing.members.some(({ peerURLs }) => sharesUrl(peerURLs, own.peerURLs));
+      if (isExpected && own.history?.id !== undefined)
+        return new FatalError(`${cluster} has another history. ${UNRELATED}`);
+    } else if (
+      relation !== 'predecessor' &&
+      isSameId &&
+      !standing.members.some(({ id }) => id === own.memberId)
+    )
+      return new UnusableData('removed', `member ${hex64(own.memberId)} was removed from ${cluster}`);
+  }
+  return undefined;
+}
+
+/** A member that has just joined may not know its history yet. Then a peer that is silent now may still name a successor. */
+function leaveDataAlone(
+  seen: Observation,
+  quorate: readonly RunningPeer[],
+  others: readonly Peer[],
+): Decision {
+  const silent = others.filter(({ standing }) => standing.kind === 'silent');
+  if (silent.length > 0 && quorate.every(({ standing }) => standing.history?.id === undefined))
+    return wait(`no peer has reported the running cluster's history; ${describeAll(silent)}`);
+  return { action: 'exit', reason: `${seen.unusable?.message}. ${UNRELATED}` };
+}
+
+function hasSuccessor(history: History | undefined, running: readonly RunningPeer[]): boolean {
+  return running.some(({ standing }) => compareHistories(history, standing.history) === 'successor');
+}
+
+/** Whether that cluster continues the history of this member's data. */
+function mayReplaceData({ unusable, history }: Observation, standing: MemberStanding): boolean {
+  const relation = compareHistories(history, standing.history);
+  if (unusable?.trouble === 'superseded') return relation === 'successor';
+  return relation !== 'unrelated' && relation !== 'predecessor';
+}
+
+function isSelf({ token }: Observation, { role, standing }: Peer): boolean {
+  // A member need not be able to reach its own advertised URL.
+  if (standing.kind === 'silent') return role === 'own';
+  return standing.kind === 'waiting' && standing.token === token;
+}
+
+function isFounding({ plan }: Observation, standing: MemberStanding): boolean {
+  return typeof plan !== 'string' && standing.isPristine && standing.clusterId === plan.clusterId;
+}
+
+/** A founder that saw this very process empty proves that the founding ID has never voted, even if a leader exists by now. */
+function invitationToFound(
+  { plan, token, unusable }: Observation,
+  running: readonly RunningPeer[],
+): Decision | undefined {
+  if (typeof plan === 'string' || unusable !== undefined) return undefined;
+  const witness = running.find(
+    ({ standing }) =>
+      standing.foundedWith.includes(token) &&
+      standing.clusterId === plan.clusterId &&
+      standing.members.some(({ id }) => id === plan.local.id),
+  );
+  return witness && { action: 'found', cluster: plan, foundedWith: witness.standing.foundedWith };
+}
+
+function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
+  const { clusterId, history, members } = quorate[0]!.standing;
+  const rival = quorate.find(
+    ({ standing }) =>
+      standing.clusterId !== clusterId || compareHistories(history, standing.history) === 'unrelated',
+  );
+  if (rival !== undefined) {
+    return wait(`${quorate[0]!.urls} and ${rival.urls} belong to different clusters; stop the wrong one`);
+  }
+  const replaced = formerIdentities(seen, members);
+  for (const { id, peerURLs } of replaced) {
+    const asked = seen.peers.filter(({ urls }) => sharesUrl(urls, peerURLs));
+    if (asked.length === 0) return AGAIN;
+    if (asked.some((peer) => peer.standing.kind !== 'silent' && !isSelf(seen, peer))) {
+      return wait(`member ${hex64(id)} at ${peerURLs} is running and has this member's name; change --name`);
+    }
+  }
+  return { action: 'join', via: quorate, replaces: replaced.map(({ id }) => id) };
+}
+
+/** The members with this one's peer URL or, if it has moved, the only one with its name. */
+function formerIdentities({ name, peers }: Observation, members: readonly ClusterMember[]): ClusterMember[] {
+  const ownUrls = peers.flatMap(({ role, urls }) => (role === 'own' ? urls : []));
+  const atOwnUrl = members.filter(({ peerURLs }) => sharesUrl(peerURLs, ownUrls));
+  if (atOwnUrl.length > 0) return atOwnUrl;
+  const namesakes = members.filter((member) => member.name === name);
+  return namesakes.length === 1 && name !== DEFAULT_NAME ? namesakes : [];
+}
+
+function found(seen: Observation, others: readonly Peer[]): Decision {
+  const { plan, archive } = seen;
+  if (typeof plan === 'string') return wait(`no peer has a cluster to join, and ${plan}`);
+  const missing = others.filter(
+    ({ standing }) =>
+      standing.kind === 'silent' || (standing.kind === 'waiting' && standing.founds !== plan.clusterId),
+  );
+  if (missing.length > 0) return wait(`a new cluster needs all its members; ${describeAll(missing)}`);
+  const founders = others.filter(({ role }) => role === 'founder');
+  const tokens = founders.flatMap(({ standing }) => (standing.kind === 'waiting' ? [standing.token] : []));
+  if (new Set(tokens).size + founders.filter(isRunning).length !== plan.members.length - 1)
+    return wait('several peer URLs of the initial cluster lead to the same process');
+  // The responses of one survey are from different moments. Two equal surveys prove a moment at which all of them held.
+  if (!seen.hasListened || !others.every((peer) => isUnchanged(peer, seen.previous))) return AGAIN;
+  if (archive === 'unknown') return { action: 'inspect archive' };
+  if (archive === 'holds data') {
+    const reason =
+      'all members are empty, but the archive holds data. Restore it with "etcdutl archive restore", ' +
+      'or change --archive-url to found an empty cluster';
+    return { action: 'exit', reason };
+  }
+  return { action: 'found', cluster: plan, foundedWith: tokens };
+}
+
+function isUnchanged({ urls, standing }: Peer, previous: readonly Peer[]): boolean {
+  const before = previous.find((peer) => sharesUrl(peer.urls, urls))?.standing;
+  if (standing.kind === 'waiting') return before?.kind === 'waiting' && before.token === standing.token;
+  return before?.kind === 'member' && before.isPristine;
+}
+
+function noQuorum({ urls, standing }: RunningPeer): string {
+  return (
+    `cluster ${hex64(standing.clusterId)} at ${urls} has no quorum. Start its other members; ` +
+    'if their data is lost, run "etcdutl recover" on a survivor'
+  );
+}
+
+function describeAll(peers: readonly Peer[]): string {
+  const describe = ({ urls, standing }: Peer): string => {
+    if (standing.kind === 'silent') return `${urls} does not respond (${standing.reason})`;
+    if (standing.kind === 'member') return `${urls} is founding a cluster`;
+    return standing.founds === undefined
+      ? `${urls} waits to join a cluster`
+      : `${urls} is empty, and would found cluster ${hex64(standing.founds)}`;
+  };
+  return peers.map(describe).join('; ');
+}

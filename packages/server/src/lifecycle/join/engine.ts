@@ -1,0 +1,73 @@
+// The steps that --join and --self-heal share: a member is added as a learner, and promoted once it has caught up and its peers
+// can reach it. A learner has no vote, so no failure before the promotion can cost the cluster its quorum.
+import { assert, hex64 } from '@quorate/base';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { RosterChange } from '../../contracts/healing.ts';
+import { parseMemberUrls } from '../../membership/urls.ts';
+import type { HealParts } from '../parts.ts';
+import type { Patience } from '../patience.ts';
+import type { Learner } from '../route.ts';
+import { sharesUrl } from './decide.ts';
+
+/** A failure that may pass if the step is repeated. */
+export class NotYet extends Error {}
+
+/** Changes the membership through the client API or a peer port. @returns the members afterwards */
+export type ChangeRoster = (change: RosterChange) => Promise<readonly ClusterMember[]>;
+
+/** An identity comes only from the response to this process's own addition, never from a list that may be stale. */
+export async function addLearner(
+  change: ChangeRoster,
+  peerURLs: readonly string[],
+): Promise<{ readonly memberId: bigint; readonly members: readonly ClusterMember[] }> {
+  assert(peerURLs.length > 0, 'a member has a peer URL');
+  const members = await change({ kind: 'addLearner', peerURLs });
+  const canonical = parseMemberUrls(peerURLs);
+  const learner = members.find(
+    (one) => one.isLearner && sharesUrl(one.peerURLs, [...peerURLs, ...canonical]),
+  );
+  if (learner === undefined) throw new NotYet('the new learner is missing from the member list');
+  return { memberId: learner.id, members };
+}
+
+/**
+ * Resolves once the member has applied its promotion. The member must be ready, and thus caught up.
+ * @throws the signal's reason (rejects); any error of `request` but `NotYet`
+ */
+export async function promote(
+  { peerURLs, state }: Pick<HealParts, 'peerURLs' | 'state'>,
+  learner: Learner,
+  patience: Patience,
+  signal: AbortSignal,
+  request: () => Promise<void>,
+): Promise<void> {
+  state.enter('joining', `member ${hex64(learner.member.memberId)} has caught up, and waits to be promoted`);
+  while (learner.member.isLearner()) {
+    await retry(patience, signal, async () => {
+      if (!learner.member.isLearner()) return;
+      const voters = learner.member.membership.members().filter(({ isLearner }) => !isLearner);
+      // A learner with a wrong peer URL still catches up, over the connections that it opens itself.
+      if (2 * voters.filter(({ id }) => learner.wasDialledBy(id)).length <= voters.length)
+        throw new NotYet(unreachable(peerURLs));
+      await request();
+      await patience.pause();
+    });
+  }
+}
+
+/** Repeats a step while it fails with `NotYet`. @throws the signal's reason (rejects) */
+export async function retry<T>(patience: Patience, signal: AbortSignal, step: () => Promise<T>): Promise<T> {
+  for (;;) {
+    signal.throwIfAborted();
+    try {
+      return await step();
+    } catch (error) {
+      if (!(error instanceof NotYet)) throw error;
+      await patience.wait(error.message);
+    }
+  }
+}
+
+export function unreachable(peerURLs: readonly string[]): string {
+  return `the other members have not connected to ${peerURLs}; check --initial-advertise-peer-urls, --listen-peer-urls, firewalls and peer certificates`;
+}

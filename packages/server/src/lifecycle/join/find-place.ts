@@ -1,0 +1,204 @@
+// Surveys the peers until a member without usable data can found a cluster or join one, and carries out the decision.
+// After a crash at any step, the next start finds that step's result in the member list.
+import { DiskError, FatalError, hex64 } from '@quorate/base';
+import { type History, readHistory } from '@quorate/storage';
+import type { MemberOrigin, NewIdentity, UnusableData } from '../../contracts/healing.ts';
+import { CALLER_MEMORY_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
+import { hasData, setAside } from '../local-data.ts';
+import type { HealParts, Seeds } from '../parts.ts';
+import { Patience } from '../patience.ts';
+import { type Decision, decide, type Observation, type Peer, sharesUrl } from './decide.ts';
+import { addLearner } from './engine.ts';
+import { knownPeers, rememberPeers } from './known-peers.ts';
+
+/**
+ * Resolves when the data directory is empty and the member has an identity that has never voted.
+ * @param unusable why the start on the existing data failed
+ * @throws FatalError (rejects) if a person must decide; the signal's reason
+ */
+export async function findPlace(
+  parts: HealParts,
+  unusable: UnusableData | undefined,
+  signal: AbortSignal,
+): Promise<MemberOrigin> {
+  const { disk, paths, clock, logger, state } = parts;
+  state.enter('waiting', 'asking the peers whether a cluster exists');
+  const isBlank = unusable === undefined || unusable.trouble === 'blank';
+  if (!isBlank) logger.warn('self-heal: this member needs a new identity', { error: unusable.message });
+  const origin = await new Search(parts, isBlank ? undefined : unusable).run(signal);
+  // Only now, because adding the learner has proved that the others have a quorum.
+  if (hasData(disk, paths))
+    logger.warn('self-heal: set the old data aside', { path: setAside(disk, paths, clock.wallMs()) });
+  const { founding, memberId } = origin.identity as NewIdentity;
+  if (founding === undefined) state.enter('joining', `catching up as the learner ${hex64(memberId)}`);
+  else state.enter('founding', 'waiting for the first election');
+  return origin;
+}
+
+class Search {
+  readonly #parts: HealParts;
+  readonly #unusable: UnusableData | undefined;
+  readonly #history: History | undefined;
+  readonly #token: string;
+  readonly #patience: Patience;
+  /** Members that have dialled this one, by their peer URLs, and when they last did. */
+  readonly #callers = new Map<string, number>();
+  /** The peer URLs of the members that peers have listed most recently. They are asked even when those peers fall silent. */
+  #known: readonly (readonly string[])[];
+  #remembered = '';
+  #seeds: Seeds | undefined;
+  #peers: readonly Peer[] = [];
+  #archive: Observation['archive'];
+  #attempts = 0;
+
+  constructor(parts: HealParts, unusable: UnusableData | undefined) {
+    this.#parts = parts;
+    this.#unusable = unusable;
+    this.#history = unusable && readHistory(parts.disk, parts.paths.memberDir)?.history;
+    this.#known = knownPeers(parts.disk, parts.paths);
+    this.#token = Buffer.from(parts.random.fill(new Uint8Array(16))).toString('hex');
+    this.#patience = new Patience(parts);
+    this.#archive = parts.archiveHoldsData === undefined ? 'empty' : 'unknown';
+  }
+
+  async run(signal: AbortSignal): Promise<MemberOrigin> {
+    const close = await this.#parts.network.listen({
+      standing: () => {
+        const plan = this.#plan();
+        return {
+          kind: 'waiting',
+          token: this.#token,
+          founds: typeof plan === 'string' ? undefined : plan.clusterId,
+        };
+      },
+      dialled: (clusterId, peerURLs) => this.#dialled(clusterId, peerURLs),
+    });
+    const listeningSinceMs = this.#patience.waitedMs;
+    try {
+      for (;;) {
+        signal.throwIfAborted();
+        try {
+          const seen = await this.#survey(this.#patience.waitedMs - listeningSinceMs >= LISTEN_MS);
+          const origin = signal.aborted ? undefined : await this.#act(decide(seen), signal);
+          if (origin !== undefined) return origin;
+        } catch (error) {
+          if (error instanceof FatalError) throw error;
+          if (error instanceof DiskError)
+            throw new FatalError(`cannot access data directory: ${error.message}`, { cause: error });
+          await this.#patience.wait((error as Error).message);
+        }
+      }
+    } finally {
+      close();
+    }
+  }
+
+  #plan(): Seeds['plan'] {
+    if (this.#unusable !== undefined) return 'this member has data';
+    if (!this.#parts.mayFound) return '--initial-cluster-state is "existing"';
+    return this.#seeds?.plan ?? 'the initial cluster is not known yet';
+  }
+
+  /** A cluster may have grown beyond this member's --initial-cluster. Its other members then reveal it by dialling. */
+  #dialled(clusterId: bigint, peerURLs: readonly string[]): void {
+    const plan = this.#seeds?.plan;
+    if (typeof plan !== 'object' || plan.clusterId !== clusterId) return;
+    const key = peerURLs.join(',');
+    if (this.#callers.has(key) || this.#callers.size < MAX_LEARNED_PEERS)
+      this.#callers.set(key, this.#parts.clock.nowMs());
+  }
+
+  async #survey(hasListened: boolean): Promise<Observation> {
+    const { name, peerURLs, network, clock } = this.#parts;
+    const seeds = await network.seeds();
+    this.#seeds = seeds;
+    const previous = this.#peers;
+    const targets: Omit<Peer, 'standing'>[] = [
+      { role: 'own', urls: [...new Set([...seeds.ownUrls, ...peerURLs])] },
+      ...seeds.others.map((urls) => ({ role: 'founder' as const, urls })),
+    ];
+    for (const [key, atMs] of this.#callers)
+      if (clock.nowMs() - atMs > CALLER_MEMORY_MS) this.#callers.delete(key);
+    const limit = targets.length + MAX_LEARNED_PEERS;
+    for (const urls of [...this.#known, ...[...this.#callers.keys()].map((key) => key.split(','))]) {
+      if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
+        targets.push({ role: 'learned', urls });
+    }
+    const peers = await Promise.all(
+      targets.map(async (target) => ({ ...target, standing: await network.ask(target.urls) })),
+    );
+    this.#peers = peers;
+    const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
+    if (listed.length > 0)
+      this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
+    const own = {
+      name,
+      token: this.#token,
+      unusable: this.#unusable,
+      history: this.#history,
+      plan: this.#plan(),
+    };
+    return { ...own, peers, previous, hasListened, archive: this.#archive };
+  }
+
+  async #act(decision: Decision, signal: AbortSignal): Promise<MemberOrigin | undefined> {
+    switch (decision.action) {
+      case 'found': {
+        const { cluster: founding, foundedWith } = decision;
+        const { clusterId, local } = founding;
+        this.#parts.logger.info('self-heal: founding a new cluster', { 'cluster-id': hex64(clusterId) });
+        return { identity: { memberId: local.id, clusterId, founding, remotes: [] }, foundedWith };
+      }
+      case 'join':
+        return this.#join(decision);
+      case 'inspect archive':
+        this.#archive = (await this.#inspectArchive(signal)) ? 'holds data' : 'empty';
+        return undefined;
+      case 'survey again':
+        await this.#patience.pause();
+        return undefined;
+      case 'wait':
+        // The archive may fill while this member waits.
+        if (this.#parts.archiveHoldsData !== undefined) this.#archive = 'unknown';
+        await this.#patience.wait(decision.reason);
+        return undefined;
+      case 'exit':
+        // The other empty members need this one's response to reach the same conclusion.
+        if (this.#unusable === undefined) await this.#patience.pause(2 * LISTEN_MS);
+        throw new FatalError(decision.reason);
+    }
+  }
+
+  async #inspectArchive(signal: AbortSignal): Promise<boolean> {
+    try {
+      return (await this.#parts.archiveHoldsData?.(signal)) === true;
+    } catch (error) {
+      throw new Error(`cannot tell whether the archive holds data: ${(error as Error).message}`);
+    }
+  }
+
+  async #join({ via, replaces }: Extract<Decision, { action: 'join' }>): Promise<MemberOrigin> {
+    const { network, logger, disk, paths } = this.#parts;
+    const { ownUrls } = this.#seeds as Seeds;
+    const peer = via[this.#attempts++ % via.length]!;
+    const failed = (what: string) => (error: Error) => {
+      throw new Error(`cannot ${what}: ${error.message}`);
+    };
+    if (this.#remembered !== String(this.#known)) rememberPeers(disk, paths, this.#known);
+    this.#remembered = String(this.#known);
+    // First, so that the quorum never counts both identities.
+    for (const id of replaces) {
+      await network
+        .change(peer, { kind: 'remove', id })
+        .catch(failed(`remove the former identity ${hex64(id)}`));
+      logger.info('self-heal: removed the former identity', { 'removed-member-id': hex64(id) });
+    }
+    const { memberId, members: remotes } = await addLearner(
+      (change) => network.change(peer, change),
+      ownUrls,
+    ).catch(failed('add this member as a learner'));
+    logger.info('self-heal: added this member as a learner', { 'local-member-id': hex64(memberId) });
+    const { clusterId } = peer.standing;
+    return { identity: { memberId, clusterId, founding: undefined, remotes }, foundedWith: [] };
+  }
+}

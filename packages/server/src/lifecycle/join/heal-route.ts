@@ -1,0 +1,105 @@
+// --self-heal: a member restarts on its data, or gets a new identity if it has none or cannot use it.
+import { type FatalError, hex64 } from '@quorate/base';
+import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
+import { asUnusable, hasData } from '../local-data.ts';
+import type { HealParts } from '../parts.ts';
+import { Patience } from '../patience.ts';
+import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
+import { withQuorum } from './decide.ts';
+import { NotYet, promote } from './engine.ts';
+import { findPlace } from './find-place.ts';
+import { forgetPeers } from './known-peers.ts';
+import { watchStart } from './watch-start.ts';
+
+const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
+
+export class HealRoute implements Route {
+  readonly #parts: HealParts;
+  readonly #whenRemoved: 'wait' | 'fail';
+
+  constructor(parts: HealParts, whenRemoved: 'wait' | 'fail') {
+    this.#parts = parts;
+    this.#whenRemoved = whenRemoved;
+  }
+
+  heals(error: FatalError): boolean {
+    return asUnusable(error) !== undefined;
+  }
+
+  async next(context: AttemptContext<Instance>): Promise<Attempt> {
+    const parts = this.#parts;
+    const origin = await this.#origin(context).finally(() => parts.network.disconnect());
+    const watch = watchStart(parts, context.fail);
+    return {
+      settings: {
+        origin: { ...origin, onOpened: watch.begin },
+        initialClusterState: origin.identity?.founding ? 'new' : 'existing',
+      },
+      complete: async (learner) => {
+        watch.end();
+        forgetPeers(parts.disk, parts.paths);
+        if (!learner.member.isLearner()) return;
+        let requests = 0;
+        await promote(parts, learner, new Patience(parts), context.signal, () =>
+          this.#requestPromotion(learner.member, requests++),
+        );
+        parts.logger.info('self-heal: joined the cluster as a voting member', {
+          'local-member-id': hex64(learner.member.memberId),
+        });
+      },
+      end: () => {
+        watch.end();
+        parts.network.disconnect();
+      },
+    };
+  }
+
+  /** @throws the failure (rejects), unless a new identity is the remedy */
+  async #origin({ failure, hasServed, signal }: AttemptContext<Instance>): Promise<MemberOrigin> {
+    const parts = this.#parts;
+    const unusable: UnusableData | undefined = asUnusable(failure);
+    if (failure !== undefined && unusable === undefined) throw failure;
+    if (unusable?.trouble === 'removed' && hasServed) {
+      // An operator has removed the running member. Joining again would undo that, and so would a supervisor's restart.
+      if (this.#whenRemoved === 'wait') await this.#idle(signal);
+      throw failure;
+    }
+    if (unusable === undefined && hasData(parts.disk, parts.paths)) return RESTART;
+    return findPlace(parts, unusable, signal);
+  }
+
+  /** Serves the probes until the server stops. */
+  async #idle(signal: AbortSignal): Promise<void> {
+    const { network, logger, state } = this.#parts;
+    const close = await network.listen({
+      standing: () => ({ kind: 'waiting', token: '', founds: undefined }),
+      dialled: () => {},
+    });
+    const reason = 'this member was removed; stop it, or restart it to join again';
+    state.enter('halted', reason);
+    logger.warn(`self-heal: ${reason}`);
+    if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
+    close();
+    signal.throwIfAborted();
+  }
+
+  async #requestPromotion(
+    { memberId, clusterId, membership }: Instance['member'],
+    turn: number,
+  ): Promise<void> {
+    const { network } = this.#parts;
+    const voters = membership.members().filter(({ isLearner }) => !isLearner);
+    const peers = await Promise.all(
+      voters.map(async ({ peerURLs: urls }) => ({
+        role: 'learned' as const,
+        urls,
+        standing: await network.ask(urls),
+      })),
+    );
+    const via = withQuorum(peers).filter(({ standing }) => standing.clusterId === clusterId);
+    if (via.length === 0) throw new NotYet('cannot promote this member: the cluster has no quorum');
+    await network.change(via[turn % via.length]!, { kind: 'promote', id: memberId }).catch((error: Error) => {
+      throw new NotYet(`cannot promote this member: ${error.message}`);
+    });
+  }
+}

@@ -1,0 +1,50 @@
+// The record of an unfinished --join: an empty file, `joining-<cluster ID>-<member ID>`, in the data directory. It is
+// created only where there is no member data, so while it exists, all data there belongs to that join.
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { hex64, nodeDisk } from '@quorate/base';
+import type { DataPaths } from '../../datadir/data-dir.ts';
+
+export interface JoinRecord {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+}
+
+const RECORD_NAME = /^joining-([0-9a-f]+)-([0-9a-f]+)$/;
+
+const list = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : []);
+const recordPath = ({ dataDir }: DataPaths, { clusterId, memberId }: JoinRecord): string =>
+  join(dataDir, `joining-${hex64(clusterId)}-${hex64(memberId)}`);
+
+export function readJoinRecord({ dataDir }: DataPaths): JoinRecord | undefined {
+  const match = list(dataDir)
+    .map((name) => RECORD_NAME.exec(name))
+    .find(Boolean);
+  return match ? { clusterId: BigInt(`0x${match[1]}`), memberId: BigInt(`0x${match[2]}`) } : undefined;
+}
+
+export function writeJoinRecord(paths: DataPaths, record: JoinRecord): void {
+  writeFileSync(recordPath(paths, record), '', { mode: 0o600, flush: true });
+  nodeDisk.syncDirectory(paths.dataDir);
+}
+
+export function deleteJoinRecord(paths: DataPaths): void {
+  const record = readJoinRecord(paths);
+  if (record === undefined) return;
+  rmSync(recordPath(paths, record));
+  nodeDisk.syncDirectory(paths.dataDir);
+}
+
+export function hasStoredData({ snapDir }: DataPaths): boolean {
+  return list(snapDir).some((name) => /^db|\.snap/.test(name));
+}
+
+/** Deletes what a removed learner received. The record goes last, so that a crash repeats this. */
+export function discardJoin(paths: DataPaths): void {
+  const { walDir, snapDir } = paths;
+  // --wal-dir may hold files of others.
+  for (const name of list(walDir)) if (/^[0-9a-f-]+\.(wal|tmp)$/.test(name)) rmSync(join(walDir, name));
+  for (const name of list(snapDir)) if (!/lock/i.test(name)) rmSync(join(snapDir, name), { recursive: true });
+  for (const directory of [walDir, snapDir].filter(existsSync)) nodeDisk.syncDirectory(directory);
+  deleteJoinRecord(paths);
+}

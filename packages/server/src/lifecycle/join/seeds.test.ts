@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createDiscovery } from '../../discovery/discover.ts';
+import type { DnsResolver } from '../../discovery/dns-srv.ts';
+import { hurriedClock } from '../../discovery/testing/hurried-clock.ts';
+import { silentLogger } from '../../log/logger.ts';
+import { readSeeds } from './seeds.ts';
+
+const config = {
+  name: 'me',
+  initialAdvertisePeerUrls: ['http://a.test:2380'],
+  initialCluster: '',
+  initialClusterToken: 'token',
+  initialClusterState: 'new',
+  discovery: { kind: 'srv', domain: 'test', serviceName: '' },
+} as const;
+
+/** Records for a.test and b.test, of which only `known` have an address. */
+function resolver(known: string[]): DnsResolver {
+  return {
+    srv: async (name) =>
+      name.includes('-ssl') ? [] : ['a.test', 'b.test'].map((host) => ({ name: host, port: 2380 })),
+    address: async (host) => {
+      if (known.includes(host)) return `10.0.0.${known.indexOf(host)}`;
+      throw Object.assign(new Error(), { code: 'ENOTFOUND' });
+    },
+  };
+}
+
+test('SRV records describe a cluster to found only once all of them resolve', async () => {
+  assert.match(String((await readSeeds(config, resolver([]))).plan), /lookup a.test: no such host/);
+  assert.match(String((await readSeeds(config, resolver(['a.test']))).plan), /incomplete: lookup b.test/);
+  const { plan, others } = await readSeeds(config, resolver(['a.test', 'b.test']));
+  assert.deepEqual(others, [['http://b.test:2380']]);
+  assert.equal(typeof plan === 'object' && plan.members.length, 2);
+});
+
+test('a member that --initial-cluster omits may only join, and a wrong entry is an error', async () => {
+  const listing = (initialCluster: string) =>
+    readSeeds({ ...config, initialCluster, discovery: { kind: 'none' } });
+  assert.equal((await listing('b=http://10.0.0.2:2380')).plan, 'this member is not in --initial-cluster');
+  await assert.rejects(
+    readSeeds({
+      ...config,
+      initialAdvertisePeerUrls: ['http://10.0.0.1:2380'],
+      initialCluster: 'me=http://10.0.0.2:2380',
+      discovery: { kind: 'none' },
+    }),
+    { name: 'FatalError' },
+  );
+});
+
+test('discovery without --self-heal waits for names too, and logs each', async () => {
+  const known: string[] = [];
+  const warn = (_message: string, fields?: Readonly<Record<string, unknown>>): void => {
+    known.push(...(fields!['hosts'] as string[]));
+  };
+  const parts = { clock: hurriedClock(), logger: { ...silentLogger, warn }, resolver: resolver(known) };
+  const { initialCluster } = await createDiscovery(config, parts)!(false);
+  assert.equal(initialCluster, 'me=http://a.test:2380,0=http://b.test:2380');
+  assert.deepEqual(known, ['a.test', 'b.test']);
+});

@@ -1,0 +1,50 @@
+// Reads --initial-cluster or the SRV records for --self-heal.
+import { foundCluster } from '@quorate/storage';
+import { sameAddresses, unresolvedNames } from '../../bootstrap/resolve.ts';
+import type { ServerConfig } from '../../config/index.ts';
+import { type DnsResolver, dnsResolver, srvMembers } from '../../discovery/dns-srv.ts';
+import { silentLogger } from '../../log/logger.ts';
+import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../membership/urls.ts';
+import type { Seeds } from '../parts.ts';
+
+type SeedConfig = Pick<
+  ServerConfig,
+  'name' | 'initialAdvertisePeerUrls' | 'initialCluster' | 'initialClusterToken' | 'discovery'
+>;
+
+/** @throws Error (rejects) while this member's name does not resolve; FatalError if the flags contradict each other */
+export async function readSeeds(config: SeedConfig, resolver?: DnsResolver): Promise<Seeds> {
+  const { name, discovery, initialClusterToken } = config;
+  const advertised = parseMemberUrls(config.initialAdvertisePeerUrls);
+  const { initialCluster, unresolved } =
+    discovery.kind === 'srv'
+      ? await srvMembers({
+          ...discovery,
+          name,
+          peerURLs: advertised,
+          resolver: resolver ?? dnsResolver(),
+          logger: silentLogger,
+        })
+      : { initialCluster: config.initialCluster, unresolved: [] };
+  const initial = parseInitialCluster(initialCluster);
+  const listed = initial.get(name);
+  const others = [...initial].flatMap(([other, urls]) => (other === name ? [] : [urls]));
+  if (listed === undefined) {
+    const source = discovery.kind === 'srv' ? 'the SRV records' : '--initial-cluster';
+    return {
+      ownUrls: advertised,
+      others,
+      plan: [`this member is not in ${source}`, ...unresolved].join('; '),
+    };
+  }
+  const isSame = await sameAddresses(advertised, listed);
+  const unknown = isSame ? [] : await unresolvedNames([...advertised, ...listed]);
+  if (unknown.length > 0) throw new Error(`cannot resolve ${unknown.join(', ')}`);
+  verifyInitialCluster(initial, name, isSame ? listed : advertised);
+  // A part of the records would found a second cluster.
+  const plan =
+    unresolved.length > 0
+      ? `the SRV records are incomplete: ${unresolved.join('; ')}`
+      : foundCluster(initial, initialClusterToken, name);
+  return { ownUrls: listed, others, plan };
+}

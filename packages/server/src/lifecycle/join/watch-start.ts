@@ -1,0 +1,41 @@
+// Asks the configured peers about a member that does not become ready. The members that its own log names may all have been
+// replaced, and then nobody would tell it that it was removed or superseded.
+import { readHistory } from '@quorate/storage';
+import type { OpenedIdentity } from '../../contracts/healing.ts';
+import { START_WATCH_INTERVAL_MS } from '../limits.ts';
+import type { HealParts } from '../parts.ts';
+import { judgeStart } from './decide.ts';
+
+export interface StartWatch {
+  begin(identity: OpenedIdentity): void;
+  end(): void;
+}
+
+export function watchStart(parts: HealParts, fail: (error: unknown) => void): StartWatch {
+  const { clock, disk, paths, network } = parts;
+  let state: 'idle' | 'watching' | 'over' = 'idle';
+  const look = async (identity: OpenedIdentity): Promise<void> => {
+    const { others, ownUrls } = await network.seeds();
+    const standings = await Promise.all(others.map((urls) => network.ask(urls)));
+    const history = readHistory(disk, paths.memberDir)?.history;
+    const error = judgeStart({ ...identity, history, peerURLs: ownUrls }, standings);
+    if (error !== undefined && state === 'watching') fail(error);
+  };
+  const lookLater = (identity: OpenedIdentity): void => {
+    clock.setTimer(START_WATCH_INTERVAL_MS, () => {
+      // A member with data restarts whatever its seeds say, so their errors do not count.
+      const again = (): void => lookLater(identity);
+      if (state === 'watching') look(identity).then(again, again);
+    });
+  };
+  return {
+    begin: (identity) => {
+      if (state !== 'idle') return;
+      state = 'watching';
+      lookLater(identity);
+    },
+    end: () => {
+      state = 'over';
+    },
+  };
+}

@@ -1,0 +1,21 @@
+// The intervals and limits of the lifecycle.
+
+/** The pause between two surveys of the peers … */
+export const SURVEY_INTERVAL_MS = 250;
+/** … and the pause once the member has waited for `PATIENT_AFTER_MS`. */
+export const PATIENT_INTERVAL_MS = 2000;
+export const PATIENT_AFTER_MS = 20_000;
+/** An unchanged reason for waiting is logged again at this interval. */
+export const REMINDER_INTERVAL_MS = 30_000;
+/** An empty member listens this long before it founds a cluster. The members of an existing one redial twice a second. */
+export const LISTEN_MS = 1500;
+/** A member that has dialled this one is surveyed for this long. */
+export const CALLER_MEMORY_MS = 10_000;
+/** Peers in one survey, beyond those in the configuration. */
+export const MAX_LEARNED_PEERS = 32;
+/** While a member is not ready, it asks at this interval whether the cluster has moved on without it. */
+export const START_WATCH_INTERVAL_MS = 3000;
+/** Failed starts in a row after which the process exits. A disk that damages every copy would otherwise fill up. */
+export const MAX_ATTEMPTS = 4;
+/** Senders of streams that are remembered for the promotion. */
+export const MAX_CALLERS = 1000;

@@ -1,0 +1,56 @@
+// Everything outside that --self-heal touches. The server and the simulator each provide it.
+import type { Clock, Disk, Random } from '@quorate/base';
+import type { FoundedCluster } from '@quorate/storage';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { RosterChange, Standing, WaitingStanding } from '../contracts/healing.ts';
+import type { Logger } from '../contracts/logger.ts';
+import type { DataPaths } from '../datadir/data-dir.ts';
+import type { RunningPeer } from './join/decide.ts';
+import type { LifecycleState } from './state.ts';
+
+/** What the configuration says about the cluster. It may depend on DNS, so it is read for each survey. */
+export interface Seeds {
+  /** The peer URLs under which this member is added. */
+  readonly ownUrls: readonly string[];
+  /** The peer URLs of each other member. */
+  readonly others: readonly (readonly string[])[];
+  /** The cluster that they form, or the reason why that is unknown or excludes this member. */
+  readonly plan: FoundedCluster | string;
+}
+
+/** How a member that is waiting responds on its peer port. */
+export interface Reception {
+  standing(): WaitingStanding;
+  /** A member of a cluster has sent a Raft request. */
+  dialled(clusterId: bigint, peerURLs: readonly string[]): void;
+}
+
+export interface HealNetwork {
+  /** @throws Error (rejects), and is then called again; FatalError for a wrong configuration */
+  seeds(): Promise<Seeds>;
+  /** Never rejects. */
+  ask(peerURLs: readonly string[]): Promise<Standing>;
+  /** @returns the members after the change @throws Error (rejects): the change may still take effect */
+  change(via: RunningPeer, change: RosterChange): Promise<readonly ClusterMember[]>;
+  /** Locks the data directory and opens the ports. @returns the function that undoes it @throws FatalError (rejects) */
+  listen(reception: Reception): Promise<() => void>;
+  /** Closes idle connections. The network can be used again. */
+  disconnect(): void;
+}
+
+export interface HealParts {
+  readonly name: string;
+  /** --initial-advertise-peer-urls */
+  readonly peerURLs: readonly string[];
+  /** False with --initial-cluster-state existing. */
+  readonly mayFound: boolean;
+  readonly paths: DataPaths;
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly state: LifecycleState;
+  readonly network: HealNetwork;
+  /** Undefined without an archive. @throws Error (rejects) if the archive cannot be listed */
+  readonly archiveHoldsData: ((signal: AbortSignal) => Promise<boolean>) | undefined;
+}

@@ -1,0 +1,47 @@
+// Paces the retries of a step, and logs why it waits.
+import type { Clock } from '@quorate/base';
+import { PATIENT_AFTER_MS, PATIENT_INTERVAL_MS, REMINDER_INTERVAL_MS, SURVEY_INTERVAL_MS } from './limits.ts';
+import type { HealParts } from './parts.ts';
+import type { LifecycleState } from './state.ts';
+
+export class Patience {
+  readonly #clock: Clock;
+  readonly #state: LifecycleState;
+  readonly #log: (reason: string) => void;
+  readonly #startedMs: number;
+  #reason = '';
+  #loggedMs = 0;
+
+  constructor(
+    { clock, logger, state }: Pick<HealParts, 'clock' | 'logger' | 'state'>,
+    log: (reason: string) => void = (reason) => logger.warn('self-heal: waiting', { reason }),
+  ) {
+    this.#clock = clock;
+    this.#state = state;
+    this.#log = log;
+    this.#startedMs = clock.nowMs();
+  }
+
+  /** What it last waited for. */
+  get reason(): string {
+    return this.#reason;
+  }
+
+  get waitedMs(): number {
+    return this.#clock.nowMs() - this.#startedMs;
+  }
+
+  wait(reason: string): Promise<void> {
+    this.#state.explain(reason);
+    if (reason !== this.#reason || this.waitedMs - this.#loggedMs >= REMINDER_INTERVAL_MS) {
+      this.#log(reason);
+      this.#reason = reason;
+      this.#loggedMs = this.waitedMs;
+    }
+    return this.pause(this.waitedMs < PATIENT_AFTER_MS ? SURVEY_INTERVAL_MS : PATIENT_INTERVAL_MS);
+  }
+
+  pause(delayMs = SURVEY_INTERVAL_MS): Promise<void> {
+    return new Promise((resolve) => this.#clock.setTimer(delayMs, resolve));
+  }
+}

@@ -1,0 +1,160 @@
+// `etcdutl recover`: makes a stopped survivor the only member of a new history. Every step checks whether it is already done,
+// so a run after a crash continues the earlier one. See ../../member/history/DESIGN.md.
+import { assert, emptyBytes, FatalError, joinPath } from '@quorate/base';
+import { AlarmMember, ConfState, WalMetadata } from '@quorate/proto';
+import { type Backend, bumpRevision, readMeta, Snapshotter } from '@quorate/storage';
+import { forceNewCluster } from '../../bootstrap/force-new-cluster.ts';
+import { openHistory } from '../../bootstrap/open-history.ts';
+import type { OpenedLog } from '../../bootstrap/open-log.ts';
+import { checkBackend, openBackend } from '../../bootstrap/open-store.ts';
+import { openReplayState } from '../../bootstrap/replay-state.ts';
+import { memberFields } from '../../config/flag-fields.ts';
+import { copyMember } from '../../datadir/copy-member.ts';
+import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { readLog } from '../../datadir/read-log.ts';
+import {
+  type RecoveryRecord,
+  readRecoveryRecord,
+  removeRecoveryRecord,
+  writeRecoveryRecord,
+} from '../../datadir/recovery-record.ts';
+import { supersededPath } from '../../datadir/superseded.ts';
+import type { MemberOptions } from '../../member/options.ts';
+import { storedMembers } from '../../membership/cluster.ts';
+import { withV2Snapshot } from '../../snapshot/rebuild-v2.ts';
+import { recordFormerPeers } from './running-quorum.ts';
+import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
+
+/** Entries that are applied before the store may commit. */
+const APPLY_BATCH_ENTRIES = 1000;
+
+export interface RecoverOptions
+  extends Pick<
+    MemberOptions,
+    'disk' | 'clock' | 'random' | 'logger' | 'dataDir' | 'walDir' | 'openBackend' | 'walSegmentBytes'
+  > {
+  /** Added to the revision, which is then marked compacted. 0 leaves both as they are. */
+  readonly bumpRevision: number;
+}
+
+export interface Recovery {
+  /** A data directory with the member's files as they were. */
+  readonly copy: string;
+  readonly revision: number;
+}
+
+/**
+ * The caller keeps other processes out of the data directory.
+ * @returns undefined if the member is already a cluster of one; nothing was changed then
+ * @throws FatalError, WalError, DiskError (rejects)
+ */
+export async function recoverMember(options: RecoverOptions): Promise<Recovery | undefined> {
+  const { disk, clock, dataDir, walDir, walSegmentBytes } = options;
+  const paths = dataPaths(dataDir, walDir);
+  const survivor = chooseSurvivor([surveyMember(disk, dataDir, walDir)]);
+  if (!needsRecovery(survivor)) return undefined;
+  const earlier = readRecoveryRecord(disk, paths);
+  const record = earlier ?? { copy: unusedName(options), from: survivor.history?.id ?? '' };
+  const copy = joinPath(dataDir, record.copy);
+  if (earlier === undefined) copyMember(disk, paths, copy);
+
+  const snapshotter = new Snapshotter(disk, paths.snapDir);
+  const segments = walSegmentBytes === undefined ? {} : { segmentBytes: walSegmentBytes };
+  const read = readLog(disk, paths.walDir, snapshotter, { clock, ...segments });
+  let revision: number;
+  try {
+    const { nodeID: memberId, clusterID: clusterId } = WalMetadata.decode(read.contents.metadata);
+    const log = { ...read, memberId, clusterId, founding: undefined, remotes: [] };
+    // A failed commit also rejects whatever waits for it.
+    const backend = await openBackend(options, memberFields({}), paths, () => {});
+    try {
+      revision = await rewrite({ options, paths, record, backend, snapshotter }, log);
+    } catch (error) {
+      backend.abandon();
+      await backend.close().catch(() => {});
+      throw error;
+    }
+    await backend.close();
+  } finally {
+    read.wal.close();
+  }
+  disk.removeTree(supersededPath(paths.memberDir));
+  removeRecoveryRecord(disk, paths);
+  return { copy, revision };
+}
+
+function unusedName({ disk, dataDir }: RecoverOptions): string {
+  let number = 1;
+  while (disk.stat(joinPath(dataDir, `before-recover-${number}`)) !== undefined) number++;
+  return `before-recover-${number}`;
+}
+
+interface Work {
+  readonly options: RecoverOptions;
+  readonly paths: DataPaths;
+  readonly record: RecoveryRecord;
+  readonly backend: Backend;
+  readonly snapshotter: Snapshotter;
+}
+
+/** @returns the new revision */
+async function rewrite(
+  { options, paths, record, backend, snapshotter }: Work,
+  opened: OpenedLog,
+): Promise<number> {
+  const { disk, clock, logger } = options;
+  const { memberId, clusterId, wal } = opened;
+  const applied = readMeta(backend).consistentIndex;
+  checkBackend(opened, paths, backend, applied);
+  const found = withV2Snapshot(opened, backend, applied, snapshotter);
+  const state = await openReplayState({ clusterId, v2: found.snapshot?.data }, backend, clock);
+  let log: OpenedLog;
+  try {
+    const lastIndex = found.contents.entries.at(-1)?.index ?? found.snapshot?.metadata.index ?? 0;
+    const history = openHistory({ options, paths }, found);
+    writeRecoveryRecord(disk, paths, record);
+    recordFormerPeers(disk, paths, storedMembers(backend));
+    if ((history.current?.id ?? '') === record.from) history.recover();
+    // An entry that is not known to be committed may have been acknowledged all the same.
+    log = forceNewCluster({ logger, name: '', peerURLs: [] }, found, lastIndex, false, { recover: () => {} });
+    for (const [at, entry] of log.contents.entries.entries()) {
+      state.apply({ ...entry, wallMs: clock.wallMs() });
+      if (at % APPLY_BATCH_ENTRIES === 0) await state.drain();
+    }
+    await state.settle();
+  } finally {
+    state.kv.close();
+  }
+  assert(
+    state
+      .members()
+      .map(({ id }) => id)
+      .join() === `${memberId}`,
+    'the survivor is the only member',
+  );
+
+  const revision = record.revision ?? state.revision + options.bumpRevision;
+  if (state.revision < revision) {
+    if (!Number.isSafeInteger(revision)) throw new FatalError('--bump-revision is too large');
+    writeRecoveryRecord(disk, paths, { ...record, revision });
+    bumpRevision(backend, revision);
+  }
+  // Nobody would disarm the alarms of the others.
+  for (const { key } of backend.range('alarm', emptyBytes, undefined, 0)) {
+    if (AlarmMember.decode(key).memberID !== memberId) backend.delete('alarm', key);
+  }
+  await backend.forceCommit();
+
+  // The bump is in no entry, so new members must get a snapshot instead of the log.
+  const last = log.contents.entries.at(-1);
+  if (last !== undefined) {
+    const metadata = {
+      index: last.index,
+      term: last.term,
+      confState: ConfState.create({ voters: [memberId] }),
+    };
+    snapshotter.save({ data: state.v2.save(), metadata });
+    wal.saveSnapshot(metadata);
+  }
+  return revision;
+}

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RemoteCluster } from '../../contracts/remote-cluster.ts';
+import { runningQuorum } from './running-quorum.ts';
+
+/** Each letter is a member and its peer URL; a capital is a learner. */
+function cluster(letters: string, clusterId = 9n): RemoteCluster {
+  const members = [...letters].map((name, at) => ({
+    id: BigInt(at + 1),
+    name,
+    peerURLs: [name],
+    clientURLs: [],
+    isLearner: name < 'a',
+  }));
+  return { clusterId, members };
+}
+
+test('only a running majority of a cluster that lists this member counts', async () => {
+  const found = async (running: Record<string, RemoteCluster>, own = 'a'): Promise<string> => {
+    const inquirer = { members: async ([url]: readonly string[]) => running[url as string] };
+    return (await runningQuorum(inquirer, [...own], [...'abc'])).join('');
+  };
+  const [three, five, withLearner] = [cluster('abc'), cluster('abcde'), cluster('abcD')];
+  assert.equal(await found({ b: three, c: three }), 'bc');
+  assert.equal(await found({ b: five, d: five, e: five }), 'bde');
+  assert.equal(await found({ b: three }), '');
+  assert.equal(await found({ a: three, b: three }), '');
+  assert.equal(await found({ b: five, c: five }), '');
+  assert.equal(await found({ b: withLearner, D: withLearner }), '');
+  assert.equal(await found({ b: three, c: cluster('abc', 8n) }), '');
+  assert.equal(await found({ b: cluster('bc'), c: cluster('bc') }), '');
+  // Members that are restored one by one wait for each other instead.
+  assert.equal(await found({ b: three, c: three }, 'abc'), '');
+});

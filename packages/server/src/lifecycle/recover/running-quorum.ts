@@ -1,0 +1,111 @@
+// The members of an old history give way to a recovered or restored one, even if they have a quorum, and the writes that only
+// they acknowledged would vanish. So the new history must not begin while that quorum runs. See ../../member/history/DESIGN.md.
+import {
+  type Disk,
+  FatalError,
+  joinPath,
+  readWholeFile,
+  utf8Bytes,
+  utf8Text,
+  writeFileDurably,
+} from '@quorate/base';
+import { readHistory } from '@quorate/storage';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import { silentLogger } from '../../contracts/logger.ts';
+import type { ClusterInquirer, RemoteCluster } from '../../contracts/remote-cluster.ts';
+import type { DataPaths } from '../../datadir/data-dir.ts';
+import { parseMemberContext } from '../../membership/cluster-member.ts';
+import { PeerHttpClient } from '../../peer/http/client.ts';
+import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
+
+/** A frozen or unreachable member delays the check by this much. */
+const ASK_TIMEOUT_MS = 3000;
+
+type Inquirer = Pick<ClusterInquirer, 'members'>;
+
+const urlsOf = (members: readonly ClusterMember[]): string[] => members.flatMap(({ peerURLs }) => peerURLs);
+
+/** Exists from a recovery until the member's first start, and holds a peer URL on each line. */
+const formerPeersPath = ({ memberDir }: DataPaths): string => joinPath(memberDir, 'former-peers');
+
+/**
+ * Looks for a cluster that lists one of `ownURLs`, and whose voters run as a majority without them. It asks for member lists,
+ * which Go etcd also serves.
+ * @returns the peer URLs of that majority; empty if there is none
+ */
+export async function runningQuorum(
+  inquirer: Inquirer,
+  ownURLs: readonly string[],
+  candidates: readonly string[],
+): Promise<string[]> {
+  const isOwn = (url: string): boolean => ownURLs.includes(url);
+  const responses = new Map<string, Promise<RemoteCluster | undefined>>();
+  const ask = async (url: string): Promise<RemoteCluster | undefined> => {
+    if (isOwn(url)) return undefined;
+    if (!responses.has(url)) responses.set(url, inquirer.members([url], ASK_TIMEOUT_MS));
+    const cluster = await responses.get(url);
+    return urlsOf(cluster?.members ?? []).some(isOwn) ? cluster : undefined;
+  };
+  // The candidates may be outdated, so each response names the voters to count.
+  const majorities = candidates.map(async (candidate) => {
+    const cluster = await ask(candidate);
+    const voters = cluster?.members.filter(({ isLearner }) => !isLearner) ?? [];
+    const asked = voters.map(async ({ peerURLs }) => {
+      const clusters = await Promise.all(peerURLs.map(ask));
+      return peerURLs.filter((_url, at) => clusters[at]?.clusterId === cluster?.clusterId).slice(0, 1);
+    });
+    const running = (await Promise.all(asked)).flat();
+    return 2 * running.length > voters.length ? running : [];
+  });
+  return (await Promise.all(majorities)).find((running) => running.length > 0) ?? [];
+}
+
+/**
+ * For `etcdutl recover`, which has no certificate and so leaves TLS peers to `checkFirstStart`.
+ * @param records the values of the survivor's `members` bucket
+ * @throws FatalError (rejects)
+ */
+export async function checkQuorumIsLost(memberId: bigint, records: readonly Uint8Array[]): Promise<void> {
+  const members = records.map((record) => parseMemberContext(utf8Text(record)).member);
+  const own = urlsOf(members.filter(({ id }) => id === memberId));
+  const plain = urlsOf(members).filter((url) => /^(http|unix):/.test(url));
+  const client = new PeerHttpClient();
+  const running = await runningQuorum(createInquirer(client, silentLogger), own, plain);
+  client.close();
+  if (running.length === 0) return;
+  throw new FatalError(
+    `the quorum is not lost: a majority of the members is running (${running.join(', ')}), and their newer writes would be lost; nothing was changed. Start this member as usual. To replace their data with this member's, stop them first. To make a separate copy, use "etcdutl export" and "etcdutl snapshot restore"`,
+  );
+}
+
+/** A recovery that continues keeps the first list, because it may have removed members since. @throws DiskError */
+export function recordFormerPeers(disk: Disk, paths: DataPaths, members: readonly ClusterMember[]): void {
+  const path = formerPeersPath(paths);
+  if (disk.stat(path) === undefined) writeFileDurably(disk, path, [utf8Bytes(urlsOf(members).join('\n'))]);
+}
+
+/**
+ * Does nothing unless the member was recovered or restored and has not run since.
+ * @param listed the peer URLs of --initial-cluster, which are all that a restored member knows of the old cluster
+ * @throws FatalError, DiskError (rejects)
+ */
+export async function checkFirstStart(
+  { disk, paths, inquirer }: { readonly disk: Disk; readonly paths: DataPaths; readonly inquirer: Inquirer },
+  members: readonly ClusterMember[],
+  listed: readonly string[],
+): Promise<void> {
+  const path = formerPeersPath(paths);
+  const isRecovered = disk.stat(path) !== undefined;
+  const history = readHistory(disk, paths.memberDir)?.history;
+  if (!isRecovered && (history?.kind !== 'restored' || history.id !== undefined)) return;
+  const former = isRecovered ? utf8Text(readWholeFile(disk, path)).split('\n').filter(Boolean) : [];
+  const running = await runningQuorum(inquirer, urlsOf(members), [...former, ...listed]);
+  if (running.length > 0) {
+    throw new FatalError(
+      `this member was ${isRecovered ? 'recovered' : 'restored'}, but a majority of its former cluster is running (${running.join(', ')}), and may have newer writes. To keep their data, move ${paths.memberDir} aside and start this member with --self-heal, or remove it from the cluster and use --join. To replace their data with this member's, stop them until it has started`,
+    );
+  }
+  if (!isRecovered) return;
+  disk.remove(path);
+  disk.syncDirectory(paths.memberDir);
+}

@@ -1,0 +1,84 @@
+// What a stopped member holds, read without changing its files, and which of several survivors to recover.
+import { type Disk, FatalError } from '@quorate/base';
+import { WalMetadata } from '@quorate/proto';
+import { compareHistories, type History, readHistory, readMemberLog } from '@quorate/storage';
+import { standings } from '../../bootstrap/force-new-cluster.ts';
+import { dataPaths } from '../../datadir/data-dir.ts';
+import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
+
+export interface Survivor {
+  readonly dataDir: string;
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  readonly history: History | undefined;
+  /** Of the last entry, committed or not. */
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  readonly committedIndex: number;
+  /** The other members as of the last entry. */
+  readonly others: readonly bigint[];
+  readonly standing: 'voter' | 'learner' | 'removed' | 'joining';
+  /** A recovery of it was interrupted. */
+  readonly isRecovering: boolean;
+}
+
+/** @throws WalError, DiskError, FatalError */
+export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Survivor {
+  const paths = dataPaths(dataDir, walDir);
+  const log = readMemberLog(disk, paths.walDir, paths.snapDir, { ignoresTornTail: true });
+  const { entries, metadata } = log.contents;
+  const { nodeID: memberId, clusterID: clusterId } = WalMetadata.decode(metadata);
+  const stored = readHistory(disk, paths.memberDir);
+  const last = entries.at(-1) ?? log.snapshot?.metadata ?? { index: 0, term: 0 };
+  const members = standings(log.snapshot?.metadata?.confState, entries);
+  return {
+    dataDir,
+    memberId,
+    clusterId,
+    history: stored?.memberId === memberId && stored.clusterId === clusterId ? stored.history : undefined,
+    lastIndex: last.index,
+    lastTerm: last.term,
+    committedIndex: log.committed,
+    others: [...members].flatMap(([id, standing]) => (id === memberId || standing === 'removed' ? [] : [id])),
+    standing: members.get(memberId) ?? 'joining',
+    isRecovering: readRecoveryRecord(disk, paths) !== undefined,
+  };
+}
+
+/** False for a cluster of one, which is what a recovery leaves. */
+export function needsRecovery({ standing, others, isRecovering }: Survivor): boolean {
+  return isRecovering || standing !== 'voter' || others.length > 0;
+}
+
+/**
+ * The survivor of the newest history with the most up-to-date log, by Raft's rule (section 5.4.1). It has every committed
+ * entry that any of the others has.
+ * @throws FatalError if they are not of one cluster, or none is a member
+ */
+export function chooseSurvivor(survivors: readonly Survivor[]): Survivor {
+  const isReplaced = ({ history }: Survivor): boolean =>
+    survivors.some((other) => compareHistories(history, other.history) === 'successor');
+  const newest = survivors.filter((one) => !isReplaced(one));
+  for (const one of newest) {
+    const other = newest.find(
+      ({ clusterId, history }) =>
+        clusterId !== one.clusterId || compareHistories(one.history, history) === 'unrelated',
+    );
+    if (other === undefined) continue;
+    throw new FatalError(
+      `${one.dataDir} and ${other.dataDir} have unrelated histories; pass only those of one`,
+    );
+  }
+  const [best] = newest
+    .filter(({ standing }) => standing === 'voter' || standing === 'learner')
+    .sort(
+      (a, b) =>
+        Number(b.isRecovering) - Number(a.isRecovering) ||
+        b.lastTerm - a.lastTerm ||
+        b.lastIndex - a.lastIndex,
+    );
+  if (best !== undefined) return best;
+  throw new FatalError(
+    'a member that was removed, or has not finished joining, cannot be recovered. To keep its data, run "etcdutl export", then "etcdutl snapshot restore"',
+  );
+}
