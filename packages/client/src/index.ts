@@ -36,6 +36,7 @@ export {
 } from './connection/request-error.ts';
 export { Watch, type WatchOptions } from './connection/watch.ts';
 export { WatchReader, type WatchReaderOptions } from './connection/watch-reader.ts';
+export * from './deprecated.ts';
 export {
   type JsonOptions,
   type SchemaIssue,
@@ -49,7 +50,6 @@ export { ConflictError, type Stm, type StmOptions } from './keyspace/stm.ts';
 export type { DelayOption, Transaction, TransactionResult } from './keyspace/transaction.ts';
 export type { Change, Watcher, WatcherOptions } from './keyspace/watcher.ts';
 export type { Keyspace, PutOptions } from './keyspace.ts';
-export * as proxySupport from './proxy-support.ts';
 export type { ClaimOptions } from './recipes/acquire.ts';
 export type { BackgroundTask, DrainableTask, StopOptions, TaskOptions } from './recipes/background-task.ts';
 export { type Claim, ClaimLostError } from './recipes/claim.ts';

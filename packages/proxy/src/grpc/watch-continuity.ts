@@ -1,7 +1,7 @@
 // What lets a hub resume its watches on a new stream. Its clients stay connected meanwhile, so the hub must do for them
 // what the client library does for its own watches: notice a restore, and keep idle watches ahead of compaction.
 import { systemClock, type Timer } from '@quorate/base';
-import { proxySupport } from '@quorate/client';
+import { advance, askForOrderedProgress, isRolledBack, type WatchPosition } from '@quorate/client/internal';
 import { EventType, type WatchResponse } from '@quorate/proto';
 import { IDLE_PROGRESS_INTERVAL_MS } from '../limits.ts';
 import type { Namespace } from './namespace.ts';
@@ -10,7 +10,7 @@ import { isMemberFailure, type MemberCaller } from './upstream.ts';
 export class WatchContinuity {
   readonly #namespace: Namespace;
   readonly #requestProgress: () => void;
-  #position: proxySupport.WatchPosition | undefined;
+  #position: WatchPosition | undefined;
   /** A key that the hub's token may read. */
   #readableKey: Uint8Array | undefined;
   #timer: Timer | undefined;
@@ -30,7 +30,7 @@ export class WatchContinuity {
     const last = events.at(-1);
     const put = last?.type === EventType.PUT ? last.kv : undefined;
     const witness = put && { ...put, key: this.#namespace.fullKey(put.key) };
-    this.#position = proxySupport.advance(this.#position, header, witness);
+    this.#position = advance(this.#position, header, witness);
   }
 
   /**
@@ -40,7 +40,7 @@ export class WatchContinuity {
   async isRolledBack(member: MemberCaller): Promise<boolean> {
     if (this.#position === undefined || this.#readableKey === undefined) return false;
     try {
-      if (!(await proxySupport.isRolledBack(member, this.#position, this.#readableKey))) return false;
+      if (!(await isRolledBack(member, this.#position, this.#readableKey))) return false;
     } catch (error) {
       if (isMemberFailure(error)) throw error;
       // The member will deny the watch too, in its own words.
@@ -59,9 +59,9 @@ export class WatchContinuity {
       this.#timer = timer;
     };
     const tick = async (timer: Timer): Promise<void> => {
-      isOrdered ??= await proxySupport
-        .askForOrderedProgress(member)
-        .catch((error: unknown) => (isMemberFailure(error) ? undefined : false));
+      isOrdered ??= await askForOrderedProgress(member).catch((error: unknown) =>
+        isMemberFailure(error) ? undefined : false,
+      );
       if (this.#timer !== timer || isOrdered === false) return;
       if (isOrdered) this.#requestProgress();
       schedule();

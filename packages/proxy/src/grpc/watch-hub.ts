@@ -1,7 +1,7 @@
 // Coalesces the watches of one identity. Every new watcher first gets its own feed, so the member validates it, checks
 // its permission and fixes its start revision. It then moves to an equivalent feed that has not passed its position.
 import { GrpcCode } from '@quorate/base';
-import { proxySupport } from '@quorate/client';
+import { ROLLED_BACK } from '@quorate/client/internal';
 import { type ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
 import { COALESCE_LAG_REVISIONS } from '../limits.ts';
@@ -100,8 +100,7 @@ export class WatchHub implements Hub, SessionHub {
   async prepare(member: MemberCaller): Promise<void> {
     this.#continuity.stop();
     if (await this.#continuity.isRolledBack(member)) {
-      for (const client of this.#clients)
-        if (client.isWatching) client.end(GrpcCode.OutOfRange, proxySupport.ROLLED_BACK);
+      for (const client of this.#clients) if (client.isWatching) client.end(GrpcCode.OutOfRange, ROLLED_BACK);
     }
     if (this.#clients.size > 0) this.#continuity.trackProgress(member);
   }

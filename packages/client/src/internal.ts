@@ -1,4 +1,4 @@
-/** What the gRPC proxy shares with the client. Not part of the public API. */
+// `@quorate/client/internal`: what the other workspaces use beyond the public API. `quorate` does not export it.
 export { isTransient, ROLLED_BACK } from './connection/request-error.ts';
 export { advance, isRolledBack, type WatchPosition } from './connection/watch-position.ts';
 export { askForOrderedProgress } from './connection/watch-progress.ts';
