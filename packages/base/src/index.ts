@@ -2,6 +2,7 @@ export * from './abort-listeners.ts';
 export * from './addon.ts';
 export * from './address-space.ts';
 export * from './assert.ts';
+export * from './backoff.ts';
 export * from './byte-collector.ts';
 export * from './bytes.ts';
 export * from './clock.ts';

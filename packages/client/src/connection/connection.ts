@@ -2,7 +2,14 @@
  * One live channel to any address of the endpoints. It reconnects when the channel is lost, to the same address first, and
  * fails over when the member cannot serve. Calls wait here for a channel, each up to its own deadline.
  */
-import { addAbortListener, GrpcCode, removeAbortListener, systemClock, type Timer } from '@quorate/base';
+import {
+  addAbortListener,
+  Backoff,
+  GrpcCode,
+  removeAbortListener,
+  systemClock,
+  type Timer,
+} from '@quorate/base';
 import {
   type ClientTlsOptions,
   type ConnectOptions,
@@ -252,7 +259,7 @@ export class Connection {
   /** Opens a channel of its own to one endpoint, for calls that concern that member. */
   async dedicated(endpoint: string, deadlineMs: number): Promise<GrpcChannel> {
     const parsed = parseEndpoint(endpoint);
-    let pause = RECONNECT_MIN_MS;
+    const backoff = new Backoff(RECONNECT_MIN_MS, RECONNECT_MAX_MS);
     const patience = deadlineMs === Number.POSITIVE_INFINITY ? NO_DEADLINE_CONNECT_MS : 0;
     const giveUpMs = patience > 0 ? performance.now() + patience : deadlineMs;
     for (let attempt = 0; ; attempt++) {
@@ -268,8 +275,7 @@ export class Connection {
           this.#lastError = `${parsed.text}: ${describeError(error)}`;
         if (this.#closed) continue;
         if (left <= 0) throw this.#waitingFailed(patience > 0);
-        await sleep(Math.min(pause, left));
-        pause = Math.min(pause * 2, RECONNECT_MAX_MS);
+        await sleep(Math.min(backoff.nextMs(), left));
       }
     }
   }
@@ -292,7 +298,7 @@ export class Connection {
 
   async #connect(): Promise<void> {
     this.#connecting = true;
-    let pause = RECONNECT_MIN_MS;
+    const backoff = new Backoff(RECONNECT_MIN_MS, RECONNECT_MAX_MS);
     while (!this.#closed && this.#waiters.size > 0) {
       const dialed = await this.#search('any');
       if (dialed !== undefined) {
@@ -300,8 +306,7 @@ export class Connection {
         this.#adopt(dialed);
         return;
       }
-      await new Promise<void>((resolve) => systemClock.setTimer(pause, resolve));
-      pause = Math.min(pause * 2, RECONNECT_MAX_MS);
+      await new Promise<void>((resolve) => systemClock.setTimer(backoff.nextMs(), resolve));
     }
     this.#connecting = false;
   }

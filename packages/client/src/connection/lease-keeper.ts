@@ -1,4 +1,5 @@
 /** Renews one lease, and reports when it is lost. */
+import { Backoff } from '@quorate/base';
 import type { LeaseKeepAliveResponse } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import {
@@ -43,7 +44,7 @@ export class LeaseKeeper {
   #expiresMs: number;
   /** Time between renewals, and for each to be answered before another member is looked for. */
   #intervalMs: number;
-  #pauseMs = STREAM_RESUME_MIN_MS;
+  readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
   /** A refused renewal ends its whole stream, so a lease that may have caused one stays away from the others. */
   #needsOwnStream = false;
 
@@ -143,7 +144,7 @@ export class LeaseKeeper {
     this.#watchExpiry();
     this.#endFormer();
     if (line === this.#line) {
-      this.#pauseMs = STREAM_RESUME_MIN_MS;
+      this.#backoff.reset();
       clearTimeout(this.#timer);
       this.#intervalMs = intervalOf(ttlMs);
       this.#timer = setTimeout(() => this.#renew(), this.#intervalMs);
@@ -177,8 +178,7 @@ export class LeaseKeeper {
       return;
     }
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => void this.#open(), this.#pauseMs);
-    this.#pauseMs = Math.min(this.#pauseMs * 2, STREAM_RESUME_MAX_MS);
+    this.#timer = setTimeout(() => void this.#open(), this.#backoff.nextMs());
   }
 
   #lost(): void {

@@ -2,7 +2,7 @@
  * Watches. Many share one stream; when it breaks, it is opened again and every watch goes on after the last revision it
  * delivered, so that no event is lost or seen twice.
  */
-import { errors, GrpcCode, systemClock, type Timer } from '@quorate/base';
+import { Backoff, errors, GrpcCode, systemClock, type Timer } from '@quorate/base';
 import {
   EventType,
   services,
@@ -45,7 +45,7 @@ export class WatchHub {
   #stream: ClientStream | undefined;
   #opening = false;
   #closed = false;
-  #pauseMs = STREAM_RESUME_MIN_MS;
+  readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
   #followedMs = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
   readonly #watches = new Set<Watch>();
@@ -184,8 +184,7 @@ export class WatchHub {
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
       this.#open();
-    }, this.#pauseMs);
-    this.#pauseMs = Math.min(this.#pauseMs * 2, STREAM_RESUME_MAX_MS);
+    }, this.#backoff.nextMs());
   }
 
   #adopt(stream: ClientStream): void {
@@ -267,7 +266,7 @@ export class WatchHub {
   }
 
   #received(response: WatchResponse): void {
-    this.#pauseMs = STREAM_RESUME_MIN_MS;
+    this.#backoff.reset();
     if (response.created) {
       this.#createdResponse(response);
       return;

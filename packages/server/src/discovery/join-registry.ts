@@ -1,10 +1,10 @@
 // The way into a cluster through a registry, the same for both generations of the service: see whether there is room,
 // register, and wait until as many members have registered as the cluster shall have.
-import type { Clock } from '@quorate/base';
+import { Backoff, type Clock } from '@quorate/base';
 import type { Logger } from '../contracts/logger.ts';
 import { parseInitialCluster } from '../membership/urls.ts';
 import { DiscoveryFailure, RegistryUnavailable, reasons } from './failures.ts';
-import { BACKOFF_UNIT_MS, MAX_BACKOFF_EXPONENT, MAX_CLUSTER_SIZE, SHORTEST_WATCH_MS } from './limits.ts';
+import { FIRST_BACKOFF_MS, MAX_BACKOFF_MS, MAX_CLUSTER_SIZE, SHORTEST_WATCH_MS } from './limits.ts';
 
 /** A registered member. */
 export interface Registration {
@@ -70,7 +70,7 @@ class Joining {
   /** Undefined for an observer. */
   readonly #self: Registration | undefined;
   readonly #options: JoinOptions;
-  #failures = 0;
+  readonly #backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS);
   #known = new Set<string>();
 
   constructor(registry: Registry, self: Registration | undefined, options: JoinOptions) {
@@ -155,12 +155,11 @@ class Joining {
     for (;;) {
       try {
         const result = await attempt();
-        this.#failures = 0;
+        this.#backoff.reset();
         return result;
       } catch (error) {
         if (!(error instanceof RegistryUnavailable)) throw error;
-        this.#failures = Math.min(this.#failures + 1, MAX_BACKOFF_EXPONENT);
-        const backoffMs = 2 ** this.#failures * BACKOFF_UNIT_MS;
+        const backoffMs = this.#backoff.nextMs();
         logger.warn('retry connecting to discovery service', {
           url: this.#registry.address,
           reason: step,

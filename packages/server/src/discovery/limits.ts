@@ -1,8 +1,8 @@
 // Bounds of cluster discovery. Times in milliseconds, sizes in bytes.
 
-/** The n-th wait after a failure is 2^n seconds; n grows no further than this, and nobody gives up. */
-export const MAX_BACKOFF_EXPONENT = 8;
-export const BACKOFF_UNIT_MS = 1000;
+/** The delays between attempts to reach the service, as in etcd. */
+export const FIRST_BACKOFF_MS = 2000;
+export const MAX_BACKOFF_MS = 256_000;
 
 /** v2: time for one request; a watch has its own. */
 export const V2_REQUEST_TIMEOUT_MS = 5000;

@@ -1,6 +1,6 @@
 // An inbound stream: this member dials, and reads the peer's messages from the response. It redials when the stream
 // ends.
-import { type Clock, hex64, type Timer } from '@quorate/base';
+import { Backoff, type Clock, hex64, type Timer } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
@@ -48,7 +48,7 @@ export class StreamReader {
   readonly #fields: Readonly<Record<string, string>>;
   #call: StreamCall | undefined;
   #retry: Timer | undefined;
-  #delayMs = REDIAL_MIN_MS;
+  readonly #backoff = new Backoff(REDIAL_MIN_MS, REDIAL_MAX_MS);
   #established = false;
   /** An established stream ended, and none has been established since. */
   #wasDisconnected = false;
@@ -82,7 +82,7 @@ export class StreamReader {
     if (this.#retry === undefined || this.#stopped) return;
     this.#retry.cancel();
     this.#retry = undefined;
-    this.#delayMs = REDIAL_MIN_MS;
+    this.#backoff.reset();
     this.#dial();
   }
 
@@ -134,7 +134,7 @@ export class StreamReader {
     status.activate();
     this.#established = true;
     this.#wasDisconnected = false;
-    this.#delayMs = REDIAL_MIN_MS;
+    this.#backoff.reset();
     this.#lastReadMs = clock.nowMs();
     logger.info('established TCP streaming connection with remote peer', this.#fields);
     return new FrameBuffer(
@@ -197,10 +197,9 @@ export class StreamReader {
       picker.failed(url);
       status.deactivate(`dial ${kind}`, error.message);
     }
-    this.#retry = clock.setTimer(this.#delayMs, () => {
+    this.#retry = clock.setTimer(this.#backoff.nextMs(), () => {
       this.#retry = undefined;
       if (!this.#stopped) this.#dial();
     });
-    this.#delayMs = Math.min(this.#delayMs * 2, REDIAL_MAX_MS);
   }
 }
