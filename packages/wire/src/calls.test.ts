@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { seededRandom } from '@quorate/base';
+import { until } from '@quorate/base/testing';
 import { connectGrpc } from './client.ts';
 import { PREFIX_BYTES, writeMessagePrefix } from './grpc/packed-messages.ts';
 import { GrpcRouter } from './grpc/router.ts';
@@ -137,14 +138,6 @@ function collect(stream: ClientStream): Promise<{ messages: Uint8Array[]; status
     stream.onEnd = (status) => resolve({ messages, status });
   });
 }
-
-const until = async (condition: () => boolean): Promise<void> => {
-  const deadline = performance.now() + 5_000;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error('condition not met in time');
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
-};
 
 test('parts of many sizes arrive as one message, whether they have to wait or not', async () => {
   for (const scale of [1, 10, 300]) {

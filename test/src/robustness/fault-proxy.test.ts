@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { until } from '@quorate/base/testing';
 import { freePort } from '../harness/process.ts';
 import { FaultProxy } from './fault-proxy.ts';
 import { type Impairment, UNIMPAIRED } from './network.ts';
@@ -60,10 +61,6 @@ function received(socket: Socket, text: string): Promise<void> {
     });
     socket.once('error', reject);
   });
-}
-
-async function until(check: () => boolean): Promise<void> {
-  while (!check()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 test('a link that is cut in one direction carries the other, and what waited when it is mended', async (t) => {

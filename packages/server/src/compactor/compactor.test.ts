@@ -1,46 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Clock, Timer } from '@quorate/base';
+import { FakeClock } from '@quorate/base/testing';
 import type { CompactionFailure, CompactorHost } from './compactor.ts';
 import { createCompactor } from './create-compactor.ts';
 
-/** A clock that moves only when told; timers fire in order of their time. */
-class HandClock implements Clock {
-  #now = 0;
-  #timers: { at: number; fn: () => void; cancelled: boolean }[] = [];
-  nowMs(): number {
-    return this.#now;
-  }
-  wallMs(): number {
-    return this.#now;
-  }
-  setTimer(delayMs: number, fn: () => void): Timer {
-    const timer = { at: this.#now + delayMs, fn, cancelled: false };
-    this.#timers.push(timer);
-    return {
-      cancel: () => {
-        timer.cancelled = true;
-      },
-    };
-  }
-  defer(fn: () => void): void {
-    this.setTimer(0, fn);
-  }
-  advance(ms: number): void {
-    const until = this.#now + ms;
-    for (;;) {
-      const due = this.#timers.filter((t) => !t.cancelled && t.at <= until).sort((a, b) => a.at - b.at)[0];
-      if (due === undefined) break;
-      this.#timers.splice(this.#timers.indexOf(due), 1);
-      this.#now = due.at;
-      due.fn();
-    }
-    this.#now = until;
-  }
-}
-
 class Host implements CompactorHost {
-  readonly clock = new HandClock();
+  readonly clock = new FakeClock({ startMs: 0, defersAsTimers: true });
   current = 0;
   failure: CompactionFailure | undefined;
   readonly asked: number[] = [];

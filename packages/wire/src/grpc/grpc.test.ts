@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { FakeClock } from '@quorate/base/testing';
 import fc from 'fast-check';
 import { decodeGrpcMessage, encodeGrpcMessage, formatTimeout, parseTimeout } from '../h2/heads.ts';
-import { FakeClock } from '../testing/fake-clock.ts';
 import { message } from '../testing/raw-peer.ts';
 import { type DeadlineEntry, DeadlineWheel } from './deadline-wheel.ts';
 import { MessageError, MessageReader } from './message-reader.ts';

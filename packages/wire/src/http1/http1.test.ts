@@ -5,9 +5,9 @@ import { connect, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { seededRandom } from '@quorate/base';
+import { FakeClock, until } from '@quorate/base/testing';
 import { DEFAULT_LIMITS } from '../limits.ts';
 import { createServer, type WireServer } from '../server.ts';
-import { FakeClock } from '../testing/fake-clock.ts';
 import { TEST_CERTIFICATE, TEST_KEY } from '../testing/test-certificate.ts';
 import type { HttpHandler } from '../types.ts';
 
@@ -91,14 +91,6 @@ function open(which: number): { socket: Socket; text: () => string; closed: Prom
   socket.on('error', () => undefined);
   const closed = new Promise<void>((resolve) => socket.on('close', () => resolve()));
   return { socket, text: () => Buffer.concat(chunks).toString('latin1'), closed };
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + 5_000;
-  while (!condition()) {
-    assert.ok(performance.now() < deadline, 'condition not met in time');
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
 }
 
 /** Statuses and bodies of a row of responses: framing differs in style between the two, meaning must not. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FakeClock } from '../testing/fake-clock.ts';
+import { FakeClock } from '@quorate/base/testing';
 import { PacedWork } from './paced-work.ts';
 
 test('work that holds the loop is done in order, a few milliseconds of it a turn, what it leaves for later counted', async () => {

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { type AddressInfo, createServer as createNetServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { FakeClock, until } from '@quorate/base/testing';
 import { GrpcRouter } from '../grpc/router.ts';
 import { SharedBudget } from '../h2/shared-budget.ts';
 import { DEFAULT_LIMITS, HEAD_WEIGHT, LINGER_TIMEOUT_MS, type WireLimits } from '../limits.ts';
-import { FakeClock } from '../testing/fake-clock.ts';
 import { frame, grpcHeaders, headerBlock, message, RawPeer, uint32 } from '../testing/raw-peer.ts';
 import type { HttpHandler, HttpRequest, UnaryCall } from '../types.ts';
 import { createContext } from './context.ts';
@@ -72,14 +72,6 @@ async function connect(
   });
   peer.hello();
   return { connection, socket, peer, clock, calls };
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + 5_000;
-  while (!condition()) {
-    assert.ok(performance.now() < deadline, 'condition not met in time');
-    await new Promise((resolve) => setImmediate(resolve));
-  }
 }
 
 const windows = (bytes: number): Buffer =>

@@ -2,6 +2,7 @@
 // that passes. Nothing may escape, nothing may grow, and a connection is alive at the end or ended as the protocol says.
 import assert from 'node:assert/strict';
 import { type Random, seededRandom } from '@quorate/base';
+import { FakeClock } from '@quorate/base/testing';
 import { ClientCall } from '../../../../packages/wire/dist/client/client-call.js';
 import { ClientConnection } from '../../../../packages/wire/dist/client/client-connection.js';
 import { DeadlineWheel } from '../../../../packages/wire/dist/grpc/deadline-wheel.js';
@@ -15,7 +16,6 @@ import {
 } from '../../../../packages/wire/dist/limits.js';
 import { createContext } from '../../../../packages/wire/dist/server/context.js';
 import { ServerConnection } from '../../../../packages/wire/dist/server/server-connection.js';
-import { FakeClock } from '../../../../packages/wire/dist/testing/fake-clock.js';
 import {
   frame,
   grpcHeaders,

@@ -1,9 +1,9 @@
 // The lean HTTP/1.1 parser and its connection: requests one after the other, cut anywhere.
 import assert from 'node:assert/strict';
+import { FakeClock } from '@quorate/base/testing';
 import { HeadParser } from '../../../../packages/wire/dist/http1/head-parser.js';
 import { Http1Connection } from '../../../../packages/wire/dist/http1/http1-connection.js';
 import { DEFAULT_LIMITS } from '../../../../packages/wire/dist/limits.js';
-import { FakeClock } from '../../../../packages/wire/dist/testing/fake-clock.js';
 import { FakeSocket } from '../fake-socket.ts';
 import { type FuzzTarget, text } from '../target.ts';
 

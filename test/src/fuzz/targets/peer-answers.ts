@@ -1,6 +1,7 @@
 // What other members answer to questions over HTTP: who belongs to the cluster, versions, hashes, leases, promotions, times.
 import assert from 'node:assert/strict';
 import { AssertionError, EtcdError, type Random } from '@quorate/base';
+import { FakeClock } from '@quorate/base/testing';
 import { LeaseInternalResponse, LeaseKeepAliveResponse } from '@quorate/proto';
 import { silentLogger } from '../../../../packages/server/dist/contracts/logger.js';
 import {
@@ -17,7 +18,6 @@ import {
   promoteMember,
   renewLease,
 } from '../../../../packages/server/dist/peer/requests/leader-requests.js';
-import { FakeClock } from '../../../../packages/wire/dist/testing/fake-clock.js';
 import type { FuzzTarget } from '../target.ts';
 import { randomMessage } from './proto.ts';
 

@@ -1,68 +1,22 @@
 // Helpers of this folder's tests: a clock that moves when told, a store over memory, a naive store to compare with.
-import { type Clock, latin1Key, seededRandom, type Timer } from '@quorate/base';
+
+import { type Clock, latin1Key, seededRandom } from '@quorate/base';
+import { FakeClock } from '@quorate/base/testing';
 import { MemoryBackend, type MemoryBackendOptions } from '../../backend/index.ts';
 import { openMvccStore } from '../store.ts';
 import type { LeaseAttacher, MvccOptions, MvccStore, RangeQuery } from '../types.ts';
 
-interface Pending {
-  readonly atMs: number;
-  readonly order: number;
-  readonly fn: () => void;
-  cancelled: boolean;
-}
-
-/** A clock whose time passes only in `advance`. Deferred calls run in `advance(0)` too, and in microtask-free order. */
-export class ManualClock implements Clock {
-  private timeMs = 0;
-  private order = 0;
-  private pending: Pending[] = [];
-
-  nowMs(): number {
-    return this.timeMs;
-  }
-  wallMs(): number {
-    return this.timeMs;
-  }
-  setTimer(delayMs: number, fn: () => void): Timer {
-    const timer: Pending = { atMs: this.timeMs + delayMs, order: this.order++, fn, cancelled: false };
-    this.pending.push(timer);
-    return {
-      cancel() {
-        timer.cancelled = true;
-      },
-    };
-  }
-  defer(fn: () => void): void {
-    this.setTimer(0, fn);
+/** Deferred calls run only in `advance` and `until`, as timers do. */
+export class ManualClock extends FakeClock {
+  constructor() {
+    super({ startMs: 0, defersAsTimers: true });
   }
 
-  /** Runs the next call due until `untilMs`. @returns false when there is none */
-  step(untilMs: number): boolean {
-    this.pending = this.pending.filter((timer) => !timer.cancelled);
-    let next: Pending | undefined;
-    for (const timer of this.pending) {
-      if (timer.atMs > untilMs) continue;
-      if (
-        next === undefined ||
-        timer.atMs < next.atMs ||
-        (timer.atMs === next.atMs && timer.order < next.order)
-      ) {
-        next = timer;
-      }
-    }
-    if (next === undefined) return false;
-    next.cancelled = true;
-    this.timeMs = Math.max(this.timeMs, next.atMs);
-    next.fn();
-    return true;
-  }
-
-  /** Lets time pass and runs everything due, letting promises settle in between. */
-  async advance(ms: number): Promise<void> {
-    const untilMs = this.timeMs + ms;
+  /** Lets promises settle after each timer. */
+  override async advance(ms: number): Promise<void> {
+    const untilMs = this.nowMs() + ms;
     await settle();
-    while (this.step(untilMs)) await settle();
-    this.timeMs = untilMs;
+    await this.advanceTo(untilMs, settle);
   }
 
   /** Lets time pass until a promise has settled. */
