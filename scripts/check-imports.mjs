@@ -129,11 +129,17 @@ function checkDeprecated(where, text) {
   }
 }
 
+function checkSeeded(where, text) {
+  if (text.includes('Math.random'))
+    problems.push(`${where}: a test uses seededRandom or harness/random.ts, not Math.random`);
+}
+
 function checkFile(name, file) {
   const where = relative(root, file);
   const text = withoutComments(readFileSync(file, 'utf8'));
   checkDeprecated(where, text);
   const isTest = file.endsWith('.test.ts') || /\/src\/(.*\/)?testing\//.test(where);
+  if (isTest) checkSeeded(where, text);
   for (const match of text.matchAll(importPattern)) {
     const target = match[1] ?? match[2];
     if (target.startsWith('.')) {
@@ -148,6 +154,8 @@ function checkFile(name, file) {
       const [, other, ...deep] = target.split('/');
       if (deep.length > 0 && manifestOf(other).exports?.[`./${deep.join('/')}`] === undefined)
         problems.push(`${where}: deep import of '${target}'`);
+      else if (!isTest && deep[0] === 'testing')
+        problems.push(`${where}: product code may not import '${target}'`);
       else if (!mayImport[name].includes(other)) problems.push(`${where}: ${name} may not import ${other}`);
     } else if (target.startsWith('node:')) {
       if (name === 'raft' && !isTest) problems.push(`${where}: raft is pure and imports no '${target}'`);
@@ -185,7 +193,9 @@ for (const name of readdirSync(join(root, 'packages'))) {
 }
 
 for (const file of ['test', 'bench'].flatMap((project) => filesUnder(join(root, project, 'src')))) {
-  checkDeprecated(relative(root, file), readFileSync(file, 'utf8'));
+  const [where, text] = [relative(root, file), readFileSync(file, 'utf8')];
+  checkDeprecated(where, text);
+  if (where.startsWith('test')) checkSeeded(where, text);
 }
 
 // The table itself has no cycle: a package may be removed once all that it may import are gone.
