@@ -4,6 +4,7 @@ export H2SPEC=$tools/h2spec
 export QUORATE_NEWER_GO_ETCD=${QUORATE_NEWER_GO_ETCD:-$tools/etcd-newest}
 export E2E_TEST=$tools/etcd-3.4-e2e
 export QUORATE_WEED=${QUORATE_WEED:-$tools/seaweedfs/bin/weed}
+export QUORATE_MINIO=${QUORATE_MINIO:-$tools/minio/bin/minio}
 export QUORATE_RELEASES=$tools
 export PATH=$PATH:/usr/local/go/bin
 # With one setting for every Go build, the builds share their compiled packages, and none needs a C compiler.
@@ -41,13 +42,16 @@ conda_tools() {
 }
 
 s3_server() {
-  command -v micromamba >/dev/null || skip 'micromamba is needed to install SeaweedFS'
+  command -v micromamba >/dev/null || skip 'micromamba is needed to install SeaweedFS and MinIO'
   micromamba create -y -q -p "$tools/seaweedfs" --override-channels -c conda-forge seaweedfs=4.18
+  micromamba create -y -q -p "$tools/minio" --override-channels -c conda-forge minio-server=2025.01.20
 }
 
 build() { npm run --silent prepare; }
 
 quick_tests() { npm test; }
+
+api_report() { node scripts/api-report.mjs --check; }
 
 # Builds each release from this repository's history, for the tests of upgrades and of old archives.
 previous_release() {
