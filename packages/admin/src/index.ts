@@ -8,6 +8,7 @@ export { diagnose } from './doctor/diagnose.ts';
 export * from './doctor/facts.ts';
 export * from './edits/commit-edits.ts';
 export * from './edits/describe-edits.ts';
+export { KeyFileError } from './edits/key-file-source.ts';
 export * from './edits/key-space.ts';
 export * from './edits/past-changes.ts';
 export * from './edits/plan-apply.ts';

@@ -37,6 +37,12 @@ test('any keys and values survive both formats, however the file is saved', () =
       const keys = [...wanted].map(([key, value]) => ({ key, value }));
       const file = [...writeKeyFile(prefix, keys, format)].join('');
       assert.deepEqual(readKeyFile(savers[saver]!(file)), { prefix, values: wanted }, file);
+      if (format === 'json')
+        assert.deepEqual(
+          readKeyFile(savers[saver]!(file), { name: 'k.json' }),
+          { prefix, values: wanted },
+          file,
+        );
     }),
     { seed: 1, numRuns: 1000 },
   );
@@ -86,4 +92,51 @@ test('whatever could be misread is an error with its line', () => {
   assert.throws(() => read('keys:\n  /b: 1'), /"prefix" is missing/);
   assert.throws(() => readKeyFile(Buffer.from('prefix: ""\nkeys:\n  a: é', 'latin1')), /line 3: .* UTF-8/);
   for (const blank of ['', '\ufeff', '# note\n', '---\n']) assert.equal(read(blank), undefined);
+});
+
+const json = (body: string, name: string) =>
+  readKeyFile(Buffer.from(`{\n"prefix": "", "keys": {\n${body}\n}}`), { name });
+
+test('in JSON, a comment or null is an error with its line, whatever the file is called', () => {
+  const cases = {
+    '// "a": "1",\n"b": "2"': /^line 3: JSON has no comments/,
+    '"a": "1",\n"b": 5 // seconds': /^line 4: JSON has no comments/,
+    '"a": 5/* seconds */': /^line 3: JSON has no comments/,
+    '"a": "1",\n"b": null': /^line 4: the value of the key "b" is null/,
+    '"a": {"base64": null}': /^line 3: .* is null/,
+    '"a": "1",\n"a": "2"': /^line 4: the key "a" is already on line 3$/,
+  };
+  for (const name of ['keys.json', '-']) {
+    for (const [body, message] of Object.entries(cases))
+      assert.throws(() => json(body, name), { message }, body);
+    const { values } = json('"a": 1.10, "b": true, "c": "null", "//": "/*"', name)!;
+    assert.deepEqual([...values.values()], ['1.10', 'true', 'null', '/*']);
+  }
+});
+
+test('a .json file must be JSON, and any other may be YAML', () => {
+  for (const body of [
+    '"a": "1",',
+    "'a': '1'",
+    '"a": None',
+    '"a": 010',
+    '"a": http://b',
+    '"a": "1" # note',
+    '"a": "\\x41"',
+  ]) {
+    assert.throws(() => json(body, 'KEYS.JSON'), { message: /^line 3: .*JSON/ }, body);
+    assert.equal(json(body, 'keys.yaml')?.values.size, 1);
+  }
+  assert.equal(readKeyFile(Buffer.from(' \n'), { name: 'keys.json' }), undefined);
+});
+
+test('deep nesting, a flood of errors and a file too large for the heap are refused early', () => {
+  const refuse = (text: string, name: string, message: RegExp): void =>
+    assert.throws(() => readKeyFile(Buffer.from(text), { name, heapBytes: 16 << 20 }), { message });
+  const deep = /^line 1: .* more than 32 levels/;
+  for (const unit of ['[', '{"a":']) refuse(unit.repeat(500_000), 'k.json', deep);
+  for (const unit of ['[', '{', '- ', '? ']) refuse(unit.repeat(500_000), 'k.yaml', deep);
+  refuse(']'.repeat(1_000_000), 'k.yaml', /^line 1: Unexpected flow-seq-end/);
+  for (const name of ['k.json', 'k.yaml'])
+    refuse(`[${'1,'.repeat(500_000)}1]`, name, /too large for a heap of 16 MiB/);
 });

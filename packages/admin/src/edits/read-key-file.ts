@@ -1,12 +1,23 @@
 // Reads the file of `etcdctl apply`, in YAML or JSON. People edit it, so every value stays as typed, and whatever YAML
 // would silently read as something else is an error with its line.
-import { isAlias, isMap, isScalar, LineCounter, type Node, parseDocument, type YAMLMap } from 'yaml';
+import { isAlias, isMap, isScalar, type Node, type YAMLMap } from 'yaml';
 import { type Bytes, escapeBytes, fromText } from '../bytes.ts';
+import { NO_COMMENTS, parseJsonNodes } from './json-nodes.ts';
+import { KeyFileError, Source } from './key-file-source.ts';
+import { parseYamlNodes } from './yaml-nodes.ts';
 
-/** Parsing takes about 30 times the file's size in memory. */
 export const MAX_KEY_FILE_BYTES = 128 * 1024 * 1024;
 
-const EXCERPT_LENGTH = 60;
+/** The memory that parsing takes, measured. The YAML library builds a string in double quotes one character at a time. */
+const YAML_LEXEME_BYTES = 200;
+const YAML_COLLECTION_BYTES = 1000;
+const YAML_QUOTED_CHARACTER_BYTES = 32;
+const JSON_VALUE_BYTES = 500;
+const DEFAULT_HEAP_BYTES = 4 * 1024 ** 3;
+
+/** The start of a JSON object, which a file has whatever its name. */
+const JSON_START = /^\s*\{\s*(?:"|\/[/*])/;
+const COMMENT = /(?<!:)\/[/*]/;
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const QUOTE_ADVICE = 'put the text in single quotes';
 
@@ -15,8 +26,11 @@ export interface KeyFile {
   readonly values: ReadonlyMap<Bytes, Bytes>;
 }
 
-export class KeyFileError extends Error {
-  override readonly name = 'KeyFileError';
+export interface KeyFileOptions {
+  /** A file whose name ends in `.json` must be strict JSON. Any other is read as YAML, which includes JSON. */
+  readonly name?: string;
+  /** The heap's limit. A file that cannot be parsed within it is refused. */
+  readonly heapBytes?: number;
 }
 
 /** UTF-16 is recognized by its byte order mark, or by the zero byte of a first ASCII character. */
@@ -38,25 +52,15 @@ function decode(file: Uint8Array): string {
 }
 
 class Parser {
-  readonly #lines = new LineCounter();
+  readonly #source: Source;
+  readonly #looksLikeJson: boolean;
 
-  parse(text: string): KeyFile | undefined {
-    // The library's own check for duplicates takes quadratic time.
-    const options = { schema: 'failsafe', uniqueKeys: false, prettyErrors: false } as const;
-    const { contents, errors } = parseDocument(text, { ...options, lineCounter: this.#lines });
-    const [error] = errors;
-    if (error !== undefined) {
-      const problem =
-        error.code === 'MULTIPLE_DOCS'
-          ? 'the file holds more than one document'
-          : escapeBytes(fromText(error.message));
-      const { line } = this.#lines.linePos(error.pos[0]);
-      // The library's messages do not tell that the cause is a Markdown fence or a no-break space.
-      const start = this.#lines.lineStarts[line - 1] ?? 0;
-      const [excerpt = ''] = text.slice(start, start + EXCERPT_LENGTH).split('\n', 1);
-      const shown = error.code === 'MULTIPLE_DOCS' ? '' : `: "${escapeBytes(fromText(excerpt))}"`;
-      throw new KeyFileError(`line ${line}: ${problem}${shown}`);
-    }
+  constructor(source: Source) {
+    this.#source = source;
+    this.#looksLikeJson = JSON_START.test(source.text);
+  }
+
+  parse(contents: unknown): KeyFile | undefined {
     if (isBlank(contents)) return undefined;
     const fields = this.#fields(contents);
     if (!fields.has('prefix')) this.#fail(contents, '"prefix" is missing; "" stands for all keys');
@@ -121,6 +125,11 @@ class Parser {
       this.#fail(node, `${what} starts with a YAML anchor or tag; ${QUOTE_ADVICE}`);
     }
     const text = String(node.value);
+    if (this.#looksLikeJson && node.type === 'PLAIN') {
+      if (COMMENT.test(text)) this.#fail(node, NO_COMMENTS);
+      if (text === 'null')
+        this.#fail(node, `${what} is null; write "" for empty text, or "null" for that word`);
+    }
     if (/\p{Cs}/u.test(text)) this.#fail(node, `${what} contains half of a surrogate pair`);
     return fromText(text);
   }
@@ -132,7 +141,7 @@ class Parser {
   }
 
   #line(node: unknown): number {
-    return this.#lines.linePos((node as Node | null)?.range?.[0] ?? 0).line;
+    return this.#source.lineAt((node as Node | null)?.range?.[0] ?? 0);
   }
 
   #fail(node: unknown, problem: string): never {
@@ -144,10 +153,32 @@ function isBlank(node: unknown): boolean {
   return node === undefined || node === null || (isScalar(node) && node.type === 'PLAIN' && !node.value);
 }
 
+function yamlCost(lexeme: string): number {
+  if (/^[[{?-]$/.test(lexeme)) return YAML_COLLECTION_BYTES;
+  return YAML_LEXEME_BYTES + (lexeme[0] === '"' ? YAML_QUOTED_CHARACTER_BYTES * lexeme.length : 0);
+}
+
 /** @returns undefined for a file without content @throws KeyFileError */
-export function readKeyFile(file: Uint8Array): KeyFile | undefined {
+export function readKeyFile(
+  file: Uint8Array,
+  { name = '', heapBytes = DEFAULT_HEAP_BYTES }: KeyFileOptions = {},
+): KeyFile | undefined {
   if (file.length > MAX_KEY_FILE_BYTES) {
     throw new KeyFileError(`the file exceeds ${MAX_KEY_FILE_BYTES >> 20} MiB; split it by prefix`);
   }
-  return new Parser().parse(decode(file));
+  const source = new Source(decode(file));
+  // The text, and the keys and values that are made of it.
+  let freeBytes = 0.9 * heapBytes - 3 * source.text.length;
+  const charge = (offset: number, bytes: number): void => {
+    freeBytes -= bytes;
+    if (freeBytes >= 0) return;
+    throw source.error(
+      offset,
+      `the file is too large for a heap of ${Math.round(heapBytes / 2 ** 20)} MiB; split it by prefix`,
+    );
+  };
+  const root = /\.json$/i.test(name)
+    ? parseJsonNodes(source, (offset) => charge(offset, JSON_VALUE_BYTES))
+    : parseYamlNodes(source, (offset, lexeme) => charge(offset, yamlCost(lexeme)));
+  return new Parser(source).parse(root);
 }

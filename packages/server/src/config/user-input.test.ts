@@ -303,3 +303,19 @@ test('a quota above the largest tested store logs a warning', () => {
   assert.doesNotMatch(warnings(20 * 2 ** 30), /quota-backend-bytes/);
   assert.match(warnings(20 * 2 ** 30 + 1), /--quota-backend-bytes exceeds the recommended 20 GiB/);
 });
+
+test('a comment in a JSON file never becomes a value or hides the next setting', () => {
+  for (const line of [
+    '// the store\n"data-dir": "d"',
+    '/* the store */ "data-dir": "d"',
+    '"name": 5 // five',
+  ])
+    assert.throws(() => read(`{\n${line}\n}`), /line 2: JSON has no comments/, line);
+  assert.equal(read('{\n// "name": "old",\n"name": "http://new"\n}').name, 'http://new');
+});
+
+test('deep nesting and a flood of tokens are refused before the file is parsed', () => {
+  for (const unit of ['[', '{', '- '])
+    assert.throws(() => read(`\n${unit.repeat(500_000)}`), /line 2: .* 32 levels deep/);
+  assert.throws(() => read(']'.repeat(1_000_000)), /more than 100000 YAML tokens/);
+});

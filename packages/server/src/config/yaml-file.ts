@@ -76,27 +76,66 @@ function withoutSource({ message }: Error): string {
   return message.replace(/: .*/s, '');
 }
 
+const MAX_NESTING = 32;
+/** Each takes about a kilobyte to parse. A file that sets everything has about two thousand. */
+const MAX_LEXEMES = 100_000;
+
+function lineAt(text: string, offset: number): number {
+  return text.slice(0, offset).split('\n').length;
+}
+
+/** The library builds the whole tree first, so that a megabyte of brackets would take a gigabyte of memory. */
+function checkSize(yaml: typeof Yaml, text: string): void {
+  const parser = new yaml.Parser();
+  let lexemes = 0;
+  for (const lexeme of new yaml.Lexer().lex(text)) {
+    if (++lexemes > MAX_LEXEMES) throw new Error(`the file has more than ${MAX_LEXEMES} YAML tokens`);
+    Array.from(parser.next(lexeme));
+    // The stack also holds the document and one scalar.
+    if (parser.stack.length > MAX_NESTING + 2) {
+      const line = lineAt(text, parser.offset - 1);
+      throw new Error(`line ${line}: lists and mappings nest more than ${MAX_NESTING} levels deep`);
+    }
+  }
+}
+
+/**
+ * In JSON, YAML reads a `//` or a block comment as part of the value before it, or of the key after it, whose setting
+ * would be lost. A line that is commented out is merely an unknown key.
+ */
+function swallowsComment(role: unknown, { type, source = '' }: Yaml.Scalar): boolean {
+  if (type !== 'PLAIN') return false;
+  return role === 'key'
+    ? /^\/[/*]/.test(source) && !/^\/\/ *"[^"]*"$/.test(source)
+    : /(?:^|[\s\d])\/[/*]/.test(source);
+}
+
 /** The first document, which is the only one that Go reads. @throws Error that does not quote the file */
 export function parseYaml(source: string): { readonly value: unknown; readonly hasMoreDocuments: boolean } {
   if (source.includes('\0')) throw new Error('the file contains NUL bytes; save it as UTF-8');
   // Loaded here because most members start without a config file.
   const yaml = createRequire(import.meta.url)('yaml') as typeof Yaml;
   const text = source.replace(/\r\n?|[\u0085\u2028\u2029]/g, '\n');
+  checkSize(yaml, text);
   const options = { logLevel: 'error', uniqueKeys: false, merge: true, prettyErrors: false } as const;
   let [first, ...others] = yaml.parseAllDocuments(text, options);
   const error = firstError(first);
   if (error !== undefined) {
     [first, ...others] = yaml.parseAllDocuments(indentContinuations(text), options);
     if (firstError(first) !== undefined) {
-      const line = text.slice(0, error.pos[0]).split('\n').length;
-      throw new Error(`line ${line}: ${withoutSource(error)}${parseHint(text)}`);
+      throw new Error(`line ${lineAt(text, error.pos[0])}: ${withoutSource(error)}${parseHint(text)}`);
     }
   }
   if (yaml.isScalar(first?.contents) && first.contents.value !== null) {
     throw new Error(`the file must be a mapping of "key: value" lines${parseHint(text)}`);
   }
+  const isJson = /^\s*\{\s*["/]/.test(text);
   yaml.visit(first ?? null, {
     Scalar: (role, node) => {
+      if (isJson && swallowsComment(role, node))
+        throw new Error(
+          `line ${lineAt(text, node.range?.[0] ?? 0)}: JSON has no comments; in YAML they start with #`,
+        );
       if (role !== 'key' && (typeof node.value === 'number' || typeof node.value === 'boolean')) {
         node.value = new Unquoted(node.source ?? String(node.value), node.value);
       }

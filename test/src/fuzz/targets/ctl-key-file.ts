@@ -11,10 +11,10 @@ function assertRoundTrip(file: KeyFile): void {
   }
 }
 
-function readFile(input: Buffer): void {
+function readFile(input: Buffer, name: string): void {
   let file: KeyFile | undefined;
   try {
-    file = readKeyFile(input);
+    file = readKeyFile(input, { name });
   } catch (error) {
     if (!(error instanceof KeyFileError)) throw error;
     assert.match(error.message, /^line [1-9]\d*: /);
@@ -39,7 +39,9 @@ const YAML = 'prefix: /a/\nkeys:\n  /a/b: no\n  /a/c: |\n    one\n    two\nbase6
 export const targets: readonly FuzzTarget[] = [
   {
     name: 'ctl-apply',
-    run: readFile,
+    run(input) {
+      for (const name of ['keys.yaml', 'keys.json']) readFile(input, name);
+    },
     maxBytes: 1024,
     memoryBytes: 32 << 20,
     seeds: () => [

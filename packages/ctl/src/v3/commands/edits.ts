@@ -1,5 +1,7 @@
 /** export, apply and undo. */
+
 import { readFileSync } from 'node:fs';
+import { getHeapStatistics } from 'node:v8';
 import {
   type Bytes,
   describePastChange,
@@ -54,9 +56,15 @@ export async function exportKeys(invocation: Invocation): Promise<void> {
   stderr.write(`Exported ${plural(keys.length, 'key')} at revision ${state.revision}${omitted}.\n`);
 }
 
+/** The part of V8's heap limit that holds only short-lived objects. */
+const YOUNG_HEAP_BYTES = 48 * 1024 * 1024;
+
 function loadKeyFile(path: string): KeyFile | undefined {
   try {
-    return readKeyFile(path === '-' ? readAllStdin() : readFileSync(path));
+    return readKeyFile(path === '-' ? readAllStdin() : readFileSync(path), {
+      name: path,
+      heapBytes: getHeapStatistics().heap_size_limit - YOUNG_HEAP_BYTES,
+    });
   } catch (error) {
     throw new ExitError(ExitCode.InvalidInput, `${path}: ${(error as Error).message}`);
   }
