@@ -1,5 +1,6 @@
 // Functions of the C library that Node.js does not expose. They are called through `koffi`, which is loaded on first use
 // so that programs that call none (the client) need no native addon.
+import { constants } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
 import { loadAddon } from './addon.ts';
 
@@ -15,14 +16,34 @@ interface Koffi {
   errno(): number;
 }
 
+const STANDARD_ERROR = 2;
+const O_CLOEXEC = process.platform === 'linux' ? 0x80000 : 0x1000000;
+
 let koffi: Koffi | undefined;
 let library: Library | undefined;
 const functions = new Map<string, CFunction>();
 
 function cLibrary(): Library {
   koffi ??= loadAddon('koffi') as Koffi;
-  library ??= koffi.load(null);
+  if (library === undefined) {
+    library = koffi.load(null);
+    disarmExitHandler();
+  }
   return library;
+}
+
+/**
+ * The exit handler of `koffi` syncs standard error and deadlocks if that fails, as on a failed disk or after it was closed.
+ * The process would keep its ports and locks for ever. C runs exit handlers in reverse order, so the ones registered here
+ * replace standard error by /dev/null just before, when all JavaScript has ended. They can take only one argument each.
+ */
+function disarmExitHandler(): void {
+  const devNull = cFunction('int open(const char *, int)')('/dev/null', constants.O_WRONLY | O_CLOEXEC);
+  if (devNull < 0) return;
+  const atExit = cFunction('int __cxa_atexit(void *, intptr_t, void *)');
+  // `dup` takes the lowest free descriptor, and the two lower ones may be closed too.
+  for (let stream = 0; stream <= STANDARD_ERROR; stream++) atExit(cAddress('dup'), devNull, null);
+  atExit(cAddress('close'), STANDARD_ERROR, null);
 }
 
 export function isCLibraryLoaded(): boolean {

@@ -37,8 +37,8 @@ export function exitOnSignalsAsPid1(): void {
 }
 
 /**
- * Like `process.exit`, but a failure skips C's exit handlers. The one of `koffi` syncs standard error, and deadlocks if that
- * fails. A command whose log is on the disk that has just failed would never exit, and a member would keep its ports.
+ * Like `process.exit`, but a failure skips C's exit handlers. The one of `koffi` syncs standard output, which never
+ * returns if that is on a disk that hangs, and a member would keep its ports.
  */
 export function exitProcess(code: number): never {
   if (code !== 0 && process.platform !== 'win32' && isCLibraryLoaded())
