@@ -2,7 +2,7 @@
  * A JSON parser that keeps large integers exact: a number that is no safe integer comes back as a JsonNumber
  * holding its text. (JSON.parse rounds 64-bit ids.)
  */
-import { MAX_DECODE_DEPTH } from './limits.ts';
+import { MAX_JSON_DEPTH } from './limits.ts';
 
 /** Text that is not JSON, or JSON that does not fit the message asked for. */
 export class JsonError extends Error {
@@ -23,9 +23,9 @@ export type JsonValue = null | boolean | number | string | JsonNumber | JsonValu
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const SPACE = /[ \t\r\n]*/y;
 
-/** Parses exactly one value; anything but white space after it is an error. */
-export function parseJson(text: string): JsonValue {
-  const parser = new Parser(text);
+/** Parses exactly one value; anything but white space after it is an error. `maxValues` counts nested values too. */
+export function parseJson(text: string, maxValues = Number.POSITIVE_INFINITY): JsonValue {
+  const parser = new Parser(text, maxValues);
   const value = parser.value(0);
   parser.skipSpace();
   if (parser.position !== text.length) throw parser.unexpected();
@@ -35,9 +35,11 @@ export function parseJson(text: string): JsonValue {
 class Parser {
   readonly text: string;
   position = 0;
+  #valuesLeft: number;
 
-  constructor(text: string) {
+  constructor(text: string, maxValues: number) {
     this.text = text;
+    this.#valuesLeft = maxValues;
   }
 
   skipSpace(): void {
@@ -55,7 +57,8 @@ class Parser {
   }
 
   value(depth: number): JsonValue {
-    if (depth > MAX_DECODE_DEPTH) throw new JsonError('JSON input nests too deeply');
+    if (depth > MAX_JSON_DEPTH) throw new JsonError('JSON input nests too deeply');
+    if (--this.#valuesLeft < 0) throw new JsonError('too many values in JSON input');
     this.skipSpace();
     switch (this.text[this.position]) {
       case '{':

@@ -146,3 +146,37 @@ test('long strings are read', () => {
   const key = Buffer.alloc(3_000_000, 7);
   assert.deepEqual(fromJson(PutRequest, toJson(PutRequest, PutRequest.create({ key }))).key, key);
 });
+
+test('the int64 limits survive JSON and protobuf, and whole floats are integers', () => {
+  const text = '{"limit":"9223372036854775807","revision":"-9223372036854775808"}';
+  const bytes = RangeRequest.encode(fromJson(RangeRequest, text));
+  assert.equal(toJson(RangeRequest, RangeRequest.decode(bytes)), text);
+  assert.equal(
+    toJson(RangeRequest, fromJson(RangeRequest, '{"limit":60.0,"revision":"1e3"}')),
+    '{"limit":"60","revision":"1000"}',
+  );
+});
+
+test('an error repeats only the start of a long value', () => {
+  const digits = '9'.repeat(100_000);
+  for (const text of [`{"limit":${digits}}`, `{"limit":"${digits}"}`, `{"sort_order":"${digits}"}`])
+    assert.throws(
+      () => fromJson(RangeRequest, text),
+      (error) => error instanceof JsonError && error.message.length < 200,
+    );
+});
+
+test('txns nest exactly as deep in JSON as in protobuf', () => {
+  const nested = (levels: number, inner: string): string =>
+    `${'{"success":[{"request_txn":'.repeat(levels)}${inner}${'}]}'.repeat(levels)}`;
+  const deepest = fromJson(TxnRequest, nested(50, '{}'));
+  assert.deepEqual(TxnRequest.decode(TxnRequest.encode(deepest)), deepest);
+  assert.throws(() => fromJson(TxnRequest, nested(50, '{"compare":[{}]}')), JsonError);
+  const deeper = TxnRequest.from({ success: [{ requestTxn: deepest }] });
+  assert.throws(() => TxnRequest.decode(TxnRequest.encode(deeper)), /nests too deeply/);
+});
+
+test('nested values count towards the limit, with or without commas', () => {
+  assert.deepEqual(parseJson('[[[1]]]', 4), [[[1]]]);
+  assert.throws(() => parseJson('[[[[1]]]]', 4), /too many values/);
+});

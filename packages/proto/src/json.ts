@@ -3,9 +3,14 @@
  * base64, enums by name, zero fields left out. Reading accepts lowerCamel names too, numbers for strings and
  * strings for numbers, enum numbers, null for absent; unknown fields are dropped.
  */
+
 import { jsonString } from '@quorate/base';
 import { JsonError, JsonNumber, type JsonValue, parseJson } from './json-parse.ts';
+import { MAX_DECODE_DEPTH } from './limits.ts';
 import type { AnyMessageType, FieldInfo, MessageType, MessageValue } from './runtime/message-type.ts';
+
+/** How much of a wrong value an error repeats. */
+const QUOTED_CHARS = 50;
 
 /** The JSON text of a message. */
 export function toJson<T>(type: MessageType<T>, message: T): string {
@@ -66,17 +71,18 @@ function integerText(field: FieldInfo, value: number | bigint): string {
 }
 
 /** Reads a message from JSON text; empty text is an empty message. Throws JsonError. */
-export function fromJson<T>(type: MessageType<T>, text: string): T {
+export function fromJson<T>(type: MessageType<T>, text: string, maxValues?: number): T {
   if (/^[ \t\r\n]*$/.test(text)) return type.create();
-  return fromJsonValue(type, parseJson(text));
+  return fromJsonValue(type, parseJson(text, maxValues));
 }
 
 /** Reads a message from parsed JSON. Throws JsonError. */
 export function fromJsonValue<T>(type: MessageType<T>, value: JsonValue): T {
-  return readMessage(type, value) as T;
+  return readMessage(type, value, 0) as T;
 }
 
-function readMessage(type: AnyMessageType, value: JsonValue): unknown {
+function readMessage(type: AnyMessageType, value: JsonValue, depth: number): unknown {
+  if (depth > MAX_DECODE_DEPTH) throw new JsonError(`${type.typeName} nests too deeply`);
   const message = type.create() as MessageValue;
   if (value === null) return message;
   if (!(value instanceof Map)) throw new JsonError(`cannot read ${type.typeName} from ${describe(value)}`);
@@ -85,13 +91,13 @@ function readMessage(type: AnyMessageType, value: JsonValue): unknown {
     if (given === undefined || given === null) continue;
     if (field.repeated) {
       if (!Array.isArray(given)) throw misfit(type, field, given);
-      message[field.property] = given.map((item) => readValue(type, field, item));
+      message[field.property] = given.map((item) => readValue(type, field, item, depth));
       continue;
     }
     if (field.oneof !== undefined && hasOther(type, field, message)) {
       throw new JsonError(`more than one member of ${type.typeName}.${field.oneof} is set`);
     }
-    message[field.property] = readValue(type, field, given);
+    message[field.property] = readValue(type, field, given, depth);
   }
   return message;
 }
@@ -102,10 +108,10 @@ function hasOther(type: AnyMessageType, field: FieldInfo, message: MessageValue)
   );
 }
 
-function readValue(type: AnyMessageType, field: FieldInfo, value: JsonValue): unknown {
+function readValue(type: AnyMessageType, field: FieldInfo, value: JsonValue, depth: number): unknown {
   switch (field.kind) {
     case 'message':
-      return readMessage((field.message as () => AnyMessageType)(), value);
+      return readMessage((field.message as () => AnyMessageType)(), value, depth + 1);
     case 'bool':
       if (typeof value !== 'boolean') throw misfit(type, field, value);
       return value;
@@ -119,7 +125,9 @@ function readValue(type: AnyMessageType, field: FieldInfo, value: JsonValue): un
       if (typeof value !== 'string') return Number(readInteger(type, field, value));
       const number = field.enum?.values[value];
       if (number === undefined)
-        throw new JsonError(`unknown value "${value}" for enum ${field.enum?.typeName}`);
+        throw new JsonError(
+          `unknown value "${value.slice(0, QUOTED_CHARS)}" for enum ${field.enum?.typeName}`,
+        );
       return number;
     }
     default: {
@@ -139,11 +147,16 @@ const RANGES: Readonly<Record<string, readonly [bigint, bigint]>> = {
 
 /** At most 20 digits, because converting to a bigint takes superlinear time. */
 const INTEGER = /^-?\d{1,20}$/;
+/** Clients whose numbers are floats send `60.0` or `1e3`, which Go etcd accepts. */
+const WHOLE_FLOAT = /^-?\d{1,20}(?:\.\d{1,20})?(?:[eE][+-]?\d{1,3})?$/;
 
 function readInteger(type: AnyMessageType, field: FieldInfo, value: JsonValue): bigint {
   const text = value instanceof JsonNumber ? value.text : typeof value === 'number' ? String(value) : value;
-  if (typeof text !== 'string' || !INTEGER.test(text)) throw misfit(type, field, value);
-  const integer = BigInt(text);
+  if (typeof text !== 'string') throw misfit(type, field, value);
+  const isPlain = INTEGER.test(text);
+  if (!isPlain && !(WHOLE_FLOAT.test(text) && Number.isSafeInteger(Number(text))))
+    throw misfit(type, field, value);
+  const integer = BigInt(isPlain ? text : Number(text));
   const [least, most] = RANGES[field.kind] as readonly [bigint, bigint];
   if (integer < least || integer > most) throw misfit(type, field, value);
   return integer;
@@ -151,8 +164,8 @@ function readInteger(type: AnyMessageType, field: FieldInfo, value: JsonValue): 
 
 function readBase64(type: AnyMessageType, field: FieldInfo, value: string): Uint8Array {
   // Encoders for mail break lines, and Go reads over that.
-  const text = value.replace(/[\r\n]+/g, '');
-  const body = text.replace(/={1,2}$/, '');
+  const text = value.includes('\n') || value.includes('\r') ? withoutLineBreaks(value) : value;
+  const body = text.slice(0, text.length - (text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0));
   const wellFormed = /^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)$/.test(body) && body.length % 4 !== 1;
   const padded = text.length === body.length || text.length % 4 === 0;
   if (!wellFormed || !padded) {
@@ -161,14 +174,25 @@ function readBase64(type: AnyMessageType, field: FieldInfo, value: string): Uint
   return Buffer.from(body, 'base64');
 }
 
+/** A loop, because `replace` is slow for millions of matches. */
+function withoutLineBreaks(text: string): string {
+  const bytes = Buffer.from(text);
+  let length = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at] as number;
+    if (byte !== 0x0a && byte !== 0x0d) bytes[length++] = byte;
+  }
+  return bytes.toString('latin1', 0, length);
+}
+
 function misfit(type: AnyMessageType, field: FieldInfo, value: JsonValue): JsonError {
   return new JsonError(`cannot read ${type.typeName}.${field.name} (${field.kind}) from ${describe(value)}`);
 }
 
 function describe(value: JsonValue): string {
   if (value === null) return 'null';
-  if (value instanceof JsonNumber) return `number ${value.text}`;
+  if (value instanceof JsonNumber) return `number ${value.text.slice(0, QUOTED_CHARS)}`;
   if (value instanceof Map) return 'an object';
   if (Array.isArray(value)) return 'an array';
-  return `${typeof value} ${JSON.stringify(value)}`.slice(0, 60);
+  return `${typeof value} ${JSON.stringify(typeof value === 'string' ? value.slice(0, QUOTED_CHARS) : value)}`;
 }

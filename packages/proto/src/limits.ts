@@ -9,6 +9,9 @@ export const MAX_DECODE_DEPTH = 100;
  */
 export const MAX_LOG_DEPTH = 1000;
 
+/** A message inside a list takes two levels of JSON. */
+export const MAX_JSON_DEPTH = 2 * MAX_DECODE_DEPTH;
+
 /** Most bytes a base-128 varint may take. */
 export const MAX_VARINT_BYTES = 10;
 

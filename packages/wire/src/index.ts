@@ -13,9 +13,9 @@ export {
   Http1Pool,
 } from './http1/client-pool.ts';
 export { ResponseError, type ResponseEvents, ResponseReader } from './http1/response-reader.ts';
-export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, type WireLimits } from './limits.ts';
+export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, isFragmented, type WireLimits } from './limits.ts';
 export { peerCommonName } from './peer-common-name.ts';
-export { REQUEST_BUFFER_FULL, readBody } from './read-body.ts';
+export { dropRequest, REQUEST_BUFFER_FULL, readBody } from './read-body.ts';
 export { resolveSrv } from './resolve-srv.ts';
 export { createServer, type ServerOptions, type WireServer } from './server.ts';
 export * from './types.ts';

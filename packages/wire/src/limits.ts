@@ -196,3 +196,12 @@ export function resolveLimits(base: WireLimits, overrides: Partial<WireLimits> |
   }
   return limits;
 }
+
+/** A request may arrive in this many chunks or frames, and in one more for every `BYTES_PER_EXTRA_PIECE`. */
+const FREE_PIECES = 16_384;
+const BYTES_PER_EXTRA_PIECE = 256;
+
+/** Whether a request comes in pieces so small that handling them costs far more than its bytes do. */
+export function isFragmented(pieces: number, bytes: number): boolean {
+  return pieces > FREE_PIECES + bytes / BYTES_PER_EXTRA_PIECE;
+}

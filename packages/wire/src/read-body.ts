@@ -1,12 +1,21 @@
 // Reads the whole body of a request, within its own limit and the server's memory for partly received requests.
+
 import { ByteCollector } from '@quorate/base';
+import { isFragmented } from './limits.ts';
 import type { HttpRequest } from './types.ts';
 
 /** The error text for a request that was evicted from the server's memory. */
 export const REQUEST_BUFFER_FULL = 'request buffer limit exceeded; retry later';
 
+/** Ends a request without a response and without reading the rest of it. */
+export function dropRequest(request: HttpRequest): void {
+  if (request.reset !== undefined) request.reset();
+  else request.destroy?.();
+}
+
 /**
- * Collects a body of at most `maxBytes`. A body that is refused is read and dropped, so that a response can be sent.
+ * Collects a body of at most `maxBytes`. A body that is refused is read and dropped, so that a response can be sent. A client
+ * that sends it in tiny pieces is disconnected.
  * @param done called once, unless the client has gone: with the body, or without if it is too large or was evicted
  * @param admits asked as the body grows; false makes it too large
  */
@@ -28,9 +37,15 @@ export function readBody(
     body.clear();
     share?.resize(0);
   };
+  let pieces = 0;
+  let totalBytes = 0;
   request.on('data', (chunk) => {
+    totalBytes += chunk.length;
+    if (isFragmented(++pieces, totalBytes)) {
+      release();
+      dropRequest(request);
+    }
     if (isRefused) return;
-    const totalBytes = body.length + chunk.length;
     isRefused = totalBytes > maxBytes || admits?.(totalBytes) === false;
     if (isRefused) return release();
     body.append(chunk);

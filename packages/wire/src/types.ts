@@ -136,6 +136,10 @@ export interface HttpRequest {
   on(event: 'error', listener: (error: Error) => void): unknown;
   pause(): unknown;
   resume(): unknown;
+  /** Closes an HTTP/1.1 connection. */
+  destroy?(): unknown;
+  /** Resets an HTTP/2 stream. */
+  reset?(): void;
 }
 
 /** The part of node:http's ServerResponse that HTTP handlers may use. */
@@ -158,6 +162,8 @@ export interface HttpResponse {
   write(chunk: string | Uint8Array): boolean;
   end(chunk?: string | Uint8Array): unknown;
   flushHeaders(): void;
+  /** With chunked encoding, makes one chunk of the next writes, which must add up to `bytes`. The headers must be sent. */
+  beginChunk?(bytes: number): void;
   /** Hands what was written to the socket now instead of at the end of the turn, where the response can. */
   flush?(): void;
   /** True if the caller may reuse a chunk's memory as soon as `write` returns. */

@@ -35,6 +35,12 @@ const scripts: readonly ClientScript[] = [
     missing: () => pythonLacks('etcd3'),
   },
   {
+    suite: 'python3-etcd3gw (JSON gateway)',
+    program: '/usr/bin/python3',
+    script: join(peers, 'python', 'gateway_client.py'),
+    missing: () => pythonLacks('etcd3gw'),
+  },
+  {
     suite: 'npm etcd3 (v3)',
     program: process.execPath,
     script: join(peers, 'node', 'v3-client.mjs'),

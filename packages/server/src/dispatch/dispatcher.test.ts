@@ -11,7 +11,7 @@ import type { ReadSink } from '../contracts/member-api.ts';
 import { createGateway } from '../gateway/gateway.ts';
 import type { Authorizer, Who } from './caller.ts';
 import type { Outcome } from './completion.ts';
-import { maxWaitingRequestBytes } from './limits.ts';
+import { maxUnscreenedBytes, maxWaitingRequestBytes } from './limits.ts';
 
 const { KV, Watch } = services;
 const key = Buffer.from('k');
@@ -166,4 +166,23 @@ test('a read index that only auth needs is asked of the next leader', async (t) 
   for (const sink of barriers.splice(0)) sink.failed(errors.leaderChanged);
   catchUp();
   assert.equal((await grant.outcome).error, undefined);
+});
+
+test('a large request is decoded only once its caller is known', async (t) => {
+  const { auth, router, outcomes, barriers, catchUp } = await laggingMember(t);
+  const malformed = Buffer.alloc(maxUnscreenedBytes + 1, 0xff);
+  const send = async (headers?: Record<string, string>) =>
+    (await startRaw(router, KV.Txn, malformed, headers).outcome).error?.message ?? '';
+  const sendAnonymously = async (meanwhile: () => void): Promise<string> => {
+    const outcome = send();
+    while (barriers.length === 0) await sleep(1);
+    meanwhile();
+    catchUp();
+    return outcome;
+  };
+  assert.match(await send(alice), /unmarshalling/);
+  assert.match(await send({ token: 'slow' }), /unmarshalling/);
+  assert.equal(await sendAnonymously(() => {}), errors.permissionDenied.message);
+  assert.equal(outcomes.at(-1)?.error, errors.permissionDenied.message);
+  assert.match(await sendAnonymously(() => Object.assign(auth, { enabled: false })), /unmarshalling/);
 });

@@ -1,5 +1,6 @@
 // Puts a handler on the router behind its row of the method table. gRPC, the JSON gateway and WebSocket share that
 // router, and services never see it, so no call reaches a handler any other way.
+
 import { type EtcdError, GrpcCode } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { CallContext, GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
@@ -8,6 +9,8 @@ import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import { ActivityRecorder, type RecorderOptions } from './activity/recorder.ts';
 import { Admission, type AdmissionOptions, type AdmittingMember } from './admission.ts';
 import { anonymousCaller } from './caller.ts';
+import { CallerScreen, type Verdict } from './caller-screen.ts';
+import { maxUnscreenedBytes } from './limits.ts';
 import { decodeRequest, type Method, type ValidationContext } from './method.ts';
 import { ObservedCall } from './observed-call.ts';
 import { observedStream } from './observed-stream.ts';
@@ -29,6 +32,8 @@ export class Dispatcher {
   readonly #member: DispatchingMember;
   readonly #policy: Policy;
   readonly #validation: ValidationContext;
+  /** By path, for the unary methods that need credentials. */
+  readonly #screens = new Map<string, (call: CallContext, bytes: number, decide: Verdict) => void>();
 
   constructor(router: GrpcRouter, member: DispatchingMember, options: DispatcherOptions) {
     this.admission = new Admission(member, options);
@@ -72,8 +77,30 @@ export class Dispatcher {
       if (complete !== undefined) pending.call = new ObservedCall(received, complete);
       pending.begin();
     };
-    this.#router.unary(method.codec.path, (call, bytes) =>
-      dispatch(call, bytes, meterOf(endpoint, call, bytes.length)),
+    if (method.permission !== 'public') this.#addScreen(endpoint);
+    this.#router.unary(method.codec.path, (call, bytes) => {
+      const meter = meterOf(endpoint, call, bytes.length);
+      if (bytes.length <= maxUnscreenedBytes) return dispatch(call, bytes, meter);
+      this.screen(call, bytes.length, (refusal) =>
+        refusal === undefined ? dispatch(call, bytes, meter) : failWith(call, refusal),
+      );
+    });
+  }
+
+  /** Decides whether a unary request of this size may be decoded. The gateway asks before it parses JSON. */
+  screen(call: CallContext, bytes: number, decide: Verdict): void {
+    const screen = bytes > maxUnscreenedBytes ? this.#screens.get(call.path) : undefined;
+    if (screen === undefined) decide(undefined);
+    else screen(call, bytes, decide);
+  }
+
+  #addScreen<Request>(endpoint: MeteredMethod<Request>): void {
+    const screen = new CallerScreen(this.#policy, this.#member);
+    this.#screens.set(endpoint.method.codec.path, (call, bytes, decide) =>
+      screen.screen(call, bytes, (refusal) => {
+        if (refusal !== undefined && call.meter === undefined) meterOf(endpoint, call, bytes);
+        decide(refusal && this.#reported(endpoint.method, call, refusal));
+      }),
     );
   }
 

@@ -29,3 +29,6 @@ export const maxCallsAwaitingLeader = 20_000;
 export const maxWaitingRequestBytes = memoryShare(1 / 8, 256 * 1024 * 1024);
 /** Requests up to this size are not counted. */
 export const usualRequestBytes = 512;
+
+/** While auth is enabled, a larger request is decoded only once its caller is known. */
+export const maxUnscreenedBytes = 16 * 1024;

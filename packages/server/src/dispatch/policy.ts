@@ -52,7 +52,7 @@ export class Policy {
 
   /** Why the caller may not make this request according to local state, if so. */
   authorize<Request>(
-    { permission }: Method<Request>,
+    { permission }: Pick<Method<Request>, 'permission'>,
     caller: Caller,
     request: Request,
   ): EtcdError | undefined {

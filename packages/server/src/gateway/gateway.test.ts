@@ -1,7 +1,8 @@
 // The gateway over a real socket, in front of the v3 API.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { connect } from 'node:net';
-import { after, before, test } from 'node:test';
+import { after, before, type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
 import {
   fromJson,
@@ -167,7 +168,7 @@ test('a request of very many values is refused before they are read', async () =
   });
   const wide = createServer({ grpc: router, http: (request, response) => void roomy(request, response) });
   const { port } = await wide.listen({ host: '127.0.0.1', port: 0 });
-  const body = `{"success":[${'{},'.repeat(1_000_000)}{}]}`;
+  const body = `{"success":[${'[[[[]]]],'.repeat(150_000)}{}]}`;
   const response = await fetch(`http://127.0.0.1:${port}/v3/kv/txn`, { method: 'POST', body });
   assert.equal(response.status, 400);
   assert.match(await response.text(), /too many values/);
@@ -213,4 +214,75 @@ test('watch: an ID beyond 2^53 is returned exactly', async () => {
     if (line.includes('\n')) break;
   }
   assert.equal(JSON.parse(line).result.watch_id, '9007199254740993');
+});
+
+/** Sends a POST on a connection of its own. Chunked requests go through node:http, the others take the fast path. */
+function rawPost(t: TestContext, path: string, body: string | readonly string[]) {
+  const socket = connect(Number(new URL(url).port), '127.0.0.1');
+  t.after(() => socket.destroy());
+  const rest =
+    typeof body === 'string'
+      ? `Content-Length: ${body.length}\r\n\r\n${body}`
+      : `Transfer-Encoding: chunked\r\n\r\n${body.map((part) => `${part.length.toString(16)}\r\n${part}\r\n`).join('')}`;
+  socket.write(`POST /v3/${path} HTTP/1.1\r\nHost: h\r\n${rest}`);
+  let received = '';
+  socket.on('data', (data) => {
+    received += data.toString('latin1');
+  });
+  socket.on('error', () => {});
+  const chunks = (): string[] => {
+    const complete: string[] = [];
+    for (let at = received.indexOf('\r\n\r\n') + 4; at > 3; ) {
+      const start = received.indexOf('\r\n', at) + 2;
+      const end = start + Number.parseInt(received.slice(at, start), 16);
+      if (start < 2 || received.slice(end, end + 2) !== '\r\n') break;
+      complete.push(received.slice(start, end));
+      at = end + 2;
+    }
+    return complete;
+  };
+  return {
+    closed: new Promise((resolve) => socket.on('close', resolve)),
+    text: () => received,
+    async chunks(count: number): Promise<string[]> {
+      while (chunks().length < count) await once(socket, 'data');
+      return chunks();
+    },
+  };
+}
+
+test('watch: every response is one HTTP chunk, however long', async (t) => {
+  const key = Buffer.from('chunked');
+  const create = JSON.stringify({ create_request: { key: key.toString('base64') } });
+  const watches = [rawPost(t, 'watch', create), rawPost(t, 'watch', [create])];
+  for (const watch of watches) await watch.chunks(1);
+  const sizes = [200_000, 1, 70_000];
+  for (const [at, size] of sizes.entries()) {
+    await call(router, KV.Put, { key, value: Buffer.alloc(size) });
+    for (const watch of watches) {
+      const { result } = JSON.parse((await watch.chunks(at + 2))[at + 1] as string);
+      assert.equal(Buffer.from(result.events[0].kv.value, 'base64').length, size);
+    }
+  }
+});
+
+test('watch: many requests in one read are all answered in order, but a flood of empty ones ends the stream', async (t) => {
+  const ids = Array.from({ length: 3000 }, (_, at) => String(at + 1));
+  const creates = ids.map((id) => `{"create_request":{"key":"YQ==","watch_id":${id}}}`).join('');
+  for (const body of [creates, [creates]]) {
+    const responses = await rawPost(t, 'watch', body).chunks(ids.length);
+    assert.deepEqual(
+      responses.map((line) => JSON.parse(line).result.watch_id),
+      ids,
+    );
+  }
+  const flood = await fetch(`${url}/v3/watch`, { method: 'POST', body: '{}'.repeat(20_000) });
+  assert.match(await flood.text(), /too many empty requests/);
+});
+
+test('a client that sends its body a byte at a time is disconnected', async (t) => {
+  for (const path of ['kv/range', 'watch']) {
+    const request = rawPost(t, path, [...' '.repeat(20_000)]);
+    await request.closed;
+  }
 });

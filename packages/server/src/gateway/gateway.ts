@@ -1,6 +1,6 @@
 // The JSON gateway of the v3 API: POST /v3/… with JSON, served by the very handlers of the gRPC API.
 import { type Clock, GrpcCode } from '@quorate/base';
-import { type AnyMethodInfo, fromJson, type MessageType } from '@quorate/proto';
+import { type AnyMethodInfo, fromJson, type MessageType, services } from '@quorate/proto';
 import {
   type GrpcRouter,
   type HttpRequest,
@@ -12,11 +12,12 @@ import {
 import { AnswerMemory } from '../api/v3/response-memory/response-memory.ts';
 import { Slices } from '../api/v3/sliced-work.ts';
 import { MAX_ANSWERS_BYTES } from '../apply/limits.ts';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
 import { HttpServerStream, HttpUnaryCall } from './http-call.ts';
 import { errorBody, httpStatus } from './http-status.ts';
-import { JsonSplitter } from './json-splitter.ts';
-import { JSON_BYTES_PER_MESSAGE_BYTE, MAX_JSON_VALUES } from './limits.ts';
+import { JSON_BYTES_PER_MESSAGE_BYTE, MAX_JSON_VALUES, MAX_TXN_JSON_VALUES } from './limits.ts';
 import { isGatewayPath, methodAt } from './methods.ts';
+import { RequestFeed } from './request-feed.ts';
 import { Slots } from './slots.ts';
 import { timeoutOf } from './timeout.ts';
 
@@ -26,22 +27,15 @@ export interface GatewayOptions {
   readonly maxRequestBytes: number;
   /** `--max-concurrent-streams`: calls of the gateway at a time, as if it were one client; more wait. */
   readonly maxConcurrentStreams: number;
+  /** Decides whether a unary request may be parsed. Without it, all may. */
+  readonly screen?: Dispatcher['screen'];
 }
 
 /** The bytes of a request given as JSON. @throws Error saying what is wrong with it */
 function encodeRequest(method: AnyMethodInfo, text: string): Uint8Array {
   const type = method.request as unknown as MessageType<unknown>;
-  if (hasTooManyValues(text)) throw new RangeError('too many values in JSON input');
-  return type.encode(fromJson(type, text));
-}
-
-/** Every value but the first of a list or an object is behind a comma; what is in strings counts too, which of base64 is nothing. */
-function hasTooManyValues(text: string): boolean {
-  if (text.length <= MAX_JSON_VALUES) return false;
-  let values = 0;
-  for (let at = text.indexOf(','); at !== -1 && values <= MAX_JSON_VALUES; at = text.indexOf(',', at + 1))
-    values++;
-  return values > MAX_JSON_VALUES;
+  const maxValues = method.path === services.KV.Txn.path ? MAX_TXN_JSON_VALUES : MAX_JSON_VALUES;
+  return type.encode(fromJson(type, text, maxValues));
 }
 
 function refuse(response: HttpResponse, code: number, message: string, status = httpStatus(code)): void {
@@ -61,6 +55,7 @@ export function createGateway(
 ): (request: HttpRequest, response: HttpResponse) => boolean {
   const maxBytes = options.maxRequestBytes * JSON_BYTES_PER_MESSAGE_BYTE;
 
+  const { screen = (_call, _bytes, decide) => decide(undefined) } = options;
   const slots = new Slots(options.maxConcurrentStreams);
   const slices = new Slices(clock);
   const unaryWork = { slices, answers };
@@ -76,12 +71,7 @@ export function createGateway(
   ): void => {
     const call = new HttpUnaryCall(method, route.counters, request, response, unaryWork);
     if (timeoutMs > 0) call.expireAfter(clock, timeoutMs);
-    readBody(request, maxBytes, (body, wasEvicted) => {
-      if (call.cancelled) return;
-      if (body === undefined) {
-        call.fail(GrpcCode.ResourceExhausted, wasEvicted ? REQUEST_BUFFER_FULL : 'request body too large');
-        return;
-      }
+    const dispatch = (body: Buffer): void => {
       let message: Uint8Array;
       try {
         message = encodeRequest(method, body.toString('utf8'));
@@ -92,6 +82,18 @@ export function createGateway(
       call.begin();
       route.counters.messagesReceived++;
       route.unary?.(call, message);
+    };
+    readBody(request, maxBytes, (body, wasEvicted) => {
+      if (call.cancelled) return;
+      if (body === undefined) {
+        call.fail(GrpcCode.ResourceExhausted, wasEvicted ? REQUEST_BUFFER_FULL : 'request body too large');
+        return;
+      }
+      screen(call, body.length, (refusal) => {
+        if (refusal === undefined) return dispatch(body);
+        call.begin();
+        call.fail(refusal.code, refusal.message);
+      });
     });
   };
 
@@ -106,7 +108,12 @@ export function createGateway(
     if (timeoutMs > 0) stream.expireAfter(clock, timeoutMs);
     stream.begin();
     route.stream?.(stream);
-    feed(method, route, request, stream, new JsonSplitter(maxBytes));
+    new RequestFeed(request, stream, {
+      clock,
+      slices,
+      maxBytes,
+      encode: (text) => encodeRequest(method, text),
+    });
   };
 
   return (request, response) => {
@@ -130,55 +137,4 @@ export function createGateway(
     }
     return true;
   };
-}
-
-/** Gives a stream's handler the values of a body as they come. */
-function feed(
-  method: AnyMethodInfo,
-  route: Route,
-  request: HttpRequest,
-  stream: HttpServerStream,
-  splitter: JsonSplitter,
-): void {
-  let failed = false;
-  const release = (): void => {
-    splitter.clear();
-    share?.resize(0);
-  };
-  const fail = (code: number, message: string): void => {
-    failed = true;
-    release();
-    stream.reject(code, message);
-  };
-  const share = request.memory?.share(() => fail(GrpcCode.ResourceExhausted, REQUEST_BUFFER_FULL));
-  const take = (text: string): void => {
-    let message: Uint8Array;
-    try {
-      message = encodeRequest(method, text);
-    } catch (error) {
-      fail(GrpcCode.InvalidArgument, (error as Error).message);
-      return;
-    }
-    route.counters.messagesReceived++;
-    stream.onMessage?.(message);
-  };
-  request.on('data', (chunk) => {
-    if (failed) return;
-    let values: string[];
-    try {
-      values = splitter.push(chunk);
-    } catch (error) {
-      fail(GrpcCode.ResourceExhausted, (error as Error).message);
-      return;
-    }
-    share?.resize(splitter.heldBytes);
-    for (const text of values) if (!failed) take(text);
-  });
-  request.on('end', () => {
-    if (failed) return;
-    if (splitter.rest === '') stream.onHalfClose?.();
-    else fail(GrpcCode.InvalidArgument, 'unexpected EOF');
-    release();
-  });
-  request.on('close', release);
 }

@@ -151,12 +151,12 @@ export class HttpUnaryCall extends HttpCall implements UnaryCall {
       released?.();
       return;
     }
-    this.counters.messagesSent++;
     const length = messageLength(message);
+    const body = length <= JSON_AT_ONCE_BYTES ? this.json(message) : undefined;
+    this.counters.messagesSent++;
     this.meter?.sent(length);
     this.count(GrpcCode.OK);
-    if (length <= JSON_AT_ONCE_BYTES) {
-      const body = this.json(message);
+    if (body !== undefined) {
       released?.();
       this.#finish(200, body);
       return;
@@ -203,6 +203,8 @@ export class HttpServerStream extends HttpCall implements ServerStream {
   onMessage: ((message: Uint8Array) => void) | undefined = undefined;
   onHalfClose: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
+  /** Set by the reader of the body, which resumes the request once it has delivered what it holds. */
+  onResume: (() => void) | undefined = undefined;
   readonly #work: JsonWork;
   readonly #writer: JsonWriter;
   #buffered = 0;
@@ -224,7 +226,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     this.#work = work;
     // First, so that it finds the writer as it was before it goes on.
     response.on('drain', () => this.#drained());
-    this.#writer = new JsonWriter(work, response);
+    this.#writer = new JsonWriter(work, response, { chunkPerMessage: true });
   }
 
   get bufferedBytes(): number {
@@ -233,6 +235,15 @@ export class HttpServerStream extends HttpCall implements ServerStream {
 
   get isPaused(): boolean {
     return this.#paused;
+  }
+
+  get isOver(): boolean {
+    return this.ended || this.cancelled;
+  }
+
+  receive(message: Uint8Array): void {
+    this.counters.messagesReceived++;
+    this.onMessage?.(message);
   }
 
   send(message: MessageBytes): boolean {
@@ -289,7 +300,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
 
   resume(): void {
     this.#paused = false;
-    this.request.resume();
+    this.onResume?.();
   }
 
   end(code = 0, message = ''): void {

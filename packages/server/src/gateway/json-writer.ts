@@ -35,8 +35,11 @@ export class JsonWriter implements SlicedTask {
   #texts: LongText[] = [];
   /** While 'blocked', the client has to take something first. */
   #state: 'idle' | 'writing' | 'blocked' = 'idle';
+  readonly #beginChunk: ((bytes: number) => void) | undefined;
 
-  constructor(work: JsonWork, response: HttpResponse) {
+  /** `chunkPerMessage`: each message is one HTTP chunk, as from Go etcd. Clients such as etcd3gw parse chunk by chunk. */
+  constructor(work: JsonWork, response: HttpResponse, { chunkPerMessage = false } = {}) {
+    this.#beginChunk = chunkPerMessage ? response.beginChunk?.bind(response) : undefined;
     this.#work = work;
     this.#response = response;
     response.on('drain', () => {
@@ -69,7 +72,12 @@ export class JsonWriter implements SlicedTask {
   ): void {
     const bytes = messageLength(message);
     const copied = (): void => release(text);
-    const text: LongText = { pieces: piecesOf(type, message, bytes, around, copied), bytes, released, over };
+    const text: LongText = {
+      pieces: piecesOf(type, message, bytes, around, copied, this.#beginChunk),
+      bytes,
+      released,
+      over,
+    };
     this.#texts.push(text);
     if (this.#state !== 'idle') return;
     this.#state = 'writing';
@@ -113,6 +121,7 @@ function piecesOf(
   length: number,
   [before, after]: readonly [string, string],
   copied: () => void,
+  beginChunk: ((bytes: number) => void) | undefined,
 ): Iterator<string, void> {
   const bytes = Buffer.allocUnsafeSlow(length);
   const long: { readonly part: Uint8Array; readonly at: number }[] = [];
@@ -130,6 +139,15 @@ function piecesOf(
     }
     long.length = 0;
     copied();
+    if (beginChunk !== undefined) {
+      // A chunk starts with its length. The text is made twice, because keeping it would take many times the message's memory.
+      let textBytes = before.length + after.length;
+      for (const piece of jsonPieces(type, bytes, JSON_PIECE_BYTES)) {
+        textBytes += Buffer.byteLength(piece);
+        yield '';
+      }
+      beginChunk(textBytes);
+    }
     yield before;
     yield* jsonPieces(type, bytes, JSON_PIECE_BYTES);
     yield after;

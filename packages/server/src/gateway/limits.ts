@@ -3,8 +3,12 @@
 /** Room that base64 and field names take beyond the message itself: JSON may be so many times its size. */
 export const JSON_BYTES_PER_MESSAGE_BYTE = 4;
 
-/** Values in the JSON of a request: millions of empty ones, which fit into it, would hold the loop for seconds. */
-export const MAX_JSON_VALUES = 200_000;
+/** JSON values in a txn, and in any other request. Millions of empty ones would fit, and block the loop for seconds. */
+export const MAX_TXN_JSON_VALUES = 500_000;
+export const MAX_JSON_VALUES = 10_000;
+
+/** Requests without any field on one stream. They take two bytes to send, and mean nothing. */
+export const MAX_EMPTY_REQUESTS_PER_SECOND = 2_000;
 
 /** Bytes of answers waiting for a slow HTTP client before a stream is told to wait. */
 export const STREAM_HIGH_WATER_BYTES = 256 * 1024;

@@ -5,6 +5,7 @@
 import { gunzipSync } from 'node:zlib';
 import { GrpcCode } from '@quorate/base';
 import { HeldContent } from '../h2/held-content.ts';
+import { isFragmented } from '../limits.ts';
 
 const PREFIX_BYTES = 5;
 const FIRST_ALLOCATION_BYTES = 4096;
@@ -49,6 +50,7 @@ export class MessageReader {
   #size = 0;
   #content: Buffer | undefined;
   #contentBytes = 0;
+  #contentPieces = 0;
   // Content that arrived while paused.
   readonly #held = new HeldContent();
   #paused = false;
@@ -160,6 +162,7 @@ export class MessageReader {
         if (this.#prefixBytes < PREFIX_BYTES) return at;
         this.#size = this.#prefix.readUInt32BE(1);
         this.#contentBytes = 0;
+        this.#contentPieces = 0;
         const error = checkPrefix(this.#prefix[0] as number, this.#size, this.#maxBytes, this.#encoding);
         if (error !== undefined) return error;
         if (this.#size > end - at) {
@@ -176,6 +179,11 @@ export class MessageReader {
         this.#owner.consumed(this.#size);
       } else {
         const take = Math.min(this.#size - this.#contentBytes, end - at);
+        if (isFragmented(++this.#contentPieces, this.#contentBytes))
+          return new MessageError(
+            GrpcCode.ResourceExhausted,
+            'grpc: the message is split into too many frames',
+          );
         this.#append(bytes, at, at + take);
         at += take;
         this.#owner.consumed(take);

@@ -77,6 +77,10 @@ export class Http1Request extends EventEmitter implements HttpRequest {
     return this;
   }
 
+  destroy(): void {
+    this.socket.destroy();
+  }
+
   receive(chunk: Buffer): void {
     if (this.#closed) return;
     this.#chunks.push(chunk);
@@ -155,6 +159,8 @@ export class Http1Response extends EventEmitter implements HttpResponse {
   #headers: Header[] = [];
   #close: boolean;
   #chunked = false;
+  /** What is still missing of the chunk that `beginChunk` announced. */
+  #chunkBytesLeft = 0;
   #closed = false;
   /** A writer was told to wait. */
   #drainWanted = false;
@@ -208,6 +214,12 @@ export class Http1Response extends EventEmitter implements HttpResponse {
 
   flush(): void {
     if (!this.#closed) this.#exchange.flushNow();
+  }
+
+  beginChunk(bytes: number): void {
+    if (!this.#chunked || this.#closed) return;
+    this.#chunkBytesLeft = bytes;
+    this.#exchange.writeHead(`${bytes.toString(16)}\r\n`);
   }
 
   write(chunk: string | Uint8Array): boolean {
@@ -310,9 +322,10 @@ export class Http1Response extends EventEmitter implements HttpResponse {
     }
     const length = byteLength(chunk);
     if (length === 0) return;
-    this.#exchange.writeHead(`${length.toString(16)}\r\n`);
+    if (this.#chunkBytesLeft === 0) this.beginChunk(length);
     this.#exchange.writeBody(chunk);
-    this.#exchange.writeHead('\r\n');
+    this.#chunkBytesLeft -= length;
+    if (this.#chunkBytesLeft === 0) this.#exchange.writeHead('\r\n');
   }
 }
 

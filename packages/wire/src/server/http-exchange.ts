@@ -255,6 +255,10 @@ class Http2Request extends Readable implements HttpRequest {
     if (this.#unread.bytes > 0) this.destroy();
   }
 
+  reset(): void {
+    this.#exchange.abandon();
+  }
+
   abort(): void {
     if (this.readableEnded || this.destroyed) return;
     this.emit('aborted');

@@ -24,6 +24,26 @@ export interface NodeHttpOptions {
 /** An answer of node:http, which tells the same of itself as one of the lean path. */
 class NodeResponse extends ServerResponse implements HttpResponse {
   isOpenEnded = false;
+  /** What is still missing of the chunk that `beginChunk` announced. */
+  #chunkBytesLeft = 0;
+
+  /** node:http makes a chunk of every write, so its framing is off until this one is complete. */
+  beginChunk(bytes: number): void {
+    if (!this.chunkedEncoding) return;
+    this.chunkedEncoding = false;
+    this.#chunkBytesLeft = bytes;
+    super.write(`${bytes.toString(16)}\r\n`);
+  }
+
+  override write(chunk: string | Uint8Array): boolean {
+    const hasRoom = super.write(chunk);
+    if (this.#chunkBytesLeft === 0) return hasRoom;
+    this.#chunkBytesLeft -= Buffer.byteLength(chunk);
+    if (this.#chunkBytesLeft > 0) return hasRoom;
+    const hasMoreRoom = super.write('\r\n');
+    this.chunkedEncoding = true;
+    return hasMoreRoom;
+  }
 
   override flushHeaders(): void {
     this.isOpenEnded = true;

@@ -21,13 +21,7 @@ function readBody(input: Buffer): void {
   const type = requests[(input[0] ?? 0) % requests.length] as MessageType<unknown>;
   let message: unknown;
   if (!accepts(() => (message = fromJson(type, input.toString('utf8', 1))), JsonError)) return;
-  let bytes: Buffer;
-  try {
-    bytes = type.encode(message);
-  } catch (error) {
-    if (error instanceof RangeError) return; // a number beyond the exact ones
-    throw error;
-  }
+  const bytes = type.encode(message);
   const json = toJson(type, type.decode(bytes));
   assert.ok(type.encode(fromJson(type, json)).equals(bytes), 'a message is the same after a round trip');
 }

@@ -37,6 +37,8 @@ export interface V3Server {
   readonly answers: AnswerMemory;
   /** The v2 API reports to it too. */
   readonly activity: ActivityRecorder;
+  /** The JSON gateway asks it before it parses a request. */
+  readonly screen: Dispatcher['screen'];
   /** Ends all watches, lock waits and keep-alive streams. Also runs when the member stops. */
   close(): void;
 }
@@ -96,5 +98,5 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     context.chunks.close();
   };
   unsubscribe = member.onStopping(close);
-  return { answers, activity: dispatcher.activity, close };
+  return { answers, activity: dispatcher.activity, screen: dispatcher.screen.bind(dispatcher), close };
 }

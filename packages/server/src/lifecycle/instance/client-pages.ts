@@ -20,7 +20,7 @@ export function clientPages(
   member: Member,
   metrics: Metrics,
   router: GrpcRouter,
-  { answers, activity }: V3Server,
+  { answers, activity, screen }: V3Server,
   logger: Logger,
   requestObserver: RequestObserver | undefined,
 ): HttpHandler {
@@ -42,7 +42,9 @@ export function clientPages(
         commonHeaders: openAccess ?? {},
       })
     : undefined;
-  const gateway = config.enableGrpcGateway ? createGateway(router, systemClock, answers, config) : undefined;
+  const gateway = config.enableGrpcGateway
+    ? createGateway(router, systemClock, answers, { ...config, screen })
+    : undefined;
   const ui = consolePages(config, member);
   return (request, response) => {
     // v2 is the hot path of plain HTTP: where nobody is kept out it writes the guard's headers with its own.

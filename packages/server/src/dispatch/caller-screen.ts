@@ -1,0 +1,52 @@
+// Decoding and validating a request of many small fields costs a hundred times as much as receiving it. While auth is
+// enabled, a large request is therefore decoded only once its caller is known.
+import { type EtcdError, errors } from '@quorate/base';
+import type { CallContext } from '@quorate/wire';
+import { catchUp } from '../auth/catch-up.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
+import { anonymousCaller } from './caller.ts';
+import type { Method } from './method.ts';
+import type { Policy } from './policy.ts';
+
+/** Receives undefined if the request may be decoded. */
+export type Verdict = (refusal: EtcdError | undefined) => void;
+
+const anyUser: Pick<Method<unknown>, 'permission'> = { permission: (auth, who) => auth.checkUser(who) };
+
+export class CallerScreen {
+  readonly #policy: Policy;
+  readonly #member: Pick<MemberApi, 'readBarrier'>;
+
+  constructor(policy: Policy, member: Pick<MemberApi, 'readBarrier'>) {
+    this.#policy = policy;
+    this.#member = member;
+  }
+
+  /** Decides at once for a caller who is already known. Any other waits in the waiting room. */
+  screen(call: CallContext, bytes: number, decide: Verdict): void {
+    const policy = this.#policy;
+    const caller = anonymousCaller(call.peer);
+    const refusal = (): EtcdError | undefined => policy.authorize(anyUser, caller, undefined);
+    const identifying = policy.identify(call, caller);
+    const isKnown = identifying === undefined && refusal() === undefined;
+    if (isKnown || !policy.waitingRoom.enter(bytes)) {
+      decide(isKnown ? undefined : errors.tooManyRequests);
+      return;
+    }
+    const conclude: Verdict = (verdict) => {
+      policy.waitingRoom.leave(bytes);
+      if (!call.cancelled) decide(verdict);
+    };
+    // A refusal may only mean that this member lags behind a login or the disabling of auth.
+    const ready = (): void => after(policy.identify(call, caller), () => conclude(refusal()));
+    after(identifying, () => {
+      if (refusal() === undefined) conclude(undefined);
+      else catchUp(this.#member, { cancelled: false, ready, failed: conclude });
+    });
+  }
+}
+
+function after(pending: Promise<void> | undefined, next: () => void): void {
+  if (pending === undefined) next();
+  else void pending.then(next);
+}
