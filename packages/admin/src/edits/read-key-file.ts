@@ -155,6 +155,7 @@ function isBlank(node: unknown): boolean {
 
 function yamlCost(lexeme: string): number {
   if (/^[[{?-]$/.test(lexeme)) return YAML_COLLECTION_BYTES;
+  if (lexeme === ',') return 3 * YAML_LEXEME_BYTES;
   return YAML_LEXEME_BYTES + (lexeme[0] === '"' ? YAML_QUOTED_CHARACTER_BYTES * lexeme.length : 0);
 }
 
