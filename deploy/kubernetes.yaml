@@ -4,6 +4,9 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: "quorate"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
 spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: "quorate"}
@@ -12,8 +15,8 @@ spec:
     - ports: [{port: 2379}]
       from:
         - podSelector: {}
-    # Peers: members only.
-    - ports: [{port: 2380}]
+    # Peers, and the port on which a pod announces that it is stopping: members only.
+    - ports: [{port: 2380}, {port: 2382}]
       from:
         - podSelector:
             matchLabels: {app.kubernetes.io/name: "quorate"}
@@ -24,6 +27,9 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: "quorate"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
 spec:
   maxUnavailable: 1
   selector:
@@ -32,12 +38,18 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: quorate-rollout
+  name: "quorate-rollout"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-rollout
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: quorate-rollout
+  name: "quorate-rollout"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-rollout
 rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: ["quorate"], verbs: [get]}
   - {apiGroups: [""], resources: [pods], verbs: [list]}
@@ -47,7 +59,10 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: quorate-rollout
+  name: "quorate-rollout"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-rollout
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: quorate-rollout}
 subjects:
   - {kind: ServiceAccount, name: quorate-rollout}
@@ -56,16 +71,24 @@ apiVersion: v1
 kind: Service
 metadata:
   name: "quorate"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
 spec:
+  type: "ClusterIP"
   selector: {app.kubernetes.io/name: "quorate"}
   ports:
-    - {name: client, port: 2379}
+    - name: client
+      port: 2379
+      targetPort: 2379
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: quorate-peers
-  labels: {app.kubernetes.io/name: quorate-peers}
+  name: "quorate-peers"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-peers
 spec:
   clusterIP: None
   # Members must resolve each other before they can become ready.
@@ -79,24 +102,30 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: quorate-rollout
+  name: "quorate-rollout"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-rollout
 spec:
   selector:
     matchLabels: {app.kubernetes.io/name: quorate-rollout}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: quorate-rollout}
+      labels:
+        app.kubernetes.io/instance: quorate
+        app.kubernetes.io/name: quorate-rollout
     spec:
       serviceAccountName: quorate-rollout
       # A Service named "etcd" would otherwise inject ETCD_* variables.
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: rollout
           # Build deploy/Dockerfile, push it to your registry and name it here.
@@ -104,42 +133,48 @@ spec:
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           command: [etcdctl, kubernetes, roll, "quorate"]
-          resources:
-            requests: {cpu: 10m, memory: 96Mi}
-            limits: {memory: 256Mi}
+          resources: {"limits":{"cpu":"1","memory":"256Mi"},"requests":{"cpu":"10m","memory":"96Mi"}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: "quorate"
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate
 spec:
   serviceName: quorate-peers
   # Must match --initial-cluster. `kubectl scale` does not change the cluster's membership.
   replicas: 3
   # The first pod cannot become ready alone.
   podManagementPolicy: Parallel
-  # RollingUpdate would stop a member while another is down. The Deployment quorate-rollout replaces pods instead.
+  # The Deployment quorate-rollout replaces the pods, each only while the other members are ready.
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   minReadySeconds: 10
   selector:
     matchLabels: {app.kubernetes.io/name: "quorate"}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: "quorate"}
+      labels:
+        app.kubernetes.io/instance: quorate
+        app.kubernetes.io/name: quorate
     spec:
       automountServiceAccountToken: false
       # A Service named "etcd" would otherwise inject ETCD_* variables.
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -155,8 +190,10 @@ spec:
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           command:
             - etcd
             - --self-heal
@@ -210,4 +247,4 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {storage: 10Gi}
+          requests: {storage: "10Gi"}

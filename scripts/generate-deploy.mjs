@@ -22,9 +22,11 @@ update(
   `${NOTICE} deploy/alerts.yaml.\n${readFileSync(join(root, 'deploy/alerts.yaml'), 'utf8')}`,
 );
 
-const rendered = execFileSync('helm', ['template', 'quorate', join(root, 'deploy/helm'), '--no-hooks'], {
+// The manifest keeps OnDelete: `kubectl apply` cannot check, as the chart does, that pods without a preStop hook are safe to replace.
+const settings = ['--no-hooks', '--set=updateStrategy=OnDelete'];
+const rendered = execFileSync('helm', ['template', 'quorate', join(root, 'deploy/helm'), ...settings], {
   encoding: 'utf8',
-});
+}).replace(/^ *(app\.kubernetes\.io\/(managed-by|version)|helm\.sh\/chart): .*\n/gm, '');
 update(
   'kubernetes.yaml',
   `${NOTICE} deploy/helm.

@@ -1,4 +1,12 @@
-# Objects are named after the release: NAME below. values.schema.json rejects unknown keys.
+# values.schema.json rejects unknown keys.
+
+# For a parent chart's `condition: quorate.enabled`.
+enabled: true
+
+# Objects are named NAME: the release's name, or RELEASE-quorate in a subchart. nameOverride gives RELEASE-nameOverride,
+# and fullnameOverride sets NAME itself. Set them at installation only: another NAME is another, empty cluster.
+nameOverride: ""
+fullnameOverride: ""
 
 # 1, 3, 5 or 7. Change it with `helm upgrade`; `kubectl scale` does not change the membership.
 replicas: 3
@@ -32,7 +40,7 @@ auth:
 archive:
   # s3://bucket/prefix
   url: ""
-  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, unless the serviceAccount provides credentials.
   secretName: ""
   # A ReadWriteMany claim that all members mount.
   claimName: ""
@@ -53,10 +61,46 @@ storage:
   # Default: the cluster's default class.
   className: ""
 
-# No CPU limit: throttling delays heartbeats and causes elections. The heap gets half of the memory limit, which is in Mi or Gi.
+# No CPU limit: throttling delays heartbeats and causes elections. The heap gets half of the memory limit.
+# Under a ResourceQuota on limits.cpu, add a generous one.
 resources:
   requests: {cpu: 250m, memory: 1Gi}
   limits: {memory: 4Gi}
+# For the scale-down hook and the rollout Deployment.
+toolResources:
+  requests: {cpu: 10m, memory: 96Mi}
+  limits: {cpu: "1", memory: 256Mi}
+
+# For all pods and all containers.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+# Whether to leave runAsUser, runAsGroup and fsGroup for OpenShift to assign: true, false or auto.
+openshift: auto
+
+# The client Service. It also takes clusterIP, nodePort, loadBalancerClass, loadBalancerSourceRanges and externalTrafficPolicy.
+# Clients outside the namespace need networkPolicy.clients and extraHosts.
+service:
+  type: ClusterIP
+  port: 2379
+  labels: {}
+  annotations: {}
+
+# The members' account. They make no Kubernetes API calls.
+serviceAccount:
+  create: false
+  # Default: NAME if it is created, and otherwise the namespace's default account.
+  name: ""
+  annotations: {}
+  automount: false
 
 networkPolicy:
   enabled: true
@@ -68,12 +112,30 @@ clusterDomain: cluster.local
 extraHosts: []
 # Further flags for etcd, each as --name=value.
 extraArgs: []
+# Further entries for the members' env, envFrom, volumes and volumeMounts. NODE_OPTIONS here replaces the chart's heap limit.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
 
+# RollingUpdate: Kubernetes replaces the pods, and a preStop hook keeps a member running while the quorum needs it.
+# OnDelete: the Deployment NAME-rollout replaces them. Neither `helm --wait` nor `kubectl rollout status` tracks that.
+updateStrategy: RollingUpdate
+# How long the preStop hook may wait. After that, Kubernetes stops the member even if that costs the quorum.
+quorumWaitSeconds: 86400
 # How long a replaced pod must be ready before a rollout takes the next.
 minReadySeconds: 10
 # How long a scale-down waits for the remaining members to be healthy before the upgrade fails.
 shrinkTimeoutSeconds: 120
+
+# For all objects and pods.
+commonLabels: {}
+commonAnnotations: {}
+# For the members' pods.
+podLabels: {}
 podAnnotations: {}
+# For the pods of the hook and the rollout Deployment, for example to keep a sidecar out of them.
+toolPodAnnotations: {}
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []

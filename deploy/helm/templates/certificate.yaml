@@ -1,5 +1,5 @@
 {{- with .Values.tls.issuerRef }}
-{{- $name := $.Release.Name }}
+{{- $name := include "quorate.name" $ }}
 {{- $service := printf "%s.%s" $name $.Release.Namespace }}
 {{- $pods := printf "*.%s-peers.%s.svc" $name $.Release.Namespace }}
 {{- $zone := print "." $.Values.clusterDomain }}
@@ -15,7 +15,7 @@
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  name: {{ quote $name }}
+  {{- include "quorate.metadata" (dict "root" $) | nindent 2 }}
 spec:
   secretName: {{ include "quorate.tlsSecret" $ }}
   issuerRef: {{ toJson . }}

@@ -1,6 +1,7 @@
 {{/* The rules that values.schema.json cannot express, or not with a helpful message. */}}
-{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,50}[a-z0-9])?$" .Release.Name) }}
-{{- fail "the release name becomes a host name: start with a letter, and use at most 52 letters, digits and hyphens" }}
+{{- $name := include "quorate.name" . }}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,50}[a-z0-9])?$" $name) }}
+{{- fail (printf "%q becomes a host name: choose a release name or fullnameOverride that starts with a letter and has at most 52 letters, digits and hyphens" $name) }}
 {{- end }}
 {{- if and .Values.tls.secretName .Values.tls.issuerRef }}
 {{- fail "set tls.secretName or tls.issuerRef, not both" }}
@@ -9,8 +10,11 @@
 {{- if and .url .claimName }}
 {{- fail "set archive.url or archive.claimName, not both" }}
 {{- end }}
-{{- if ne (empty .url) (empty .secretName) }}
-{{- fail "archive.url and archive.secretName must be set together" }}
+{{- if and .secretName (not .url) }}
+{{- fail "archive.secretName needs archive.url" }}
+{{- end }}
+{{- if and .url (not (or .secretName (include "quorate.serviceAccount" $) $.Values.extraEnv $.Values.extraEnvFrom)) }}
+{{- fail "archive.url needs credentials: set archive.secretName, or a serviceAccount that provides them" }}
 {{- end }}
 {{- if and .recipients (not (or .url .claimName)) }}
 {{- fail "archive.recipients needs archive.url or archive.claimName" }}
@@ -19,10 +23,17 @@
 {{- if regexMatch ":[^/]*$" .Values.image.repository }}
 {{- fail "image.repository cannot hold a tag: set image.tag" }}
 {{- end }}
-{{- $limit := .Values.resources.limits.memory }}
-{{- with (.Values.resources.requests).memory }}
-{{- if gt (include "quorate.bytes" . | int64) (include "quorate.bytes" $limit | int64) }}
-{{- fail (printf "resources.requests.memory (%s) exceeds resources.limits.memory (%s): lower it too" . $limit) }}
+{{- range $key := list "resources" "toolResources" }}
+{{- $resources := get $.Values $key | default dict }}
+{{- $request := ($resources.requests).memory }}
+{{- $limit := ($resources.limits).memory }}
+{{- if and $request $limit (gt (include "quorate.bytes" $request | int64) (include "quorate.bytes" $limit | int64)) }}
+{{- fail (printf "%s.requests.memory (%v) exceeds %s.limits.memory (%v): lower it too" $key $request $key $limit) }}
+{{- end }}
+{{- end }}
+{{- range .Values.extraEnv }}
+{{- if has .name (list "POD" "NAMESPACE" "DOMAIN") }}
+{{- fail (printf "extraEnv cannot set %s: the chart builds the members' addresses from it" .name) }}
 {{- end }}
 {{- end }}
 {{- range .Values.extraArgs }}
@@ -33,7 +44,13 @@
 {{- fail (printf "extraArgs cannot hold %q: the chart manages the members' identity and addresses" .) }}
 {{- end }}
 {{- end }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and (eq .spec.updateStrategy.type "OnDelete") (eq (include "quorate.updateStrategy" $) "RollingUpdate") (gt (int .spec.replicas) 1) }}
+{{- $ready := dig "status" "readyReplicas" 0 . | int }}
+{{- if and (lt $ready (int .spec.replicas)) (gt (mul 2 $ready) (int .spec.replicas)) }}
+{{- fail "a member is down, and the running pods have no preStop hook that would keep the quorum in a RollingUpdate: repair the member first, or set updateStrategy=OnDelete" }}
+{{- end }}
+{{- end }}
 {{- $flag := printf "--listen-peer-urls=%s://0.0.0.0:2380" (include "quorate.scheme" $) }}
 {{- if not (has $flag ((first .spec.template.spec.containers).command | default list)) }}
 {{- fail "TLS cannot be switched on or off, because the cluster stores its peer URLs: install a new release and copy the data" }}

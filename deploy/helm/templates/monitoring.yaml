@@ -1,13 +1,12 @@
 {{- if .Values.monitoring.enabled }}
-{{- $job := printf "quorate/%s/%s" .Release.Namespace .Release.Name -}}
+{{- $job := printf "quorate/%s/%s" .Release.Namespace (include "quorate.name" .) -}}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ quote .Release.Name }}
-  labels: {{ toJson .Values.monitoring.labels }}
+  {{- include "quorate.metadata" (dict "root" . "labels" .Values.monitoring.labels) | nindent 2 }}
 spec:
   selector:
-    matchLabels: {app.kubernetes.io/name: {{ .Release.Name }}-peers}
+    matchLabels: {app.kubernetes.io/name: {{ include "quorate.name" . }}-peers}
   endpoints:
     - port: metrics
       relabelings:
@@ -18,8 +17,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ quote .Release.Name }}
-  labels: {{ toJson .Values.monitoring.labels }}
+  {{- include "quorate.metadata" (dict "root" . "labels" .Values.monitoring.labels) | nindent 2 }}
 spec:
   {{- .Files.Get "alerts.yaml" | replace "job=~\"quorate.*\"" (printf "job=%q" $job) | fromYaml | toYaml | nindent 2 }}
 {{- end }}

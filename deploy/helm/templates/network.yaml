@@ -1,17 +1,27 @@
+{{- $service := .Values.service | default dict -}}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ quote .Release.Name }}
+  {{- include "quorate.metadata" (dict "root" . "labels" $service.labels "annotations" $service.annotations) | nindent 2 }}
 spec:
+  {{- range $key := list "type" "clusterIP" "loadBalancerClass" "loadBalancerSourceRanges" "externalTrafficPolicy" }}
+  {{- with get $service $key }}
+  {{ $key }}: {{ toJson . }}
+  {{- end }}
+  {{- end }}
   selector: {{ include "quorate.selector" . }}
   ports:
-    - {name: client, port: 2379}
+    - name: client
+      port: {{ $service.port | default 2379 }}
+      targetPort: 2379
+      {{- with $service.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-peers
-  labels: {app.kubernetes.io/name: {{ .Release.Name }}-peers}
+  {{- include "quorate.metadata" (dict "root" . "suffix" "-peers") | nindent 2 }}
 spec:
   clusterIP: None
   # Members must resolve each other before they can become ready.
@@ -25,7 +35,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ quote .Release.Name }}
+  {{- include "quorate.metadata" (dict "root" .) | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{ include "quorate.selector" . }}
@@ -37,8 +47,8 @@ spec:
         {{- range .Values.networkPolicy.clients }}
         - {{ toJson . }}
         {{- end }}
-    # Peers: members only.
-    - ports: [{port: 2380}]
+    # Peers, and the port on which a pod announces that it is stopping: members only.
+    - ports: [{port: 2380}, {port: 2382}]
       from:
         - podSelector:
             matchLabels: {{ include "quorate.selector" . }}

@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "quorate.name" . }}
 {{- $scheme := include "quorate.scheme" . }}
 {{- $tlsSecret := include "quorate.tlsSecret" . }}
 {{- $archive := .Values.archive }}
@@ -8,11 +8,23 @@
 {{- end }}
 {{- $hosts := "NAME,NAME.$(NAMESPACE),NAME.$(NAMESPACE).svc,NAME.$(NAMESPACE).svc.ZONE,NAME.$(NAMESPACE).svc.ZONE.,NAME-peers,NAME-peers.$(NAMESPACE),$(DOMAIN),$(DOMAIN).ZONE,$(POD),$(POD).NAME-peers,$(POD).NAME-peers.$(NAMESPACE),$(POD).$(DOMAIN).ZONE" }}
 {{- $hosts = regexReplaceAllLiteral "\\bNAME\\b" $hosts $name | replace "ZONE" .Values.clusterDomain }}
-{{- $memoryMiB := div (include "quorate.bytes" .Values.resources.limits.memory) 1048576 -}}
+{{- $isRolling := eq (include "quorate.updateStrategy" .) "RollingUpdate" }}
+{{- $heapMiB := div (include "quorate.bytes" (((.Values.resources).limits).memory | default 0)) 2097152 }}
+{{- range .Values.extraEnv }}
+{{- if eq .name "NODE_OPTIONS" }}{{ $heapMiB = 0 }}{{ end }}
+{{- end }}
+{{- if (.Values.serviceAccount).create }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- $metadata := include "quorate.metadata" (dict "root" . "annotations" .Values.serviceAccount.annotations) | fromYaml }}
+  {{- set $metadata "name" (include "quorate.serviceAccount" .) | toYaml | nindent 2 }}
+---
+{{- end }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ quote $name }}
+  {{- include "quorate.metadata" (dict "root" .) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
@@ -21,26 +33,35 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ quote $name }}
+  {{- include "quorate.metadata" (dict "root" .) | nindent 2 }}
 spec:
   serviceName: {{ $name }}-peers
   # Must match --initial-cluster. `kubectl scale` does not change the cluster's membership.
   replicas: {{ .Values.replicas }}
   # The first pod cannot become ready alone.
   podManagementPolicy: Parallel
-  # RollingUpdate would stop a member while another is down. The Deployment {{ $name }}-rollout replaces pods instead.
+  {{- if $isRolling }}
+  # With an explicit partition, a pod that is deleted during a rollout returns with the new template.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
+  {{- else }}
+  # The Deployment {{ $name }}-rollout replaces the pods, each only while the other members are ready.
   updateStrategy: {type: OnDelete, rollingUpdate: null}
+  {{- end }}
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
     matchLabels: {{ include "quorate.selector" . }}
   template:
     metadata:
-      labels: {{ include "quorate.selector" . }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      {{- include "quorate.podMetadata" (dict "root" .) | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
+      {{- with include "quorate.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      automountServiceAccountToken: {{ (.Values.serviceAccount).automount | default false }}
+      {{- if $isRolling }}
+      # The limit of the preStop hook's wait. A member that the quorum does not need stops within seconds.
+      terminationGracePeriodSeconds: {{ .Values.quorumWaitSeconds | default 86400 | int64 }}
+      {{- end }}
       {{- include "quorate.pod" . | nindent 6 }}
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{ toJson . }}
@@ -107,18 +128,35 @@ spec:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             {{- include "quorate.domainVariables" . | nindent 12 }}
+            {{- if $heapMiB }}
             # Half of the memory limit, in MiB.
             - name: NODE_OPTIONS
-              value: --max-old-space-size={{ div $memoryMiB 2 }}
+              value: --max-old-space-size={{ $heapMiB }}
+            {{- end }}
             {{- if $tlsSecret }}
             {{- include "quorate.etcdctlTlsVariables" . | nindent 12 }}
             {{- else if .Values.auth.secretName }}
             - name: ETCD_JOIN_PASSWORD
-              valueFrom: {{ include "quorate.password" . }}
+              valueFrom: {secretKeyRef: {name: {{ quote .Values.auth.secretName }}, key: {{ quote .Values.auth.secretKey }}}}
             {{- end }}
-          {{- with $archive.secretName }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- if or $archive.secretName .Values.extraEnvFrom }}
           envFrom:
+            {{- with $archive.secretName }}
             - secretRef: {name: {{ quote . }}}
+            {{- end }}
+            {{- range .Values.extraEnvFrom }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- end }}
+          {{- if $isRolling }}
+          # Kubernetes deletes a pod even if another member is down. This keeps it voting until the quorum can do without it.
+          lifecycle:
+            preStop:
+              exec:
+                command: [etcdctl, kubernetes, pre-stop, "{{ $scheme }}://127.0.0.1:2380", --log-file=/proc/1/fd/1]
           {{- end }}
           ports:
             - {name: client, containerPort: 2379}
@@ -129,17 +167,23 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 150
+            {{- if $isRolling }}
+            terminationGracePeriodSeconds: 30
+            {{- end }}
           # /livez needs no quorum, so losing one does not restart the remaining members.
           livenessProbe:
             httpGet: {path: /livez, port: 2381}
             timeoutSeconds: 10
             failureThreshold: 6
+            {{- if $isRolling }}
+            terminationGracePeriodSeconds: 30
+            {{- end }}
           readinessProbe:
             httpGet: {path: /readyz, port: 2381}
             periodSeconds: 5
             timeoutSeconds: 5
           # No CPU limit: throttling delays heartbeats and causes elections.
-          resources: {{ toJson .Values.resources }}
+          resources: {{ .Values.resources | default dict | toJson }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorate}
             {{- if $archive.claimName }}
@@ -151,7 +195,10 @@ spec:
             {{- if .Values.auth.secretName }}
             - {name: auth, mountPath: /run/quorate/auth, readOnly: true}
             {{- end }}
-      {{- if or $archive.claimName $tlsSecret .Values.auth.secretName }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      {{- if or $archive.claimName $tlsSecret .Values.auth.secretName .Values.extraVolumes }}
       volumes:
         {{- with $archive.claimName }}
         - {name: archive, persistentVolumeClaim: {claimName: {{ quote . }}}}
@@ -163,6 +210,9 @@ spec:
         - name: auth
           secret: {secretName: {{ quote . }}, items: [{key: {{ quote $.Values.auth.secretKey }}, path: password}]}
         {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
       {{- end }}
   volumeClaimTemplates:
     - metadata:
@@ -173,4 +223,4 @@ spec:
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
-          requests: {storage: {{ .Values.storage.size }}}
+          requests: {storage: {{ toJson .Values.storage.size }}}

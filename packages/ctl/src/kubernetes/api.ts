@@ -42,6 +42,15 @@ export function ordinalOf(pod: string, set: string): number | undefined {
 
 const accountFile = (name: string): string => readFileSync(`${ACCOUNT_DIRECTORY}/${name}`, 'utf8');
 
+class ApiError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(`Kubernetes API: ${status} ${message}`);
+    this.status = status;
+  }
+}
+
 /** Every call rejects with the API server's message if it fails. */
 export class KubernetesApi {
   readonly #namespace: string;
@@ -59,6 +68,13 @@ export class KubernetesApi {
 
   statefulSet(name: string): Promise<StatefulSet> {
     return this.#call('GET', 'apis/apps/v1', `statefulsets/${encodeURIComponent(name)}`);
+  }
+
+  statefulSetIfPresent(name: string): Promise<StatefulSet | undefined> {
+    return this.statefulSet(name).catch((error: unknown) => {
+      if (error instanceof ApiError && error.status === 404) return undefined;
+      throw error;
+    });
   }
 
   async pods({ spec }: StatefulSet): Promise<readonly Pod[]> {
@@ -104,6 +120,6 @@ export class KubernetesApi {
     const { statusCode = 0, headers } = response;
     if (statusCode < 300) return JSON.parse(content);
     const message = headers['content-type'] === 'application/json' ? JSON.parse(content).message : content;
-    throw new Error(`Kubernetes API: ${statusCode} ${message}`);
+    throw new ApiError(statusCode, message);
   }
 }

@@ -1,5 +1,5 @@
-// Chooses the next pod of a rollout. Kubernetes' own RollingUpdate starts with the highest ordinal even if another member is
-// down, which loses the quorum of three. The chart therefore sets OnDelete, and pods are replaced by this rule instead.
+// Chooses the next pod of a rollout under the update strategy OnDelete. Unlike Kubernetes' own RollingUpdate, it deletes no
+// ready pod while another member is down.
 import { ordinalOf, type Pod, type StatefulSet } from './api.ts';
 
 export type RolloutStep =

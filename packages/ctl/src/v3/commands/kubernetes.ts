@@ -1,37 +1,41 @@
-/** kubernetes roll and kubernetes shrink, which the Helm chart runs in pods. */
-import { isIPv6 } from 'node:net';
+/** The kubernetes commands, which the Helm chart runs in pods. */
+import { once } from 'node:events';
+import { appendFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { interruption } from '../../cli/interruption.ts';
 import { stdout } from '../../cli/output.ts';
-import { httpGet } from '../../http-get.ts';
 import { KubernetesApi, type Pod } from '../../kubernetes/api.ts';
+import {
+  isReadyAt,
+  isUnknownHost,
+  listVoters,
+  observeVoter,
+  peerHostOf,
+  STOPPING_PORT,
+} from '../../kubernetes/observe.ts';
+import { decideStop, type StopDecision } from '../../kubernetes/pre-stop.ts';
 import { nextStep } from '../../kubernetes/rollout.ts';
 import { removeOne } from '../../kubernetes/shrink.ts';
 import { CommandContext } from '../context.ts';
 
 const POLL_INTERVAL_MS = 2_000;
-/** The chart's --listen-metrics-urls. */
-const PROBE_PORT = 2381;
-const PROBE_TIMEOUT_MS = 5_000;
+/** Several elections. A member that is of no use for this long does not hold the quorum together. */
+const UNAVAILABLE_LIMIT_MS = 15_000;
 
 /** Prints a timestamped line unless it repeats the previous one. */
-function changeLog(): (line: string) => void {
+function changeLog(print: (text: string) => void = (text) => stdout.write(text)): (line: string) => void {
   let previous = '';
   return (line) => {
-    if (line !== previous) stdout.write(`${new Date().toISOString()} ${line}\n`);
+    if (line !== previous) print(`${new Date().toISOString()} ${line}\n`);
     previous = line;
   };
 }
 
 async function respondsAsReady({ status: { podIP = '' } }: Pod): Promise<boolean> {
-  if (podIP === '') return false;
-  const url = `http://${isIPv6(podIP) ? `[${podIP}]` : podIP}:${PROBE_PORT}`;
-  const page = await httpGet(url, '/readyz', { tls: undefined, timeoutMs: PROBE_TIMEOUT_MS }).catch(
-    () => undefined,
-  );
-  return page?.text === 'ok\n';
+  return podIP !== '' && isReadyAt(podIP);
 }
 
 /** @returns what it did or waits for */
@@ -71,9 +75,10 @@ export async function shrink(invocation: Invocation): Promise<void> {
   const replicas = Number(count);
   const context = new CommandContext(invocation);
   const log = changeLog();
-  const { spec } = await context.call(new KubernetesApi().statefulSet(name));
-  // Other upgrades must not need a quorum: they may be what restores it.
-  if (spec.replicas <= replicas) return log(`${name} does not shrink`);
+  const set = await context.call(new KubernetesApi().statefulSetIfPresent(name));
+  // Argo CD runs the hook before the first installation too. Other upgrades must not need a quorum: they may be what restores it.
+  if (set === undefined) return log(`${name} does not exist`);
+  if (set.spec.replicas <= replicas) return log(`${name} does not shrink`);
 
   const deadlineMs = performance.now() + context.flags.durationMs('timeout');
   for (;;) {
@@ -90,4 +95,59 @@ export async function shrink(invocation: Invocation): Promise<void> {
       await sleep(POLL_INTERVAL_MS);
     }
   }
+}
+
+export async function preStop(invocation: Invocation): Promise<void> {
+  const [peerUrl, ...more] = invocation.args;
+  if (!peerUrl || more.length > 0) throw badArgs("pre-stop takes the URL of this pod's peer port");
+  // Kubernetes expands no variables in the command of a hook.
+  const name = process.env['POD'];
+  if (!name) throw badArgs("pre-stop runs in a member's pod, with the member's name in the variable POD");
+  const context = new CommandContext(invocation);
+  const tls = context.tls();
+  const logFile = context.flags.string('log-file');
+  let logged: Promise<unknown> = Promise.resolve();
+  const log = changeLog((text) => {
+    stdout.write(text);
+    // The guard matters more than its log.
+    if (logFile) logged = logged.then(() => appendFile(logFile, text)).catch(() => {});
+  });
+
+  const announcement = createServer((_, response) => response.end('ok\n')).listen(STOPPING_PORT);
+  await once(announcement, 'listening').catch((error: Error) => log(`pre-stop: ${error.message}`));
+
+  let ownHost: string | undefined;
+  const observe = async (): Promise<StopDecision> => {
+    const voters = await listVoters(peerUrl, tls);
+    const self = voters.find((member) => member.name === name);
+    if (self === undefined) return { mayStop: true, reason: `${name} does not vote` };
+    ownHost = peerHostOf(self);
+    const others = voters.filter((member) => member !== self);
+    return decideStop(name, await Promise.all(others.map((member) => observeVoter(member, tls))));
+  };
+  /** An uninstallation deletes the Service first, after which the members keep their connections but cannot be probed. */
+  const isAvailable = async (): Promise<boolean> =>
+    !(ownHost !== undefined && (await isUnknownHost(ownHost))) && isReadyAt('127.0.0.1');
+
+  let [couldStop, availableAtMs] = [false, performance.now()];
+  for (; ; await sleep(POLL_INTERVAL_MS)) {
+    const { mayStop, reason } = await observe().catch(({ message }: Error) => ({
+      mayStop: false,
+      reason: message,
+    }));
+    // Twice in a row, so that pods that are deleted at the same moment see each other's announcement.
+    if (mayStop && couldStop) {
+      log(`pre-stop: stopping, because ${reason}`);
+      break;
+    }
+    couldStop = mayStop;
+    if (mayStop || (await isAvailable())) availableAtMs = performance.now();
+    if (performance.now() - availableAtMs >= UNAVAILABLE_LIMIT_MS) {
+      log(`pre-stop: stopping, because ${name} is not ready or has lost its DNS name`);
+      break;
+    }
+    if (!mayStop) log(`pre-stop: waiting: ${reason}`);
+  }
+  announcement.close().closeAllConnections();
+  await logged;
 }

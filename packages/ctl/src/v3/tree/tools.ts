@@ -59,6 +59,13 @@ In a terminal, s changes the order, 1 to 7 show one table, 0 shows all, and q qu
     summary: 'Change a StatefulSet of members without losing the quorum. The Helm chart runs these in pods.',
     commands: [
       {
+        name: 'pre-stop',
+        synopsis: '[options] <peer-url>',
+        summary: 'Wait while stopping the member of this pod would cost the quorum.',
+        flags: [{ name: 'log-file', kind: 'string', usage: 'File to which to append the output as well.' }],
+        load: async () => (await import('../commands/kubernetes.ts')).preStop,
+      },
+      {
         name: 'roll',
         synopsis: '<statefulset>',
         summary: 'Keep replacing outdated pods, one at a time and only while the other members are ready.',

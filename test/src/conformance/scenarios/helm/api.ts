@@ -18,9 +18,13 @@ export interface Container {
   readonly env?: readonly {
     name: string;
     value?: string;
-    valueFrom?: { fieldRef?: { fieldPath: string }; secretKeyRef?: { name: string; key: string } };
+    valueFrom?: {
+      fieldRef?: { fieldPath: string };
+      secretKeyRef?: { name: string; key: string; optional?: boolean };
+    };
   }[];
   readonly volumeMounts?: readonly { name: string; mountPath: string }[];
+  readonly lifecycle?: { readonly preStop: { readonly exec: { readonly command: readonly string[] } } };
   readonly startupProbe?: Probe;
   readonly livenessProbe?: Probe;
   readonly readinessProbe?: Probe;
@@ -31,6 +35,7 @@ export interface Volume {
   readonly persistentVolumeClaim?: { readonly claimName: string };
   readonly secret?: {
     readonly secretName: string;
+    readonly optional?: boolean;
     readonly items?: readonly { key: string; path: string }[];
   };
 }
@@ -41,6 +46,7 @@ export interface Pod {
     readonly uid: string;
     readonly labels?: Readonly<Record<string, string>>;
     readonly deletionTimestamp?: string;
+    readonly deletionGracePeriodSeconds?: number;
   };
   readonly spec: {
     readonly containers: readonly [Container];
@@ -50,7 +56,6 @@ export interface Pod {
     readonly subdomain?: string;
     readonly restartPolicy: string;
     readonly serviceAccountName: string;
-    readonly terminationGracePeriodSeconds: number;
   };
   readonly status: { readonly conditions?: readonly { type: string; status: string }[] };
 }
@@ -70,6 +75,11 @@ export async function api<T>(method: string, path: string, body?: object): Promi
   const text = await response.text();
   assert.ok(response.ok || (method === 'DELETE' && response.status === 404), `${method} ${path}: ${text}`);
   return JSON.parse(text);
+}
+
+export async function exists(kind: 'services' | 'secrets', name: string): Promise<boolean> {
+  const { items } = await api<{ items: unknown[] }>('GET', `${kind}?fieldSelector=metadata.name=${name}`);
+  return items.length > 0;
 }
 
 export async function listPods(): Promise<readonly Pod[]> {

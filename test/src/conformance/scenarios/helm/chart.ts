@@ -33,7 +33,11 @@ const REFUSED: readonly (readonly [values: object, message: RegExp])[] = [
   [{ archive: { url: 'file:///tmp', secretName: 'a' } }, /url/],
   [{ archive: { url: 's3://bucket' } }, /secretName/],
   [{ archive: { claimName: 'a', recipients: ['AGE-SECRET-KEY-1'] } }, /recipients/],
-  [{ resources: { limits: { memory: '1.5G' } } }, /memory/],
+  [{ resources: { limits: { memory: '1.5GB' } } }, /memory/],
+  [{ toolResources: { limits: { memory: 1e6 } } }, /toolResources.requests.memory/],
+  [{ extraEnv: [{ name: 'POD', value: 'a' }] }, /cannot set POD/],
+  [{ updateStrategy: 'Recreate' }, /updateStrategy/],
+  [{ fullnameOverride: 'a.b' }, /host name/],
   [{ resources: { limits: { memory: '512Mi' } } }, /requests.memory \(1Gi\) exceeds/],
   [{ resources: { requests: { memory: '5G' } } }, /requests.memory \(5G\) exceeds/],
   [{ resources: { requests: { memory: 'lots' } } }, /requests\/memory/],
@@ -118,10 +122,10 @@ export const chart: Scenario = {
       );
 
     check("the ServiceMonitor selects the members, and the alerts select only this release's job");
-    assert.deepEqual(
-      read('ServiceMonitor', 'spec.selector.matchLabels'),
-      read('Service/db-peers', 'metadata.labels'),
-    );
+    const selector = { 'app.kubernetes.io/name': 'db-peers' };
+    assert.deepEqual(read('ServiceMonitor', 'spec.selector.matchLabels'), selector);
+    const serviceLabels = read('Service/db-peers', 'metadata.labels') as object;
+    assert.deepEqual({ ...serviceLabels, ...selector }, serviceLabels);
     assert.equal(
       read('ServiceMonitor', 'spec.endpoints.0.port'),
       read('Service/db-peers', 'spec.ports.1.name'),

@@ -14,15 +14,12 @@ import { Kubelet } from './kubelet.ts';
 
 export const CHART = join(projectRoot, 'deploy/helm');
 export const DEPLOYMENT_PROGRAMS = [...KUBERNETES_PROGRAMS, 'kube-controller-manager', 'nsenter'];
-export const RELEASED = join(
-  process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache/tools'),
-  'quorate-0.2',
-);
-/** The image whose programs are those of the last release. Any other image runs this checkout. */
-export const RELEASED_IMAGE = 'quorate:released';
+/** The build of an earlier release, such as 0.3. The image `quorate:released-0.3` runs it; any other runs this checkout. */
+export const released = (version: string): string =>
+  join(process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache/tools'), `quorate-${version}`);
 
 const CONTROLLERS =
-  'statefulset,deployment,replicaset,job,disruption,serviceaccount,garbagecollector,pvc-protection';
+  'statefulset,deployment,replicaset,job,disruption,serviceaccount,garbagecollector,pvc-protection,resourcequota';
 const MAX_MEMBERS = 5;
 const WRITE_INTERVAL_MS = 100;
 const REQUEST_TIMEOUT_MS = 5_000;
@@ -51,7 +48,10 @@ export function helm(...args: string[]): Promise<string> {
 
 export class Deployment {
   readonly kubelet = new Kubelet({
-    binOf: (image) => join(image === RELEASED_IMAGE ? RELEASED : projectRoot, 'bin'),
+    binOf: (image) => {
+      const [, version] = image.split(':released-');
+      return join(version === undefined ? projectRoot : released(version), 'bin');
+    },
     beforeStop: (pod) => this.#checkQuorumWithout(pod),
   });
   readonly client: EtcdClient;

@@ -6,16 +6,17 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { sleep } from '../../../harness/cluster.ts';
 import { api, listPods, type Pod, type Probe } from './api.ts';
-import { createPodNetwork, Sandbox } from './sandbox.ts';
+import { createPodNetwork, Sandbox, syncDns } from './sandbox.ts';
 
 /** Also the interval of probes, whose thresholds are applied as durations. */
 const SYNC_INTERVAL_MS = 500;
 const RESTART_DELAY_MS = 1_000;
+const STOP_TIMEOUT_MS = 30_000;
 
 export interface KubeletOptions {
   /** The directory of an image's programs. */
   binOf(image: string): string;
-  /** Called when a running pod has been deleted, before it gets SIGTERM. */
+  /** Called when a running pod has been deleted and its preStop hook has ended, before it gets SIGTERM. */
   beforeStop(pod: Pod): Promise<void>;
 }
 
@@ -69,7 +70,9 @@ export class Kubelet {
 
   async #sync(): Promise<void> {
     for (; ; await sleep(SYNC_INTERVAL_MS)) {
-      for (const pod of await listPods()) {
+      const pods = await listPods();
+      await syncDns();
+      for (const pod of pods) {
         const known = this.#workers.get(pod.metadata.uid);
         if (known !== undefined) known.pod = pod;
         else {
@@ -170,9 +173,10 @@ class PodWorker {
     let [started, liveMs, readyMs, stopMs] = [false, performance.now(), Number.NEGATIVE_INFINITY, 0];
     for (; child.exitCode === null && child.signalCode === null; await sleep(SYNC_INTERVAL_MS)) {
       if (child.killed) {
-        const isLate = stopMs > 0 && performance.now() - stopMs > 1000 * spec.terminationGracePeriodSeconds;
+        const isLate = stopMs > 0 && performance.now() - stopMs > STOP_TIMEOUT_MS;
         if (isLate) this.#killStuck(`${metadata.name} ignores SIGTERM`);
       } else if (this.#isDeleted()) {
+        await this.#preStop(child);
         await this.#kubelet.options.beforeStop(this.pod);
         child.kill('SIGTERM');
         stopMs = performance.now();
@@ -186,6 +190,24 @@ class PodWorker {
     }
     this.#child = undefined;
     this.#isFrozen = false;
+  }
+
+  /** Runs the hook until it ends, the container exits or the grace period is over. */
+  async #preStop(container: ChildProcess): Promise<void> {
+    const command = this.pod.spec.containers[0].lifecycle?.preStop.exec.command;
+    if (command === undefined) return;
+    const startMs = performance.now();
+    // Process 1 is not the container's here, and the hook's own output already goes to the pod's log.
+    const hook = await this.#sandbox.start(
+      this.#bin(),
+      command.map((one) => one.replace('/proc/1/fd/1', '/dev/null')),
+    );
+    const isDue = (): boolean =>
+      performance.now() - startMs > 1000 * (this.pod.metadata.deletionGracePeriodSeconds ?? 0);
+    while (hook.exitCode === null && container.exitCode === null && !container.killed && !isDue())
+      await sleep(100);
+    assert.ok(!hook.exitCode, `the preStop hook of ${this.pod.metadata.name} exited with ${hook.exitCode}`);
+    hook.kill('SIGKILL');
   }
 
   #killStuck(reason: string): void {

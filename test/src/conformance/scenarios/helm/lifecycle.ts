@@ -4,70 +4,23 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { command, projectRoot } from '../../../harness/process.ts';
-import { check, retry, run, type Scenario, whenOk, writeDocuments } from '../scenario.ts';
+import { check, retry, run, type Scenario, whenOk } from '../scenario.ts';
 import { api, listPods, NAMESPACE } from './api.ts';
+import { DEPLOYMENT_PROGRAMS, Deployment, helm, inNamespace, podNames, released } from './deployment.ts';
 import {
-  CHART,
-  DEPLOYMENT_PROGRAMS,
-  Deployment,
-  helm,
-  inNamespace,
-  podNames,
-  RELEASED,
-  RELEASED_IMAGE,
-} from './deployment.ts';
+  allFeatures,
+  createPassword,
+  deployWithAllFeatures,
+  install,
+  ROOT,
+  startWithTls,
+  upgrade,
+} from './release.ts';
 import { documented, follow } from './runbook.ts';
 import { claimDirectory } from './sandbox.ts';
 
 const programs = [...DEPLOYMENT_PROGRAMS, 'helm'];
 const DOMAIN = `quorate-peers.${NAMESPACE}.svc`;
-const ROOT = { username: 'root', password: 'a: "$(POD)" #$$' };
-
-function install(values: object): Promise<string> {
-  const file = writeDocuments('values.json', { minReadySeconds: 1, ...values });
-  return helm('install', 'quorate', CHART, `--values=${file}`);
-}
-
-function upgrade(...settings: string[]): Promise<string> {
-  return helm('upgrade', 'quorate', CHART, '--reuse-values', ...settings.map((one) => `--set=${one}`));
-}
-
-/** @returns the chart's `auth` values */
-async function createPassword(): Promise<object> {
-  await api('POST', 'secrets', { metadata: { name: 'root' }, stringData: { word: ROOT.password } });
-  return { secretName: 'root', secretKey: 'word' };
-}
-
-/** Starts Kubernetes, and creates the Secret `certificates` as the documentation says. */
-async function startWithTls(): Promise<{
-  deployment: Deployment;
-  tls: Record<'ca' | 'cert' | 'key', string>;
-}> {
-  const [issue = '', ...store] = documented('etcdutl certs');
-  await run('sh', ['-c', `${join(projectRoot, 'bin')}/${issue}`]);
-  const read = (name: string): string => readFileSync(join('certificates', name), 'utf8');
-  const tls = { ca: read('ca.crt'), cert: read('app.crt'), key: read('app.key') };
-  const deployment = new Deployment({ tls, ...ROOT });
-  await deployment.start();
-  await follow(deployment.kubelet, store);
-  return { deployment, tls };
-}
-
-/** @returns values with TLS, authentication and the archive */
-async function allFeatures(): Promise<object> {
-  const spec = { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } };
-  await api('POST', 'persistentvolumeclaims', { metadata: { name: 'archive' }, spec });
-  const auth = await createPassword();
-  return { tls: { secretName: 'certificates' }, auth, archive: { claimName: 'archive' } };
-}
-
-/** Installs three members, and waits until they serve. */
-async function deployWithAllFeatures(): Promise<Deployment> {
-  const { deployment } = await startWithTls();
-  await install(await allFeatures());
-  await deployment.settle(3);
-  return deployment;
-}
 
 async function discardVolume({ kubelet }: Deployment, pod: string): Promise<void> {
   kubelet.failNode(pod);
@@ -157,13 +110,13 @@ const failures: Scenario = {
 };
 
 const rollouts: Scenario = {
-  title: 'deploy/helm: rollouts',
+  title: 'deploy/helm: rollouts with OnDelete',
   programs,
   async run() {
     const deployment = new Deployment();
     const { kubelet } = deployment;
     await deployment.start();
-    await install({});
+    await install({ updateStrategy: 'OnDelete' });
     await deployment.settle(3);
 
     check('a rollout waits for a member that is down, even while Kubernetes reports it ready');
@@ -214,7 +167,11 @@ const shrinking: Scenario = {
   async run() {
     const { deployment } = await startWithTls();
     const { kubelet } = deployment;
-    await install({ tls: { secretName: 'certificates' }, auth: await createPassword() });
+    await install({
+      tls: { secretName: 'certificates' },
+      auth: await createPassword(),
+      updateStrategy: 'OnDelete',
+    });
     await deployment.settle(3);
 
     check('nothing is removed while a member that would stay is down');
@@ -317,10 +274,10 @@ const restore: Scenario = {
 };
 
 const frozen: Scenario = {
-  title: 'deploy/helm: a frozen leader during a rollout',
+  title: 'deploy/helm: a frozen leader during a rollout with OnDelete',
   programs,
   async run() {
-    const deployment = await deployWithAllFeatures();
+    const deployment = await deployWithAllFeatures({ updateStrategy: 'OnDelete' });
     await moveLeader(deployment, 'quorate-0');
 
     check('no other member is stopped before the frozen one is replaced');
@@ -333,12 +290,12 @@ const frozen: Scenario = {
 
 const manifest: Scenario = {
   title: 'deploy/kubernetes.yaml over the released one',
-  programs: [...DEPLOYMENT_PROGRAMS, join(RELEASED, 'bin/etcd')],
+  programs: [...DEPLOYMENT_PROGRAMS, join(released('0.2'), 'bin/etcd')],
   async run() {
     const deployment = new Deployment();
     await deployment.start();
-    const released = readFileSync(join(RELEASED, 'deploy/kubernetes.yaml'), 'utf8');
-    writeFileSync('released.yaml', released.replace(/image: .*/, `image: ${RELEASED_IMAGE}`));
+    const text = readFileSync(join(released('0.2'), 'deploy/kubernetes.yaml'), 'utf8');
+    writeFileSync('released.yaml', text.replace(/image: .*/, 'image: quorate:released-0.2'));
     await inNamespace('apply', '--filename=released.yaml');
     await deployment.settle(3);
     const members = await deployment.members();

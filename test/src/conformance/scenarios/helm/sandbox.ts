@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'nod
 import { join, resolve } from 'node:path';
 import { NODE_ADDRESS } from '../control-plane.ts';
 import { run } from '../scenario.ts';
-import { api, isMember, NAMESPACE, type Pod, type Volume } from './api.ts';
+import { api, exists, isMember, NAMESPACE, type Pod, type Volume } from './api.ts';
 
 const SUBNET = '10.244.0';
 const HOSTS_FILE_BYTES = 4096;
@@ -18,11 +18,19 @@ shift; exec "$@"`;
 
 const addresses = new Map<string, string>();
 let lastHost = 1;
+let hasPeerService = true;
 
 /** Overwrites without truncating, so that a concurrent lookup never finds the file empty. */
 function writeHosts(flag = 'r+'): void {
-  const lines = [...addresses].map(([host, address]) => `${address} ${host}\n`);
+  const lines = [...(hasPeerService ? addresses : [])].map(([host, address]) => `${address} ${host}\n`);
   writeFileSync('hosts', `127.0.0.1 localhost\n${lines.join('')}`.padEnd(HOSTS_FILE_BYTES, '\n'), { flag });
+}
+
+/** The members' names resolve only while their headless Service exists. */
+export async function syncDns(): Promise<void> {
+  const had = hasPeerService;
+  hasPeerService = await exists('services', 'quorate-peers');
+  if (had !== hasPeerService) writeHosts();
 }
 
 const shell = (...commands: string[]): Promise<string> => run('sh', ['-ec', commands.join('\n')]);
@@ -40,7 +48,8 @@ export async function createPodNetwork(): Promise<void> {
   );
 }
 
-async function secret(name: string): Promise<Record<string, string>> {
+async function secret(name: string, { optional }: { optional?: boolean }): Promise<Record<string, string>> {
+  if (optional && !(await exists('secrets', name))) return {};
   const { data } = await api<{ data: Record<string, string> }>('GET', `secrets/${name}`);
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
 }
@@ -55,7 +64,7 @@ export async function claimDirectory(name: string): Promise<string> {
 
 async function filesOf({ spec }: Pod, volume: Volume): Promise<Record<string, string>> {
   if (volume.secret !== undefined) {
-    const data = await secret(volume.secret.secretName);
+    const data = await secret(volume.secret.secretName, volume.secret);
     const { items } = volume.secret;
     return items ? Object.fromEntries(items.map(({ key, path }) => [path, data[key] as string])) : data;
   }
@@ -119,7 +128,7 @@ export class Sandbox {
     const expand = (text: string): string =>
       text.replace(/\$\$|\$\((\w+)\)/g, (whole, name?: string) => (name ? (env[name] ?? whole) : '$'));
     for (const { name, value = '', valueFrom: { fieldRef, secretKeyRef } = {} } of variables) {
-      if (secretKeyRef) env[name] = (await secret(secretKeyRef.name))[secretKeyRef.key];
+      if (secretKeyRef) env[name] = (await secret(secretKeyRef.name, secretKeyRef))[secretKeyRef.key];
       else env[name] = fieldRef ? fields[fieldRef.fieldPath] : expand(value);
     }
     const mounts: string[] = [];

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decideStop } from './pre-stop.ts';
+
+/** Each member is `up`, `down` or `stopping`. @returns the ordinals of the stopping members that may stop now */
+function leaving(states: readonly string[]): number[] {
+  const voters = states.map((state, at) => ({
+    name: `q-${at}`,
+    isReady: state !== 'down',
+    isStopping: state === 'stopping',
+  }));
+  return voters.flatMap((self, at) => {
+    const others = voters.filter((voter) => voter !== self);
+    return self.isStopping && decideStop(self.name, others).mayStop ? [at] : [];
+  });
+}
+
+test('a member stops only if the others have a quorum', () => {
+  assert.deepEqual(leaving(['up', 'up', 'stopping']), [2]);
+  assert.deepEqual(leaving(['down', 'up', 'stopping']), []);
+  assert.deepEqual(leaving(['down', 'up', 'up', 'up', 'stopping']), [4]);
+  assert.deepEqual(leaving(['down', 'down', 'up', 'up', 'stopping']), []);
+  // Two voters occur while a third member is being replaced.
+  assert.deepEqual(leaving(['up', 'stopping']), []);
+});
+
+test('members that are deleted together stop only as far as the quorum allows', () => {
+  assert.deepEqual(leaving(['up', 'stopping', 'stopping']), [2]);
+  assert.deepEqual(leaving(['up', 'up', 'stopping', 'stopping', 'stopping']), [3, 4]);
+});
+
+test('a single member, or a cluster whose running members are all deleted, stops', () => {
+  assert.deepEqual(leaving(['stopping']), [0]);
+  assert.deepEqual(leaving(['stopping', 'stopping', 'stopping']), [0, 1, 2]);
+  assert.deepEqual(leaving(['down', 'stopping', 'stopping']), [1, 2]);
+});
+
+test('members that do not respond are not taken for a cluster that shuts down', () => {
+  assert.deepEqual(leaving(['down', 'down', 'stopping']), []);
+});

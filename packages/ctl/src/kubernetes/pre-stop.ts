@@ -1,0 +1,28 @@
+// Decides whether a member whose pod has been deleted may stop. Kubernetes' RollingUpdate deletes the pod with the highest
+// ordinal even if another member is down, but the member keeps voting for as long as its preStop hook runs.
+
+/** What a pod has just observed of another voting member. */
+export interface Voter {
+  readonly name: string;
+  readonly isReady: boolean;
+  /** Its own preStop hook is running. */
+  readonly isStopping: boolean;
+}
+
+export interface StopDecision {
+  readonly mayStop: boolean;
+  readonly reason: string;
+}
+
+export function decideStop(self: string, others: readonly Voter[]): StopDecision {
+  if (others.length === 0) return { mayStop: true, reason: 'no other member votes' };
+  const quorum = Math.floor((others.length + 1) / 2) + 1;
+  const ready = others.filter(({ isReady }) => isReady);
+  // Members that are deleted together stop in descending order of name, so a lower one stays until this one has gone.
+  const staying = ready.filter(({ name, isStopping }) => !isStopping || name < self);
+  if (staying.length >= quorum) return { mayStop: true, reason: 'the other members have a quorum' };
+  if (ready.length + 1 >= quorum && ready.every(({ isStopping }) => isStopping))
+    return { mayStop: true, reason: 'the whole cluster is shutting down' };
+  const missing = others.filter((voter) => !staying.includes(voter)).map(({ name }) => name);
+  return { mayStop: false, reason: `the quorum needs this member until ${missing.join(' or ')} is ready` };
+}
