@@ -1,0 +1,20 @@
+name: Scheduled
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  all:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    # The tests create network and mount namespaces.
+    container: {image: "buildpack-deps:bookworm-scm", options: --privileged --init}
+    steps:
+      # The upgrade tests build earlier releases from the history.
+      - uses: actions/checkout@v4
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: ./.github/actions/setup
+      - run: .ci/run
+      - run: .ci/run release
