@@ -1,15 +1,26 @@
 # From the root of a checkout: docker build -f deploy/Dockerfile -t quorate:0.3.0 .
+# With --build-context archives=FOLDER, it takes the release archive from that folder instead of building it.
+ARG BASE=debian:bookworm-slim
+
 FROM node:26-slim AS build
 WORKDIR /usr/src/quorate
 COPY . .
-RUN npm pack
-RUN npm install --global --prefix /opt/quorate --ignore-scripts ./quorate-*.tgz
+RUN npm run release -- "$(dpkg --print-architecture)"
 
-FROM node:26-slim
-COPY --from=build /opt/quorate /opt/quorate
-ENV PATH=/opt/quorate/bin:$PATH
-RUN install -d -m 700 -o 1000 -g 1000 /var/lib/quorate
-# The base image's "node" user. Kubernetes can verify runAsNonRoot only for a numeric id.
+FROM scratch AS archives
+COPY --from=build /usr/src/quorate/release/ /
+
+FROM $BASE AS unpack
+COPY --from=archives /quorate-v0.3.0-linux-*.tar.gz /archives/
+RUN mkdir /opt/quorate && tar -xzf /archives/*-"$(dpkg --print-architecture)".tar.gz -C /opt/quorate --strip-components=1
+
+FROM $BASE
+# Node.js needs libatomic. Group 0 may write to the volume, because OpenShift runs the image under any user ID in that group.
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/* \
+  && install -d -m 770 -o 1000 -g 0 /var/lib/quorate
+COPY --from=unpack /opt/quorate /opt/quorate
+ENV PATH=/opt/quorate/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+# Kubernetes can verify runAsNonRoot only for a numeric ID.
 USER 1000:1000
 # The default data directory, NAME.etcd, is created here.
 WORKDIR /var/lib/quorate

@@ -8,6 +8,6 @@ const scenario = Object.values(SCENARIO_SUITES)
   .find(({ title }) => title === process.argv[2]);
 // Scenarios add addresses and mounts, which must not reach the host.
 const isIsolated = process.ppid === 1 && Object.keys(networkInterfaces()).join() === 'lo';
-assert.ok(scenario && (isIsolated || scenario.needsRegistry), 'start scenarios with `npm run conformance`');
+assert.ok(scenario && isIsolated, 'start scenarios with `npm run conformance`');
 await scenario.run();
 process.exit(0);

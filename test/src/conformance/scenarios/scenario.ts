@@ -18,8 +18,6 @@ export interface Scenario {
   readonly title: string;
   /** Names or paths of the programs without which it is skipped. */
   readonly programs: readonly string[];
-  /** Set if it downloads packages, and therefore runs outside the namespaces. */
-  readonly needsRegistry?: boolean;
   /** Runs with an empty scratch directory as the working directory. */
   run(): Promise<void>;
 }

@@ -6,12 +6,13 @@ import { isolated, noIsolation } from '../../harness/isolation.ts';
 import { temporaryDirectory } from '../../harness/process.ts';
 import type { CheckResult, SuiteResult } from '../report.ts';
 import { isInstalled, runCommand } from '../run-command.ts';
-import { dockerfile } from './deploy-dockerfile.ts';
 import { compose, systemdUnit } from './deploy-members.ts';
 import { monitoring } from './deploy-monitoring.ts';
 import { etcd33 } from './etcd33.ts';
 import { chart } from './helm/chart.ts';
+import { conventions } from './helm/conventions.ts';
 import { helmLifecycle } from './helm/lifecycle.ts';
+import { standardTools } from './helm/standard-tools.ts';
 import { kubernetes } from './kubernetes.ts';
 import { patroni } from './patroni.ts';
 import { CHECK_PREFIX, type Scenario } from './scenario.ts';
@@ -20,7 +21,7 @@ const SCENARIO_TIMEOUT_MS = 900_000;
 const LOG_TAIL_CHARACTERS = 1500;
 
 export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
-  deploy: [dockerfile, compose, systemdUnit, monitoring, chart, ...helmLifecycle],
+  deploy: [compose, systemdUnit, monitoring, chart, conventions, ...standardTools, ...helmLifecycle],
   kubernetes: [kubernetes],
   patroni: [patroni],
   etcd33: [etcd33],
@@ -32,7 +33,7 @@ function logTails(directory: string): string[] {
     .map((name) => `--- ${name}\n${readFileSync(join(directory, name), 'utf8').slice(-LOG_TAIL_CHARACTERS)}`);
 }
 
-export async function runScenario({ title: suite, programs, needsRegistry }: Scenario): Promise<SuiteResult> {
+export async function runScenario({ title: suite, programs }: Scenario): Promise<SuiteResult> {
   const missing = programs.filter((program) => !isInstalled(program));
   const skipped = missing.length > 0 ? `not installed: ${missing.join(', ')}` : noIsolation;
   if (skipped !== false) return { suite, checks: [], skipped };
@@ -43,7 +44,7 @@ export async function runScenario({ title: suite, programs, needsRegistry }: Sce
       process.execPath,
       [fileURLToPath(new URL('child.js', import.meta.url)), suite],
     ];
-    const { code, stdout, stderr } = await runCommand(...(needsRegistry ? child : isolated(...child)), {
+    const { code, stdout, stderr } = await runCommand(...isolated(...child), {
       cwd: directory.path,
       env: { TMPDIR: directory.path },
       timeoutMs: SCENARIO_TIMEOUT_MS,

@@ -1,0 +1,111 @@
+// Lays out one architecture's archive: launchers and documents at the top, and Node.js, the bundle and its libraries in lib/.
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { filesUnder, root } from '../setup.mjs';
+import { bundledLibraries, installedLibraries, notices } from './libraries.mjs';
+import { digest, run } from './tools.mjs';
+
+/** Node.js's name for each of etcd's architectures. */
+export const CPUS = { amd64: 'x64', arm64: 'arm64' };
+
+const COMMANDS = ['etcd', 'etcdctl', 'etcdutl'];
+/** Addons for musl or for older versions of Node.js. */
+const FOREIGN_ADDON = /(musl[^/]*(\/[^/]+)?|\.abi\d+\.[^/]+)\.node$/;
+
+/** Its packages are pinned in runtime.json, because in the lock file every `npm ci` would download one. */
+async function installRuntime(cpu, lib) {
+  const { version, integrity } = JSON.parse(readFileSync(new URL('runtime.json', import.meta.url), 'utf8'));
+  const name = `node-linux-${cpu}`;
+  const cache = join(root, '.cache');
+  const tarball = join(cache, `${name}-${version}.tgz`);
+  const isIntact = () =>
+    existsSync(tarball) && `sha512-${digest('sha512', tarball, 'base64')}` === integrity[cpu];
+  if (!isIntact()) {
+    await run(
+      'npm',
+      ['pack', `${name}@${version}`, '--prefer-offline', '--loglevel=error', `--pack-destination=${cache}`],
+      lib,
+    );
+    if (!isIntact())
+      throw new Error(`${name}@${version} does not have the checksum in scripts/release/runtime.json`);
+  }
+  await run('tar', ['-xf', tarball, 'package/bin/node', 'package/LICENSE'], lib);
+  renameSync(join(lib, 'package/bin/node'), join(lib, 'node'));
+  const text = readFileSync(join(lib, 'package/LICENSE'), 'utf8');
+  rmSync(join(lib, 'package'), { recursive: true });
+  return { name, version, license: 'MIT', integrity: integrity[cpu], text };
+}
+
+/** npm checks the lock file against every workspace's manifest, even if it installs none of them. */
+async function installLibraries(cpu, lib) {
+  const manifests = readdirSync(join(root, 'packages')).map((name) => join('packages', name, 'package.json'));
+  for (const file of [
+    'package.json',
+    'package-lock.json',
+    ...manifests.filter((one) => existsSync(join(root, one))),
+  ])
+    cpSync(join(root, file), join(lib, file));
+  const selection = [
+    '--omit=dev',
+    '--include=optional',
+    '--workspaces=false',
+    '--os=linux',
+    `--cpu=${cpu}`,
+    '--libc=glibc',
+  ];
+  await run(
+    'npm',
+    [
+      'ci',
+      ...selection,
+      '--prefix=.',
+      '--ignore-scripts',
+      '--no-bin-links',
+      '--prefer-offline',
+      '--no-audit',
+    ],
+    lib,
+  );
+  for (const path of [
+    'packages',
+    'package-lock.json',
+    'node_modules/.package-lock.json',
+    'node_modules/@quorate',
+  ])
+    rmSync(join(lib, path), { recursive: true, force: true });
+  for (const file of filesUnder(join(lib, 'node_modules'))) if (FOREIGN_ADDON.test(file)) rmSync(file);
+}
+
+/** @returns the third-party components that it contains */
+export async function stageArchive(npmPackage, architecture, folder) {
+  const lib = join(folder, 'lib');
+  const cpu = CPUS[architecture];
+  cpSync(npmPackage, folder, { recursive: true });
+  mkdirSync(lib);
+  for (const name of ['bin', 'dist', 'package.json']) renameSync(join(folder, name), join(lib, name));
+  for (const name of ['cjs', 'types']) rmSync(join(lib, 'dist', name), { recursive: true });
+
+  // bin/ is for the PATH, and is where the systemd unit also finds an installation by npm.
+  mkdirSync(join(folder, 'bin'));
+  const launcher = readFileSync(new URL('launcher.sh', import.meta.url), 'utf8');
+  for (const command of COMMANDS) {
+    writeFileSync(join(folder, command), launcher.replaceAll('COMMAND', command), { mode: 0o755 });
+    symlinkSync(`../${command}`, join(folder, 'bin', command));
+  }
+
+  const runtime = await installRuntime(cpu, lib);
+  await installLibraries(cpu, lib);
+  const components = [runtime, ...installedLibraries(lib, cpu), ...bundledLibraries(lib)];
+  writeFileSync(join(folder, 'THIRD-PARTY-LICENSES.txt'), notices(components));
+  return components;
+}
