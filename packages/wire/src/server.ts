@@ -110,14 +110,18 @@ class Server implements WireServer {
               port: address.port ?? 0,
               reusePort: address.reusePort === true,
             };
-      server.listen({ ...where, backlog: LISTEN_BACKLOG, ipv6Only: address.ipv6Only }, () => {
-        server.off('error', reject);
-        server.on('error', (error) => this.#reportError(error, ''));
-        const listener = describe(server, secure, address);
-        if (this.#closing) server.close();
-        else this.#listeners.add(server);
-        resolve(listener);
-      });
+      // Workers of node:cluster would otherwise share the port, and clients would reach unrelated stores through it.
+      server.listen(
+        { ...where, exclusive: true, backlog: LISTEN_BACKLOG, ipv6Only: address.ipv6Only },
+        () => {
+          server.off('error', reject);
+          server.on('error', (error) => this.#reportError(error, ''));
+          const listener = describe(server, secure, address);
+          if (this.#closing) server.close();
+          else this.#listeners.add(server);
+          resolve(listener);
+        },
+      );
     });
   }
 
