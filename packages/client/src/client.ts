@@ -61,7 +61,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     });
     this.#configuredEndpoints = this.#connection.endpoints;
     warnOfUnknownOptions(options);
-    const caller = new Caller(this.#connection, options, options.timeoutMs);
+    const caller = new Caller(this.#connection, options, options.timeoutMs, options.noSpaceAdvice);
     this.#caller = caller;
     this.kv = new Kv(caller);
     this.lease = new Leases(caller);

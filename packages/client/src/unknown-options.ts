@@ -15,6 +15,7 @@ const KNOWN: Readonly<Record<keyof ClientOptions, true>> = {
   syncIntervalMs: true,
   onConnectionEvent: true,
   userAgent: true,
+  noSpaceAdvice: true,
   dial: true,
 };
 

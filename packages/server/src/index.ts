@@ -9,7 +9,7 @@ export type { PeerReport, Rejection } from './contracts/peer-report.ts';
 export type { ClusterInquirer, RemoteCluster, RemoteVersions } from './contracts/remote-cluster.ts';
 export type { PeerReceiver, PeerSoftware, PeerTransport, TransportCluster } from './contracts/transport.ts';
 export * from './deprecated.ts';
-export type { MemberFlags, MemberTlsOptions, StartOptions } from './embed/member-settings.ts';
+export type { Compaction, MemberFlags, MemberTlsOptions, StartOptions } from './embed/member-settings.ts';
 export { type EmbeddedServer, startServer } from './embed/server.ts';
 export { type RunningMember, startMember } from './embed/start-member.ts';
 export { createLogger, type Logger, type LogLevel, type LogOptions, silentLogger } from './log/logger.ts';

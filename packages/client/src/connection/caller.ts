@@ -4,7 +4,7 @@ import { type AnyMethodInfo, type AuthenticateRequest, type MethodInfo, services
 import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
 import { MAX_ATTEMPTS, MAX_LOGINS, RESEND_AFTER_MS, RETRY_PAUSE_MS } from '../common/limits.ts';
 import { type Connection, sleep } from './connection.ts';
-import { hasCode } from './errors.ts';
+import { hasCode, withNoSpaceAdvice } from './errors.ts';
 import { type RequestTrace, traceRequest } from './events.ts';
 import { isReadOnly } from './methods.ts';
 import {
@@ -53,12 +53,19 @@ export class Caller {
   readonly connection: Connection;
   readonly defaultTimeoutMs: number | undefined;
   readonly #tokens: TokenSource;
+  readonly #noSpaceAdvice: string | undefined;
   /** Frozen and reused, so that the channel encodes it once and HPACK indexes the token. */
   #usualMetadata: Readonly<Record<string, string>> = Object.freeze({});
   #lastChannel: GrpcChannel | undefined;
   readonly #streams = new WeakMap<ClientStream, Route>();
 
-  constructor(connection: Connection, credentials: Credentials, defaultTimeoutMs: number | undefined) {
+  constructor(
+    connection: Connection,
+    credentials: Credentials,
+    defaultTimeoutMs: number | undefined,
+    noSpaceAdvice?: string,
+  ) {
+    this.#noSpaceAdvice = noSpaceAdvice;
     this.connection = connection;
     this.defaultTimeoutMs = defaultTimeoutMs;
     this.#tokens = new TokenSource(credentials);
@@ -250,7 +257,8 @@ export class Caller {
         }
         await pause();
       }
-    } catch (error) {
+    } catch (cause) {
+      const error = withNoSpaceAdvice(cause, this.#noSpaceAdvice);
       throw mayBeApplied && error instanceof GrpcError ? new OutcomeUnknownError(error) : asNotApplied(error);
     } finally {
       this.connection.hold.release();

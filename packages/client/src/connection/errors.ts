@@ -29,14 +29,25 @@ const CONTEXT_TEXTS: Readonly<Record<number, string>> = {
   [GrpcCode.Canceled]: 'context canceled',
 };
 
+export function withNoSpaceAdvice(error: unknown, advice: string | undefined): unknown {
+  if (advice === undefined || !(error instanceof GrpcError) || error.message !== errors.noSpace.message)
+    return error;
+  return new GrpcError(error.code, `${error.message} (${advice})`, error.metadata);
+}
+
+/** The message as the server sent it. */
+export function withoutAdvice(message: string): string {
+  return message.startsWith(`${errors.noSpace.message} (`) ? errors.noSpace.message : message;
+}
+
 /** True if the error is one of etcd's (not of the transport). */
 export function isEtcdError(error: unknown): error is GrpcError {
-  return error instanceof GrpcError && etcdTexts.has(error.message);
+  return error instanceof GrpcError && etcdTexts.has(withoutAdvice(error.message));
 }
 
 /** True if the error is a gRPC error with exactly this text. */
 export function hasMessage(error: unknown, expected: { readonly message: string }): boolean {
-  return error instanceof GrpcError && error.message === expected.message;
+  return error instanceof GrpcError && withoutAdvice(error.message) === expected.message;
 }
 
 /** True if the error is a gRPC error of this code. */
@@ -47,7 +58,7 @@ export function hasCode(error: unknown, code: number): boolean {
 /** The text shown to a person. */
 export function describeError(error: unknown): string {
   if (!(error instanceof GrpcError)) return error instanceof Error ? error.message : String(error);
-  if (etcdTexts.has(error.message)) return error.message;
+  if (etcdTexts.has(withoutAdvice(error.message))) return error.message;
   const context = CONTEXT_TEXTS[error.code];
   if (context !== undefined) return context;
   return `rpc error: code = ${CODE_NAMES[error.code] ?? `Code(${error.code})`} desc = ${error.message}`;

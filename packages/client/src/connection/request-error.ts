@@ -1,7 +1,9 @@
 /** Errors of v3 requests, classified by whether the request may have taken effect. */
+
 import { errors, GrpcCode } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
 import { MAX_RECEIVE_BYTES } from '../common/limits.ts';
+import { withoutAdvice } from './errors.ts';
 
 /** A stable name for the cause: one for each etcd error, such as `leaseNotFound`, and a few for the transport. */
 export type ErrorReason = keyof typeof errors | 'unavailable' | 'canceled' | 'rolledBack' | 'other';
@@ -20,7 +22,7 @@ const REASON_BY_CODE: Readonly<Record<number, ErrorReason>> = {
 };
 
 export function errorReason({ code, message }: Pick<GrpcError, 'code' | 'message'>): ErrorReason {
-  const text = message
+  const text = withoutAdvice(message)
     // A canceled watch carries its error as text, in the format of grpc-go.
     .replace(/^rpc error: code = \w+ desc = /, '')
     // The maintenance service of etcd 3.4 returns the auth store's internal errors.

@@ -5,7 +5,18 @@ import type { ServerConfig } from '../config/index.ts';
 
 export function memberClient(config: ServerConfig, options: Partial<ClientOptions> = {}): EtcdClient {
   const endpoints = config.advertiseClientUrls;
-  return new EtcdClient({ endpoints, ...options, tls: options.tls ?? ownTls(config) });
+  return new EtcdClient({
+    endpoints,
+    noSpaceAdvice: noSpaceAdvice(config),
+    ...options,
+    tls: options.tls ?? ownTls(config),
+  });
+}
+
+function noSpaceAdvice({ autoCompaction, compactsForSpace }: ServerConfig): string {
+  return autoCompaction.mode === 'off' && compactsForSpace !== true
+    ? `this member keeps all history; restart every member with the option "compaction", such as compaction: 'space'`
+    : 'delete keys, keep less history with the option "compaction", or raise "quotaBackendBytes"';
 }
 
 /** Trusts the member's certificate, and presents it if the member asks clients for one. */

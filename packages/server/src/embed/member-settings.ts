@@ -17,12 +17,15 @@ export interface MemberTlsOptions {
 /** Flags of the `etcd` command, without the dashes. */
 export type MemberFlags = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
 
+/** How much history a member keeps. `'space'` keeps as much as fits below the quota. */
+export type Compaction = 'space' | { readonly keepMs: number } | { readonly keepRevisions: number };
+
 /** Options of `startMember`. `ETCD_*` variables are not read. */
 export interface StartOptions {
   /** Created if it does not exist. */
   readonly dataDir: string;
   readonly name?: string | undefined;
-  /** The IP address to listen on. Default: 127.0.0.1. */
+  /** The IP address to listen on. With `0.0.0.0` or `::`, peers are told the URL in `initialCluster`. Default: 127.0.0.1. */
   readonly host?: string | undefined;
   /** 0 picks a free port. Default: 2379. */
   readonly clientPort?: number | undefined;
@@ -36,6 +39,8 @@ export interface StartOptions {
   readonly heartbeatIntervalMs?: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
   readonly quotaBackendBytes?: number | undefined;
+  /** Default: none, so that the history grows until writes fail with `database space exceeded`. */
+  readonly compaction?: Compaction | undefined;
   readonly enableV2?: boolean | undefined;
   readonly clientTls?: MemberTlsOptions | undefined;
   readonly peerTls?: MemberTlsOptions | undefined;
@@ -43,6 +48,8 @@ export interface StartOptions {
   readonly flags?: MemberFlags | undefined;
   /** Options of `member.client`, such as a user name and password. */
   readonly client?: Partial<ClientOptions> | undefined;
+  /** Run the member in a worker thread, so that a busy application does not stall the cluster. Default: false. */
+  readonly thread?: boolean | undefined;
   /** For example `console`. Default: no log. */
   readonly logger?: Logger | undefined;
   /** Cancels a start that is waiting for a quorum. */
@@ -61,7 +68,7 @@ export interface ResolvedSettings {
 
 /** @throws SettingsError */
 export async function resolveSettings(
-  options: Omit<StartOptions, 'logger' | 'signal' | 'client'>,
+  options: Omit<StartOptions, 'logger' | 'signal' | 'client' | 'thread'>,
 ): Promise<ResolvedSettings> {
   const flags = toFlags(options);
   const pickedPorts = await pickPorts(flags);
@@ -100,6 +107,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     heartbeatIntervalMs,
     electionTimeoutMs,
     quotaBackendBytes,
+    compaction,
     enableV2,
     clientTls,
     peerTls,
@@ -114,15 +122,18 @@ function toFlags(options: StartOptions): Map<string, string> {
   const unsupported = Object.keys(flags).find((flag) => COMMAND_FLAG.test(flag));
   if (unsupported !== undefined)
     throw new SettingsError(
-      `an embedded member does not take --${unsupported}; use options such as "logger"`,
+      `an embedded member does not take the flag "${unsupported}"; use options such as "logger"`,
     );
   const url = (tls: MemberTlsOptions | undefined, port: number): string =>
     `${tls === undefined ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const isWildcard = host === '0.0.0.0' || host === '::';
   const typed: MemberFlags = {
     name,
     'data-dir': dataDir,
     'listen-client-urls': url(clientTls, clientPort),
     'listen-peer-urls': url(peerTls, peerPort),
+    'initial-advertise-peer-urls':
+      isWildcard && flags['listen-peer-urls'] === undefined ? listedPeerUrl(options) : undefined,
     'initial-cluster': initialCluster && Object.entries(initialCluster).map((member) => member.join('=')),
     'initial-cluster-state': initialClusterState,
     'self-heal': selfHeal,
@@ -130,6 +141,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     'election-timeout': electionTimeoutMs,
     'quota-backend-bytes': quotaBackendBytes,
     'enable-v2': enableV2,
+    ...compactionFlags(compaction, flags),
     ...(clientTls && tlsFlags('', clientTls)),
     ...(peerTls && tlsFlags('peer-', peerTls)),
   };
@@ -139,11 +151,36 @@ function toFlags(options: StartOptions): Map<string, string> {
   return new Map(given.map(([flag, value]) => [flag, String(value)]));
 }
 
+function listedPeerUrl({ name = 'default', initialCluster, flags = {} }: StartOptions): string | undefined {
+  return initialCluster?.[String(flags['name'] ?? name)];
+}
+
 /** With an advertised URL of its own, the member may be behind a port mapping, so the listed port says nothing. */
-function listedPeerPort({ name = 'default', initialCluster, flags = {} }: StartOptions): number | undefined {
-  if (flags['initial-advertise-peer-urls'] !== undefined) return undefined;
-  const port = /:(\d+)\/?$/.exec(initialCluster?.[String(flags['name'] ?? name)] ?? '')?.[1];
+function listedPeerPort(options: StartOptions): number | undefined {
+  if (options.flags?.['initial-advertise-peer-urls'] !== undefined) return undefined;
+  const port = /:(\d+)\/?$/.exec(listedPeerUrl(options) ?? '')?.[1];
   return port === undefined ? undefined : Number(port);
+}
+
+function compactionFlags(compaction: Compaction | undefined, flags: MemberFlags): MemberFlags {
+  if (compaction === undefined) return {};
+  const [mode, retention] = ['auto-compaction-mode', 'auto-compaction-retention'] as const;
+  const [[name, amount] = [], ...others] = Object.entries(compaction ?? {});
+  const isValid =
+    others.length === 0 &&
+    (name === 'keepMs' || name === 'keepRevisions') &&
+    Number.isSafeInteger(amount) &&
+    Number(amount) > 0;
+  if (compaction !== 'space' && !isValid)
+    throw new SettingsError(
+      `option "compaction" must be 'space', { keepMs } or { keepRevisions }, with a positive integer`,
+    );
+  // Either flag replaces the whole option: a mode from one and a retention from the other would mean something else.
+  if (flags[mode] !== undefined || flags[retention] !== undefined) return {};
+  if (compaction === 'space') return { [mode]: 'space' };
+  return name === 'keepMs'
+    ? { [mode]: 'periodic', [retention]: `${amount}ms` }
+    : { [mode]: 'revision', [retention]: amount };
 }
 
 function tlsFlags(

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { selfSignedFiles } from '@quorate/tls';
 import { resolveSettings } from './member-settings.ts';
+import { withOptionNames } from './option-names.ts';
 import { startMember } from './start-member.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-start-'));
@@ -78,6 +79,11 @@ test('invalid options are rejected by name before anything is written', async ()
     [{ port: 0 }, /unknown option "port"/],
     [{ clientPort: 70_000 }, /70000/],
     [{ clientTls: { ca: 'ca.pem' } }, /unknown TLS option "ca"/],
+    [{ thread: 'yes' }, /"thread"/],
+    [{ compaction: { keepMs: 0 } }, /"compaction"/],
+    [{ compaction: '1h' }, /"compaction"/],
+    [{ heartbeatIntervalMs: 900 }, /^"electionTimeoutMs".* "heartbeatIntervalMs"/],
+    [{ flags: { 'backup-keep': 1 } }, /^flags\["backup-keep"\] requires flags\["backup-dir"\]/],
     [{ flags: { typo: 1 } }, /typo/],
     [{ flags: { 'log-level': 'debug' } }, /"logger"/],
   ] as const) {
@@ -110,4 +116,43 @@ test('a member warns about its quota only above 20 GiB', async () => {
   };
   assert.equal(await warnsAbout(20 * 2 ** 30), false);
   assert.equal(await warnsAbout(20 * 2 ** 30 + 1), true);
+});
+
+test('a member that listens on every address advertises its URL in initialCluster', async () => {
+  const initialCluster = { a: 'http://a.internal:7001', b: 'http://b.internal:7002' };
+  for (const host of ['0.0.0.0', '::']) {
+    const { config } = await resolveSettings({ dataDir: 'd', name: 'b', host, initialCluster });
+    assert.deepEqual(config.initialAdvertisePeerUrls, [initialCluster.b]);
+    assert.equal(config.listenPeerUrls[0]?.port, 7002);
+  }
+});
+
+test('errors name options, except in the commands that they suggest', async () => {
+  const initialCluster = { default: 'http://127.0.0.1:1' };
+  await assert.rejects(
+    startMember({ dataDir: join(directory, 'mismatch'), clientPort: 0, peerPort: 0, initialCluster }),
+    {
+      message: /^"initialCluster" has .* "host" and "peerPort"=/,
+    },
+  );
+  assert.equal(
+    withOptionNames('run "etcdutl recover --data-dir /a/--name", then set --data-dir and --name', {
+      name: 'a',
+    }),
+    'run "etcdutl recover --data-dir /a/--name", then set "dataDir" and flags["name"]',
+  );
+});
+
+test('compaction sets the mode and the retention, unless a flag does', async () => {
+  const resolved = async (options: object): Promise<unknown> => {
+    const { config } = await resolveSettings({ dataDir: 'd', ...options });
+    return config.compactsForSpace === true ? 'space' : config.autoCompaction;
+  };
+  assert.deepEqual(await resolved({}), { mode: 'off' });
+  assert.equal(await resolved({ compaction: 'space' }), 'space');
+  assert.deepEqual(await resolved({ compaction: { keepMs: 5 } }), { mode: 'periodic', retentionMs: 5 });
+  const compaction = { keepRevisions: 7 };
+  assert.deepEqual(await resolved({ compaction }), { mode: 'revision', retention: 7 });
+  const flags = { 'auto-compaction-retention': 1 };
+  assert.deepEqual(await resolved({ compaction, flags }), { mode: 'periodic', retentionMs: 3_600_000 });
 });

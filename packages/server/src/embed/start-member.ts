@@ -1,11 +1,12 @@
 // A member inside an application. It installs no signal handlers, sets no V8 flags and never exits the process.
 import type { EtcdClient } from '@quorate/client';
-import type { ServerConfig } from '../config/index.ts';
-import type { Logger as PlainLogger } from '../contracts/logger.ts';
-import { type Logger, silentLogger } from '../log/logger.ts';
+import { isWriterThreadInstalled } from '@quorate/storage';
+import { type ServerConfig, SettingsError } from '../config/index.ts';
+import { launch, loggerFor } from './launch.ts';
+import { launchThread } from './launch-thread.ts';
 import { memberClient } from './member-client.ts';
 import { resolveSettings, type StartOptions } from './member-settings.ts';
-import { startServer } from './server.ts';
+import { nameOptionsIn, withOptionNames } from './option-names.ts';
 
 /** Starts that may fail because another process took a picked port first. */
 const MAX_PORT_ATTEMPTS = 5;
@@ -35,31 +36,46 @@ export async function startMember(
   options: StartOptions,
   adjust: (config: ServerConfig) => ServerConfig = (config) => config,
 ): Promise<RunningMember> {
-  const { logger, signal, client, ...settings } = { ...options };
-  const log = logger === undefined ? silentLogger : withCaller(logger, 'embed');
+  try {
+    return await startOnFreePorts({ ...options }, adjust);
+  } catch (error) {
+    throw nameOptionsIn(error, options?.flags);
+  }
+}
+
+async function startOnFreePorts(
+  options: StartOptions,
+  adjust: (config: ServerConfig) => ServerConfig,
+): Promise<RunningMember> {
+  const { logger, signal, client, thread = false, ...settings } = options;
+  if (typeof thread !== 'boolean') throw new SettingsError('option "thread" must be true or false');
   for (let attempt = 1; ; attempt++) {
     const { config, warnings, pickedPorts } = await resolveSettings(settings);
-    for (const warning of warnings) log.warn(warning);
+    for (const warning of warnings) loggerFor(logger).warn(withOptionNames(warning, options.flags));
     try {
-      return await run(adjust(config), log, { signal, client });
+      return await run(adjust(config), options);
     } catch (error) {
       if (attempt === MAX_PORT_ATTEMPTS || !isPortTaken(error, pickedPorts)) throw error;
     }
   }
 }
 
-async function run(
-  config: ServerConfig,
-  logger: Logger,
-  options: Pick<StartOptions, 'signal' | 'client'>,
-): Promise<RunningMember> {
+async function run(config: ServerConfig, options: StartOptions): Promise<RunningMember> {
   let end: (failure?: Error) => void = () => {};
   const ending = new Promise<Error | undefined>((resolve) => {
     end = resolve;
   });
   // `stopped` reports a removal, and no supervisor undoes it.
   const selfHeal = config.selfHeal && { ...config.selfHeal, whenRemoved: 'fail' as const };
-  const server = await startServer({ ...config, selfHeal, showBanner: false }, logger, end, options.signal);
+  // Without the package's worker files no member can start, and `launch` says why.
+  const start = options.thread === true && isWriterThreadInstalled() ? launchThread : launch;
+  const { logger, signal } = options;
+  const server = await start({
+    config: { ...config, selfHeal, showBanner: false },
+    logger,
+    onFatal: end,
+    signal,
+  });
   let isRunning = true;
   let client: EtcdClient | undefined;
   const closed = ending.then(() => {
@@ -69,7 +85,7 @@ async function run(
   });
   const stopped = Promise.allSettled([closed]).then(async () => {
     const failure = await ending;
-    if (failure !== undefined) throw failure;
+    if (failure !== undefined) throw nameOptionsIn(failure, options.flags);
   });
   const stop = (): Promise<void> => {
     end();
@@ -81,7 +97,7 @@ async function run(
     endpoints: config.advertiseClientUrls,
     peerUrls: config.initialAdvertisePeerUrls,
     get isLeader() {
-      return isRunning && !server.isBetweenMembers && server.member.leaderId() === server.member.memberId;
+      return isRunning && server.isLeader();
     },
     get client() {
       client ??= memberClient(config, options.client);
@@ -97,18 +113,4 @@ async function run(
 function isPortTaken(error: unknown, ports: readonly number[]): boolean {
   const cause = (error as { cause?: { code?: string; port?: number } } | undefined)?.cause;
   return cause?.code === 'EADDRINUSE' && ports.some((port) => port === cause.port);
-}
-
-function withCaller(logger: PlainLogger, caller: string): Logger {
-  const at =
-    (level: keyof PlainLogger): PlainLogger['info'] =>
-    (message, fields) =>
-      logger[level](message, { caller, ...fields });
-  return {
-    debug: at('debug'),
-    info: at('info'),
-    warn: at('warn'),
-    error: at('error'),
-    named: (name) => withCaller(logger, name),
-  };
 }

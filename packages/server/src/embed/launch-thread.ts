@@ -1,0 +1,62 @@
+// Starts the server of an embedded member in a worker thread.
+import { Worker } from 'node:worker_threads';
+import { addAbortListener, FatalError, removeAbortListener } from '@quorate/base';
+import { workerUrl } from '../snapshot/worker-url.ts';
+import type { LaunchedServer, LaunchOptions } from './launch.ts';
+import { type ThreadData, type ThreadMessage, unpackError } from './thread-messages.ts';
+
+export async function launchThread({
+  config,
+  logger,
+  onFatal,
+  signal,
+}: LaunchOptions): Promise<LaunchedServer> {
+  signal?.throwIfAborted();
+  const leadership = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const workerData: ThreadData = { config, hasLogger: logger !== undefined, leadership };
+  // The application's loaders and instrumentation are not for the member.
+  const worker = new Worker(workerUrl('member-worker', import.meta.url), {
+    workerData,
+    name: 'member',
+    execArgv: [],
+  });
+  const requestStop = (): void => worker.postMessage('stop');
+
+  let hasEnded = false;
+  let failure: Error | undefined;
+  const exited = new Promise<false>((resolve) => worker.once('exit', () => resolve(false)));
+  const started = new Promise<true>((resolve) => {
+    worker.on('message', (message: ThreadMessage) => {
+      if (message.kind === 'log') logger?.[message.level](message.message, message.fields);
+      else if (message.kind === 'started') resolve(true);
+      else if (message.kind === 'fatal') onFatal(unpackError(message.error));
+      else {
+        hasEnded = true;
+        failure = message.error && unpackError(message.error);
+        void worker.terminate();
+      }
+    });
+  });
+  worker.on('error', (cause) => {
+    failure ??= new FatalError(`the member's thread crashed: ${String(cause)}`, { cause });
+  });
+  const crash = (): Error => failure ?? new FatalError("the member's thread exited unexpectedly");
+
+  addAbortListener(signal, requestStop);
+  const hasStarted = await Promise.race([started, exited]);
+  removeAbortListener(signal, requestStop);
+  if (signal?.aborted === true) {
+    await exited;
+    throw signal.reason;
+  }
+  if (!hasStarted) throw crash();
+  void exited.then(() => hasEnded || onFatal(crash()));
+  return {
+    isLeader: () => Atomics.load(leadership, 0) === 1,
+    async stop() {
+      requestStop();
+      await exited;
+      if (hasEnded && failure !== undefined) throw failure;
+    },
+  };
+}

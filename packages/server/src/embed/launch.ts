@@ -1,0 +1,41 @@
+// Starts the server of an embedded member in the calling thread.
+import type { ServerConfig } from '../config/index.ts';
+import type { Logger as PlainLogger } from '../contracts/logger.ts';
+import { type Logger, silentLogger } from '../log/logger.ts';
+import { startServer } from './server.ts';
+
+export interface LaunchOptions {
+  readonly config: ServerConfig;
+  readonly logger: PlainLogger | undefined;
+  /** Called when the member cannot continue. It must still be stopped. */
+  readonly onFatal: (error: Error) => void;
+  readonly signal: AbortSignal | undefined;
+}
+
+export interface LaunchedServer {
+  isLeader(): boolean;
+  stop(): Promise<void>;
+}
+
+export async function launch({ config, logger, onFatal, signal }: LaunchOptions): Promise<LaunchedServer> {
+  const server = await startServer(config, loggerFor(logger), onFatal, signal);
+  return {
+    isLeader: () => !server.isBetweenMembers && server.member.leaderId() === server.member.memberId,
+    stop: () => server.stop(),
+  };
+}
+
+export function loggerFor(logger: PlainLogger | undefined, caller = 'embed'): Logger {
+  if (logger === undefined) return silentLogger;
+  const at =
+    (level: keyof PlainLogger): PlainLogger['info'] =>
+    (message, fields) =>
+      logger[level](message, { caller, ...fields });
+  return {
+    debug: at('debug'),
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
+    named: (name) => loggerFor(logger, name),
+  };
+}
