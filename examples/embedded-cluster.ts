@@ -12,7 +12,13 @@ const initialCluster = {
 const name = process.argv[2] ?? 'a';
 const children = name === 'a' ? ['b', 'c'].map((peer) => fork(fileURLToPath(import.meta.url), [peer])) : [];
 
-await using member = await startMember({ name, dataDir: `${name}.etcd`, clientPort: 0, initialCluster });
+await using member = await startMember({
+  name,
+  dataDir: `${name}.etcd`,
+  clientPort: 0,
+  initialCluster,
+  compaction: 'space',
+});
 const numbers = member.client.json<number>();
 const jobs = numbers.queue('jobs');
 await using _presence = numbers.keepRegistered(`workers/${name}`, process.pid);

@@ -1,8 +1,9 @@
-// Regenerates the committed generated files: the message codecs and the flag reference in docs/SETTINGS.md.
+// Regenerates the committed generated files: the message codecs, the flag reference in docs/SETTINGS.md, and docs/API.md.
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { apiReference } from './api-reference.mjs';
 import { root, setUp } from './setup.mjs';
 
 const generator = join(root, 'packages', 'proto', 'scripts', 'generate.mjs');
@@ -15,3 +16,4 @@ const { flagsPage } = await import(
 const page = join(root, 'docs', 'SETTINGS.md');
 const [introduction] = readFileSync(page, 'utf8').split(/^## Flags$/m);
 writeFileSync(page, introduction + flagsPage());
+writeFileSync(join(root, 'docs', 'API.md'), apiReference());

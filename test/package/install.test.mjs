@@ -29,7 +29,7 @@ const TOOLS = [
   `${BUN_PACKAGE}@1.5.0`,
   `${DENO_PACKAGE}@2.9.6`,
 ];
-const PAGES = ['README.md', 'docs/CLIENT.md', 'docs/EMBEDDING.md'];
+const PAGES = ['README.md', 'docs/CLIENT.md', 'docs/RECIPES.md', 'docs/EMBEDDING.md'];
 
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const scratch = mkdtempSync(join(tmpdir(), 'quorate-package-'));
@@ -140,7 +140,11 @@ test("the examples and the docs' programs compile under --strict and run", { ski
     compile(app, ['--noEmit', commonJs, ...files], tool('oldest-typescript', 'bin', 'tsc'));
   });
   const script = readdirSync(join(app, 'out'))
-    .map((file) => `echo ${file}; timeout 60 node out/${file}`)
+    // The service runs until it gets SIGTERM, and must then exit by itself.
+    .map(
+      (file) =>
+        `echo ${file}; timeout ${file === 'service.js' ? '--preserve-status -k 60 8' : 60} node out/${file}`,
+    )
     .join('\n');
   for (const [name, node] of Object.entries(nodes)) {
     await t.test(`on ${name}`, () => withMember(app, [binOf(app), node], script));
