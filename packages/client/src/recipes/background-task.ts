@@ -32,8 +32,10 @@ export interface StopOptions {
 }
 
 export interface DrainableTask extends BackgroundTask {
-  /** Aborts the work in progress, or with `drain` lets it finish. Waits for it and releases its claims. Never rejects. */
-  stop(options?: StopOptions): Promise<void>;
+  /** With `drain`, waits for the work in progress instead of aborting it. Never rejects. */
+  stop(options: StopOptions | undefined): Promise<void>;
+  /** Aborts the work in progress, waits for it and releases its claims. Never rejects. */
+  stop(): Promise<void>;
 }
 
 /** Passes an error that would otherwise go unnoticed to `onError`, or else emits a process warning. */
