@@ -1,10 +1,9 @@
-// Credentials from the AWS_* variables or the credentials file. No metadata service is ever asked.
+// Credentials from the AWS_* variables, the credentials file or a web identity token. No metadata service is ever asked.
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { ArchiveError } from '../archive-error.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
+import { type Environment, PermanentError } from './http-exchange.ts';
+import type { WebIdentity } from './web-identity.ts';
 
 export interface S3Credentials {
   readonly accessKeyId: string;
@@ -12,17 +11,21 @@ export interface S3Credentials {
   readonly sessionToken?: string;
 }
 
-/** Reads the file on every call, so that rotated keys take effect. @throws ArchiveError (rejects) */
-export async function findCredentials(environment: Environment): Promise<S3Credentials> {
+/** Reads the file on every call, so that rotated keys take effect. @throws Error (rejects) */
+export async function findCredentials(
+  environment: Environment,
+  webIdentity: WebIdentity,
+): Promise<S3Credentials> {
   const given = credentialsIn(environment);
   if (given !== undefined) return given;
   const path = environment['AWS_SHARED_CREDENTIALS_FILE'] || join(homedir(), '.aws', 'credentials');
   const profile = environment['AWS_PROFILE'] || 'default';
   const stored = credentialsIn(readProfile(await readFile(path, 'utf8').catch(() => ''), profile));
   if (stored !== undefined) return stored;
-  throw new ArchiveError(
-    'UNAVAILABLE',
-    `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or make the profile [${profile}] readable in ${path}`,
+  const tokenFile = environment['AWS_WEB_IDENTITY_TOKEN_FILE'];
+  if (tokenFile) return webIdentity.credentials(tokenFile);
+  throw new PermanentError(
+    `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or make the profile [${profile}] readable in ${path}`,
   );
 }
 

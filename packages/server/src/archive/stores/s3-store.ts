@@ -1,28 +1,32 @@
 // An archive in an S3 bucket. It uses only PutObject, GetObject, DeleteObject and ListObjectsV2, which every S3 server has.
-import { subtle } from 'node:crypto';
+import { createHash, subtle } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { S3Location } from '../../config/archive-settings.ts';
 import { ArchiveError } from '../archive-error.ts';
-import { S3_ATTEMPTS, S3_RETRY_MS, S3_TIMEOUT_MS } from '../limits.ts';
+import { S3_ATTEMPTS, S3_MAX_RETRY_MS, S3_RETRY_MS } from '../limits.ts';
+import { awsEndpoint, errorCodeOf, responseError, xmlTexts } from './aws-response.ts';
+import {
+  type Environment,
+  exchange,
+  type HttpOptions,
+  type HttpRequest,
+  type HttpResponse,
+  PermanentError,
+} from './http-exchange.ts';
 import type { ObjectStore } from './object-store.ts';
-import { type Environment, findCredentials, type S3Credentials } from './s3-credentials.ts';
+import { findCredentials } from './s3-credentials.ts';
+import { WebIdentity } from './web-identity.ts';
 
-export interface S3Options {
-  readonly environment: Environment;
-  readonly signal?: AbortSignal | undefined;
-  /** For one attempt, including the response body. */
-  readonly timeoutMs?: number;
+/** For a caller that would lose its work if a request failed. */
+export interface RetryPolicy {
+  /** How long to repeat a request. It applies once the server has responded, so that a wrong endpoint fails at once. */
+  readonly forMs: number;
+  /** Called before each attempt beyond the usual number. */
+  onRetry(reason: string): void;
 }
 
-interface S3Request {
-  readonly method: 'GET' | 'PUT' | 'DELETE';
-  readonly url: string;
-  readonly body?: Uint8Array;
-}
-
-interface S3Response {
-  readonly status: number;
-  readonly body: Buffer;
+export interface S3Options extends HttpOptions {
+  readonly retry?: RetryPolicy | undefined;
 }
 
 export class S3Store implements ObjectStore {
@@ -31,6 +35,8 @@ export class S3Store implements ObjectStore {
   readonly #region: string;
   readonly #bucketUrl: string;
   readonly #signingKeys = new Map<string, ArrayBuffer>();
+  readonly #webIdentity: WebIdentity;
+  #hasResponded = false;
 
   constructor(location: S3Location, options: S3Options) {
     const { environment } = options;
@@ -39,10 +45,13 @@ export class S3Store implements ObjectStore {
     this.#region =
       location.region || environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION'] || 'us-east-1';
     this.#bucketUrl = bucketUrl(location, this.#region, environment);
+    this.#webIdentity = new WebIdentity(this.#region, options);
   }
 
   async put(name: string, body: Uint8Array): Promise<void> {
-    await this.#request({ method: 'PUT', url: this.#objectUrl(name), body });
+    // A bucket with Object Lock requires a checksum, and this is the only one that every server accepts.
+    const headers = { 'content-md5': createHash('md5').update(body).digest('base64') };
+    await this.#request({ method: 'PUT', url: this.#objectUrl(name), headers, body });
   }
 
   get(name: string): Promise<Uint8Array | undefined> {
@@ -60,14 +69,14 @@ export class S3Store implements ObjectStore {
       const next = token === undefined ? '' : `&continuation-token=${encode(token)}`;
       const url = `${this.#bucketUrl}/?list-type=2&prefix=${encode(prefix)}${next}`;
       const xml = String(await this.#request({ method: 'GET', url }));
-      [token] = texts(xml, 'NextContinuationToken');
-      const isLast = texts(xml, 'IsTruncated')[0] === 'false';
+      [token] = xmlTexts(xml, 'NextContinuationToken');
+      const isLast = xmlTexts(xml, 'IsTruncated')[0] === 'false';
       // A partial listing would pass for an older archive.
       if (!xml.includes('</ListBucketResult>') || (!isLast && !token)) {
         throw new ArchiveError('UNAVAILABLE', `GET ${url}: the response is not a complete S3 listing`);
       }
       if (isLast) token = undefined;
-      yield texts(xml, 'Key').map((key) => key.slice(this.#prefix.length));
+      yield xmlTexts(xml, 'Key').map((key) => key.slice(this.#prefix.length));
     } while (token !== undefined);
   }
 
@@ -76,67 +85,71 @@ export class S3Store implements ObjectStore {
   }
 
   /** Retries network errors, throttling and server errors. @returns undefined for a missing object */
-  async #request(request: S3Request): Promise<Buffer | undefined> {
-    const credentials = await findCredentials(this.#options.environment);
+  async #request(request: HttpRequest): Promise<Buffer | undefined> {
+    const { signal, retry } = this.#options;
+    let failedAtMs: number | undefined;
     for (let attempt = 1; ; attempt++) {
-      let reason: string;
-      let isTransient = true;
       try {
-        const { status, body } = await this.#send(request, credentials);
-        if (status < 300) return body;
-        const [code, message] = ['Code', 'Message'].map((tag) => texts(body.toString(), tag)[0]);
-        if (code === 'NoSuchKey' && request.method !== 'PUT') return undefined;
-        reason = [`status ${status}`, code, message].filter(Boolean).join(': ');
-        isTransient = status >= 500 || status === 429 || code === 'RequestTimeout';
+        return this.#bodyOf(request, await this.#send(request), attempt);
       } catch (error) {
-        const { message, cause } = error as Error & { cause?: NodeJS.ErrnoException };
-        reason = cause?.message || cause?.code || message;
+        const reason = `${request.method} ${request.url}: ${(error as Error).message}`;
+        failedAtMs ??= performance.now();
+        const isPatient = this.#hasResponded && performance.now() - failedAtMs < (retry?.forMs ?? 0);
+        if (error instanceof PermanentError || signal?.aborted || (attempt >= S3_ATTEMPTS && !isPatient))
+          throw new ArchiveError('UNAVAILABLE', reason);
+        if (attempt >= S3_ATTEMPTS) retry?.onRetry(reason);
       }
-      if (!isTransient || attempt === S3_ATTEMPTS || this.#options.signal?.aborted === true) {
-        throw new ArchiveError('UNAVAILABLE', `${request.method} ${request.url}: ${reason}`);
-      }
-      await sleep(S3_RETRY_MS * 2 ** (attempt - 1));
+      // The random part keeps parallel downloads from returning to a throttling server together.
+      const pauseMs = Math.min(S3_RETRY_MS * 2 ** (attempt - 1), S3_MAX_RETRY_MS) * (1 - Math.random() / 4);
+      await sleep(pauseMs, undefined, { signal }).catch(() => {}); // the next attempt reports the abort
     }
   }
 
-  async #send(request: S3Request, credentials: S3Credentials): Promise<S3Response> {
-    const { signal, timeoutMs = S3_TIMEOUT_MS } = this.#options;
+  async #send(request: HttpRequest): Promise<HttpResponse> {
+    const credentials = await findCredentials(this.#options.environment, this.#webIdentity);
     const { AwsV4Signer } = await import('aws4fetch');
     const digest = await subtle.digest('SHA-256', request.body ?? new Uint8Array(0));
     const { headers } = await new AwsV4Signer({
       ...credentials,
       method: request.method,
       url: request.url,
-      headers: { 'x-amz-content-sha256': Buffer.from(digest).toString('hex') },
+      headers: { ...request.headers, 'x-amz-content-sha256': Buffer.from(digest).toString('hex') },
       service: 's3',
       region: this.#region,
       cache: this.#signingKeys,
     }).sign();
-    signal?.throwIfAborted();
-    const attempt = new AbortController();
-    const abort = (): void => attempt.abort(new Error(`no response within ${timeoutMs} ms`));
-    const timer = setTimeout(abort, timeoutMs);
-    signal?.addEventListener('abort', abort);
-    try {
-      // A redirect would take the data and the credentials to a host that nobody configured.
-      const response = await fetch(request.url, {
-        ...request,
-        headers,
-        redirect: 'manual',
-        signal: attempt.signal,
-      });
-      return { status: response.status, body: Buffer.from(await response.arrayBuffer()) };
-    } finally {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', abort);
-    }
+    this.#options.signal?.throwIfAborted();
+    const response = await exchange({ ...request, headers: Object.fromEntries(headers) }, this.#options);
+    this.#hasResponded = true;
+    return response;
+  }
+
+  #bodyOf({ method }: HttpRequest, response: HttpResponse, attempt: number): Buffer | undefined {
+    if (response.status < 300) return response.body;
+    const code = errorCodeOf(response);
+    if (code === 'NoSuchKey' && method !== 'PUT') return undefined;
+    if (code === 'ExpiredToken' && attempt < S3_ATTEMPTS && this.#webIdentity.forget())
+      throw new Error('the session has expired');
+    throw responseError(response, this.#adviceFor(response));
+  }
+
+  #adviceFor(response: HttpResponse): string | undefined {
+    const { status, headers, body } = response;
+    const region = headers['x-amz-bucket-region'] ?? xmlTexts(String(body), 'Region')[0];
+    if (region && region !== this.#region)
+      return `the bucket is in region ${region}, not ${this.#region}: set region=${region} in the archive URL`;
+    if (errorCodeOf(response) === 'InvalidObjectState')
+      return 'a lifecycle rule has moved the object to cold storage: restore it in S3 first';
+    if (status >= 400) return undefined;
+    const target = xmlTexts(String(body), 'Endpoint')[0] ?? headers.location?.split('?')[0];
+    return `redirects are not followed: check the region and endpoint of the archive URL${target ? ` against ${target}` : ''}`;
   }
 }
 
 /** Path style is the default for other servers, and for dotted bucket names, which AWS's certificate does not cover. */
 export function bucketUrl(location: S3Location, region: string, environment: Environment): string {
   const custom = location.endpoint || environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'];
-  const endpoint = (custom || `https://s3.${region}.amazonaws.com`).replace(/\/+$/, '');
+  const endpoint = (custom || awsEndpoint('s3', region)).replace(/\/+$/, '');
   const pathStyle = location.pathStyle ?? (Boolean(custom) || location.bucket.includes('.'));
   return pathStyle ? `${endpoint}/${location.bucket}` : endpoint.replace('://', `://${location.bucket}.`);
 }
@@ -146,16 +159,5 @@ function encode(text: string): string {
   return encodeURIComponent(text).replace(
     /[!'()*]/g,
     (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
-}
-
-const XML_ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
-
-/** The text of every element with this name. The elements that are read have no attributes or children. */
-function texts(xml: string, tag: string): string[] {
-  return [...xml.matchAll(new RegExp(`<${tag}>([^<]*)</${tag}>`, 'g'))].map(([, text = '']) =>
-    text.replace(/&(#?)(\w+);/g, (whole, isNumeric: string, name: string) =>
-      isNumeric ? String.fromCodePoint(Number(`0${name}`)) : (XML_ENTITIES[name] ?? whole),
-    ),
   );
 }

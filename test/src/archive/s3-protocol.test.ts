@@ -1,0 +1,161 @@
+// The S3 store against scripted servers on loopback: what Amazon S3 and STS do, and the other test servers do not.
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { type S3Options, S3Store } from '../../../packages/server/dist/archive/stores/s3-store.js';
+import { CertificateAuthority, type CertificatePaths } from '../harness/certificates.ts';
+import { eventually, sleep } from '../harness/cluster.ts';
+import { freePort } from '../harness/process.ts';
+import { scratch } from './tools.ts';
+
+type Handler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => unknown;
+
+const KEYS = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'secret' };
+
+async function serve(t: TestContext, handle: Handler, tls?: CertificatePaths): Promise<string> {
+  const server = tls
+    ? createTlsServer({ cert: readFileSync(tls.cert), key: readFileSync(tls.key) })
+    : createServer();
+  server.on('request', async (request: IncomingMessage, response: ServerResponse) =>
+    handle(request, response, Buffer.concat(await request.toArray())),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  return `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+function storeAt(endpoint: string, options: Partial<S3Options> = {}): S3Store {
+  const location = { bucket: 'b', prefix: '', endpoint, region: undefined, pathStyle: undefined };
+  return new S3Store({ kind: 's3', ...location }, { environment: KEYS, ...options });
+}
+
+const refuse = (response: ServerResponse, status: number, code: string, more = ''): unknown =>
+  response.writeHead(status).end(`<Error><Code>${code}</Code>${more}</Error>`);
+
+test('a put carries Content-MD5 and its length, as Object Lock requires', async (t) => {
+  const endpoint = await serve(t, ({ headers }, response, body) =>
+    headers['content-md5'] === createHash('md5').update(body).digest('base64') &&
+    headers['content-length'] === String(body.length)
+      ? response.end()
+      : refuse(response, 400, 'InvalidRequest'),
+  );
+  for (const size of [0, 10, 300_000]) await storeAt(endpoint).put('a/b', Buffer.alloc(size, size));
+});
+
+test('a slow download is not timed out, and a stalled or cut one is repeated', async (t) => {
+  const stallMs = 1000;
+  let requests = 0;
+  const endpoint = await serve(t, async (_, response) => {
+    response.writeHead(200, { 'content-length': 30 });
+    if (++requests === 1) return response.write('stalls');
+    if (requests === 2) return response.write('cut', () => response.destroy());
+    for (let sent = 0; sent < 30; sent++) await sleep(stallMs / 25).then(() => response.write('x'));
+    return response.end();
+  });
+  assert.equal(String(await storeAt(endpoint, { stallMs }).get('a/b')), 'x'.repeat(30));
+});
+
+test('a restore outlasts throttling, but not a refusal or an endpoint that never responded', async (t) => {
+  let requests = 0;
+  const endpoint = await serve(t, ({ url }, response) => {
+    if (url === '/b/a/denied') return refuse(response, 403, 'AccessDenied');
+    return url === '/b/a/busy' && ++requests > 4 ? response.end('ok') : refuse(response, 503, 'SlowDown');
+  });
+  const reasons: string[] = [];
+  const retry = { forMs: 600_000, onRetry: (reason: string) => void reasons.push(reason) };
+  await Promise.all([
+    storeAt(endpoint, { retry })
+      .get('a/busy')
+      .then((body) => assert.equal(String(body), 'ok')),
+    assert.rejects(storeAt(endpoint).get('a/down'), /SlowDown/),
+    assert.rejects(storeAt(endpoint, { retry: { forMs: 1, onRetry() {} } }).get('a/down'), /SlowDown/),
+    assert.rejects(storeAt(endpoint, { retry }).get('a/denied'), /AccessDenied/),
+    assert.rejects(storeAt(`http://127.0.0.1:${await freePort()}`, { retry }).get('a/b'), /ECONNREFUSED/),
+  ]);
+  assert.deepEqual(reasons, [`GET ${endpoint}/b/a/busy: status 503: SlowDown`]);
+});
+
+test("a redirect is not followed, and the error names the bucket's region", async (t) => {
+  const paths: (string | undefined)[] = [];
+  const endpoint = await serve(t, ({ url }, response) => {
+    paths.push(url);
+    if (url === '/b/a/signed')
+      return refuse(response, 400, 'AuthorizationHeaderMalformed', '<Region>eu-west-1</Region>');
+    response.setHeader('location', '/elsewhere');
+    if (url === '/b/a/moved') response.setHeader('x-amz-bucket-region', 'eu-west-1');
+    return refuse(response, 301, 'PermanentRedirect');
+  });
+  for (const name of ['a/moved', 'a/signed'])
+    await assert.rejects(storeAt(endpoint).get(name), /not us-east-1: set region=eu-west-1/);
+  await assert.rejects(storeAt(endpoint).get('a/other'), /redirects are not followed.*\/elsewhere/);
+  assert.equal(paths.length, 3);
+});
+
+test('AWS_CA_BUNDLE names the CAs to trust', async (t) => {
+  const directory = scratch(t);
+  const authority = new CertificateAuthority(directory, 'ca');
+  const tls = authority.issue('s3', { commonName: 's3', alternativeNames: ['IP:127.0.0.1'] });
+  const endpoint = await serve(t, (_, response) => response.end('ok'), tls);
+  const get = (bundle?: string): Promise<unknown> =>
+    storeAt(endpoint, { environment: { ...KEYS, AWS_CA_BUNDLE: bundle } }).get('a/b');
+  assert.equal(String(await get(authority.cert)), 'ok');
+  await assert.rejects(get(), /set AWS_CA_BUNDLE/);
+  await assert.rejects(get(new CertificateAuthority(directory, 'other').cert), /set AWS_CA_BUNDLE/);
+  await assert.rejects(get(join(directory, 'absent')), /cannot read AWS_CA_BUNDLE/);
+  await assert.rejects(get(tls.key), /holds no PEM certificate/);
+});
+
+test('a web identity token is exchanged once, and again when the session ends', async (t) => {
+  const directory = scratch(t);
+  const tokenFile = join(directory, 'token');
+  const tokens: string[] = [];
+  let lifetimeMs = 3_600_000;
+  const sts = await serve(t, (_, response, body) => {
+    const form = new URLSearchParams(String(body));
+    const token = form.get('WebIdentityToken') ?? '';
+    if (form.get('Action') !== 'AssumeRoleWithWebIdentity' || form.get('RoleArn') !== 'arn:role')
+      return refuse(response, 403, 'AccessDenied');
+    tokens.push(token);
+    const expiration = new Date(Date.now() + lifetimeMs).toISOString();
+    return response.end(
+      `<Credentials><AccessKeyId>id</AccessKeyId><SecretAccessKey>key</SecretAccessKey><SessionToken>for ${token}</SessionToken><Expiration>${expiration}</Expiration></Credentials>`,
+    );
+  });
+  let revoked = '';
+  const endpoint = await serve(t, ({ headers }, response) =>
+    headers['x-amz-security-token'] === revoked
+      ? refuse(response, 400, 'ExpiredToken')
+      : response.end(headers['x-amz-security-token']),
+  );
+  const environment = {
+    AWS_SHARED_CREDENTIALS_FILE: join(directory, 'absent'),
+    AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
+    AWS_ROLE_ARN: 'arn:role',
+    AWS_ENDPOINT_URL_STS: sts,
+  };
+  const store = storeAt(endpoint, { environment });
+  const session = async (): Promise<string> => String(await store.get('a/b'));
+  await assert.rejects(session(), /cannot read AWS_WEB_IDENTITY_TOKEN_FILE/);
+
+  writeFileSync(tokenFile, 'first+token\n');
+  assert.deepEqual(await Promise.all([session(), session()]), ['for first+token', 'for first+token']);
+  assert.equal(await session(), 'for first+token');
+  assert.deepEqual(tokens, ['first+token']);
+
+  writeFileSync(tokenFile, 'second');
+  [revoked, lifetimeMs] = ['for first+token', 400];
+  assert.equal(await session(), 'for second');
+  writeFileSync(tokenFile, 'third');
+  await eventually('a renewal', 30_000, async () => (await session()) === 'for third' || undefined);
+
+  const withRole = (role: string): Promise<unknown> =>
+    storeAt(endpoint, { environment: { ...environment, AWS_ROLE_ARN: role } }).get('a/b');
+  await assert.rejects(withRole(''), /AWS_ROLE_ARN is not/);
+  await assert.rejects(withRole('arn:other'), /cannot assume the role arn:other at .*AccessDenied$/);
+});
