@@ -1,5 +1,5 @@
-// SeaweedFS as an S3 server on loopback, behind a proxy that injects faults.
-import { spawn, spawnSync } from 'node:child_process';
+// SeaweedFS or MinIO as an S3 server on loopback, behind a proxy that injects faults.
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
@@ -10,11 +10,15 @@ import { freePort, temporaryDirectory } from '../harness/process.ts';
 
 const WEED = process.env['QUORATE_WEED'] ?? 'weed';
 export const hasWeed = spawnSync(WEED, ['server', '-h']).error === undefined;
+const MINIO = process.env['QUORATE_MINIO'] ?? 'minio';
+export const hasMinio = spawnSync(MINIO, ['--version']).error === undefined;
 export const CREDENTIALS = {
   AWS_ACCESS_KEY_ID: 'test',
   AWS_SECRET_ACCESS_KEY: 'test-secret',
   AWS_SESSION_TOKEN: '',
 };
+
+export const MINIO_MAX_VERSIONS = 5;
 
 export type Fault = 'reset' | 'status 503' | 'slow' | undefined;
 
@@ -25,16 +29,15 @@ export interface S3Server {
   stop(): Promise<void>;
 }
 
-export async function startS3(): Promise<S3Server> {
-  const directory = temporaryDirectory();
-  const config = join(directory.path, 's3.json');
+/** SeaweedFS creates a bucket at an administrator's first put. */
+async function spawnWeed(directory: string, port: number): Promise<ChildProcess> {
+  const config = join(directory, 's3.json');
   const credentials = [
     { accessKey: CREDENTIALS.AWS_ACCESS_KEY_ID, secretKey: CREDENTIALS.AWS_SECRET_ACCESS_KEY },
   ];
   writeFileSync(config, JSON.stringify({ identities: [{ name: 'test', credentials, actions: ['Admin'] }] }));
-  const [port, proxyPort] = [await freePort(), await freePort()];
   const args = [
-    ...['server', `-dir=${directory.path}`, '-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false'],
+    ...['server', `-dir=${directory}`, '-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false'],
     ...[
       '-master.volumeSizeLimitMB=64',
       '-volume.max=50',
@@ -43,13 +46,61 @@ export async function startS3(): Promise<S3Server> {
       `-s3.config=${config}`,
     ],
     ...[`-s3.port=${port}`, `-s3.port.grpc=${await freePort()}`, '-s3.port.iceberg=0'],
-    ...['s3', 'filer'].map((part) => `-${part}.localSocket=${join(directory.path, `${part}.sock`)}`),
+    ...['s3', 'filer'].map((part) => `-${part}.localSocket=${join(directory, `${part}.sock`)}`),
   ];
   for (const part of ['master', 'volume', 'filer']) {
     args.push(`-${part}.port=${await freePort()}`, `-${part}.port.grpc=${await freePort()}`);
   }
-  const weed = spawn(WEED, args, { cwd: directory.path, stdio: 'ignore' });
-  const exited = once(weed, 'exit');
+  return spawn(WEED, args, { cwd: directory, stdio: 'ignore' });
+}
+
+function spawnMinio(directory: string, port: number): ChildProcess {
+  const env = {
+    HOME: directory,
+    MINIO_ROOT_USER: CREDENTIALS.AWS_ACCESS_KEY_ID,
+    MINIO_ROOT_PASSWORD: CREDENTIALS.AWS_SECRET_ACCESS_KEY,
+    MINIO_BROWSER: 'off',
+    MINIO_UPDATE: 'off',
+    MINIO_API_OBJECT_MAX_VERSIONS: String(MINIO_MAX_VERSIONS),
+    PATH: process.env['PATH'],
+  };
+  const args = ['server', '--quiet', `--address=127.0.0.1:${port}`, join(directory, 'data')];
+  return spawn(MINIO, args, { env, stdio: 'ignore' });
+}
+
+/** A versioned bucket whose objects are locked for a day. */
+function createLockedBucket(port: number): void {
+  const user = `${CREDENTIALS.AWS_ACCESS_KEY_ID}:${CREDENTIALS.AWS_SECRET_ACCESS_KEY}`;
+  const signed = [
+    '--aws-sigv4',
+    'aws:amz:us-east-1:s3',
+    '-u',
+    user,
+    '-H',
+    'x-amz-content-sha256: UNSIGNED-PAYLOAD',
+  ];
+  const put = (query: string, ...args: string[]): unknown =>
+    execFileSync(
+      'curl',
+      ['-sS', '--noproxy', '*', '-X', 'PUT', ...signed, ...args, `http://127.0.0.1:${port}/bucket${query}`],
+      { stdio: 'pipe' },
+    );
+  put('', '-H', 'x-amz-bucket-object-lock-enabled: true');
+  const rule = '<Rule><DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule>';
+  const enabled = '<ObjectLockEnabled>Enabled</ObjectLockEnabled>';
+  put(
+    '?object-lock=',
+    '--fail',
+    '-d',
+    `<ObjectLockConfiguration>${enabled}${rule}</ObjectLockConfiguration>`,
+  );
+}
+
+export async function startS3(kind: 'SeaweedFS' | 'MinIO'): Promise<S3Server> {
+  const directory = temporaryDirectory();
+  const [port, proxyPort] = [await freePort(), await freePort()];
+  const child = await (kind === 'MinIO' ? spawnMinio : spawnWeed)(directory.path, port);
+  const exited = once(child, 'exit');
   const proxy = createServer(async (incoming, response) => {
     const { method = '', url: path = '', headers } = incoming;
     const fault = server.fault(method, path);
@@ -69,15 +120,16 @@ export async function startS3(): Promise<S3Server> {
     fault: () => undefined,
     async stop() {
       proxy.close().closeAllConnections();
-      weed.kill('SIGKILL');
+      child.kill('SIGKILL');
       await exited;
       directory.dispose();
     },
   };
-  // SeaweedFS creates a bucket at an administrator's first put.
   const probe = openObjectStore(server.url('probe', 'direct'));
-  await eventually('SeaweedFS to start', 120_000, () =>
-    probe.put('a/b', new Uint8Array(1)).then(() => true),
-  ).catch((error: unknown) => server.stop().then(() => Promise.reject(error)));
+  await eventually(`${kind} to start`, 120_000, async () => {
+    if (kind === 'MinIO') createLockedBucket(port);
+    await probe.put('a/b', new Uint8Array(1));
+    return true;
+  }).catch((error: unknown) => server.stop().then(() => Promise.reject(error)));
   return server;
 }

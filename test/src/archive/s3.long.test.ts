@@ -3,17 +3,25 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { archiveHoldsData, openObjectStore } from '@quorate/server/internal';
+import { ArchiveReader, archiveHoldsData, openObjectStore } from '@quorate/server/internal';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
-import { CREDENTIALS, type Fault, hasWeed, type S3Server, startS3 } from './s3-server.ts';
+import {
+  CREDENTIALS,
+  type Fault,
+  hasMinio,
+  hasWeed,
+  MINIO_MAX_VERSIONS,
+  type S3Server,
+  startS3,
+} from './s3-server.ts';
 import { checkStore } from './store-suite.ts';
 import { archived, metric, restored, run, scratch } from './tools.ts';
 
-describe('S3', { skip: !hasWeed && 'needs SeaweedFS: weed on the PATH, or QUORATE_WEED' }, () => {
+describe('SeaweedFS', { skip: !hasWeed && 'needs SeaweedFS: weed on the PATH, or QUORATE_WEED' }, () => {
   let s3: S3Server;
   before(async () => {
     Object.assign(process.env, CREDENTIALS);
-    s3 = await startS3();
+    s3 = await startS3('SeaweedFS');
   });
   after(() => s3?.stop());
 
@@ -89,5 +97,37 @@ describe('S3', { skip: !hasWeed && 'needs SeaweedFS: weed on the PATH, or QUORAT
     const member = await restored(t, [s3.url('cluster', 'proxy'), '--bump-revision=0']);
     assert.equal(await member.hashKv(0), hash);
     assert.ok((await member.count('key/')) >= writer.acknowledged.size);
+  });
+});
+
+describe('MinIO, with Object Lock and a limit on versions', {
+  skip: !hasMinio && 'needs MinIO: minio on the PATH, or QUORATE_MINIO',
+}, () => {
+  let s3: S3Server;
+  before(async () => {
+    Object.assign(process.env, CREDENTIALS);
+    s3 = await startS3('MinIO');
+  });
+  after(() => s3?.stop());
+
+  test('the S3 store complies', () => checkStore(openObjectStore(s3.url('a b+c&d/é', 'direct')), 40));
+
+  test('a member stays archived beyond the limit, and a restore waits for a throttling server', async (t) => {
+    const url = s3.url('cluster', 'direct');
+    const cluster = await TestCluster.start({ kinds: ['ours'], args: ['--archive-url', url] });
+    t.after(() => cluster.dispose());
+    const member = cluster.members[0]!;
+    for (let round = 0; round <= MINIO_MAX_VERSIONS; round++) {
+      await member.put('key', `value ${round}`);
+      await archived(url, member);
+    }
+    await member.end('SIGTERM');
+    assert.ok((await ArchiveReader.open(openObjectStore(url))).spans[0]!.headGenerations.length > 1);
+
+    let refusals = 0;
+    s3.fault = (_, path) => (path.includes('part-000001') && ++refusals <= 5 ? 'status 503' : undefined);
+    const copy = await restored(t, [s3.url('cluster', 'proxy')]);
+    assert.equal(await copy.get('key'), `value ${MINIO_MAX_VERSIONS}`);
+    assert.equal(refusals, 6);
   });
 });

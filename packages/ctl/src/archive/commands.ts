@@ -2,10 +2,8 @@
 import type { Command } from '../cli/command.ts';
 import { flag } from '../cli/flag-set.ts';
 import { restoreFlags } from '../etcdutl/restore-flags.ts';
+import { BUMP_STEP } from './bump.ts';
 import { identityFlag, spanFlag, timeFlag } from './flags.ts';
-
-/** The same on every member that is restored, so it cannot depend on what the archive holds by then. */
-const DEFAULT_BUMP = '1000000000';
 
 const ownFlags = [
   timeFlag,
@@ -20,8 +18,8 @@ const ownFlags = [
   flag(
     'bump-revision',
     'int',
-    'Increase the revision by this amount; 0 keeps it and its history.',
-    DEFAULT_BUMP,
+    'Increase the revision by this amount; 0 keeps it and its history. The default is multiplied as needed to pass every archived revision.',
+    String(BUMP_STEP),
   ),
   flag('mark-compacted', 'bool', 'Mark the bumped revision as compacted. A bump requires it.', 'true'),
 ];

@@ -6,11 +6,15 @@ import {
   ArchiveReader,
   decryptWith,
   openObjectStore,
+  RESTORE_RETRY_MS,
   type ReadSpan,
 } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
+import { logWarning } from '../etcdutl/log.ts';
+
+const RETRY_WARNING_INTERVAL_MS = 10_000;
 
 export interface OpenArchive {
   readonly reader: ArchiveReader;
@@ -33,15 +37,31 @@ export async function reportingErrors<Result>(work: () => Promise<Result>): Prom
   }
 }
 
-/** @param flags with --identity and --span, if the command has them */
+/** @param flags with --identity and --span, which the commands that replay the archive have */
 export async function openArchive(url: string, flags?: Flags): Promise<OpenArchive> {
   const [identity, wanted] = [flags?.string('identity') ?? '', flags?.string('span') ?? ''];
   const decrypt = identity === '' ? undefined : await decryptWith(readIdentity(identity));
-  const reader = await ArchiveReader.open(openObjectStore(url), decrypt);
+  const reader = await ArchiveReader.open(
+    flags === undefined ? openObjectStore(url) : patientStore(url),
+    decrypt,
+  );
   if (reader.spans.length === 0) throw new ExitError(ExitCode.Error, `there is no archive at ${url}`);
   const spans = reader.spans.filter(({ id, number }) => ['', id, String(number)].includes(wanted));
   if (spans.length === 0) throw badArgs(`the archive has no span ${wanted}; see 'etcdutl archive list'`);
   return { reader, spans };
+}
+
+/** Waits for a failing server, so that a long download does not start over. */
+function patientStore(url: string): ReturnType<typeof openObjectStore> {
+  let warnedAtMs = Number.NEGATIVE_INFINITY;
+  const onRetry = (reason: string): void => {
+    if (performance.now() - warnedAtMs < RETRY_WARNING_INTERVAL_MS) return;
+    warnedAtMs = performance.now();
+    logWarning(`a request to the archive failed; retrying for up to ${RESTORE_RETRY_MS / 60_000} minutes`, {
+      reason,
+    });
+  };
+  return openObjectStore(url, undefined, { forMs: RESTORE_RETRY_MS, onRetry });
 }
 
 function readIdentity(path: string): string {

@@ -2,7 +2,16 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { makeScratchDirectory } from '@quorate/base';
-import { describeMark, planRestore, type ReadSpan, type Target } from '@quorate/server/internal';
+import {
+  describeChoices,
+  describeMark,
+  isRestorable,
+  planRestore,
+  type ReadSpan,
+  type RestorePlan,
+  type Target,
+  timelinesOf,
+} from '@quorate/server/internal';
 import {
   bumpRevision,
   lineageMeta,
@@ -19,6 +28,7 @@ import { confStateOf, writeSnapshotFile } from '../etcdutl/export.ts';
 import { logWarning } from '../etcdutl/log.ts';
 import { restoreFlags } from '../etcdutl/restore-flags.ts';
 import { bumpOf, planSnapshotRestore, snapshotRestore } from '../etcdutl/snapshot-restore.ts';
+import { BUMP_STEP, defaultBump } from './bump.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
 import { parseTime } from './parse-time.ts';
 import { type Playback, replay, Workspace } from './workspace.ts';
@@ -28,11 +38,11 @@ export function restoreArchive(invocation: Invocation): Promise<void> {
   const url = urlOf(invocation);
   const target = targetOf(flags);
   const output = flags.string('output');
-  const snapshotFlags = snapshotFlagsOf(flags);
-  const bump = bumpOf(snapshotFlags);
+  const givenFlags = snapshotFlagsOf(flags, flags.text('bump-revision'));
+  const givenBump = bumpOf(givenFlags);
   if (output !== '') checkOutput(output, flags);
   // Wrong flags and a directory that is in use are reported before the download.
-  const destination = output || planSnapshotRestore(snapshotFlags).target.dataDir;
+  const destination = output || planSnapshotRestore(givenFlags).target.dataDir;
   return reportingErrors(async () => {
     const { reader, spans } = await openArchive(url, flags);
     const plan = planRestore(spans, target, Date.now());
@@ -47,7 +57,9 @@ export function restoreArchive(invocation: Invocation): Promise<void> {
           `revision ${target.revision} is not in the archive; the nearest is ${last}`,
         );
       }
-      describeChoice(playback, target, reader.spans, bump);
+      describeChoice(playback, plan, target, spans);
+      const bump = givenBump === 0 ? 0 : chooseBump(playback.mark.revision, reader.spans, flags);
+      const snapshotFlags = snapshotFlagsOf(flags, String(bump));
       const file = output || workspace.path('snapshot.db');
       await saveSnapshot(playback, workspace, file, output === '' ? 0 : bump);
       if (output === '') await snapshotRestore({ ...invocation, args: [file], flags: snapshotFlags });
@@ -68,14 +80,14 @@ function targetOf(flags: Flags): Target {
 }
 
 /** The flags for `snapshot restore`. Turning either half of the bump off turns the other off too. */
-function snapshotFlagsOf(flags: Flags): Flags {
+function snapshotFlagsOf(flags: Flags, bump: string): Flags {
   const passed = flags.definitions.filter(
     ({ name }) => flags.changed(name) && restoreFlags.some((one) => one.name === name),
   );
   const bumps = flags.int('bump-revision') !== 0 && flags.bool('mark-compacted');
   const snapshotFlags = new Flags(restoreFlags);
   snapshotFlags.parse([
-    ...(bumps ? [`--bump-revision=${flags.text('bump-revision')}`, '--mark-compacted'] : []),
+    ...(bumps ? [`--bump-revision=${bump}`, '--mark-compacted'] : []),
     ...passed.map(({ name }) => `--${name}=${flags.text(name)}`),
   ]);
   return snapshotFlags;
@@ -101,22 +113,52 @@ function scratchNear(destination: string): string {
 
 function describeChoice(
   { span, mark }: Playback,
+  { endsEarly }: RestorePlan,
   target: Target,
   spans: readonly ReadSpan[],
-  bump: number,
 ): void {
-  const asked = target.kind === 'time' ? `, the state at ${new Date(target.wallMs).toISOString()}` : '';
+  const time = target.kind === 'time' ? new Date(target.wallMs).toISOString() : undefined;
+  const asked = time === undefined || endsEarly ? '' : `, the state at ${time}`;
   stdout.write(`Restoring ${describeMark(mark)} from span ${span.id}${asked}\n`);
-  const highest = Math.max(...spans.map(({ end }) => end.revision));
-  if (bump > 0 && mark.revision + bump <= highest) {
+  if (endsEarly) {
+    stdout.write(
+      `Warning: the archive has not reached ${time}. It ends at the point above, so any later writes are missing.\n`,
+    );
+  }
+  if (target.kind === 'revision') {
+    stdout.write(
+      `v2 keys, leases and users have no revision. They are restored as of that time, the first with revision ${mark.revision} in the archive. Pass --time for a later state.\n`,
+    );
+  }
+  const others = timelinesOf(spans).filter((one) => isRestorable(one) && !one.spans.includes(span));
+  if (target.kind === 'newest' && others.length > 0)
+    stdout.write(
+      `The archive also holds earlier histories:\n${describeChoices(others.map(({ newest }) => newest))}\n`,
+    );
+}
+
+/** @param spans all of the archive, since clients may have been connected to any of its histories */
+function chooseBump(revision: number, spans: readonly ReadSpan[], flags: Flags): number {
+  const highest = spans
+    .flatMap(({ end, bases, logs }) => [end, ...bases, ...logs])
+    .reduce((most, mark) => Math.max(most, mark.revision), 0);
+  if (!flags.changed('bump-revision')) {
+    const bump = defaultBump(revision, highest);
+    if (bump > BUMP_STEP)
+      stdout.write(`Using --bump-revision ${bump}, because the archive shows revisions up to ${highest}.\n`);
+    return bump;
+  }
+  const bump = flags.int('bump-revision');
+  if (revision + bump <= highest) {
     logWarning(
       'the bumped revision is not above all that clients may have seen; pass a larger --bump-revision',
       {
-        'bumped-revision': mark.revision + bump,
+        'bumped-revision': revision + bump,
         'highest-archived-revision': highest,
       },
     );
   }
+  return bump;
 }
 
 async function saveSnapshot(

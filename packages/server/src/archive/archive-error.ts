@@ -6,7 +6,9 @@ export type ArchiveErrorCode =
   | 'NEWER_FORMAT'
   | 'KEY'
   /** The archive is intact, but does not hold the requested point. */
-  | 'NOT_ARCHIVED';
+  | 'NOT_ARCHIVED'
+  /** The requested point fits several clusters or histories. */
+  | 'AMBIGUOUS';
 
 export class ArchiveError extends Error {
   override readonly name = 'ArchiveError';
@@ -20,4 +22,10 @@ export class ArchiveError extends Error {
 
 export function damaged(name: string, reason: string): ArchiveError {
   return new ArchiveError('DAMAGED', `archive object ${name} ${reason}`);
+}
+
+/** For `catch`: returns an error about an object, and throws one that says nothing about it. */
+export function unlessUnavailable(error: unknown): ArchiveError {
+  if (error instanceof ArchiveError && error.code !== 'UNAVAILABLE') return error;
+  throw error;
 }

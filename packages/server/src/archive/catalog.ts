@@ -20,6 +20,8 @@ export interface Base extends Mark {
 
 export interface Span extends SpanName {
   hasHead: boolean;
+  /** Ascending. The last one is the current head. */
+  readonly headGenerations: number[];
   /** By index. */
   readonly bases: Base[];
   /** By first index. They may overlap. */
@@ -45,8 +47,10 @@ export async function readCatalog(store: ObjectStore): Promise<Catalog> {
   const unknown: string[] = [];
   const spanOf = (name: SpanName | undefined): Span | undefined => {
     if (name === undefined) return undefined;
-    if (!spans.has(name.folder)) spans.set(name.folder, { ...name, hasHead: false, bases: [], logs: [] });
-    return spans.get(name.folder);
+    const { folder, number, id, clusterId, history } = name;
+    const empty = { hasHead: false, headGenerations: [], bases: [], logs: [] };
+    if (!spans.has(folder)) spans.set(folder, { folder, number, id, clusterId, history, ...empty });
+    return spans.get(folder);
   };
   const add = (span: Span, object: LogObject | BaseObject): void => {
     if (object.kind === 'log') return void span.logs.push(object);
@@ -64,16 +68,16 @@ export async function readCatalog(store: ObjectStore): Promise<Catalog> {
     for (const name of page) {
       const object = parseObjectName(name);
       const folder = name.slice(0, name.indexOf('/'));
-      const span =
-        object === undefined
-          ? spanOf(parseHeadName(name))
-          : (spans.get(folder) ?? spanOf(parseSpanName(folder)));
+      const head = object === undefined ? parseHeadName(name) : undefined;
+      const span = object === undefined ? spanOf(head) : (spans.get(folder) ?? spanOf(parseSpanName(folder)));
       if (span === undefined) unknown.push(name);
-      else if (object === undefined) span.hasHead = true;
-      else add(span, object);
+      else if (object !== undefined) add(span, object);
+      else if (head !== undefined) span.headGenerations.push(head.generation);
     }
   }
   for (const span of spans.values()) {
+    span.hasHead = span.headGenerations.length > 0;
+    span.headGenerations.sort((a, b) => a - b);
     span.bases.sort((a, b) => a.index - b.index || (a.stem < b.stem ? -1 : 1));
     span.logs.sort((a, b) => a.firstIndex - b.firstIndex || b.index - a.index || a.wallMs - b.wallMs);
   }
@@ -111,6 +115,9 @@ export function restorableRanges(span: Span): RestorableRange[] {
   }
   return ranges;
 }
+
+/** The oldest point that an object of the span is named after. */
+export const firstMark = ({ bases, logs }: Span): Mark | undefined => bases[0] ?? logs[0];
 
 /** The newest entry that an object of the span mentions. */
 export function lastMark({ bases, logs }: Span): Mark | undefined {

@@ -35,14 +35,31 @@ export const MIN_LOG_BYTES_PER_BASE = 256 * MIB;
 export const ABANDONED_BASE_MS = 24 * 3_600_000;
 export const MAX_UPKEEP_INTERVAL_MS = 3_600_000;
 export const MAX_UPKEEP_RETRY_MS = 600_000;
+/** A head gets a new name after this many writes. Versioned buckets allow 1000 versions of an object, or more. */
+export const MAX_HEAD_WRITES = 100;
+/** The uploader checks the archive at an interval that grows with its size. For other members it grows faster. */
+export const MIN_INSPECTION_INTERVAL_MS = 30_000;
+export const MAX_INSPECTION_INTERVAL_MS = 900_000;
+export const INSPECTION_MS_PER_OBJECT = 3;
+export const STANDBY_INSPECTION_FACTOR = 4;
+/** Another cluster counts as using the archive for this long after its last upload. */
+export const OTHER_CLUSTER_MS = 3_600_000;
 /** A larger step of a clock, or difference between clocks, counts as a wrong clock. */
 export const CLOCK_TOLERANCE_MS = 60_000;
 
 /** Objects that a restore downloads ahead. */
 export const READ_AHEAD_OBJECTS = 8;
+/** Attempts of one request. The pause between them doubles from `S3_RETRY_MS` to `S3_MAX_RETRY_MS`. */
 export const S3_ATTEMPTS = 4;
 export const S3_RETRY_MS = 100;
-export const S3_TIMEOUT_MS = 30_000;
+export const S3_MAX_RETRY_MS = 10_000;
+/** A restore repeats a failing request for this long. */
+export const RESTORE_RETRY_MS = 15 * 60_000;
+/** An attempt fails when nothing was sent or received for this long. */
+export const S3_STALL_MS = 30_000;
+export const S3_WRITE_BYTES = 64 * 1024;
+/** Temporary credentials are renewed this long before they expire. */
+export const CREDENTIAL_RENEWAL_MS = 300_000;
 export const LIST_PAGE_NAMES = 1000;
 /** A directory archive leaves this much free, which is room for two WAL segments if the disk is shared. */
 export const SPARE_DISK_BYTES = 128_000_000;

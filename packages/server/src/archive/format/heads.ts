@@ -1,48 +1,114 @@
-// The head of a span names its newest entry. It is the only object that is replaced, and is never encrypted: members
+// The head of a span names its newest entry. It is the only object that is overwritten, and is never encrypted: members
 // coordinate through it, and a restore learns from it that the newest objects are missing.
+//
+// A versioned bucket limits the versions of an object, so the head moves to a new name, its next generation, after
+// `MAX_HEAD_WRITES`. Generation 0 is `heads/SPAN`, the only one that Quorate 0.3 knows; generation N is `heads/SPAN.N`.
 import { hex64 } from '@quorate/base';
+import { MAX_HEAD_WRITES } from '../limits.ts';
 import type { ObjectStore } from '../stores/object-store.ts';
-import { malformed, parseJsonBody, seal, unseal } from './envelope.ts';
+import { isCount, malformed, parseJsonBody, seal, unseal } from './envelope.ts';
 import { parseSpanName, type SpanName } from './names.ts';
 import { isPoint, type Point } from './records.ts';
 
 const HEADS = 'heads';
+const HEAD_NAME = new RegExp(String.raw`^${HEADS}/([^.]+)(?:\.([1-9]\d{0,14}))?$`);
 
 export interface Head {
   readonly point: Point;
   readonly uploader: bigint;
   /** The log object that ends at the point; none in a new span. */
   readonly object?: string | undefined;
+  /** The `recipientsDigest` of the keys that the span is encrypted to. Quorate 0.3 did not record it. */
+  readonly recipients?: string | undefined;
+  /** The histories that the span's history was restored or recovered from. Quorate 0.3 did not record them. */
+  readonly ancestors?: readonly string[] | undefined;
 }
 
-export const headName = (folder: string): string => `${HEADS}/${folder}`;
-
-export function writeHead(store: ObjectStore, folder: string, head: Head): Promise<void> {
-  const json = JSON.stringify({ ...head, uploader: hex64(head.uploader) });
-  return store.put(headName(folder), seal(headName(folder), [Buffer.from(json)]));
+export interface HeadName extends SpanName {
+  readonly generation: number;
 }
 
-/** @throws ArchiveError (rejects) */
-export async function readHead(store: ObjectStore, folder: string): Promise<Head | undefined> {
-  const object = await store.get(headName(folder));
-  if (object === undefined) return undefined;
-  const name = headName(folder);
-  const { point, uploader, object: log } = parseJsonBody(name, unseal(name, object));
-  const hasUploader = typeof uploader === 'string' && /^[0-9a-f]{1,16}$/.test(uploader);
-  if (!isPoint(point) || !hasUploader || (log !== undefined && typeof log !== 'string'))
+export const headName = (folder: string, generation = 0): string =>
+  `${HEADS}/${folder}${generation === 0 ? '' : `.${generation}`}`;
+
+/** Reads and writes one span's head, and follows it through its generations. */
+export class HeadFile {
+  readonly #store: ObjectStore;
+  readonly #folder: string;
+  #generation: number;
+  /** How often this generation has been written, by any member. */
+  #writes = 0;
+
+  constructor(store: ObjectStore, folder: string, generation = 0) {
+    this.#store = store;
+    this.#folder = folder;
+    this.#generation = generation;
+  }
+
+  /** For a generation that a listing showed. Retention may have deleted those in between. */
+  skipTo(generation: number): void {
+    this.#generation = Math.max(this.#generation, generation);
+  }
+
+  /** @throws ArchiveError (rejects) */
+  async read(): Promise<Head | undefined> {
+    let object: Uint8Array | undefined;
+    for (;;) {
+      const next = await this.#store.get(headName(this.#folder, this.#generation + 1));
+      if (next === undefined) break;
+      object = next;
+      this.#generation++;
+    }
+    const name = headName(this.#folder, this.#generation);
+    object ??= await this.#store.get(name);
+    if (object === undefined) return undefined;
+    const fields = parseJsonBody(name, unseal(name, object));
+    this.#writes = isCount(fields['writes']) ? (fields['writes'] as number) : 1;
+    return parseHead(name, fields);
+  }
+
+  /** @throws ArchiveError (rejects) */
+  async write(head: Head): Promise<void> {
+    if (this.#writes === 0) return this.#put(this.#generation, 1, head);
+    const moveOn = (): Promise<void> => this.#put(this.#generation + 1, 1, head);
+    if (this.#writes >= MAX_HEAD_WRITES) return moveOn();
+    // Servers have no common error for too many versions, and Quorate 0.3 may have used them up.
+    return this.#put(this.#generation, this.#writes + 1, head).catch(moveOn);
+  }
+
+  async #put(generation: number, writes: number, head: Head): Promise<void> {
+    const name = headName(this.#folder, generation);
+    const json = JSON.stringify({ ...head, uploader: hex64(head.uploader), writes });
+    await this.#store.put(name, seal(name, [Buffer.from(json)]));
+    this.#generation = generation;
+    this.#writes = writes;
+  }
+}
+
+function parseHead(name: string, fields: Record<string, unknown>): Head {
+  const { point, uploader, object, recipients, ancestors } = fields;
+  const isText = (value: unknown): value is string => typeof value === 'string';
+  if (!isPoint(point) || !isText(uploader) || !/^[0-9a-f]{1,16}$/.test(uploader)) throw malformed(name);
+  if (object !== undefined && !isText(object)) throw malformed(name);
+  if (recipients !== undefined && !isText(recipients)) throw malformed(name);
+  if (ancestors !== undefined && !(Array.isArray(ancestors) && ancestors.every(isText)))
     throw malformed(name);
-  return { point, uploader: BigInt(`0x${uploader}`), object: log };
+  return { point, uploader: BigInt(`0x${uploader}`), object, recipients, ancestors };
 }
 
-/** The span of a head's name. */
-export function parseHeadName(name: string): SpanName | undefined {
-  return name.startsWith(`${HEADS}/`) ? parseSpanName(name.slice(HEADS.length + 1)) : undefined;
+export function parseHeadName(name: string): HeadName | undefined {
+  const [, folder = '', generation = '0'] = HEAD_NAME.exec(name) ?? [];
+  const span = parseSpanName(folder);
+  return span && { ...span, generation: Number(generation) };
 }
 
-/** The spans that have a head, oldest first. */
-export async function listHeads(store: ObjectStore): Promise<SpanName[]> {
-  const spans: SpanName[] = [];
-  for await (const page of store.list(HEADS))
-    spans.push(...page.flatMap((name) => parseHeadName(name) ?? []));
-  return spans.sort((a, b) => (a.folder < b.folder ? -1 : 1));
+/** The newest generation of each head, oldest span first. */
+export async function listHeads(store: ObjectStore): Promise<HeadName[]> {
+  const newest = new Map<string, HeadName>();
+  for await (const page of store.list(HEADS)) {
+    for (const head of page.flatMap((name) => parseHeadName(name) ?? [])) {
+      if (head.generation > (newest.get(head.folder)?.generation ?? -1)) newest.set(head.folder, head);
+    }
+  }
+  return [...newest.values()].sort((a, b) => (a.folder < b.folder ? -1 : 1));
 }

@@ -1,8 +1,8 @@
 // Reads bases and log records, and checks every object on the way.
-import { ArchiveError, damaged } from '../archive-error.ts';
+import { ArchiveError, damaged, unlessUnavailable } from '../archive-error.ts';
 import { type Base, lastMark, logsAfter, readCatalog, type Span, uploadedBases } from '../catalog.ts';
 import { unseal } from '../format/envelope.ts';
-import { type Head, headName, listHeads, readHead } from '../format/heads.ts';
+import { type Head, HeadFile, headName, listHeads } from '../format/heads.ts';
 import { type Manifest, parseManifest } from '../format/manifest.ts';
 import { baseObjectName, ENCRYPTED, type Mark } from '../format/names.ts';
 import { decodeLogBody, type LogRecord, type Point, readRecords, splitRun } from '../format/records.ts';
@@ -39,8 +39,8 @@ export class ArchiveReader {
   static async open(store: ObjectStore, decrypt?: Decrypt): Promise<ArchiveReader> {
     // Heads first: while the cluster uploads, they must not be newer than the listing.
     const heads = new Map<string, Head | ArchiveError | undefined>();
-    for (const { folder } of await listHeads(store)) {
-      heads.set(folder, await readHead(store, folder).catch(unlessUnavailable));
+    for (const { folder, generation } of await listHeads(store)) {
+      heads.set(folder, await new HeadFile(store, folder, generation).read().catch(unlessUnavailable));
     }
     const { spans, unknown } = await readCatalog(store);
     const read = spans.flatMap((span): ReadSpan[] => {
@@ -130,9 +130,4 @@ export function missingAfter({ folder, logs, head, end }: ReadSpan, index: numbe
   const named = head instanceof ArchiveError || !head.object?.startsWith(first) ? undefined : head.object;
   const lastIndex = next === undefined ? end.index : next.firstIndex - 1;
   return missing(`${named ?? `${first}*`} (entries ${index + 1} to ${lastIndex})`);
-}
-
-function unlessUnavailable(error: unknown): ArchiveError {
-  if (error instanceof ArchiveError && error.code !== 'UNAVAILABLE') return error;
-  throw error;
 }

@@ -1,9 +1,16 @@
 // Chooses the span and the base for a requested point. Where the archive cannot tell, it refuses instead of guessing.
 import { ArchiveError } from '../archive-error.ts';
-import { type Base, isSameHistory, restorableRanges, uploadedBases } from '../catalog.ts';
+import { type Base, isSameHistory, logsAfter, restorableRanges, uploadedBases } from '../catalog.ts';
 import { describeMark, type Mark } from '../format/names.ts';
 import { CLOCK_TOLERANCE_MS } from '../limits.ts';
 import type { ReadSpan } from './archive-reader.ts';
+import {
+  describeChoices,
+  doubtAboutSuccession,
+  isRestorable,
+  type Timeline,
+  timelinesOf,
+} from './timelines.ts';
 
 export type Target =
   | { readonly kind: 'newest' }
@@ -14,6 +21,8 @@ export interface RestorePlan {
   readonly span: ReadSpan;
   /** The bases at or before the point, the nearest first. Never empty. */
   readonly bases: readonly Base[];
+  /** The requested time is after the span's last entry. Nothing shows whether the cluster was idle until then. */
+  readonly endsEarly?: boolean;
   /** Whether the replay has arrived at `mark`. */
   isReached(mark: Mark): boolean;
   /** Whether the entry that follows is past the point. */
@@ -30,7 +39,7 @@ export function planRestore(all: readonly ReadSpan[], target: Target, nowMs: num
   if (newest === undefined) throw new ArchiveError('NOT_ARCHIVED', 'the archive is empty');
   if (target.kind === 'time') return planTime(spans, target.wallMs, nowMs);
   if (target.kind === 'revision') return planRevision(spans, target.revision);
-  expectAlone(spans, newest, newest.end.wallMs, nowMs);
+  expectOneMeaning(spans, newest, 'the newest state', Number.POSITIVE_INFINITY, nowMs);
   // Without its head, nothing shows whether the span's newest objects are there.
   if (newest.head instanceof ArchiveError) throw refusal(newest.head.message, spans, newest.head.code);
   const bases = uploadedBases(newest).reverse();
@@ -43,9 +52,10 @@ export function planRestore(all: readonly ReadSpan[], target: Target, nowMs: num
 
 /** By number, but without a span that a member began and gave up while an earlier span of the same log went on. */
 function inOrder(spans: readonly ReadSpan[], nowMs: number): ReadSpan[] {
-  const outlasts = (earlier: ReadSpan, { end, head }: ReadSpan): boolean =>
-    earlier.end.index >= end.index &&
-    (earlier.end.wallMs >= end.wallMs || isSamePoint(earlier.head, head)) &&
+  // An idle member that replaces a damaged span begins the new one at the same entry.
+  const outlasts = (earlier: ReadSpan, later: ReadSpan): boolean =>
+    earlier.end.index >= later.end.index + Number(isWhole(later)) &&
+    (earlier.end.wallMs >= later.end.wallMs || isSamePoint(earlier.head, later.head)) &&
     earlier.end.wallMs <= nowMs + CLOCK_TOLERANCE_MS &&
     uploadedBases(earlier).length > 0;
   return spans.filter(
@@ -54,19 +64,41 @@ function inOrder(spans: readonly ReadSpan[], nowMs: number): ReadSpan[] {
   );
 }
 
+const isWhole = (span: ReadSpan): boolean =>
+  !(span.head instanceof ArchiveError) && restorableRanges(span).at(-1)?.last.index === span.end.index;
+
 /** Two members date the same entry differently. */
 function isSamePoint(a: ReadSpan['head'], b: ReadSpan['head']): boolean {
   if (a instanceof ArchiveError || b instanceof ArchiveError) return false;
   return a.point.index === b.point.index && a.point.fingerprint === b.point.fingerprint;
 }
 
+/** The spans from which a revision can be restored. */
+export const spansWithRevision = (spans: readonly ReadSpan[], revision: number): ReadSpan[] =>
+  spans.filter(
+    (span) =>
+      uploadedBases(span).some((base) => base.revision <= revision) &&
+      (span.end.revision === 0 || span.end.revision >= revision),
+  );
+
+/**
+ * Entries for v2 keys, leases and users do not change the revision, so many points can share one. The plan leads to the
+ * earliest of them, wherever the bases happen to lie.
+ */
 function planRevision(spans: readonly ReadSpan[], revision: number): RestorePlan {
-  for (const span of spans.toReversed()) {
-    const bases = uploadedBases(span).filter((base) => base.revision <= revision);
-    if (bases.length === 0 || (span.end.revision !== 0 && span.end.revision < revision)) continue;
-    return { span, bases: bases.reverse(), isReached: (mark) => mark.revision >= revision, isBeyond: never };
-  }
-  throw refusal(`revision ${revision} is not in the archive`, spans);
+  const fitting = spansWithRevision(spans, revision);
+  const fits = timelinesOf(spans).filter((one) => one.spans.some((span) => fitting.includes(span)));
+  if (fits.length > 1) throw ambiguous(`revision ${revision}`, 'several clusters have reached it', fitting);
+  const span =
+    fitting.findLast((one) => uploadedBases(one).some((base) => base.revision < revision)) ?? fitting[0];
+  if (span === undefined) throw refusal(`revision ${revision} is not in the archive`, spans);
+  const before = uploadedBases(span).filter((base) => base.revision < revision);
+  const at = uploadedBases(span).filter((base) => base.revision === revision);
+  const nearest = before.at(-1);
+  const isLogged =
+    nearest !== undefined && logsAfter(span, nearest.index).some((log) => log.revision >= revision);
+  const bases = isLogged ? [...before.reverse(), ...at] : [...at, ...before.reverse()];
+  return { span, bases, isReached: (mark) => mark.revision >= revision, isBeyond: never };
 }
 
 function planTime(spans: readonly ReadSpan[], wallMs: number, nowMs: number): RestorePlan {
@@ -74,13 +106,13 @@ function planTime(spans: readonly ReadSpan[], wallMs: number, nowMs: number): Re
   if (wallMs > nowMs + CLOCK_TOLERANCE_MS) throw refusal(`${time} is in the future`, spans);
   const span = spans.findLast((one) => uploadedBases(one).some((base) => base.wallMs <= wallMs));
   if (span === undefined) throw refusal(`${time} is before the archive begins`, spans);
-  expectAlone(spans, span, wallMs, nowMs);
+  expectOneMeaning(spans, span, time, wallMs, nowMs);
   const later = spans.slice(spans.indexOf(span) + 1);
   if (span.end.wallMs < wallMs) {
     if (span.head instanceof ArchiveError) throw refusal(span.head.message, [span], span.head.code);
     // After a restore the log starts again. Where it went on, entries were written that nobody archived.
     const wentOn = (next: ReadSpan): boolean =>
-      isSameHistory(next, span) && (next.bases[0] ?? next.end).index > span.end.index;
+      timelinesOf([span, next]).length === 1 && (next.bases[0] ?? next.end).index > span.end.index;
     if (later.some(wentOn)) throw refusal(`${time} is in a gap of the archive`, [span]);
   }
   const marks: Mark[] = [...uploadedBases(span), ...span.logs];
@@ -94,20 +126,32 @@ function planTime(spans: readonly ReadSpan[], wallMs: number, nowMs: number): Re
   }
   const bases = uploadedBases(span).filter(({ index }) => index <= floor);
   const isBeyond = (next: Mark): boolean => next.index > floor && next.wallMs > wallMs;
-  return { span, bases: bases.reverse(), isReached: never, isBeyond };
+  return { span, bases: bases.reverse(), endsEarly: span.end.wallMs < wallMs, isReached: never, isBeyond };
 }
 
-/** Refuses if another cluster was writing to the archive at the same time. */
-function expectAlone(spans: readonly ReadSpan[], chosen: ReadSpan, wallMs: number, nowMs: number): void {
-  const sinceMs = Math.min(wallMs, chosen.bases[0]?.wallMs ?? wallMs) + CLOCK_TOLERANCE_MS;
-  const rival = spans
-    .slice(0, spans.indexOf(chosen))
-    .find(({ end, ...span }) => !isSameHistory(span, chosen) && end.wallMs > sinceMs && end.wallMs <= nowMs);
-  if (rival === undefined) return;
-  throw new ArchiveError(
-    'NOT_ARCHIVED',
-    `spans ${rival.id} and ${chosen.id} were written by different clusters at the same time; choose one with --span`,
+/** Refuses unless the chosen span's cluster has replaced every other one that had begun by `wallMs`. */
+function expectOneMeaning(
+  spans: readonly ReadSpan[],
+  chosen: ReadSpan,
+  subject: string,
+  wallMs: number,
+  nowMs: number,
+): void {
+  const timelines = timelinesOf(spans);
+  const own = timelines.find((one) => one.spans.includes(chosen)) as Timeline;
+  const rivals = timelines.filter((one) => one !== own && isRestorable(one) && one.first.wallMs <= wallMs);
+  const doubt = rivals.map((rival) => doubtAboutSuccession(rival, own, nowMs)).find(Boolean);
+  if (doubt === undefined) return;
+  const choices = rivals.flatMap(
+    (rival) =>
+      rival.spans.findLast((span) => uploadedBases(span).some((base) => base.wallMs <= wallMs)) ?? [],
   );
+  throw ambiguous(subject, doubt, [...choices, chosen]);
+}
+
+function ambiguous(subject: string, reason: string, choices: readonly ReadSpan[]): ArchiveError {
+  const problem = `${subject} is ambiguous, because ${reason}`;
+  return new ArchiveError('AMBIGUOUS', `${problem}. Choose one with --span:\n${describeChoices(choices)}`);
 }
 
 function refusal(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seal, unseal } from '../format/envelope.ts';
-import { readHead, writeHead } from '../format/heads.ts';
+import { HeadFile } from '../format/heads.ts';
 import { parseObjectName } from '../format/names.ts';
 import { MemoryStore } from '../stores/memory-store.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
@@ -87,8 +87,8 @@ test('a span that another member began at the last entry does not hide the compl
   const cluster = await archived();
   const store = new MemoryStore(cluster.objects);
   const folder = cluster.names(/^heads/)[0]!.slice('heads/'.length);
-  const { point } = (await readHead(store, folder))!;
-  await writeHead(store, folder.replace('000001', '000002'), {
+  const { point } = (await new HeadFile(store, folder).read())!;
+  await new HeadFile(store, folder.replace('000001', '000002')).write({
     point: { ...point, wallMs: point.wallMs + 5 },
     uploader: 2n,
   });

@@ -32,6 +32,10 @@ export class FakeCluster {
   members: FakeMember[] = [];
   /** Entry n has the text `texts[n - 1]` and leads to revision n. */
   texts: string[] = [];
+  /** These three apply to the members that start next. */
+  clusterId = 7n;
+  ancestors: readonly string[] | undefined;
+  recipients = '';
   leaderId = 1n;
   retentionMs = 0;
   wallOffsetMs = 0;
@@ -54,11 +58,13 @@ export class FakeCluster {
       this.operations.push(`${operation} ${name}`);
     });
     const buffer = new EntryBuffer(clock, { stoppedAt, limitBytes: 4096, segmentBytes: 128 });
+    const { ancestors } = this;
     const counters = { lagMs: 0, isUploading: false, failures: 0, uploadedBytes: 0 };
     const uploader = new Uploader({
       member: {
         memberId,
-        clusterId: 7n,
+        clusterId: this.clusterId,
+        ancestors: () => ancestors,
         settings: { maxLearners: 1, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
         history: () => this.histories.get(memberId) ?? '0',
         leaderId: () => this.leaderId,
@@ -82,6 +88,7 @@ export class FakeCluster {
       buffer,
       store,
       write: objectWriter(store, undefined, counters),
+      recipients: this.recipients,
       retentionMs: this.retentionMs,
       counters,
       clock,
@@ -126,9 +133,10 @@ export class FakeCluster {
     return [...this.objects.keys()].filter((name) => pattern.test(name)).sort();
   }
 
-  async restore(target: Target = { kind: 'newest' }): Promise<string[]> {
+  async restore(target: Target = { kind: 'newest' }, spanNumber?: number): Promise<string[]> {
     const reader = await ArchiveReader.open(new MemoryStore(this.objects));
-    const plan = planRestore(reader.spans, target, this.wallMs());
+    const spans = reader.spans.filter(({ number }) => number === (spanNumber ?? number));
+    const plan = planRestore(spans, target, this.wallMs());
     const playback = await Playback.open(reader, plan, {
       onBadBase: () => {},
       load: async ({ v2, store }) => {

@@ -8,6 +8,8 @@ export interface ArchivedMember {
   readonly settings: ApplySettings;
   /** Lower-case letters and digits. */
   history(): string;
+  /** The histories that this one was restored or recovered from. */
+  ancestors?(): readonly string[] | undefined;
   leaderId(): bigint;
   /** Whether a CORRUPT alarm casts doubt on this member's state. */
   isSuspect(): boolean;
@@ -20,6 +22,10 @@ export interface ArchivedMember {
 export interface ArchiveCounters {
   /** The age of the oldest applied entry that cannot be restored yet, as far as this member knows. */
   lagMs: number;
+  /** The age of the newest point that can be restored; infinite if there is none. */
+  restorePointAgeMs?: number;
+  /** How many other clusters have recently written to the archive. */
+  otherClusters?: number;
   isUploading: boolean;
   failures: number;
   uploadedBytes: number;

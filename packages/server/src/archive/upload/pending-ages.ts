@@ -18,6 +18,11 @@ export class PendingAges {
     else full.lastIndex = lastIndex;
   }
 
+  /** Makes the newest entry wait again, because the archive has lost it. */
+  reopen(nowMs: number): void {
+    if (this.#marks.length === 0) this.#marks.push({ lastIndex: this.#lastIndex, sinceMs: nowMs });
+  }
+
   archived(index: number): void {
     this.#lastIndex = Math.max(this.#lastIndex, index);
     this.#marks = this.#marks.filter(({ lastIndex }) => lastIndex > index);

@@ -25,8 +25,10 @@ export function expiredObjects(spans: readonly Span[], rule: RetentionRule): str
         : restorable.findLast((other) => isSameHistory(other, span));
     const isReplaced = span !== live && kept !== undefined && span !== kept;
     const hasEnded = (lastMark(span)?.wallMs ?? 0) <= cutoffMs;
-    if (!isReplaced || !hasEnded) return expiredWithin(span, rule);
-    return [headName(span.folder), ...span.bases.flatMap(objectsOf), ...span.logs.map(({ name }) => name)];
+    const heads = span.headGenerations.map((generation) => headName(span.folder, generation));
+    // Quorate 0.3 needs the first head, and other members may still be reading the last but one.
+    if (!isReplaced || !hasEnded) return [...heads.slice(1, -2), ...expiredWithin(span, rule)];
+    return [...heads, ...span.bases.flatMap(objectsOf), ...span.logs.map(({ name }) => name)];
   });
 }
 

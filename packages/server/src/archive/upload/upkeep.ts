@@ -1,6 +1,7 @@
 // The uploading member's slow work, beside the log: it lists the archive, deletes what has expired and takes a base when
-// one is due. An idle cluster causes none of it.
+// one is due. In an idle cluster it runs only when an inspection finds objects missing.
 import { isComplete, logsAfter, readCatalog, type Span } from '../catalog.ts';
+import { ENCRYPTED } from '../format/names.ts';
 import {
   BASES_PER_RETENTION,
   CLOCK_TOLERANCE_MS,
@@ -15,8 +16,12 @@ import { expiredObjects, isOvertaken, retentionCutoffMs } from './retention.ts';
 import type { UploadContext } from './upload-context.ts';
 import { writeBase } from './write-base.ts';
 
+export const baseIntervalMs = (retentionMs: number): number =>
+  Math.min(retentionMs / BASES_PER_RETENTION || MAX_BASE_INTERVAL_MS, MAX_BASE_INTERVAL_MS);
+
 export class Upkeep {
   readonly #context: UploadContext;
+  readonly #onRepaired: () => void;
   readonly #baseIntervalMs: number;
   readonly #stopping = new AbortController();
   #isRunning = false;
@@ -30,13 +35,12 @@ export class Upkeep {
   /** Since when the span has had no base from which its newest entry can be reached. */
   unrestorableSinceMs: number | undefined;
 
-  constructor(context: UploadContext) {
+  /** @param onRepaired called when a span that could not be restored has a base */
+  constructor(context: UploadContext, onRepaired: () => void) {
     const { clock, retentionMs } = context;
     this.#context = context;
-    this.#baseIntervalMs = Math.min(
-      retentionMs / BASES_PER_RETENTION || MAX_BASE_INTERVAL_MS,
-      MAX_BASE_INTERVAL_MS,
-    );
+    this.#baseIntervalMs = baseIntervalMs(retentionMs);
+    this.#onRepaired = onRepaired;
     this.#clockOffsetMs = clock.wallMs() - clock.nowMs();
   }
 
@@ -93,6 +97,7 @@ export class Upkeep {
     if (need === 'urgent') this.unrestorableSinceMs ??= clock.nowMs();
     try {
       if (need !== 'none') await this.#takeBase(live);
+      if (need === 'urgent') this.#onRepaired();
       this.unrestorableSinceMs = undefined;
     } finally {
       // Also after a failure, which may be for lack of space.
@@ -117,6 +122,8 @@ export class Upkeep {
   #needForBase(span: Span, archivedIndex: number): 'none' | 'due' | 'urgent' {
     const base = span.bases.findLast(isComplete);
     if (base === undefined) return 'urgent';
+    // The head of a Quorate 0.3 span without log objects does not show that the span is encrypted.
+    if (base.manifest?.name.endsWith(ENCRYPTED) && this.#context.recipients === '') return 'urgent';
     const logs = logsAfter(span, base.index);
     if ((logs.at(-1) ?? base).index < archivedIndex) return 'urgent';
     const ageMs = this.#context.clock.wallMs() - base.wallMs;

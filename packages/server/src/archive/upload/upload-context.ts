@@ -11,6 +11,8 @@ export interface UploadContext {
   readonly buffer: EntryBuffer;
   readonly store: ObjectStore;
   readonly write: WriteObject;
+  /** The `recipientsDigest` of the keys that `write` encrypts to, if it does. */
+  readonly recipients?: string;
   /** 0 keeps everything. */
   readonly retentionMs: number;
   readonly counters: ArchiveCounters;

@@ -18,14 +18,16 @@ async function expectWhole(cluster: FakeCluster, spans: number): Promise<void> {
   assert.equal(cluster.names(/^heads/).length, spans);
 }
 
-test('only the leader uploads, and an idle cluster sends no request', async () => {
+test('only the leader uploads, and an idle cluster only checks the archive twice a minute', async () => {
   const cluster = await trio();
   assert.ok((await cluster.run(10)) <= 5000);
   assert.deepEqual(uploaders(cluster), [true, false, false]);
   await expectWhole(cluster, 1);
   const { length } = cluster.operations;
   await cluster.clock.advance(120_000);
-  assert.equal(cluster.operations.length, length);
+  const idle = cluster.operations.slice(length).map((operation) => operation.split(' ')[0]);
+  assert.deepEqual(new Set(idle), new Set(['list', 'get']));
+  assert.equal(idle.filter((verb) => verb === 'list').length, 3 * 4);
 });
 
 test('a new leader continues the span without a new base', async () => {
@@ -120,7 +122,9 @@ test('a restored cluster with the same ID, indexes and terms does not continue i
     cluster.start(1n);
     for (let count = 0; count < extraEntries; count++) cluster.write();
     await cluster.run(10);
-    await expectWhole(cluster, 2);
+    await cluster.settle();
+    assert.deepEqual(await cluster.restore({ kind: 'newest' }, 2), cluster.texts);
+    assert.equal(cluster.names(/^heads/).length, 2);
     assert.deepEqual(await cluster.restore({ kind: 'time', wallMs: wallMs - 5500 }), before);
     // A log that restarts below its predecessor's end cannot have continued it, so the time between them is no gap.
     if (extraEntries === 0) assert.deepEqual(await cluster.restore({ kind: 'time', wallMs }), before);
@@ -169,4 +173,47 @@ test('a cluster that dies while it uploads a base is restored to the end of its 
   }
   cluster.kill(member);
   assert.deepEqual(await cluster.restore(), cluster.texts.slice(0, loggedIndex()));
+});
+
+test('no object is written more than 100 times, and members and restores follow the head', async () => {
+  const cluster = await trio();
+  assert.ok((await cluster.run(170)) <= 5000);
+  assert.deepEqual(uploaders(cluster), [true, false, false]);
+  const counts = new Map<string, number>();
+  for (const put of cluster.operations.filter((operation) => operation.startsWith('put')))
+    counts.set(put, (counts.get(put) ?? 0) + 1);
+  assert.equal(Math.max(...counts.values()), 100);
+  await cluster.settle();
+  assert.deepEqual(await cluster.restore(), cluster.texts);
+  cluster.objects.delete(cluster.names(/log-/).at(-1)!);
+  await assert.rejects(cluster.restore(), /is missing/);
+});
+
+test('a store that refuses to overwrite stays up to date, and its old heads expire', async () => {
+  const cluster = new FakeCluster();
+  cluster.retentionMs = 20_000;
+  cluster.fails = (operation, name) => operation === 'put' && cluster.objects.has(name);
+  for (const id of [1n, 2n, 3n]) cluster.start(id);
+  assert.ok((await cluster.run(20)) <= 5000);
+  cluster.leaderId = 2n;
+  assert.ok((await cluster.run(20)) <= 5000);
+  await cluster.settle();
+  assert.deepEqual(await cluster.restore(), cluster.texts);
+  assert.deepEqual(uploaders(cluster), [false, true, false]);
+  assert.ok(cluster.names(/^heads/).length <= 10);
+  assert.deepEqual(cluster.names(/000002-/), [], 'one span holds everything');
+});
+
+test('other recipients begin a span with a base of its own, also one member at a time', async () => {
+  const cluster = await trio();
+  cluster.recipients = 'new';
+  for (const id of [3n, 2n, 1n]) {
+    const member = cluster.members[Number(id) - 1]!;
+    cluster.kill(member);
+    if (id === cluster.leaderId) cluster.leaderId = 2n;
+    cluster.start(id, member.buffer.pointAt(member.buffer.lastIndex));
+    await cluster.run(6);
+  }
+  await expectWhole(cluster, 2);
+  assert.deepEqual(await cluster.restore({ kind: 'newest' }, 2), cluster.texts);
 });

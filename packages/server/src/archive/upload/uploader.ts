@@ -1,8 +1,9 @@
 // Runs on every member that has an archive, and uploads on one of them. Members coordinate through the span's head alone,
 // so a lone follower or learner in a Go cluster works like a leader. DESIGN.md has the rules.
 import type { Timer } from '@quorate/base';
-import { ArchiveError } from '../archive-error.ts';
-import { type Head, listHeads, readHead, writeHead } from '../format/heads.ts';
+import { unlessUnavailable } from '../archive-error.ts';
+import { readCatalog } from '../catalog.ts';
+import { type Head, HeadFile, listHeads } from '../format/heads.ts';
 import { logName, NO_HISTORY, parseSpanName, spanFolder } from '../format/names.ts';
 import { encodeLogBody, type Point } from '../format/records.ts';
 import {
@@ -15,19 +16,23 @@ import {
   TICK_MS,
   UPLOAD_DELAY_MS,
 } from '../limits.ts';
+import { type Defect, Inspection } from './inspection.ts';
 import { PendingAges } from './pending-ages.ts';
+import { hasRecipients } from './recipients.ts';
 import { Upkeep } from './upkeep.ts';
 import type { UploadContext } from './upload-context.ts';
 
 /** A span whose log is known to be this member's, up to `archived`. */
 interface OwnSpan {
   readonly folder: string;
+  readonly head: HeadFile;
   archived: Point;
 }
 
 export class Uploader {
   readonly #context: UploadContext;
   readonly #upkeep: Upkeep;
+  readonly #inspection: Inspection;
   readonly #pending = new PendingAges();
   #span: OwnSpan | undefined;
   #isUploading = false;
@@ -42,7 +47,8 @@ export class Uploader {
 
   constructor(context: UploadContext) {
     this.#context = context;
-    this.#upkeep = new Upkeep(context);
+    this.#upkeep = new Upkeep(context, () => this.#inspection.request());
+    this.#inspection = new Inspection(context, (defect) => this.#repair(defect));
   }
 
   start(): void {
@@ -77,22 +83,42 @@ export class Uploader {
   }
 
   #tick(): void {
-    const { clock, buffer, counters } = this.#context;
+    const { clock, buffer } = this.#context;
     this.#timer = clock.setTimer(TICK_MS, () => this.#tick());
     const nowMs = clock.nowMs();
     this.#pending.applied(buffer.lastIndex, nowMs);
     if (this.#isUploading && this.#span !== undefined) {
       this.#upkeep.startIfDue(this.#span.folder, this.#span.archived.index);
     }
-    const unrestorableSinceMs = this.#isUploading ? this.#upkeep.unrestorableSinceMs : undefined;
-    counters.lagMs = nowMs - Math.min(this.#pending.oldestSinceMs ?? nowMs, unrestorableSinceMs ?? nowMs);
-    counters.isUploading = this.#isUploading;
+    if (this.#span !== undefined) this.#inspection.startIfDue(this.#span.folder, this.#span.archived.index);
+    this.#report(nowMs);
     if (this.#step !== undefined || !this.#isStepDue(nowMs)) return;
     this.#step = this.#runStep()
       .catch((error: Error) => this.#failed(error))
       .finally(() => {
         this.#step = undefined;
       });
+  }
+
+  #report(nowMs: number): void {
+    const { counters } = this.#context;
+    const pendingSinceMs = Math.min(
+      this.#pending.oldestSinceMs ?? nowMs,
+      (this.#isUploading ? this.#upkeep.unrestorableSinceMs : undefined) ?? nowMs,
+    );
+    counters.lagMs = nowMs - Math.min(pendingSinceMs, this.#inspection.unrestorableSinceMs ?? nowMs);
+    counters.restorePointAgeMs = this.#inspection.restorePointAgeMs(nowMs - pendingSinceMs);
+    counters.isUploading = this.#isUploading;
+  }
+
+  #repair({ lacks, isUnattended }: Defect): void {
+    if (lacks === 'head') {
+      // The next step finds the head missing too, and joins or begins another span.
+      this.#pending.reopen(this.#context.clock.nowMs());
+    } else if (this.#isUploading || this.#isLeader || isUnattended) {
+      this.#isUploading = true;
+      this.#upkeep.request();
+    }
   }
 
   get #isLeader(): boolean {
@@ -120,7 +146,7 @@ export class Uploader {
       (this.#isUploading
         ? !this.#isLeader && clock.nowMs() - this.#scannedAtMs >= RESCAN_MS
         : this.#mayUpload());
-    const nextNumber = needsScan ? await this.#findSpan() : undefined;
+    if (needsScan) await this.#findSpan();
     if (this.#isStopped) return;
     if (this.#mayUpload()) {
       if (!this.#isUploading) {
@@ -129,7 +155,7 @@ export class Uploader {
       }
       this.#isUploading = true;
       if (this.#span !== undefined) await this.#uploadPending(this.#span);
-      else if (nextNumber !== undefined) await this.#beginSpan(nextNumber);
+      else if (needsScan) await this.#beginSpan();
     } else {
       this.#nextStepAtMs = clock.nowMs() + 2 * TICK_MS;
     }
@@ -153,7 +179,7 @@ export class Uploader {
   /** Takes note of other members' uploads. Leaves the span if it cannot be continued. */
   async #followHead(span: OwnSpan): Promise<void> {
     const { buffer, member } = this.#context;
-    const head = await this.#readHead(span.folder);
+    const head = await this.#readHead(span.head);
     // A head that is older than the buffer was written by a slower member, or entries are lost; the latter shows below.
     const isStale = head !== undefined && head.point.index < span.archived.index;
     if (head === undefined || (!isStale && !(await this.#isOwn(head)))) {
@@ -165,36 +191,39 @@ export class Uploader {
     if (buffer.pointAt(span.archived.index) === undefined) this.#span = undefined;
   }
 
-  /** Joins the newest span that this member's log continues. @returns the number for a new span */
-  async #findSpan(): Promise<number> {
+  /** Joins the newest span that this member's log continues. */
+  async #findSpan(): Promise<void> {
     const { store, member, clock } = this.#context;
     const spans = await listHeads(store);
-    for (const { folder, clusterId, history } of spans.toReversed()) {
-      if (folder === this.#span?.folder) break;
+    for (const { folder, clusterId, history, generation } of spans.toReversed()) {
+      if (folder === this.#span?.folder) {
+        this.#span.head.skipTo(generation);
+        break;
+      }
       if (clusterId !== member.clusterId || !this.#mayContinue(history)) continue;
-      const head = await this.#readHead(folder);
+      const file = new HeadFile(store, folder, generation);
+      const head = await this.#readHead(file);
       if (head === undefined || !(await this.#isOwn(head))) continue;
-      this.#span = { folder, archived: head.point };
+      this.#span = { folder, head: file, archived: head.point };
       this.#advance(this.#span, head.point);
       this.#upkeep.request();
       if (head.uploader !== member.memberId) this.#sawUpload(head);
       break;
     }
     this.#scannedAtMs = clock.nowMs();
-    return (spans.at(-1)?.number ?? 0) + 1;
   }
 
   /** A damaged head, or one of a newer format, cannot be continued. */
-  #readHead(folder: string): Promise<Head | undefined> {
-    return readHead(this.#context.store, folder).catch((error: unknown) => {
-      if (error instanceof ArchiveError && error.code !== 'UNAVAILABLE') return undefined;
-      throw error;
-    });
+  async #readHead(file: HeadFile): Promise<Head | undefined> {
+    const head = await file.read().catch(unlessUnavailable);
+    return head instanceof Error ? undefined : head;
   }
 
-  /** Whether the head is a point of this member's log, and the entries after it are buffered. */
-  async #isOwn({ point }: Head): Promise<boolean> {
-    const { buffer, member } = this.#context;
+  /** Whether the head is a point of this member's log, the entries after it are buffered, and the keys are the same. */
+  async #isOwn(head: Head): Promise<boolean> {
+    const { buffer, member, recipients = '' } = this.#context;
+    const { point } = head;
+    if (!hasRecipients(head, recipients)) return false;
     // Only committed entries are archived, so a head that is still ahead afterwards belongs to another log.
     if (point.index > buffer.lastIndex && !this.#isStopped) await member.catchUp();
     const own = buffer.pointAt(point.index);
@@ -210,14 +239,17 @@ export class Uploader {
     logger.info('another member uploads to the archive');
   }
 
-  async #beginSpan(number: number): Promise<void> {
+  async #beginSpan(): Promise<void> {
     const { store, buffer, member, clock, random, logger } = this.#context;
+    // Spans that have lost their heads count too, or a restore would take one of them for the newest.
+    const number = ((await readCatalog(store)).spans.at(-1)?.number ?? 0) + 1;
     const point = buffer.pointAt(buffer.lastIndex) as Point;
     const folder = spanFolder(number, random.nextUint32(), member.clusterId, member.history());
-    await writeHead(store, folder, { point, uploader: member.memberId });
+    const head = new HeadFile(store, folder);
+    await head.write(this.#headAt(point));
     logger.info('began a new span of the archive', { folder, index: point.index });
     this.#upkeep.unrestorableSinceMs ??= this.#pending.oldestSinceMs ?? clock.nowMs();
-    this.#span = { folder, archived: point };
+    this.#span = { folder, head, archived: point };
     this.#advance(this.#span, point);
     this.#upkeep.request();
     this.#upkeep.startIfDue(folder, point.index);
@@ -231,16 +263,21 @@ export class Uploader {
 
   /** @returns false if there was nothing to upload, or the next entry is lost */
   async #uploadLog(span: OwnSpan): Promise<boolean> {
-    const { store, buffer, member, write } = this.#context;
+    const { buffer, write } = this.#context;
     const { folder, archived } = span;
     const batch = buffer.after(archived.index);
     if (batch === undefined) return false;
     const name = logName(folder, archived.index + 1, batch.last, batch.sizeBytes);
     const object = await write(name, encodeLogBody(archived.fingerprint, batch.records));
-    await writeHead(store, folder, { point: batch.last, uploader: member.memberId, object });
+    await span.head.write(this.#headAt(batch.last, object));
     this.#advance(span, batch.last);
     this.#upkeep.logUploaded(batch.sizeBytes);
     return true;
+  }
+
+  #headAt(point: Point, object?: string): Head {
+    const { member, recipients = '' } = this.#context;
+    return { point, uploader: member.memberId, object, recipients, ancestors: member.ancestors?.() };
   }
 
   #advance(span: OwnSpan, point: Point): void {

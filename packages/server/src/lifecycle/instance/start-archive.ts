@@ -9,6 +9,7 @@ import type { ArchivedMember } from '../../archive/upload/archived-member.ts';
 import { EncryptionThread } from '../../archive/upload/encryption-thread.ts';
 import { EntryBuffer } from '../../archive/upload/entry-buffer.ts';
 import { objectWriter } from '../../archive/upload/object-writer.ts';
+import { recipientsDigest } from '../../archive/upload/recipients.ts';
 import { readStopPoint, writeStopPoint } from '../../archive/upload/stop-point.ts';
 import { Uploader } from '../../archive/upload/uploader.ts';
 import type { ArchiveSettings } from '../../config/archive-settings.ts';
@@ -63,6 +64,7 @@ export async function prepareArchive(
         buffer,
         store,
         write: objectWriter(store, thread?.encrypt, counters),
+        recipients: recipientsDigest(recipients),
         retentionMs,
         counters,
         clock: systemClock,
@@ -96,6 +98,7 @@ export function archivedMember(
     clusterId,
     settings,
     history: () => member.agreement?.history()?.id ?? NO_HISTORY,
+    ancestors: () => member.agreement?.history()?.ancestors,
     leaderId: () => member.leaderId(),
     isSuspect: () => hasCorruptAlarm(member, memberId) || hasCorruptAlarm(member, UNKNOWN_MEMBER),
     catchUp: () => readBarrier(member),

@@ -9,6 +9,16 @@ export function addArchiveMetrics(page: Exposition): ArchiveCounters {
     'Age of the oldest applied entry that cannot be restored from the archive yet; 0 if there is none.',
     () => counters.lagMs / 1000,
   );
+  page.gauge(
+    'quorate_archive_restore_point_age_seconds',
+    'Age of the newest point that can be restored from the archive; 0 if that is the current state, +Inf if there is none.',
+    () => (counters.restorePointAgeMs ?? Number.POSITIVE_INFINITY) / 1000,
+  );
+  page.gauge(
+    'quorate_archive_other_clusters',
+    'Other clusters that have written to the same archive URL in the last hour.',
+    () => counters.otherClusters ?? 0,
+  );
   page.gauge('quorate_archive_is_uploader', 'Whether this member uploads to the archive.', () =>
     Number(counters.isUploading),
   );

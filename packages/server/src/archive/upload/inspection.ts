@@ -1,0 +1,168 @@
+// Checks that what was uploaded is still there. Every member does so, also while it is idle, because a lifecycle rule or a
+// person can empty an archive at any time. It lists names and reads the head; `etcdutl archive verify` reads the rest.
+
+import { unlessUnavailable } from '../archive-error.ts';
+import { type Catalog, firstMark, lastMark, readCatalog, restorableRanges, type Span } from '../catalog.ts';
+import { HeadFile } from '../format/heads.ts';
+import { NO_HISTORY, parseSpanName, type SpanName } from '../format/names.ts';
+import {
+  CLOCK_TOLERANCE_MS,
+  INSPECTION_MS_PER_OBJECT,
+  MAX_INSPECTION_INTERVAL_MS,
+  MIN_INSPECTION_INTERVAL_MS,
+  OTHER_CLUSTER_MS,
+  RETRY_MS,
+  STANDBY_INSPECTION_FACTOR,
+} from '../limits.ts';
+import { baseIntervalMs } from './upkeep.ts';
+import type { UploadContext } from './upload-context.ts';
+
+export interface Defect {
+  /** `base` also stands for a hole in the log after the newest base. A new base cures both. */
+  readonly lacks: 'head' | 'base';
+  /** No member has added anything to the span for a while, so nobody is repairing it. */
+  readonly isUnattended: boolean;
+}
+
+export class Inspection {
+  readonly #context: UploadContext;
+  readonly #onDefect: (defect: Defect) => void;
+  #isRunning = false;
+  #isRequested = false;
+  #folder: string | undefined;
+  #dueAtMs = 0;
+  #retryMs = 0;
+  #objectCount = 0;
+  /** When the archive was last listed, or else when the member started. */
+  #listedAtMs: number;
+  #lastError: string | undefined;
+  /** The span, if the last listing showed it whole. */
+  #intactFolder: string | undefined;
+  /** The time of the newest point that the last listing showed to be restorable. */
+  #restorableWallMs = Number.NEGATIVE_INFINITY;
+  #progress = { objects: 0, atMs: 0 };
+  /** Since when the newest archived entry has been known not to be restorable. */
+  unrestorableSinceMs: number | undefined;
+
+  constructor(context: UploadContext, onDefect: (defect: Defect) => void) {
+    this.#context = context;
+    this.#onDefect = onDefect;
+    this.#listedAtMs = context.clock.nowMs();
+  }
+
+  request(): void {
+    this.#isRequested = true;
+  }
+
+  /**
+   * The age of the newest point that can be restored: infinite if there is none.
+   * @param pendingMs how long the oldest entry has waited for its upload
+   */
+  restorePointAgeMs(pendingMs: number): number {
+    const { clock } = this.#context;
+    if (this.unrestorableSinceMs !== undefined)
+      return Math.max(clock.wallMs() - this.#restorableWallMs, clock.nowMs() - this.unrestorableSinceMs);
+    const isOverdue = this.#isRunning && clock.nowMs() - this.#dueAtMs > this.#intervalMs;
+    const isCurrent = this.#intactFolder !== undefined && this.#lastError === undefined && !isOverdue;
+    return isCurrent ? pendingMs : Math.max(pendingMs, clock.nowMs() - this.#listedAtMs);
+  }
+
+  /** @param archivedIndex the span's newest entry */
+  startIfDue(folder: string, archivedIndex: number): void {
+    const { clock, counters, logger } = this.#context;
+    const isNew = folder !== this.#folder;
+    if (this.#isRunning || !(isNew || this.#isRequested || clock.nowMs() >= this.#dueAtMs)) return;
+    if (isNew) this.#retryMs = 0;
+    this.#folder = folder;
+    this.#dueAtMs = clock.nowMs();
+    this.#isRunning = true;
+    this.#isRequested = false;
+    void this.#run(parseSpanName(folder) as SpanName, archivedIndex)
+      .catch(({ message }: Error) => {
+        counters.failures++;
+        if (message !== this.#lastError) logger.error('cannot check the archive', { error: message });
+        this.#lastError = message;
+      })
+      .finally(() => {
+        const isWell = this.#lastError === undefined && this.unrestorableSinceMs === undefined;
+        this.#retryMs = isWell ? 0 : Math.min(2 * this.#retryMs || RETRY_MS, this.#intervalMs);
+        this.#dueAtMs = clock.nowMs() + (this.#retryMs || this.#intervalMs);
+        this.#isRunning = false;
+      });
+  }
+
+  /** S3 charges for each page of a listing, so a large archive is listed less often. */
+  get #intervalMs(): number {
+    const { counters, retentionMs } = this.#context;
+    const forSizeMs = Math.min(this.#objectCount * INSPECTION_MS_PER_OBJECT, MAX_INSPECTION_INTERVAL_MS);
+    const factor = counters.isUploading ? 1 : STANDBY_INSPECTION_FACTOR;
+    const intervalMs = Math.max(forSizeMs * factor, MIN_INSPECTION_INTERVAL_MS);
+    return Math.max(Math.min(intervalMs, baseIntervalMs(retentionMs)), RETRY_MS);
+  }
+
+  async #run(own: SpanName, archivedIndex: number): Promise<void> {
+    const { store, clock, counters, logger } = this.#context;
+    const catalog = await readCatalog(store);
+    const span = catalog.spans.find(({ folder }) => folder === own.folder);
+    const lacks = await this.#findDefect(span, archivedIndex);
+    const nowMs = clock.nowMs();
+    this.#listedAtMs = nowMs;
+    this.#lastError = undefined;
+    this.#objectCount = catalog.spans.reduce((sum, one) => sum + countObjects(one), catalog.unknown.length);
+    this.#reportOtherClusters(catalog, own);
+    if (lacks === undefined) {
+      this.#intactFolder = own.folder;
+      this.unrestorableSinceMs = undefined;
+      return;
+    }
+    if (this.#intactFolder === own.folder) {
+      counters.failures++;
+      logger.error('objects have disappeared from the archive, so it needs a new base', { span: own.id });
+    }
+    const ranges = catalog.spans.filter((one) => !isOtherCluster(one, own)).flatMap(restorableRanges);
+    this.#restorableWallMs = Math.max(...ranges.map(({ last }) => last.wallMs));
+    const objects = span === undefined ? 0 : countObjects(span);
+    if (this.unrestorableSinceMs === undefined || objects !== this.#progress.objects)
+      this.#progress = { objects, atMs: nowMs };
+    this.#intactFolder = undefined;
+    this.unrestorableSinceMs ??= nowMs;
+    this.#onDefect({ lacks, isUnattended: nowMs - this.#progress.atMs >= 2 * MIN_INSPECTION_INTERVAL_MS });
+  }
+
+  async #findDefect(span: Span | undefined, archivedIndex: number): Promise<Defect['lacks'] | undefined> {
+    if (span === undefined || !span.hasHead) return 'head';
+    const file = new HeadFile(this.#context.store, span.folder, span.headGenerations.at(-1));
+    const head = await file.read().catch(unlessUnavailable);
+    if (head === undefined || head instanceof Error) return 'head';
+    return (restorableRanges(span).at(-1)?.last.index ?? -1) >= archivedIndex ? undefined : 'base';
+  }
+
+  /** A predecessor stopped before this cluster began. A cluster that has written since then was running beside it. */
+  #reportOtherClusters({ spans }: Catalog, own: SpanName): void {
+    const { clock, counters, logger } = this.#context;
+    const nowMs = clock.wallMs();
+    const starts = spans.filter((span) => !isOtherCluster(span, own)).flatMap((one) => firstMark(one) ?? []);
+    const sinceMs = Math.max(Math.min(...starts.map(({ wallMs }) => wallMs)), nowMs - OTHER_CLUSTER_MS);
+    const others = spans.filter((span) => {
+      const wallMs = lastMark(span)?.wallMs ?? 0;
+      return isOtherCluster(span, own) && wallMs > sinceMs && wallMs <= nowMs + CLOCK_TOLERANCE_MS;
+    });
+    const count = new Set(others.map(({ clusterId, history }) => `${clusterId}-${history}`)).size;
+    if (count > (counters.otherClusters ?? 0)) {
+      logger.error('another cluster writes to this archive; give each cluster its own --archive-url', {
+        spans: others.map(({ id }) => id).join(),
+      });
+    }
+    counters.otherClusters = count;
+  }
+}
+
+/** A span without a history ID may be this cluster's own, from before it adopted one. */
+function isOtherCluster(span: SpanName, own: SpanName): boolean {
+  if (span.clusterId !== own.clusterId) return true;
+  return span.history !== own.history && span.history !== NO_HISTORY && own.history !== NO_HISTORY;
+}
+
+function countObjects({ bases, logs }: Span): number {
+  return bases.reduce((sum, { parts }) => sum + parts.length, logs.length);
+}
