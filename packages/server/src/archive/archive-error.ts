@@ -5,10 +5,8 @@ export type ArchiveErrorCode =
   | 'DAMAGED'
   | 'NEWER_FORMAT'
   | 'KEY'
-  /** The archive is intact, but does not hold the requested point. */
-  | 'NOT_ARCHIVED'
-  /** The requested point fits several clusters or histories. */
-  | 'AMBIGUOUS';
+  /** The archive is intact, but does not hold the requested point, or holds several that fit. */
+  | 'NOT_ARCHIVED';
 
 export class ArchiveError extends Error {
   override readonly name = 'ArchiveError';

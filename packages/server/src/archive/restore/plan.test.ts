@@ -26,7 +26,7 @@ async function succession(...foundings: Founding[]): Promise<FakeCluster> {
 }
 
 const BOTH = {
-  code: 'AMBIGUOUS',
+  code: 'NOT_ARCHIVED',
   message: /\n {2}--span 1-\w+ {2}revisions .*\n {2}--span 2-\w+ {2}revisions /,
 };
 const first = { history: 'a', ancestors: [] };

@@ -151,7 +151,7 @@ function expectOneMeaning(
 
 function ambiguous(subject: string, reason: string, choices: readonly ReadSpan[]): ArchiveError {
   const problem = `${subject} is ambiguous, because ${reason}`;
-  return new ArchiveError('AMBIGUOUS', `${problem}. Choose one with --span:\n${describeChoices(choices)}`);
+  return new ArchiveError('NOT_ARCHIVED', `${problem}. Choose one with --span:\n${describeChoices(choices)}`);
 }
 
 function refusal(

@@ -1,6 +1,7 @@
 // An archive in an S3 bucket. It uses only PutObject, GetObject, DeleteObject and ListObjectsV2, which every S3 server has.
 import { createHash, subtle } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Backoff } from '@quorate/base';
 import type { S3Location } from '../../config/archive-settings.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { S3_ATTEMPTS, S3_MAX_RETRY_MS, S3_RETRY_MS } from '../limits.ts';
@@ -87,6 +88,7 @@ export class S3Store implements ObjectStore {
   /** Retries network errors, throttling and server errors. @returns undefined for a missing object */
   async #request(request: HttpRequest): Promise<Buffer | undefined> {
     const { signal, retry } = this.#options;
+    const backoff = new Backoff(S3_RETRY_MS, S3_MAX_RETRY_MS);
     let failedAtMs: number | undefined;
     for (let attempt = 1; ; attempt++) {
       try {
@@ -100,7 +102,7 @@ export class S3Store implements ObjectStore {
         if (attempt >= S3_ATTEMPTS) retry?.onRetry(reason);
       }
       // The random part keeps parallel downloads from returning to a throttling server together.
-      const pauseMs = Math.min(S3_RETRY_MS * 2 ** (attempt - 1), S3_MAX_RETRY_MS) * (1 - Math.random() / 4);
+      const pauseMs = backoff.nextMs() * (1 - Math.random() / 4);
       await sleep(pauseMs, undefined, { signal }).catch(() => {}); // the next attempt reports the abort
     }
   }

@@ -29,6 +29,7 @@ export class Inspection {
   readonly #onDefect: (defect: Defect) => void;
   #isRunning = false;
   #isRequested = false;
+  #isStopped = false;
   #folder: string | undefined;
   #dueAtMs = 0;
   #retryMs = 0;
@@ -48,6 +49,11 @@ export class Inspection {
     this.#context = context;
     this.#onDefect = onDefect;
     this.#listedAtMs = context.clock.nowMs();
+  }
+
+  /** An inspection in progress no longer reports a failure, because stopping aborts its requests. */
+  stop(): void {
+    this.#isStopped = true;
   }
 
   request(): void {
@@ -79,6 +85,7 @@ export class Inspection {
     this.#isRequested = false;
     void this.#run(parseSpanName(folder) as SpanName, archivedIndex)
       .catch(({ message }: Error) => {
+        if (this.#isStopped) return;
         counters.failures++;
         if (message !== this.#lastError) logger.error('cannot check the archive', { error: message });
         this.#lastError = message;

@@ -60,6 +60,7 @@ export class Uploader {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#upkeep.stop();
+    this.#inspection.stop();
   }
 
   /** After the member has stopped: uploads its last entries, unless that takes too long. Never rejects. */
@@ -112,6 +113,7 @@ export class Uploader {
   }
 
   #repair({ lacks, isUnattended }: Defect): void {
+    if (this.#isStopped || this.#context.member.isSuspect()) return;
     if (lacks === 'head') {
       // The next step finds the head missing too, and joins or begins another span.
       this.#pending.reopen(this.#context.clock.nowMs());
