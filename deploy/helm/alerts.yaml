@@ -134,6 +134,22 @@ groups:
           summary: "Writes on {{ $labels.instance }} have not reached the archive for more than a minute."
           description: The member's log says why. Check the storage and the credentials of --archive-url.
 
+      - alert: QuorateArchiveNotRestorable
+        expr: quorate_archive_restore_point_age_seconds{job=~"quorate.*"} > 300
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows of no recent point that can be restored from the archive."
+          description: The member's log says why. Save a snapshot, then check --archive-url and the bucket's lifecycle rules.
+
+      - alert: QuorateArchiveShared
+        expr: quorate_archive_other_clusters{job=~"quorate.*"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Another cluster writes to the archive of {{ $labels.instance }}."
+          description: Give each cluster its own --archive-url.
+
       - alert: QuorateAuditRecordsDropped
         expr: increase(quorate_audit_records_dropped_total{job=~"quorate.*"}[15m]) > 0
         for: 1m

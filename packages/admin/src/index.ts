@@ -4,6 +4,7 @@ export * from './activity/describe.ts';
 export * from './activity/merge.ts';
 export * from './bytes.ts';
 export { toleranceOf } from './doctor/availability.ts';
+export { restorePointAgeSeconds } from './doctor/backups.ts';
 export { diagnose } from './doctor/diagnose.ts';
 export * from './doctor/facts.ts';
 export * from './edits/commit-edits.ts';

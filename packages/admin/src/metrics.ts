@@ -11,7 +11,7 @@ export class Metrics {
   constructor(text: string) {
     for (const [, name = '', labels = '', value] of text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
       const lines = this.#lines.get(name) ?? [];
-      lines.push({ labels, value: Number(value) });
+      lines.push({ labels, value: Number(value?.replace('Inf', 'Infinity')) });
       this.#lines.set(name, lines);
     }
   }

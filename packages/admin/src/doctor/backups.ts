@@ -1,5 +1,6 @@
 // Findings about scheduled backups and the archive.
 import { formatDuration } from '../format.ts';
+import type { Metrics } from '../metrics.ts';
 import { type ClusterFacts, etcdctl, type Finding, type RespondingMember, responding } from './facts.ts';
 
 /** Assumed for a member that does not publish its interval. */
@@ -38,15 +39,43 @@ function* checkMember(
         'Its log gives the reason. Check the space and permissions of --backup-dir, and save a snapshot meanwhile.',
     };
   }
-  const lagSeconds = metrics.sum('quorate_archive_lag_seconds');
-  if (lagSeconds > ARCHIVE_LAG_SECONDS) {
+  const problem = archiveProblem(metrics);
+  if (problem !== undefined) {
     yield {
       ...about,
+      severity: restorePointAgeSeconds(metrics) === Number.POSITIVE_INFINITY ? 'critical' : 'warning',
       check: 'archive',
-      problem: `The archive lacks the writes of the last ${formatDuration(lagSeconds)}.`,
-      advice: `The log of ${name} gives the reason. Check --archive-url and its credentials, and save a snapshot meanwhile.`,
+      problem,
+      advice: `The log of ${name} gives the reason. Check --archive-url, its credentials and the bucket's lifecycle rules, and save a snapshot meanwhile.`,
     };
   }
+  if (metrics.sum('quorate_archive_other_clusters') > 0) {
+    yield {
+      ...about,
+      check: 'archive-shared',
+      problem: 'Another cluster has written to this archive in the last hour.',
+      advice: `A restore will ask which cluster is meant. Give each cluster its own --archive-url, and save a snapshot before you change it. The log of ${name} names the other cluster's spans.`,
+    };
+  }
+}
+
+/** Quorate 0.3 exports only the lag. */
+export const restorePointAgeSeconds = (metrics: Metrics): number =>
+  Math.max(
+    metrics.sum('quorate_archive_restore_point_age_seconds'),
+    metrics.sum('quorate_archive_lag_seconds'),
+  );
+
+function archiveProblem(metrics: Metrics): string | undefined {
+  const ageSeconds = restorePointAgeSeconds(metrics);
+  // Unless something has failed, a member gets a moment to upload its first base.
+  const isOverdue =
+    metrics.sum('quorate_archive_lag_seconds') > ARCHIVE_LAG_SECONDS ||
+    metrics.sum('quorate_archive_failures_total') > 0;
+  if (ageSeconds <= ARCHIVE_LAG_SECONDS || !isOverdue) return undefined;
+  if (ageSeconds === Number.POSITIVE_INFINITY)
+    return 'Nothing of this cluster can be restored from the archive.';
+  return `The newest point that is known to be restorable from the archive is ${formatDuration(ageSeconds)} old.`;
 }
 
 export function* checkBackups(facts: ClusterFacts): Generator<Finding> {

@@ -58,6 +58,8 @@ const CASES: Readonly<Record<string, readonly Series[]>> = {
   QuorateCertificateExpiring: [['quorate_tls_certificate_expiry_timestamp_seconds', '1300000', '1100000']],
   QuorateBackupFailing: [['quorate_backup_failures_total', '3', '0+1']],
   QuorateArchiveLagging: [['quorate_archive_lag_seconds', '3', '90']],
+  QuorateArchiveNotRestorable: [['quorate_archive_restore_point_age_seconds', '3', '900']],
+  QuorateArchiveShared: [['quorate_archive_other_clusters', '0', '1']],
   QuorateAuditRecordsDropped: [['quorate_audit_records_dropped_total', '3', '0+1']],
 };
 

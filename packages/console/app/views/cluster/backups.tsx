@@ -1,6 +1,6 @@
 // The state of each member's scheduled backups and archive.
 
-import { formatCount, formatDuration } from '@quorate/admin';
+import { formatCount, formatDuration, restorePointAgeSeconds } from '@quorate/admin';
 import type { VNode } from 'preact';
 import type { Cluster, Member } from '../../api/cluster.ts';
 import { Card, Table } from '../../ui/layout.tsx';
@@ -17,10 +17,12 @@ function describeBackup(member: Member, nowSeconds: number): string | undefined 
 }
 
 function describeArchive(member: Member): string | undefined {
-  const lagSeconds = gauge(member, 'archive_lag_seconds');
-  if (lagSeconds === undefined) return undefined;
-  if (lagSeconds >= 1) return `${formatDuration(lagSeconds)} behind`;
-  return gauge(member, 'archive_is_uploader') ? 'Up to date' : 'Standing by';
+  if (member.metrics === undefined || gauge(member, 'archive_lag_seconds') === undefined) return undefined;
+  const ageSeconds = restorePointAgeSeconds(member.metrics);
+  const shared = gauge(member, 'archive_other_clusters') ? ', shared with another cluster' : '';
+  if (ageSeconds === Number.POSITIVE_INFINITY) return `Nothing can be restored${shared}`;
+  if (ageSeconds >= 1) return `${formatDuration(ageSeconds)} behind${shared}`;
+  return `${gauge(member, 'archive_is_uploader') ? 'Up to date' : 'Standing by'}${shared}`;
 }
 
 function Cell({
