@@ -2,6 +2,9 @@
 import { type Bytes, sharedLength } from '../bytes.ts';
 import type { KeyEvent } from './key-space.ts';
 
+/** Memory is bounded, because an archive can hold days of revisions: at the first count, the second is kept. */
+const [MAX_CHANGES, KEPT_CHANGES] = [200_000, 1000];
+
 /** One revision, or a series of revisions that only delete, as a script that deletes key by key produces. */
 export interface PastChange {
   readonly firstRevision: number;
@@ -27,8 +30,31 @@ function merge(a: PastChange, b: PastChange): PastChange {
 const onlyDeletes = (change: PastChange): boolean => change.created + change.overwritten === 0;
 const lostValues = (change: PastChange): number => change.deleted + change.overwritten;
 
+const changedKeys = (change: PastChange): number => lostValues(change) + change.created;
+const isSingleDelete = (change: PastChange | undefined): boolean =>
+  change?.deleted === 1 && onlyDeletes(change);
+
+/** The changes that deleted or overwrote the most keys, preferring recent ones. Newest first. */
+export function largestChanges<Change extends PastChange>(
+  changes: readonly Change[],
+  count: number,
+): Change[] {
+  return changes
+    .toSorted(
+      (a, b) =>
+        lostValues(b) - lostValues(a) || changedKeys(b) - changedKeys(a) || b.firstRevision - a.firstRevision,
+    )
+    .slice(0, count)
+    .sort((a, b) => b.firstRevision - a.firstRevision);
+}
+
 export class PastChanges {
-  readonly #revisions: PastChange[] = [];
+  #changes: PastChange[] = [];
+  /** The newest revision, to which more events may belong. */
+  #open: PastChange | undefined;
+  /** Whether the last of `#changes` is a series of single deletes. A range delete is a change of its own. */
+  #isSeries = false;
+  #dropped = 0;
 
   /** Takes events in order. Leased keys come and go by design, so they are ignored. */
   add({ key, revision, kind, isLeased }: KeyEvent): void {
@@ -41,30 +67,46 @@ export class PastChanges {
       deleted: Number(kind === 'delete'),
       prefix: key,
     };
-    const last = this.#revisions.at(-1);
-    if (last?.lastRevision === revision) this.#revisions[this.#revisions.length - 1] = merge(last, change);
-    else this.#revisions.push(change);
+    if (this.#open?.lastRevision === revision) {
+      this.#open = merge(this.#open, change);
+      return;
+    }
+    this.#appendOpen(this.#changes);
+    this.#isSeries = isSingleDelete(this.#open);
+    this.#open = change;
+    if (this.#changes.length > MAX_CHANGES) this.#dropSmallChanges();
   }
 
-  /** Oldest first. */
+  /** How many changes there were, including those that `all` no longer has. */
+  get count(): number {
+    return this.all().length + this.#dropped;
+  }
+
+  /** Oldest first. Of a very long history, only the first change, the largest and the most recent ones are kept. */
   all(): PastChange[] {
-    const changes: PastChange[] = [];
-    let previous: PastChange | undefined;
-    for (const change of this.#revisions) {
-      // A range delete is a change of its own; only single deletes form a series.
-      const continues = [previous, change].every((one) => one?.deleted === 1 && onlyDeletes(one));
-      changes.push(continues ? merge(changes.pop() as PastChange, change) : change);
-      previous = change;
-    }
+    const changes = [...this.#changes];
+    this.#appendOpen(changes);
     return changes;
   }
 
   /** The changes that deleted or overwrote the most keys, preferring recent ones. Newest first. */
   largest(count: number): PastChange[] {
-    return this.all()
-      .filter((change) => lostValues(change) > 0)
-      .sort((a, b) => lostValues(b) - lostValues(a) || b.firstRevision - a.firstRevision)
-      .slice(0, count)
-      .sort((a, b) => b.firstRevision - a.firstRevision);
+    return largestChanges(
+      this.all().filter((change) => lostValues(change) > 0),
+      count,
+    );
+  }
+
+  #appendOpen(changes: PastChange[]): void {
+    const open = this.#open;
+    if (open === undefined) return;
+    changes.push(this.#isSeries && isSingleDelete(open) ? merge(changes.pop() as PastChange, open) : open);
+  }
+
+  #dropSmallChanges(): void {
+    const all = this.#changes;
+    const largest = largestChanges(all.slice(1, -1), KEPT_CHANGES).reverse();
+    this.#changes = [...all.slice(0, 1), ...largest, ...all.slice(-1)];
+    this.#dropped += all.length - this.#changes.length;
   }
 }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KeyEvent, KeyHistory } from './key-space.ts';
-import { planUndo } from './plan-undo.ts';
+import { PastChanges } from './past-changes.ts';
+import { planUndo, type UndoPlan, type UndoRequest } from './plan-undo.ts';
 
 test('a key that was written again and then deleted, after the archive ends, stays deleted', async () => {
   const events: KeyEvent[] = [
@@ -19,4 +20,64 @@ test('a key that was written again and then deleted, after the archive ends, sta
   };
   const { edits, kept } = await planUndo(history, history, { prefix: '', revision: 2, overwrite: false });
   assert.deepEqual([edits.map(({ key }) => key), kept.map(({ key }) => key)], [['a'], ['b']]);
+});
+
+/** Plans the undo of steps such as `del a b` and `put c`, which follow revision 2. That holds the keys a, b and c. */
+function planAfter(steps: readonly string[], request: Partial<UndoRequest> = {}): Promise<UndoPlan> {
+  const old = [...'abc'].map((key) => ({ key, value: 'old', modRevision: 2, isLeased: false }));
+  const now = new Map(old.map((stored) => [stored.key, stored]));
+  const events = steps.flatMap((step, at) => {
+    const [verb, ...keys] = step.split(' ');
+    return keys.map((key): KeyEvent => {
+      const kind = verb === 'del' ? 'delete' : now.has(key) ? 'overwrite' : 'create';
+      if (verb === 'del') now.delete(key);
+      else now.set(key, { key, value: 'new', modRevision: at + 3, isLeased: false });
+      return { key, revision: at + 3, kind, isLeased: false };
+    });
+  });
+  const history: KeyHistory = {
+    page: async (_, revision) => ({
+      keys: revision === 2 ? old : [...now.values()],
+      more: false,
+      currentRevision: 9,
+    }),
+    events: async (_, first, _last, report) => {
+      events.forEach(report);
+      return first;
+    },
+  };
+  return planUndo(history, history, { prefix: '', revision: 2, overwrite: false, ...request });
+}
+
+test('the first change counts as the mistake only if no later one could be', async () => {
+  const certain = [['del a b'], ['del a', 'del b'], ['del a b', 'put a'], ['put a', 'put d', 'del d']];
+  const uncertain = [
+    ['put a', 'del b c'],
+    ['del a b', 'put c'],
+    ['del a b', 'put d'],
+    ['put d', 'del a b'],
+    ['put a b', 'put a'],
+    ['del a', 'put a'],
+    ['del a b', 'put a', 'del a'],
+  ];
+  for (const steps of [...certain, ...uncertain])
+    assert.equal((await planAfter(steps)).hasOtherCandidates, uncertain.includes(steps), String(steps));
+});
+
+test('keys that do not match are neither reverted nor taken for the mistake', async () => {
+  const plan = await planAfter(['put c', 'del a b', 'put d'], { matches: (key) => key < 'c' });
+  assert.deepEqual([plan.edits.map(({ key }) => key), plan.hasOtherCandidates], [['a', 'b'], false]);
+});
+
+test('a very long history keeps its first and its largest changes', () => {
+  const changes = new PastChanges();
+  for (let revision = 1; revision <= 210_000; revision++) {
+    for (const key of revision === 500 ? 'ab' : 'a')
+      changes.add({ key, revision, kind: 'overwrite', isLeased: false });
+  }
+  assert.ok(changes.all().length < 20_000);
+  assert.deepEqual(
+    [changes.count, changes.all()[0]?.firstRevision, changes.largest(1)[0]?.firstRevision],
+    [210_000, 1, 500],
+  );
 });

@@ -1,7 +1,7 @@
 // The edits that take a prefix back to a revision without destroying what was written since.
 import type { Bytes } from '../bytes.ts';
 import { prefixRange } from '../key-range.ts';
-import { byKey, type Edit, type KeyHistory, readPrefix } from './key-space.ts';
+import { byKey, type Edit, type KeyEvent, type KeyHistory, readPrefix } from './key-space.ts';
 import { PastChanges } from './past-changes.ts';
 
 /** How far back `recentChanges` looks. */
@@ -15,6 +15,8 @@ export interface UndoRequest {
   readonly until?: number | undefined;
   /** Also revert the keys that changed after the mistake. */
   readonly overwrite: boolean;
+  /** Limits the undo to some of the prefix's keys. */
+  readonly matches?: ((key: Bytes) => boolean) | undefined;
 }
 
 export interface UndoPlan {
@@ -25,18 +27,26 @@ export interface UndoPlan {
   /** How many keys differ but are left alone because they have or had a lease. */
   readonly leased: number;
   readonly changes: PastChanges;
+  /**
+   * Whether the prefix also differs because of later changes, any of which may be the real mistake. Writing a key again
+   * that the first change deleted does not count: that is how applications react to the loss.
+   */
+  readonly hasOtherCandidates: boolean;
 }
 
 /** @param past where the state at `request.revision` and the events after it are read: the cluster or an archive */
 export async function planUndo(live: KeyHistory, past: KeyHistory, request: UndoRequest): Promise<UndoPlan> {
-  const { prefix, revision } = request;
+  const { prefix, revision, matches = () => true } = request;
   const old = await readPrefix(past, prefix, revision);
   const current = await readPrefix(live, prefix);
   const changes = new PastChanges();
   const deletions = new Map<Bytes, number>();
+  const firstEvents = new Map<Bytes, KeyEvent>();
   const first = await past.events(prefixRange(prefix), revision + 1, current.revision, (event) => {
+    if (!matches(event.key)) return;
+    if (old.keys.has(event.key) && !firstEvents.has(event.key)) firstEvents.set(event.key, event);
     changes.add(event);
-    if (event.kind === 'delete') deletions.set(event.key, event.revision);
+    if (event.kind === 'delete' && old.keys.has(event.key)) deletions.set(event.key, event.revision);
     else deletions.delete(event.key);
   });
   if (first > revision + 1) throw new Error(`revision ${revision} has been compacted`);
@@ -46,27 +56,37 @@ export async function planUndo(live: KeyHistory, past: KeyHistory, request: Undo
   let leased = 0;
   for (const key of new Set([...old.keys.keys(), ...current.keys.keys()])) {
     const [wanted, before] = [old.keys.get(key), current.keys.get(key)];
-    if (wanted?.value === before?.value) continue;
+    if (wanted?.value === before?.value || !matches(key)) continue;
     if (wanted?.isLeased || before?.isLeased) {
       leased++;
       continue;
     }
     // A deletion that the history lacks, as in an archive that lags, came after everything in it.
     const changedAt = before?.modRevision ?? deletions.get(key) ?? Number.POSITIVE_INFINITY;
-    (changedAt <= until || request.overwrite ? edits : kept).push({ key, before, after: wanted?.value });
+    // A key that differs although it is no newer than `revision` was written in another history.
+    const isMistake = changedAt > revision && changedAt <= until;
+    (isMistake || request.overwrite ? edits : kept).push({ key, before, after: wanted?.value });
   }
-  return { until, edits: edits.sort(byKey), kept: kept.sort(byKey), leased, changes };
+  const isRewritten = ({ key, before }: Edit): boolean => {
+    const event = firstEvents.get(key);
+    return before !== undefined && event?.kind === 'delete' && event.revision <= until;
+  };
+  const hasOtherCandidates = kept.length > 0 && (edits.length === 0 || !kept.every(isRewritten));
+  return { until, edits: edits.sort(byKey), kept: kept.sort(byKey), leased, changes, hasOtherCandidates };
 }
 
 /** The changes under a prefix in the newest revisions that can still be undone. */
 export async function recentChanges(
   history: KeyHistory,
   prefix: Bytes,
+  matches: (key: Bytes) => boolean = () => true,
 ): Promise<{ readonly changes: PastChanges; readonly first: number; readonly last: number }> {
   const range = prefixRange(prefix);
   const last = (await history.page(range, 0, 1)).currentRevision;
   const changes = new PastChanges();
   const wanted = Math.max(1, last - RECENT_REVISIONS);
-  const first = await history.events(range, wanted, last, (event) => changes.add(event));
+  const first = await history.events(range, wanted, last, (event) => {
+    if (matches(event.key)) changes.add(event);
+  });
   return { changes, first, last };
 }

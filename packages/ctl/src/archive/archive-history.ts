@@ -1,34 +1,102 @@
 /** Keys and their history from an archive, for undo. It replays forward, and loads a base again to go back. */
-import type { KeyEvent, KeyHistory, KeyRange, Page } from '@quorate/admin';
-import { UNBOUNDED } from '@quorate/admin';
+import {
+  type KeyEvent,
+  type KeyHistory,
+  type KeyRange,
+  type Page,
+  RECENT_REVISIONS,
+  UNBOUNDED,
+} from '@quorate/admin';
+import { hasReason } from '@quorate/client';
 import { RangeRequest } from '@quorate/proto';
-import { describeMark, type Mark, planRestore, type Target, uploadedBases } from '@quorate/server/internal';
+import {
+  ArchiveError,
+  describeMark,
+  type Mark,
+  planRestore,
+  type ReadSpan,
+  type RestorePlan,
+  restorableRanges,
+  spansWithRevision,
+  type Timeline,
+  timelinesOf,
+  uploadedBases,
+} from '@quorate/server/internal';
 import { decodeKeyValue } from '@quorate/storage';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { toBytes } from '../edits/grpc-key-space.ts';
 import type { OpenArchive } from './open-archive.ts';
 import { type LoadedState, type Playback, replay, type Workspace } from './workspace.ts';
 
+type Report = (event: KeyEvent) => void;
+
+/** A part of a span that can be replayed without a break. */
+interface Stretch {
+  readonly span: ReadSpan;
+  readonly first: Mark;
+  readonly last: Mark;
+}
+
+/** Consecutive revisions that a search has read. */
+export interface Searched {
+  /** The first span in which they lie; none if only the cluster has them. */
+  readonly span: ReadSpan | undefined;
+  readonly first: number;
+  last: number;
+}
+
+export interface SearchListener {
+  /** Called at the start and after every gap. @returns what takes the events, until the next gap */
+  begin(searched: Searched): Report;
+  /** A stretch of the archive cannot be read. */
+  skip(reason: string): void;
+}
+
 export class ArchiveHistory implements KeyHistory {
   readonly #archive: OpenArchive;
   readonly #workspace: Workspace;
   readonly #live: KeyHistory;
+  /** Whether --span has selected the spans. Otherwise the cluster's own history fills in what the archive lacks. */
+  readonly #isSelected: boolean;
   #playback: Playback | undefined;
 
   /** @param live has the newest state, and the events that are not archived yet */
-  constructor(archive: OpenArchive, workspace: Workspace, live: KeyHistory) {
+  constructor(
+    archive: OpenArchive,
+    workspace: Workspace,
+    live: KeyHistory,
+    options: { isSelected: boolean },
+  ) {
     this.#archive = archive;
     this.#workspace = workspace;
     this.#live = live;
+    this.#isSelected = options.isSelected;
   }
 
-  /** The last entry at or before a time. */
-  async markAt(wallMs: number): Promise<Mark> {
-    return (await this.#open({ kind: 'time', wallMs })).mark;
+  /** The last entry at or before a time, and whether the archive ends before that time. */
+  async markAt(wallMs: number): Promise<Mark & { readonly endsEarly: boolean }> {
+    const plan = planRestore(this.#archive.spans, { kind: 'time', wallMs }, Date.now());
+    return { ...(await this.#open(plan)).mark, endsEarly: plan.endsEarly === true };
+  }
+
+  /** The ID that --span needs in order to select a revision, if it needs one. @param span any of the same history */
+  spanFor(revision: number, span = this.#playback?.span): string | undefined {
+    const timelines = timelinesOf(this.#archive.spans).filter(
+      (one) => spansWithRevision(one.spans, revision).length > 0,
+    );
+    const own = timelines.find(({ spans }) => span !== undefined && spans.includes(span));
+    if (timelines.length < 2 && !this.#isSelected) return undefined;
+    return spansWithRevision(own?.spans ?? [], revision).at(-1)?.id;
   }
 
   async page(range: KeyRange, revision: number, limit: number): Promise<Page> {
     if (revision === 0) return this.#live.page(range, revision, limit);
+    if (!this.#isSelected && !this.#holds(revision)) {
+      const page = await this.#live.page(range, revision, limit).catch((error: unknown) => {
+        if (!hasReason(error, 'compacted')) throw error;
+      });
+      if (page !== undefined) return page;
+    }
     const { state, span } = await this.#seek(revision);
     const rangeEnd = Buffer.from(range.end === UNBOUNDED ? '\0' : range.end, 'latin1');
     const key = Buffer.from(range.start, 'latin1');
@@ -40,37 +108,102 @@ export class ArchiveHistory implements KeyHistory {
     return { keys, more, currentRevision: span.end.revision };
   }
 
-  async events(
+  /** Stops at a gap, because the events after it would pass for the change that follows the last one. */
+  async events(range: KeyRange, first: number, last: number, report: Report): Promise<number> {
+    if (!this.#holds(first - 1)) return this.#live.events(range, first, last, report);
+    const { span } = await this.#seek(first - 1);
+    const timeline = timelinesOf(this.#archive.spans).find(({ spans }) => spans.includes(span)) as Timeline;
+    let reached = first - 1;
+    for (const stretch of stretchesOf(timeline)) {
+      if (stretch.first.revision > reached) break;
+      reached = await this.#read(stretch, reached, range, report);
+    }
+    if (this.#isCurrent(span)) {
+      const newer: KeyEvent[] = [];
+      if ((await this.#live.events(range, reached + 1, last, (event) => newer.push(event))) === reached + 1)
+        newer.forEach(report);
+    }
+    return first;
+  }
+
+  /** Reports the events of every span, oldest first, and then those that only the cluster has. */
+  async search(range: KeyRange, listener: SearchListener): Promise<void> {
+    let current: { searched: Searched; report: Report } | undefined;
+    const continueAt = (first: number, span?: ReadSpan): NonNullable<typeof current> => {
+      if (current !== undefined && current.searched.last + 1 >= first) return current;
+      const searched = { span, first, last: first - 1 };
+      current = { searched, report: listener.begin(searched) };
+      return current;
+    };
+    for (const timeline of timelinesOf(this.#archive.spans)) {
+      current = undefined;
+      for (const stretch of stretchesOf(timeline)) {
+        const { searched, report } = continueAt(stretch.first.revision + 1, stretch.span);
+        try {
+          searched.last = await this.#read(stretch, searched.last, range, report);
+        } catch (error) {
+          if (!(error instanceof ArchiveError) || error.code === 'UNAVAILABLE') throw error;
+          searched.last = Math.max(
+            searched.last,
+            this.#playback?.span === stretch.span ? this.#playback.mark.revision : 0,
+          );
+          listener.skip(error.message);
+        }
+      }
+    }
+    const newest = this.#archive.spans.at(-1);
+    if (newest === undefined || !this.#isCurrent(newest)) return;
+    const { currentRevision } = await this.#live.page(range, 0, 1);
+    const newer: KeyEvent[] = [];
+    const wanted = Math.max((current?.searched.last ?? 0) + 1, currentRevision - RECENT_REVISIONS);
+    const first = await this.#live.events(range, wanted, currentRevision, (event) => newer.push(event));
+    if (first > currentRevision) return;
+    const { searched, report } = continueAt(first);
+    newer.forEach(report);
+    searched.last = currentRevision;
+  }
+
+  #holds(revision: number): boolean {
+    return (
+      this.#playback?.mark.revision === revision ||
+      spansWithRevision(this.#archive.spans, revision).length > 0
+    );
+  }
+
+  /** Whether the running cluster's revisions can be those that follow the span's. */
+  #isCurrent(span: ReadSpan): boolean {
+    const spans = this.#archive.reader.spans.filter(({ clusterId }) => clusterId === span.clusterId);
+    return timelinesOf(spans).at(-1)?.spans.includes(span) === true;
+  }
+
+  /** Reports a stretch's events after the revision `after`. @returns the last revision that has now been reported */
+  async #read(
+    { span, first, last }: Stretch,
+    after: number,
     range: KeyRange,
-    first: number,
-    last: number,
-    report: (event: KeyEvent) => void,
+    report: Report,
   ): Promise<number> {
-    const span =
-      this.#playback?.span ?? planRestore(this.#archive.spans, { kind: 'newest' }, Date.now()).span;
-    const oldest = uploadedBases(span)[0]?.revision ?? 0;
-    const start = Math.max(first - 1, oldest);
-    if (start > span.end.revision) return this.#live.events(range, first, last, report);
-    const playback = await this.#seek(start);
-    let reached = start;
-    await replay(playback, { isReached: ({ revision }) => revision >= last, isBeyond: () => false }, () => {
-      if (playback.state.revision === reached) return;
+    if (last.revision !== 0 && last.revision <= after) return after;
+    const bases = uploadedBases(span).filter((base) => base.index >= first.index && base.revision <= after);
+    const open = this.#playback;
+    const isThere = open?.span === span && open.mark.revision === after && open.mark.index >= first.index;
+    const playback = isThere
+      ? open
+      : await this.#open({ span, bases: bases.reverse(), isReached: () => true, isBeyond: () => false });
+    let reached = after;
+    await replay(playback, { isReached: ({ index }) => index >= last.index, isBeyond: () => false }, () => {
+      if (playback.state.revision <= reached) return;
       reached = playback.state.revision;
       reportRevision(playback.state, range, report);
     });
-    // Events after a hole would pass for the change that follows the archive's last one.
-    const newer: KeyEvent[] = [];
-    if ((await this.#live.events(range, reached + 1, last, (event) => newer.push(event))) === reached + 1) {
-      for (const event of newer) report(event);
-    }
-    return start + 1;
+    return reached;
   }
 
   async #seek(revision: number): Promise<Playback> {
     const playback =
       this.#playback?.mark.revision === revision
         ? this.#playback
-        : await this.#open({ kind: 'revision', revision });
+        : await this.#open(planRestore(this.#archive.spans, { kind: 'revision', revision }, Date.now()));
     if (playback.mark.revision === revision) return playback;
     const nearest = describeMark(playback.mark);
     throw new ExitError(
@@ -79,12 +212,18 @@ export class ArchiveHistory implements KeyHistory {
     );
   }
 
-  async #open(target: Target): Promise<Playback> {
-    const plan = planRestore(this.#archive.spans, target, Date.now());
+  async #open(plan: RestorePlan): Promise<Playback> {
+    this.#playback = undefined;
     this.#playback = await this.#workspace.open(this.#archive.reader, plan);
     await replay(this.#playback, plan);
     return this.#playback;
   }
+}
+
+function stretchesOf({ spans }: Timeline): Stretch[] {
+  return spans
+    .flatMap((span) => restorableRanges(span).map((range) => ({ span, ...range })))
+    .sort((a, b) => a.first.index - b.first.index);
 }
 
 /** Reports the events of the newest revision, which no compaction has reached yet. */

@@ -1,6 +1,7 @@
 /** archive list: what can be restored, going by the names of the objects. It needs no key. */
 import { hex64 } from '@quorate/base';
 import { type ReadSpan, restorableRanges } from '@quorate/server/internal';
+import { localAdvice } from '../cli/advice.ts';
 import type { Invocation } from '../cli/command.ts';
 import { stdout } from '../cli/output.ts';
 import { logWarning } from '../etcdutl/log.ts';
@@ -14,7 +15,8 @@ export function listArchive(invocation: Invocation): Promise<void> {
   const { flags } = invocation;
   checkFormat(flags);
   return reportingErrors(async () => {
-    const rows = (await openArchive(urlOf(invocation))).spans.flatMap(rowsOf);
+    const url = urlOf(invocation);
+    const rows = (await openArchive(url)).spans.flatMap((span) => rowsOf(span, url));
     if (['simple', 'table'].includes(flags.string('write-out'))) {
       stdout.write(
         formatTable(
@@ -28,11 +30,12 @@ export function listArchive(invocation: Invocation): Promise<void> {
   });
 }
 
-function rowsOf(span: ReadSpan): (string | number)[][] {
+function rowsOf(span: ReadSpan, url: string): (string | number)[][] {
   const ranges = restorableRanges(span);
   if (ranges.length === 0) logWarning('span has no complete base', { span: span.id });
   else if ((ranges[0]?.last.index ?? 0) < span.end.index) {
-    logWarning("span lacks objects; 'etcdutl archive verify' names them", { span: span.id });
+    const command = localAdvice('etcdutl', ['archive', 'verify', url, '--span', span.id]);
+    logWarning('span lacks objects; the command names them', { span: span.id, command });
   }
   return ranges.map(({ first, last }) => [
     span.id,

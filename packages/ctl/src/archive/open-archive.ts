@@ -5,6 +5,7 @@ import {
   ArchiveError,
   ArchiveReader,
   decryptWith,
+  describeChoices,
   openObjectStore,
   RESTORE_RETRY_MS,
   type ReadSpan,
@@ -47,7 +48,8 @@ export async function openArchive(url: string, flags?: Flags): Promise<OpenArchi
   );
   if (reader.spans.length === 0) throw new ExitError(ExitCode.Error, `there is no archive at ${url}`);
   const spans = reader.spans.filter(({ id, number }) => ['', id, String(number)].includes(wanted));
-  if (spans.length === 0) throw badArgs(`the archive has no span ${wanted}; see 'etcdutl archive list'`);
+  if (spans.length === 0)
+    throw badArgs(`the archive has no span ${wanted}. It has:\n${describeChoices(reader.spans)}`);
   return { reader, spans };
 }
 

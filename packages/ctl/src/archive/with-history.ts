@@ -24,6 +24,8 @@ export function withArchiveHistory<Result>(
     if (spans.length === 0)
       throw new ExitError(ExitCode.Error, `the archive holds nothing of cluster ${hex64(clusterId)}`);
     const workspace = new Workspace(makeScratchDirectory('etcdctl-archive-', ['.']));
-    return use(new ArchiveHistory({ ...archive, spans }, workspace, live)).finally(() => workspace.remove());
+    return use(
+      new ArchiveHistory({ ...archive, spans }, workspace, live, { isSelected: flags.changed('span') }),
+    ).finally(() => workspace.remove());
   });
 }

@@ -45,7 +45,9 @@ export const editCommands: readonly Command[] = [
     summary: 'Revert a mistaken change to the keys under a prefix.',
     description: `
 Without --rev or --time, lists the largest recent deletes and overwrites, each with the --rev that undoes it.
-Leased keys are left alone. Keys that changed after the mistake are listed and kept.
+--rev undoes the first change after that revision. Keys that changed later are listed and kept.
+--time takes the keys back to that time. If several changes followed, it lists them and changes nothing, unless
+--overwrite or --until says what to revert. Leased keys are always left alone.
 `,
     flags: [
       flag('rev', 'int', 'Last revision before the mistake.'),
@@ -54,9 +56,10 @@ Leased keys are left alone. Keys that changed after the mistake are listed and k
       identityFlag,
       spanFlag,
       flag('until', 'int', 'Last revision of the mistake. By default it is the first change after --rev.'),
+      flag('match', 'string', 'Consider only the keys that match this regular expression.'),
       flag('overwrite', 'bool', 'Also revert the keys that changed after the mistake.'),
       ...writeFlags,
     ],
-    load: async () => (await import('../commands/edits.ts')).undo,
+    load: async () => (await import('../commands/undo.ts')).undo,
   },
 ];

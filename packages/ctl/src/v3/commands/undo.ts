@@ -1,0 +1,220 @@
+/** undo: lists the changes under a prefix, or reverts one. It refuses to guess which change was the mistake. */
+import {
+  type Bytes,
+  describePastChange,
+  describeRevisions,
+  escapeBytes,
+  type KeyHistory,
+  largestChanges,
+  type PastChange,
+  PastChanges,
+  planUndo,
+  plural,
+  prefixRange,
+  recentChanges,
+  type UndoPlan,
+} from '@quorate/admin';
+import { hasReason } from '@quorate/client';
+import type { ArchiveHistory, Searched } from '../../archive/archive-history.ts';
+import { parseTime } from '../../archive/parse-time.ts';
+import { etcdctlAdvice } from '../../cli/advice.ts';
+import type { Invocation } from '../../cli/command.ts';
+import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
+import type { Flags } from '../../cli/flag-set.ts';
+import { stdout } from '../../cli/output.ts';
+import { LISTED_PAST_CHANGES } from '../../edits/limits.ts';
+import { openKeySpace, prefixOf } from '../../edits/open-key-space.ts';
+import { reviewAndCommit } from '../../edits/review.ts';
+import { CommandContext } from '../context.ts';
+
+/** What the steps of one undo share. */
+interface Undo {
+  readonly context: CommandContext;
+  readonly flags: Flags;
+  readonly live: KeyHistory;
+  readonly prefix: Bytes;
+  matches(key: Bytes): boolean;
+}
+
+export async function undo(invocation: Invocation): Promise<void> {
+  const context = new CommandContext(invocation);
+  const { flags } = context;
+  const prefix = prefixOf(context, 'undo');
+  const matches = matcherOf(flags);
+  if (flags.changed('rev') && flags.changed('time')) throw badArgs('pass --rev or --time, not both');
+  const wallMs = flags.changed('time') ? parseTime(flags.string('time'), Date.now()) : undefined;
+  const hasArchive = flags.string('archive-url') !== '';
+  if (wallMs !== undefined && !hasArchive)
+    throw badArgs('--time requires --archive-url: a cluster does not record times');
+  const live = await openKeySpace(context);
+  const job: Undo = { context, flags, live, prefix, matches };
+  const run = async (archive?: ArchiveHistory): Promise<UndoPlan | undefined> => {
+    if (archive !== undefined && wallMs !== undefined) return planForTime(job, archive, wallMs);
+    if (flags.changed('rev'))
+      return describePlan(job, await plan(job, archive ?? live, flags.int('rev')), flags.int('rev'));
+    await (archive === undefined ? listRecentChanges(job) : listArchivedChanges(job, archive));
+    if (flags.bool('yes')) throw badArgs('nothing was changed; pass --rev to choose what to undo');
+    return undefined;
+  };
+  const runWithArchive = async (): Promise<UndoPlan | undefined> => {
+    const { withArchiveHistory } = await import('../../archive/with-history.ts');
+    return withArchiveHistory(flags, live, await live.clusterId(), run);
+  };
+  const chosen = await context.call(hasArchive ? runWithArchive() : run());
+  if (chosen !== undefined) await reviewAndCommit(live, chosen.edits, flags);
+}
+
+function matcherOf(flags: Flags): Undo['matches'] {
+  if (!flags.changed('match')) return () => true;
+  // An unset shell variable must not widen the undo to the whole prefix.
+  if (flags.string('match') === '') throw badArgs('--match must not be empty');
+  try {
+    const pattern = new RegExp(flags.string('match'), 's');
+    return (key) => pattern.test(Buffer.from(key, 'latin1').toString());
+  } catch (error) {
+    throw badArgs(`--match: ${(error as Error).message}`);
+  }
+}
+
+function describeChange(change: PastChange): string {
+  return `${describeRevisions(change.firstRevision, change.lastRevision)}, which ${describePastChange(change)}`;
+}
+
+function printChanges(changes: readonly (PastChange & { readonly spanId?: string | undefined })[]): void {
+  for (const change of changes) {
+    const span = change.spanId === undefined ? '' : ` --span ${change.spanId}`;
+    stdout.write(`  --rev ${change.firstRevision - 1}${span}  undoes ${describeChange(change)}\n`);
+  }
+}
+
+function printHeading(changes: readonly PastChange[], ranges: readonly Omit<Searched, 'span'>[]): void {
+  const read = ranges
+    .filter(({ first, last }) => first <= last)
+    .map(({ first, last }) => describeRevisions(first, last));
+  const history = read.join(' and ') || 'the history, which is empty or compacted';
+  stdout.write(`${changes.length > 0 ? 'The largest' : 'No'} deletes and overwrites in ${history}.\n`);
+}
+
+async function listRecentChanges({ live, prefix, matches }: Undo): Promise<void> {
+  const { changes, first, last } = await recentChanges(live, prefix, matches);
+  const largest = changes.largest(LISTED_PAST_CHANGES);
+  printHeading(largest, [{ first, last }]);
+  printChanges(largest);
+}
+
+async function listArchivedChanges({ prefix, matches }: Undo, archive: ArchiveHistory): Promise<void> {
+  const found = new Map<Searched, PastChanges>();
+  const skipped: string[] = [];
+  await archive.search(prefixRange(prefix), {
+    begin(searched) {
+      const changes = new PastChanges();
+      found.set(searched, changes);
+      return (event) => void (matches(event.key) && changes.add(event));
+    },
+    skip: (reason) => void skipped.push(reason),
+  });
+  const candidates = [...found].flatMap(([{ span }, changes]) =>
+    changes
+      .largest(LISTED_PAST_CHANGES)
+      .map((change) => ({ ...change, spanId: span && archive.spanFor(change.firstRevision - 1, span) })),
+  );
+  const largest = largestChanges(candidates, LISTED_PAST_CHANGES);
+  printHeading(largest, [...found.keys()]);
+  printChanges(largest);
+  if (skipped.length > 0)
+    throw new ExitError(ExitCode.Error, `a part of the archive was not searched: ${skipped.join('\n')}`);
+}
+
+function plan({ live, prefix, matches, flags }: Undo, past: KeyHistory, revision: number): Promise<UndoPlan> {
+  const until = flags.changed('until') ? flags.int('until') : undefined;
+  if (revision < 1) throw badArgs('--rev must be at least 1');
+  if (until !== undefined && until <= revision)
+    throw badArgs(`--until must be greater than --rev, which is ${revision}`);
+  const request = { prefix, revision, until, matches, overwrite: flags.bool('overwrite') };
+  return planUndo(live, past, request).catch((error: unknown) => {
+    if (!hasReason(error, 'compacted')) throw error;
+    throw new ExitError(
+      ExitCode.Error,
+      `revision ${revision} has been compacted, so the cluster no longer has it; if it has an archive, pass --archive-url`,
+    );
+  });
+}
+
+/** A time says when the keys were right, but not which of the later changes was wrong. */
+async function planForTime(job: Undo, archive: ArchiveHistory, wallMs: number): Promise<UndoPlan> {
+  const time = new Date(wallMs).toISOString();
+  const { revision, endsEarly, wallMs: endMs } = await archive.markAt(wallMs);
+  stdout.write(
+    endsEarly
+      ? `The archive has not reached ${time}. It ends with revision ${revision} at ${new Date(endMs).toISOString()}.\n`
+      : `At ${time} the revision was ${revision}.\n`,
+  );
+  const spanId = archive.spanFor(revision);
+  const result = await plan(job, archive, revision);
+  const differing = result.edits.length + result.kept.length;
+  const isUndated = endsEarly && differing > 0;
+  if (!isUndated && (!result.hasOtherCandidates || job.flags.changed('until')))
+    return describePlan(job, result, revision);
+
+  const { changes } = result;
+  const listed = largestChanges(changes.all(), LISTED_PAST_CHANGES).reverse();
+  const selection = listed.length < changes.count ? ` These are the largest ${listed.length}.` : '';
+  if (listed.length > 0) stdout.write(`${plural(changes.count, 'change')} followed.${selection}\n`);
+  for (const change of listed) {
+    const before = change.firstRevision - 1;
+    stdout.write(`To undo only ${describeChange(change)}:\n`);
+    printCommand(job, before, spanId && archive.spanFor(before), []);
+  }
+  stdout.write(
+    `To take ${plural(differing, 'key')} back to revision ${revision}, and lose the good writes since then too:\n`,
+  );
+  printCommand(job, revision, spanId, ['--overwrite']);
+  const doubt = isUndated ? 'which changes came after that time' : 'which change was the mistake';
+  throw new ExitError(ExitCode.Error, `nothing was changed, because undo cannot tell ${doubt}`);
+}
+
+/** The command shows its changes and asks, whether or not this invocation has --yes. */
+function printCommand(
+  { context, flags }: Undo,
+  revision: number,
+  spanId: string | undefined,
+  more: readonly string[],
+): void {
+  const same = ['archive-url', 'identity', 'match', 'batches', 'max-txn-ops']
+    .filter((name) => flags.changed(name))
+    .flatMap((name) =>
+      name === 'batches' ? [`--${name}=${flags.text(name)}`] : [`--${name}`, flags.text(name)],
+    );
+  const span = spanId === undefined ? [] : ['--span', spanId];
+  const prefix = context.args[0] as string;
+  const words = [
+    'undo',
+    ...same,
+    ...span,
+    '--rev',
+    String(revision),
+    ...more,
+    ...(prefix.startsWith('-') ? ['--'] : []),
+    prefix,
+  ];
+  stdout.write(`  $ ${etcdctlAdvice(context, words)}\n`);
+}
+
+function describePlan({ flags }: Undo, result: UndoPlan, revision: number): UndoPlan {
+  const { kept, leased, until, changes } = result;
+  if (until > revision && !flags.bool('overwrite'))
+    stdout.write(`Undoing ${describeRevisions(revision + 1, until)}.\n`);
+  if (leased > 0) stdout.write(`Leaving ${plural(leased, 'leased key')} alone.\n`);
+  if (kept.length === 0) return result;
+  stdout.write(`Keeping ${plural(kept.length, 'key')} that changed after revision ${until}:\n`);
+  for (const { key, before } of kept) {
+    const change = before === undefined ? 'deleted' : `written at revision ${before.modRevision}`;
+    stdout.write(`! ${escapeBytes(key)} (${change})\n`);
+  }
+  stdout.write('Pass --until if the mistake lasted longer, or --overwrite to revert these keys too.\n');
+  const later = changes.largest(LISTED_PAST_CHANGES).filter((change) => change.firstRevision > until);
+  const large = later.filter(({ deleted, overwritten }) => deleted + overwritten > 1);
+  if (large.length > 0) stdout.write('If the mistake came later:\n');
+  printChanges(large);
+  return result;
+}
