@@ -6,13 +6,14 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { QUORATE_VERSION } from '@quorate/base';
 import { renderChart } from './chart.ts';
+import { incidents } from './incidents.ts';
 import { renderPage } from './page.ts';
 import { type Contender, goVersionOf, root } from './programs.ts';
 import { readResults, type SectionResult, type Series, saveResult } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { startCluster, startServer } from './servers.ts';
 import { figureTable } from './tables.ts';
-import type { ClusterWorkload, Figure, Workload } from './workload.ts';
+import type { AnyWorkload, Figure } from './workload.ts';
 
 const PORT = Number(process.env['BENCH_PORT'] ?? 27_100);
 
@@ -35,6 +36,9 @@ With these, or with a workload's name in place of a section, results are printed
   --only quorate|go-etcd    Measure one system
   BENCH_ROWS                Regular expression that selects rows of production
   BENCH_PHASES              Phases of stalls, separated by commas
+  BENCH_INCIDENT_SECONDS    Length of a fault in incidents (20), whose workloads are
+                            ${Object.keys(incidents).join(', ')}
+  BENCH_INCIDENT_LOAD       Path of bench/loadgen/incident built with another Go client
   BENCH_QUORATE             Path of another Quorate's bin/etcd
   BENCH_NODE_FLAGS          Node.js flags for the members, such as --cpu-prof
   BENCH_STALLS              A file to which the members append each stall of 10 ms, with its cause`;
@@ -55,9 +59,15 @@ const rounds = Number(values.rounds);
 const isExperiment =
   values['no-write'] ||
   values.only !== undefined ||
-  ['BENCH_ROWS', 'BENCH_PHASES', 'BENCH_QUORATE', 'BENCH_NODE_FLAGS', 'BENCH_STALLS'].some(
-    (name) => name in process.env,
-  );
+  [
+    'BENCH_ROWS',
+    'BENCH_PHASES',
+    'BENCH_INCIDENT_SECONDS',
+    'BENCH_INCIDENT_LOAD',
+    'BENCH_QUORATE',
+    'BENCH_NODE_FLAGS',
+    'BENCH_STALLS',
+  ].some((name) => name in process.env);
 
 function usageError(message: string): never {
   console.error(message);
@@ -73,9 +83,10 @@ function sectionNamed(name: string): Section {
   return usageError(`unknown section "${name}"; choose from ${sections.map(({ id }) => id).join(', ')}`);
 }
 
-async function runOnce(workload: Workload | ClusterWorkload, contender: Contender): Promise<Figure[]> {
+async function runOnce(workload: AnyWorkload, contender: Contender): Promise<Figure[]> {
   // The previous run's dirty pages must not slow down this one.
   spawnSync('sync');
+  if ('runWith' in workload) return workload.runWith(contender);
   if ('runCluster' in workload) {
     const cluster = await startCluster(contender, PORT, workload);
     return workload.runCluster(cluster, seconds).finally(cluster.dispose);
@@ -84,10 +95,7 @@ async function runOnce(workload: Workload | ClusterWorkload, contender: Contende
   return workload.run(server, seconds).finally(server.dispose);
 }
 
-async function measure(
-  workload: Workload | ClusterWorkload,
-  contenders: readonly Contender[],
-): Promise<Series[]> {
+async function measure(workload: AnyWorkload, contenders: readonly Contender[]): Promise<Series[]> {
   const all = new Map<string, Series>();
   for (let round = 0; round < (workload.once === true ? 1 : rounds); round++) {
     for (const contender of round % 2 === 0 ? contenders : [...contenders].reverse()) {

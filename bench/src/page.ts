@@ -23,8 +23,11 @@ single members by Quorate's. Resident memory (RSS) includes mapped files.
 
 type Measured = readonly [Section, SectionResult];
 
-function renderSection([{ title, note, omits = [] }, { series }]: Measured): string {
-  return `## ${title}\n\n${note}\n\n${workloadTable(series.filter(({ name }) => !omits.includes(name)))}`;
+function renderSection([{ title, note, omits = [], withoutRatios = false }, { series }]: Measured): string {
+  return `## ${title}\n\n${note}\n\n${workloadTable(
+    series.filter(({ name }) => !omits.includes(name)),
+    { withoutRatios },
+  )}`;
 }
 
 /** States each machine once, and under it each set of versions once. */

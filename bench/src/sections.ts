@@ -1,10 +1,11 @@
 // The sections of docs/BENCHMARKS.md. Each can be measured separately.
 import type { Contender } from './programs.ts';
-import type { ClusterWorkload, Workload } from './workload.ts';
+import type { AnyWorkload } from './workload.ts';
 import { archive } from './workloads/archive.ts';
 import { authV2, authV3 } from './workloads/auth.ts';
 import { clusterIdle, failover } from './workloads/cluster.ts';
 import { hugeStores } from './workloads/huge-store.ts';
+import { incidentWorkloads } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
@@ -27,11 +28,13 @@ export interface Section {
   readonly omits?: readonly string[];
   /** What Quorate is compared with. */
   readonly baseline?: Contender;
+  /** The page gives Go etcd's figures instead of ratios. */
+  readonly withoutRatios?: boolean;
   /** A program on the PATH without which the section is skipped. */
   readonly needs?: string;
   /** Runs only when named. */
   readonly onDemand?: boolean;
-  readonly workloads: readonly (Workload | ClusterWorkload)[];
+  readonly workloads: readonly AnyWorkload[];
 }
 
 const baseline = 'go-etcd';
@@ -47,6 +50,19 @@ export const sections: readonly Section[] = [
     baseline,
     needs: 'go',
     workloads: [production],
+  },
+  {
+    id: 'incidents',
+    title: 'Incidents',
+    note:
+      'Nine Go clients with all three endpoints and default settings send 100 requests a second, half puts and half linearizable gets, with a 5 s deadline. ' +
+      'Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is aborted if a put is lost or applied twice. ' +
+      '[Availability](AVAILABILITY.md) describes what the members do.',
+    baseline,
+    withoutRatios: true,
+    needs: 'go',
+    onDemand: true,
+    workloads: incidentWorkloads,
   },
   {
     id: 'slow-disk',

@@ -20,6 +20,10 @@ export interface Setup {
   readonly mutualTls?: boolean;
   /** Delays every sync by this long. */
   readonly syncDelayMs?: number;
+  /** Syncs hang while the file `syncGate` exists. */
+  readonly hangsSyncs?: boolean;
+  /** Each member talks to its peers from `peerHostOf` its port, which must be a local address. */
+  readonly ownPeerHosts?: boolean;
   /** The member has started when this path responds. Default: `/health`. */
   readonly readyPath?: string;
 }
@@ -30,6 +34,8 @@ export interface RunningServer {
   readonly port: number;
   readonly url: string;
   readonly dataDir: string;
+  readonly peerHost: string;
+  readonly syncGate: string;
   pid(): number;
   /** Resident memory in MiB. `RssAnon` excludes mapped files, and `VmHWM` is the peak. */
   rssMb(field?: 'VmRSS' | 'RssAnon' | 'VmHWM'): number;
@@ -95,23 +101,31 @@ export async function findLeader({ members }: Pick<RunningCluster, 'members'>): 
   throw new Error('the cluster has no leader');
 }
 
-function memberFlags(port: number, ports: readonly number[], scheme: string): string[] {
+/** Go etcd does not dial from a loopback address. */
+export function peerHostOf(port: number): string {
+  return `10.9.${port >> 8}.${port & 0xff}`;
+}
+
+function memberFlags(port: number, ports: readonly number[], scheme: string, setup: Setup): string[] {
   const url = (at: number): string => `${scheme}://127.0.0.1:${at}`;
+  const peerUrl = (at: number): string =>
+    setup.ownPeerHosts === true ? `${scheme}://${peerHostOf(at)}:${at + 1}` : url(at + 1);
   return [
     `--name=m${port}`,
     `--listen-client-urls=${url(port)}`,
     `--advertise-client-urls=${url(port)}`,
-    `--listen-peer-urls=${url(port + 1)}`,
-    `--initial-advertise-peer-urls=${url(port + 1)}`,
-    `--initial-cluster=${ports.map((at) => `m${at}=${url(at + 1)}`).join()}`,
+    `--listen-peer-urls=${peerUrl(port)}`,
+    `--initial-advertise-peer-urls=${peerUrl(port)}`,
+    `--initial-cluster=${ports.map((at) => `m${at}=${peerUrl(at)}`).join()}`,
     '--log-level=error',
     `--quota-backend-bytes=${8 * 2 ** 30}`,
     ...(scheme === 'https' ? mutualTlsFlags : []),
+    ...(setup.ownPeerHosts === true ? ['--feature-gates=SetMemberLocalAddr=true'] : []),
   ];
 }
 
-function slowDiskCommand(delayMs: number): string[] {
-  return [buildGo('bench/loadgen/slowdisk', 'slowdisk') as string, `${delayMs}ms`];
+function slowDiskCommand(delayOrGate: string): string[] {
+  return [buildGo('bench/loadgen/slowdisk', 'slowdisk') as string, delayOrGate];
 }
 
 /** Starts a member of the cluster whose client ports are `ports`, and waits until it is healthy. */
@@ -123,15 +137,17 @@ export async function startServer(
 ): Promise<RunningServer> {
   if (await canConnect(port)) throw new Error(`port ${port} is in use; set BENCH_PORT to a free range`);
   const dataDir = mkdtempSync(join(tmpdir(), `bench-${contender}-`));
+  const syncGate = join(dataDir, 'sync-gate');
   const scheme = setup.mutualTls === true ? 'https' : 'http';
   const url = `${scheme}://127.0.0.1:${port}`;
   const node = [process.execPath, ...diagnosticFlags, ...(setup.nodeFlags ?? [])];
   const [command = '', ...args] = [
-    ...(setup.syncDelayMs === undefined ? [] : slowDiskCommand(setup.syncDelayMs)),
+    ...(setup.syncDelayMs === undefined ? [] : slowDiskCommand(`${setup.syncDelayMs}ms`)),
+    ...(setup.hangsSyncs === true ? slowDiskCommand(syncGate) : []),
     ...(contender === 'quorate' ? node : []),
     programOf(contender),
     `--data-dir=${join(dataDir, 'data')}`,
-    ...memberFlags(port, ports, scheme),
+    ...memberFlags(port, ports, scheme, setup),
     ...(contender === 'go-etcd' ? [] : ['--enable-v2', '--logger=zap']),
     ...(setup.flags ?? []),
   ];
@@ -172,6 +188,8 @@ export async function startServer(
     port,
     url,
     dataDir,
+    peerHost: setup.ownPeerHosts === true ? peerHostOf(port) : '127.0.0.1',
+    syncGate,
     pid: () => child.pid as number,
     rssMb: (field = 'VmRSS') =>
       Number(readFileSync(`/proc/${child.pid}/status`, 'utf8').match(`${field}:\\s+(\\d+)`)?.[1]) / 1024,

@@ -36,30 +36,38 @@ export function figureTable(series: readonly Series[]): string {
   );
 }
 
-function cell(series: Series, unit = ''): string {
+export interface TableStyle {
+  readonly withoutRatios: boolean;
+}
+
+function cell(series: Series, { withoutRatios }: TableStyle, unit = ''): string {
   const own = `${value(series.quorate)}${unit === '' || unit === '/s' ? unit : ` ${unit}`}`;
   if (series.go.length === 0) return own;
   // A count, such as that of elections, has no ratio to zero.
-  const other = median(series.go) === 0 ? 'Go: 0' : `${ratioOf(series).toFixed(2)}×`;
+  const other =
+    withoutRatios || median(series.go) === 0 ? `Go: ${value(series.go)}` : `${ratioOf(series).toFixed(2)}×`;
   return advantageOf(series) < 1 ? `**${own} (${other})**` : `${own} (${other})`;
 }
 
 /** One line for each workload: Quorate's figures and their ratios, bold where Go etcd is better. */
-export function workloadTable(series: readonly Series[]): string {
+export function workloadTable(series: readonly Series[], style: TableStyle): string {
   const heading = ({ name, unit }: Series): string => (unit === '' ? name : `${name} (${unit})`);
   const columns = [...new Set(series.map(heading))];
   const rows = [...new Set(series.map(({ row }) => row))].map(
     (row) => [row, series.filter((one) => one.row === row)] as const,
   );
   if (series.length < MIN_FILLED_SHARE * rows.length * columns.length) {
-    const list = (own: Series[]): string => own.map((one) => `${one.name} ${cell(one, one.unit)}`).join(', ');
+    const list = (own: Series[]): string =>
+      own.map((one) => `${one.name} ${cell(one, style, one.unit)}`).join(', ');
     return table(
       ['workload', 'figures'],
       rows.map(([row, own]) => [row, list(own)]),
     );
   }
   const cells = (own: Series[]): string[] =>
-    columns.map((column) => own.find((one) => heading(one) === column)).map((one) => (one ? cell(one) : ''));
+    columns
+      .map((column) => own.find((one) => heading(one) === column))
+      .map((one) => (one ? cell(one, style) : ''));
   return table(
     ['workload', ...columns],
     rows.map(([row, own]) => [row, ...cells(own)]),

@@ -1,4 +1,5 @@
 // What a workload provides to the runner.
+import type { Contender } from './programs.ts';
 import type { RunningCluster, RunningServer, Setup } from './servers.ts';
 
 export interface Figure {
@@ -27,3 +28,10 @@ export interface Workload extends WorkloadBase {
 export interface ClusterWorkload extends WorkloadBase {
   runCluster(cluster: RunningCluster, seconds: number): Promise<Figure[]>;
 }
+
+/** Starts its own members. */
+export interface OwnClusterWorkload extends WorkloadBase {
+  runWith(contender: Contender): Figure[];
+}
+
+export type AnyWorkload = Workload | ClusterWorkload | OwnClusterWorkload;

@@ -1,4 +1,5 @@
 // Command slowdisk runs a program under the same process ID and delays each of its syncs: slowdisk DELAY PROGRAM [ARG...].
+// If DELAY is an absolute path instead of a duration, syncs hang for as long as that file exists.
 // It needs Linux 5.19. Other system calls run at full speed, unlike under strace, which stops at every call of a thread
 // that has not synced yet, even with --seccomp-bpf.
 package main
@@ -7,6 +8,7 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"syscall"
 	"time"
@@ -60,32 +62,44 @@ func installFilter() *os.File {
 }
 
 // delaySyncs holds one sync at a time. A call fails only if it was interrupted or its thread has exited.
-func delaySyncs(delay time.Duration) {
-	pause := unix.NsecToTimespec(delay.Nanoseconds())
+func delaySyncs(hold func()) {
 	for {
 		var sync notification
 		_, _, errno := unix.Syscall(unix.SYS_IOCTL, listenerFd, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&sync)))
 		if errno != 0 {
 			continue
 		}
-		unix.Nanosleep(&pause, nil)
+		hold()
 		resume := response{id: sync.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
 		unix.Syscall(unix.SYS_IOCTL, listenerFd, unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&resume)))
 	}
+}
+
+func parseDelay(text string) (hold func()) {
+	if filepath.IsAbs(text) {
+		return func() {
+			for unix.Access(text, unix.F_OK) == nil {
+				time.Sleep(10 * time.Millisecond)
+			}
+		}
+	}
+	delay, err := time.ParseDuration(text)
+	check(err)
+	pause := unix.NsecToTimespec(delay.Nanoseconds())
+	return func() { unix.Nanosleep(&pause, nil) }
 }
 
 func main() {
 	if len(os.Args) < 2 {
 		log.Fatal("usage: slowdisk DELAY PROGRAM [ARG...]")
 	}
-	delay, err := time.ParseDuration(os.Args[1])
-	check(err)
+	hold := parseDelay(os.Args[1])
 	if len(os.Args) == 2 {
 		// The supervisor. The WAL, the store, a new segment and a snapshot may sync at the same time.
 		for range 3 {
-			go delaySyncs(delay)
+			go delaySyncs(hold)
 		}
-		delaySyncs(delay)
+		delaySyncs(hold)
 	}
 	supervisor := exec.Command("/proc/self/exe", os.Args[1])
 	supervisor.ExtraFiles = []*os.File{installFilter()}

@@ -1,0 +1,93 @@
+// The faults of the `incidents` section. They change the packet filter, so only incident-runner.ts may run them.
+import { execFileSync } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { RunningServer } from './servers.ts';
+
+export const INCIDENT_SECONDS = Number(process.env['BENCH_INCIDENT_SECONDS'] ?? 20);
+const RESTART_GAP_MS = 2000;
+
+/** As bench/loadgen/incident prints it. Times are in seconds. */
+export interface IncidentResult {
+  readonly requests: number;
+  readonly failed: number;
+  readonly lastFailure: number;
+  readonly watchSilence: number;
+  readonly leasesLost: number;
+  readonly p99Ms: number;
+  readonly errors: Readonly<Record<string, number>>;
+}
+
+/** Ends a fault. */
+type Repair = () => void;
+
+export interface Incident {
+  readonly row: string;
+  readonly busyWriters?: number;
+  readonly hangsSyncs?: boolean;
+  /** `members` begins with the leader. Resolves when the clients have seen enough. */
+  run(members: readonly [RunningServer, RunningServer, RunningServer]): Promise<Repair | undefined>;
+}
+
+function dropPackets(...matches: string[]): Repair {
+  const chain = 'add table ip bench; add chain ip bench input { type filter hook input priority 0; }';
+  execFileSync('nft', [
+    [chain, ...matches.map((match) => `add rule ip bench input ${match} drop`)].join('; '),
+  ]);
+  return () => execFileSync('nft', ['delete table ip bench']);
+}
+
+function partition({ peerHost }: RunningServer): Repair {
+  return dropPackets(`ip saddr ${peerHost}`, `ip daddr ${peerHost}`);
+}
+
+function hangDisk({ syncGate }: RunningServer): Repair {
+  writeFileSync(syncGate, '');
+  return () => rmSync(syncGate);
+}
+
+function lasting(repair?: Repair): Promise<Repair | undefined> {
+  return sleep(INCIDENT_SECONDS * 1000, repair);
+}
+
+async function restartInTurn(members: readonly RunningServer[]): Promise<undefined> {
+  for (const member of members) {
+    await member.restart();
+    await sleep(RESTART_GAP_MS);
+  }
+}
+
+export const incidents: Readonly<Record<string, Incident>> = {
+  'follower-partitioned': {
+    row: 'a follower is cut off from its peers',
+    run: ([, follower]) => lasting(partition(follower)),
+  },
+  'leader-partitioned': {
+    row: 'the leader is cut off from its peers',
+    run: ([leader]) => lasting(partition(leader)),
+  },
+  'follower-disk-hangs': {
+    row: "a follower's disk hangs",
+    hangsSyncs: true,
+    run: ([, follower]) => lasting(hangDisk(follower)),
+  },
+  'leader-disk-hangs': {
+    row: "the leader's disk hangs",
+    hangsSyncs: true,
+    run: ([leader]) => lasting(hangDisk(leader)),
+  },
+  'rolling-restart': { row: 'rolling restart with SIGTERM', run: restartInTurn },
+  'busy-rolling-restart': {
+    row: 'rolling restart with 20 busy writers',
+    busyWriters: 20,
+    run: restartInTurn,
+  },
+  'leader-killed': { row: 'the leader is killed', run: ([leader]) => leader.kill().then(() => lasting()) },
+  'packet-loss': {
+    row: 'peer links lose 5 % of packets',
+    run: (members) =>
+      lasting(
+        dropPackets(...members.map(({ peerHost }) => `ip daddr ${peerHost} numgen random mod 100 < 5`)),
+      ),
+  },
+};

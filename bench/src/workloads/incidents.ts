@@ -1,0 +1,40 @@
+// What the clients of three members notice of an incident. Each run has a network namespace of its own, for its packet filter.
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { INCIDENT_SECONDS, type IncidentResult, incidents } from '../incidents.ts';
+import { buildGo, programOf } from '../programs.ts';
+import type { OwnClusterWorkload } from '../workload.ts';
+
+const RUNNER = fileURLToPath(new URL('../incident-runner.js', import.meta.url));
+
+export const incidentWorkloads = Object.entries(incidents).map(
+  ([name, { row }]): OwnClusterWorkload => ({
+    name,
+    what: `${row}; a fault lasts ${INCIDENT_SECONDS} s`,
+    runWith: (contender) => {
+      // Built here, because the namespace has no network.
+      const load =
+        process.env['BENCH_INCIDENT_LOAD'] ?? (buildGo('bench/loadgen/incident', 'incident') as string);
+      buildGo('bench/loadgen/slowdisk', 'slowdisk');
+      programOf(contender);
+      const { status, stdout } = spawnSync(
+        'unshare',
+        ['-rn', process.execPath, RUNNER, contender, name, load],
+        {
+          stdio: ['ignore', 'pipe', 'inherit'],
+          encoding: 'utf8',
+        },
+      );
+      if (status !== 0) throw new Error(`${name} failed; it needs unshare, ip, nft and user namespaces`);
+      const result = JSON.parse(stdout) as IncidentResult;
+      console.error(`${result.failed} of ${result.requests} failed`, result.errors);
+      return [
+        { row, name: 'failed', unit: '%', value: (100 * result.failed) / result.requests },
+        { row, name: 'last failed request began', unit: 's', value: result.lastFailure },
+        { row, name: 'p99', unit: 'ms', value: result.p99Ms },
+        { row, name: 'longest watch silence', unit: 's', value: result.watchSilence },
+        { row, name: 'leases lost', unit: '', value: result.leasesLost },
+      ];
+    },
+  }),
+);
