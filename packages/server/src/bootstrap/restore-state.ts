@@ -7,6 +7,7 @@ import { Applier, alarmName } from '../apply/applier.ts';
 import { Quota } from '../apply/quota.ts';
 import { MAX_RECOMMENDED_QUOTA_BYTES } from '../config/limits.ts';
 import { type LeaseBucket, Lessor } from '../lease/lessor.ts';
+import { LEASE_TICK_MS, MAX_COUNTDOWN_STEP_MS } from '../lease/limits.ts';
 import { V2_HISTORY_BYTES } from '../member/limits.ts';
 import type { MemberParts } from '../member/member-parts.ts';
 import { Cluster } from '../membership/cluster.ts';
@@ -124,6 +125,7 @@ export function createLessor(startup: Startup, backend: Backend): Lessor {
     bucket: leaseBucket(backend),
     // A TTL below 1.5 election timeouts could expire during an election.
     minTtlSeconds: Math.ceil((Math.floor((3 * electionTicks) / 2) * heartbeatIntervalMs) / 1000),
+    pauseMs: Math.max(MAX_COUNTDOWN_STEP_MS, LEASE_TICK_MS + 2 * heartbeatIntervalMs),
     effects: {
       expired: (ids) => startup.member?.revokeExpired(ids),
       checkpoint: (records) => startup.member?.checkpointLeases(records),

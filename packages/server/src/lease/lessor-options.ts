@@ -40,4 +40,6 @@ export interface LessorOptions {
   readonly checkpoints: () => CheckpointRule;
   readonly checkpointIntervalMs?: number;
   readonly revokeRetryMs?: number;
+  /** A longer gap between ticks is a pause of the process, after which expiry waits for renewals. Default: never. */
+  readonly pauseMs?: number;
 }

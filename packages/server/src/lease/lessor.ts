@@ -27,6 +27,7 @@ import {
   MAX_LEASE_TTL_SECONDS,
   REVOKED_LEASES_KEPT,
 } from './limits.ts';
+import { PauseGrace } from './pause-grace.ts';
 import { TimeHeap } from './time-heap.ts';
 
 export type { CheckpointRule, LeaseBucket, LeaseCheckpointRecord };
@@ -71,6 +72,7 @@ export class Lessor {
   #begunMs = 0;
   #extendMs = 0;
   readonly #countdown: Countdown;
+  readonly #grace: PauseGrace;
   /** The countdown's time when this reign began. */
   #countedMs = 0;
   #hasLeader = false;
@@ -83,6 +85,7 @@ export class Lessor {
   constructor(options: LessorOptions) {
     this.#clock = options.clock;
     this.#countdown = new Countdown(options.clock);
+    this.#grace = new PauseGrace(options.clock, options.pauseMs ?? Number.POSITIVE_INFINITY);
     this.#bucket = options.bucket;
     this.minTtlSeconds = options.minTtlSeconds;
     this.#effects = options.effects;
@@ -169,7 +172,7 @@ export class Lessor {
   checkpointEnded(records: readonly LeaseCheckpointRecord[], isApplied: boolean): void {
     // Renewals were sent back by the demotion, and another promotion has begun anew.
     if (!this.#primary) return;
-    const nowMs = this.#clock.nowMs();
+    const cutoffMs = this.#grace.cutoffMs();
     for (const { id, remainingTtlSeconds } of records) {
       const lease = this.get(id);
       if (lease === undefined || remainingTtlSeconds > 0 || lease.reset !== records) continue;
@@ -179,7 +182,7 @@ export class Lessor {
         // All that was given to the log before it has been applied, or is lost.
         lease.shortening = false;
         // Those of an expired lease wait for its revocation.
-        if (lease.waiters === undefined || lease.expiryMs <= nowMs) continue;
+        if (lease.waiters === undefined || lease.expiryMs <= cutoffMs) continue;
         this.#refresh(lease);
         this.counters.renewed += lease.waiters.length;
         this.#settle(lease, (waiter) => waiter.renewed(lease.ttlSeconds));
@@ -211,7 +214,7 @@ export class Lessor {
   /** Whether the lease exists and is past its deadline; never where this member is not the primary. */
   isExpired(id: bigint): boolean {
     const lease = this.get(id);
-    return this.#primary && lease !== undefined && lease.expiryMs <= this.#clock.nowMs();
+    return this.#primary && lease !== undefined && lease.expiryMs <= this.#grace.cutoffMs();
   }
 
   /** All leases, soonest expiry first. */
@@ -254,7 +257,7 @@ export class Lessor {
       sink.notFound();
       return;
     }
-    if (lease.expiryMs <= this.#clock.nowMs()) {
+    if (lease.expiryMs <= this.#grace.cutoffMs()) {
       // Its revocation may be on the way through the log: the answer waits for it.
       this.#wait(lease, sink);
       return;
@@ -320,6 +323,8 @@ export class Lessor {
   tick(): void {
     const rule = this.#checkpointRule();
     this.#updateCountdown(rule);
+    // On followers too, or a promotion would look like the end of a pause.
+    this.#grace.cutoffMs();
     if (!this.#primary) return;
     this.expireDue();
     if (rule === 'made') this.#makeCheckpoints();
@@ -359,7 +364,7 @@ export class Lessor {
   }
 
   #takeExpired(limit: number): bigint[] {
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.#grace.cutoffMs();
     const expired: bigint[] = [];
     while (expired.length < limit && this.#expiryHeap.soonestMs <= nowMs) {
       const queuedMs = this.#expiryHeap.soonestMs;

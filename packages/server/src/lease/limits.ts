@@ -27,6 +27,8 @@ export const INHERITED_CHECKPOINTS_PER_TTL = 8;
 export const MAX_EAGER_CHECKPOINTS = 1000;
 /** A longer gap between two lease ticks is a pause of the process, and does not count against leases. */
 export const MAX_COUNTDOWN_STEP_MS = 1000;
+/** After such a pause, leases that came due during it can be renewed for as long as it lasted, up to this time. */
+export const MAX_PAUSE_GRACE_MS = 2000;
 /** Leases in one checkpoint entry. */
 export const LEASE_CHECKPOINTS_PER_ENTRY = 1000;
 /** Checkpoint entries per tick. */
