@@ -13,6 +13,7 @@ import {
   parentPath,
 } from './disk.ts';
 import { lockNodeDirectory } from './disk-lock.ts';
+import { SyncThread } from './sync-thread.ts';
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
@@ -60,6 +61,9 @@ function attempt<T>(operation: string, path: string, call: () => T): T {
     throw diskError(error, operation, path);
   }
 }
+
+/** Shared by all files of the process, and started by the first that needs it. */
+let syncThread: SyncThread | undefined;
 
 class NodeFile implements DiskFile {
   readonly path: string;
@@ -118,6 +122,17 @@ class NodeFile implements DiskFile {
     fs.fdatasync(this.#fd, (error) =>
       done(error === null ? undefined : diskError(error, 'fdatasync', this.path)),
     );
+  }
+
+  dataSyncWithin(waitMs: number, late: DiskCallback): boolean {
+    syncThread ??= new SyncThread();
+    if (syncThread.isReady) {
+      return syncThread.sync(this.#fd, waitMs, (error) =>
+        late(error && diskError(error, 'fdatasync', this.path)),
+      );
+    }
+    this.dataSyncAsync(late);
+    return false;
   }
 
   truncate(size: number): void {

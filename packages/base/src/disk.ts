@@ -60,6 +60,11 @@ export interface DiskFile {
   /** Makes the file's data and length durable (fdatasync). After a failure nothing is known: do not try again. */
   dataSync(): void;
   dataSyncAsync(done: DiskCallback): void;
+  /**
+   * `dataSync` that blocks for at most `waitMs`. Returns true if it has succeeded; otherwise `late` gets the outcome, as from
+   * `dataSyncAsync`. A disk that cannot hang need not have it.
+   */
+  dataSyncWithin?(waitMs: number, late: DiskCallback): boolean;
   /** Cuts or extends the file; an extension reads as zeros and reserves no space. */
   truncate(size: number): void;
   size(): number;

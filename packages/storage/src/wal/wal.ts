@@ -290,11 +290,7 @@ export class Wal {
   syncAsync(done: WalCallback): void {
     const tail = this.#writable();
     this.#syncing = true;
-    const finish: DiskCallback = (error) => {
-      this.#syncing = false;
-      if (this.#closed) this.#tail?.file.close();
-      done(error === undefined ? undefined : this.#poison(error));
-    };
+    const finish: DiskCallback = (error) => this.#asyncSyncEnded(error, done);
     try {
       if (tail.offset < this.#segmentBytes) this.#dataSyncAsync(tail.file, finish);
       else this.#cutAsync(tail, finish);
@@ -302,6 +298,30 @@ export class Wal {
       this.#syncing = false;
       throw this.#poison(error);
     }
+  }
+
+  /**
+   * `sync` that blocks for at most `waitMs`. Returns true if everything saved is durable. Otherwise it continues as `syncAsync`,
+   * and `late` follows. @throws WalError
+   */
+  syncWithin(waitMs: number, late: WalCallback): boolean {
+    const { file, offset } = this.#writable();
+    if (file.dataSyncWithin === undefined || this.#unsafeNoSync || waitMs === Number.POSITIVE_INFINITY) {
+      this.sync();
+      return true;
+    }
+    if (offset >= this.#segmentBytes) {
+      this.syncAsync(late);
+      return false;
+    }
+    const began = this.#clock.nowMs();
+    const isDone = file.dataSyncWithin(waitMs, (error) => {
+      if (error === undefined) this.#synced(began);
+      this.#asyncSyncEnded(error, late);
+    });
+    if (isDone) this.#synced(began);
+    else this.#syncing = true;
+    return isDone;
   }
 
   /**
@@ -425,6 +445,12 @@ export class Wal {
       if (error === undefined) this.#synced(began);
       done(error);
     });
+  }
+
+  #asyncSyncEnded(error: DiskError | undefined, done: WalCallback): void {
+    this.#syncing = false;
+    if (this.#closed) this.#tail?.file.close();
+    done(error === undefined ? undefined : this.#poison(error));
   }
 
   #synced(began: number): void {
