@@ -115,6 +115,10 @@ export class RawNode {
     const raft = this.#raft;
     return raft.isLeader() && raft.pendingConfIndex > raft.log.applied;
   }
+  /** Whether this node leads and drops proposals, because it is handing leadership over. */
+  get isTransferring(): boolean {
+    return this.#raft.transferTarget !== NO_NODE;
+  }
   /** Whether a leader's snapshot has taken the place of the log and is not known to be stored. */
   get hasPendingSnapshot(): boolean {
     return this.#raft.log.unstable.snapshot !== undefined;
@@ -167,12 +171,17 @@ export class RawNode {
   /**
    * Proposes entries, all or none. A leader numbers them in place (`term`, `index`), so that the caller knows
    * where each one will be; array and entries must not be changed afterwards.
+   *
+   * With `termBound`, a follower's message carries its term. That is an extension: the recipient must remove the term before
+   * `step`, and drop the message unless it leads in that term. Other recipients reject it as malformed.
    */
-  proposeEntries(entries: Entry[]): Refusal | undefined {
+  proposeEntries(entries: Entry[], options?: { readonly termBound: boolean }): Refusal | undefined {
     const message = newMessage(MessageType.MsgProp, NO_NODE);
     message.from = this.#raft.id;
     message.entries = entries;
-    return this.#raft.step(message);
+    const refusal = this.#raft.step(message);
+    if (options?.termBound === true && !this.isLeader) message.term = this.term;
+    return refusal;
   }
 
   /** Proposes a membership change. A leader that cannot accept it now logs why and appends an empty entry. */

@@ -4,7 +4,6 @@ import { assert, EtcdError, errors, GrpcCode, type Random, utf8Text } from '@quo
 import { AuthenticateResponse, InternalAuthenticateRequest, type User } from '@quorate/proto';
 import type { ApplyResult, MemberApi, Requester } from '../contracts/member-api.ts';
 import type { AuthStore } from './auth-store.ts';
-import { catchUp } from './catch-up.ts';
 import { type JwtLogin, JwtTokens } from './jwt-tokens.ts';
 import { MAX_ELECTION_ATTEMPTS, MAX_PENDING_NAME_LENGTH, USUAL_NAME_LENGTH } from './limits.ts';
 import { type Cancellable, type Passwords, tooManyPasswordChecks } from './passwords.ts';
@@ -255,6 +254,6 @@ export class Authenticator {
   }
 
   #catchUp(): Promise<void> {
-    return new Promise((ready, failed) => catchUp(this.#options.log, { cancelled: false, ready, failed }));
+    return new Promise((ready, failed) => this.#options.log.readBarrier({ cancelled: false, ready, failed }));
   }
 }

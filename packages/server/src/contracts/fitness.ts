@@ -31,7 +31,7 @@ export interface Fitness {
 
 /** Optional, because stand-ins for a member need not have it. */
 export interface HasFitness {
-  readonly fitness?: Fitness;
+  readonly fitness?: Fitness | undefined;
 }
 
 /** The sickness for which probes report the member as not ready. With a full disk it stays in service unless others have room. */

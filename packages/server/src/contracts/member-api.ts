@@ -38,6 +38,7 @@ import type {
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from './cluster-member.ts';
+import type { Sickness } from './fitness.ts';
 import type { InternalErrors } from './internal-errors.ts';
 import type { V2Applied } from './v2-applied.ts';
 
@@ -129,6 +130,8 @@ export interface ResultSink {
   cancelled: boolean;
   /** The write is in the log, or on its way to the leader: it can no longer be dropped. */
   proposed?(): void;
+  /** The member is sick, and the write is certainly not in any log. True: the owner has refused it, and it is dropped. */
+  shed?(sickness: Sickness): boolean;
   /** The write was committed and applied. The kind of `result` equals the kind of the op. */
   done(result: ApplyResult): void;
   /** The write was refused, failed in apply, timed out, or its fate is unknown (timeouts, `stopped`). */
@@ -228,6 +231,8 @@ export interface AuthResult {
 export interface ReadSink {
   cancelled: boolean;
   ready(): void;
+  /** The member is sick. True: the owner has refused the read, and it is dropped. */
+  shed?(sickness: Sickness): boolean;
   failed(error: EtcdError): void;
 }
 

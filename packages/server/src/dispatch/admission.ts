@@ -2,11 +2,14 @@
 
 import { assert, type Clock, type EtcdError, errors, type Timer } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
+import type { Fitness, HasFitness } from '../contracts/fitness.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { ElectionWait } from './election-wait.ts';
 import { leaderlessElectionTimeouts } from './limits.ts';
 import type { Column, Method } from './method.ts';
+import { methods } from './methods.ts';
 import { type CallCounts, RequestCounter } from './request-counter.ts';
+import { type Diversion, requiresLeader, Shedding } from './shedding.ts';
 
 /** A stream that asked for a leader and is ended when there has been none for long. */
 export interface LeaderBound {
@@ -14,7 +17,8 @@ export interface LeaderBound {
   abort(error: EtcdError): void;
 }
 
-export type AdmittingMember = Pick<MemberApi, 'isLearner' | 'isQuarantined' | 'leaderId' | 'onLeaderChange'>;
+export type AdmittingMember = Pick<MemberApi, 'isLearner' | 'isQuarantined' | 'leaderId' | 'onLeaderChange'> &
+  HasFitness;
 
 export interface AdmissionOptions {
   readonly clock: Clock;
@@ -23,7 +27,6 @@ export interface AdmissionOptions {
 }
 
 const versionHeader = 'client-api-version';
-const leaderHeader = 'hasleader';
 
 function holds<Request>(column: Column<Request, boolean>, request: Request | undefined): boolean {
   if (typeof column === 'boolean') return column;
@@ -33,6 +36,8 @@ function holds<Request>(column: Column<Request, boolean>, request: Request | und
 
 export class Admission {
   readonly election: ElectionWait;
+  readonly shedding: Shedding;
+  readonly fitness: Fitness | undefined;
   readonly #member: AdmittingMember;
   readonly #counter: RequestCounter | undefined;
   readonly #options: AdmissionOptions;
@@ -46,25 +51,46 @@ export class Admission {
     if (observer !== undefined) this.#counter = new RequestCounter(observer, clock);
     this.#options = options;
     this.election = new ElectionWait(member, clock, options.electionTimeoutMs);
+    this.fitness = member.fitness;
+    this.shedding = new Shedding(member.fitness, { ...options, lacksLeader: () => this.#lacksLeader() });
+  }
+
+  /** Whether a sick member sends a unary call elsewhere. What it can serve from local state stays. */
+  divert<Request>(
+    method: Method<Request>,
+    call: CallContext,
+    request: Request,
+    bytes: Uint8Array,
+  ): Diversion | undefined {
+    if (!this.shedding.isActive) return undefined;
+    const barrier = typeof method.barrier === 'string' ? method.barrier : method.barrier(request);
+    const isLocal = barrier === 'never' && method.codec.path !== methods.Auth.Authenticate.codec.path;
+    return isLocal ? undefined : this.shedding.divertCall(call, bytes);
   }
 
   /** Whether a unary call should wait for the election under way. Streams open at once; `bindToLeader` guards them. */
   awaitsElection(call: CallContext, bytes: number): boolean {
-    return this.election.isOpen && call.header(leaderHeader) === 'true' && this.election.hasRoomFor(bytes);
+    return this.election.isOpen && requiresLeader(call) && this.election.hasRoomFor(bytes);
   }
 
-  /** Whether the member has a leader, once an election that is under way has had its time. */
+  /** Whether the member can get an entry committed and applied, once an election that is under way has had its time. */
   async awaitLeader(): Promise<boolean> {
     if (this.election.isOpen) await new Promise<void>((resolve) => this.election.hold(resolve, 0));
-    return this.#member.leaderId() !== 0n;
+    return (
+      this.#member.leaderId() !== 0n &&
+      this.fitness?.reasons.some((reason) => reason !== 'disk-full') !== true
+    );
   }
 
   /** Why the call cannot be served now, if so. A stream is admitted when it opens, before it has a request. */
   refuse<Request>(method: Method<Request>, call: CallContext, request?: Request): EtcdError | undefined {
     const member = this.#member;
-    const lacksLeader =
-      member.leaderId() === 0n && !this.election.isOpen && call.header(leaderHeader) === 'true';
-    if (method.isProbe) return lacksLeader ? errors.noLeader : undefined;
+    const lacksLeader = this.#lacksLeader() && requiresLeader(call);
+    if (method.isProbe) {
+      // Quorate's client leaves a member on this error.
+      const isShedding = this.fitness?.sickness?.othersServe === 'likely' && requiresLeader(call);
+      return lacksLeader || isShedding ? errors.noLeader : undefined;
+    }
     if (member.isLearner() && !holds(method.onLearner, request)) return errors.notSupportedForLearner;
     const version = call.header(versionHeader) ?? 'unknown';
     if (request === undefined) this.#counter?.stream(version);
@@ -73,12 +99,15 @@ export class Admission {
     return member.isQuarantined() && holds(method.readsData, request) ? errors.corrupt : undefined;
   }
 
-  /** Watches over an admitted stream if it asked for a leader. Returns the function that ends the watching. */
-  bindToLeader(call: CallContext, stream: LeaderBound): (() => void) | undefined {
-    if (call.header(leaderHeader) !== 'true') return undefined;
-    this.#leaderBound.add(stream);
-    if (this.#monitor === undefined) this.#scheduleMonitor();
+  /** Ends an admitted stream when the member is sick, or lacks the leader that it asked for. Returns the function that stops this. */
+  bindToLeader(call: CallContext, stream: LeaderBound): () => void {
+    this.shedding.add(call, stream);
+    if (requiresLeader(call)) {
+      this.#leaderBound.add(stream);
+      if (this.#monitor === undefined) this.#scheduleMonitor();
+    }
     return () => {
+      this.shedding.delete(stream);
       this.#leaderBound.delete(stream);
     };
   }
@@ -87,9 +116,14 @@ export class Admission {
   close(): void {
     this.#counter?.close();
     this.election.close();
+    this.shedding.close();
     this.#monitor?.cancel();
     this.#monitor = undefined;
     this.#leaderBound.clear();
+  }
+
+  #lacksLeader(): boolean {
+    return this.#member.leaderId() === 0n && !this.election.isOpen;
   }
 
   #scheduleMonitor(): void {

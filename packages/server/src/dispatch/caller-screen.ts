@@ -2,7 +2,6 @@
 // enabled, a large request is therefore decoded only once its caller is known.
 import { type EtcdError, errors } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
-import { catchUp } from '../auth/catch-up.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { anonymousCaller } from './caller.ts';
 import type { Method } from './method.ts';
@@ -41,7 +40,7 @@ export class CallerScreen {
     const ready = (): void => after(policy.identify(call, caller), () => conclude(refusal()));
     after(identifying, () => {
       if (refusal() === undefined) conclude(undefined);
-      else catchUp(this.#member, { cancelled: false, ready, failed: conclude });
+      else this.#member.readBarrier({ cancelled: false, ready, failed: conclude });
     });
   }
 }

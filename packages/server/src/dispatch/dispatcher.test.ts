@@ -160,14 +160,6 @@ test('unknown callers wait within a budget, which a cancelled call leaves only w
   assert.deepEqual(codes, [undefined, GrpcCode.PermissionDenied, GrpcCode.PermissionDenied]);
 });
 
-test('a read index that only auth needs is asked of the next leader', async (t) => {
-  const { router, barriers, catchUp } = await laggingMember(t);
-  const grant = start(router, services.Lease.LeaseGrant, { TTL: 60 }, alice);
-  for (const sink of barriers.splice(0)) sink.failed(errors.leaderChanged);
-  catchUp();
-  assert.equal((await grant.outcome).error, undefined);
-});
-
 test('a large request is decoded only once its caller is known', async (t) => {
   const { auth, router, outcomes, barriers, catchUp } = await laggingMember(t);
   const malformed = Buffer.alloc(maxUnscreenedBytes + 1, 0xff);

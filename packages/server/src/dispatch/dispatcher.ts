@@ -56,16 +56,31 @@ export class Dispatcher {
       handle,
       refuse: failWith,
     };
-    const dispatch = (received: UnaryCall, bytes: Uint8Array, meter: V3Meter<Request>): void => {
+    const dispatch = (
+      received: UnaryCall,
+      bytes: Uint8Array,
+      meter: V3Meter<Request>,
+      turn: 'first' | 'paused' = 'first',
+    ): void => {
       if (this.admission.awaitsElection(received, bytes.length)) {
         this.admission.election.hold(() => {
-          if (!received.cancelled) dispatch(received, bytes, meter);
+          if (!received.cancelled) dispatch(received, bytes, meter, turn);
         }, bytes.length);
         return;
       }
       let pending: PendingCall<UnaryCall, Request>;
       try {
         const request = decodeRequest(method, bytes);
+        const diversion = this.admission.divert(method, received, request, bytes);
+        if (diversion !== undefined) {
+          const resume = (): void => {
+            if (!received.cancelled) dispatch(received, bytes, meter, 'paused');
+          };
+          if (turn === 'paused' || !this.admission.shedding.pause(diversion, bytes.length, resume)) {
+            failWith(received, this.#reported(method, received, diversion.error));
+          }
+          return;
+        }
         const refusal =
           this.admission.refuse(method, received, request) ?? method.validate?.(request, this.#validation);
         pending = new PendingCall(endpoint, received, request, meter, bytes, refusal);
@@ -167,10 +182,13 @@ export class Dispatcher {
 
   #admitStreams<Request>(method: Method<Request>, open: (stream: ServerStream) => void): void {
     this.#router.stream(method.codec.path, (stream) => {
-      const refusal = this.admission.refuse(method, stream);
+      const { shedding } = this.admission;
+      const diversion = shedding.divertStream(stream);
+      const refusal = diversion?.error ?? this.admission.refuse(method, stream);
       if (refusal === undefined) return open(stream);
       meterOf(this.#metered(method), stream, 0);
-      endWith(stream, this.#reported(method, stream, refusal));
+      const end = (): void => endWith(stream, this.#reported(method, stream, refusal));
+      if (diversion === undefined || !shedding.pause(diversion, 0, end)) end();
     });
   }
 

@@ -32,3 +32,13 @@ export const usualRequestBytes = 512;
 
 /** While auth is enabled, a larger request is decoded only once its caller is known. */
 export const maxUnscreenedBytes = 16 * 1024;
+
+/** How often etcd's Go client sends a call before it gives up. */
+export const goClientAttempts = 100;
+/** A sick member refuses a call after a pause within these bounds, which grows with the call's deadline. */
+export const minRefusalPauseMs = 70;
+export const maxRefusalPauseMs = 250;
+/** A call that would fail or succeed here at once is refused only this often, counting repeats that follow within this time. */
+export const refusalsBeforeServing = 6;
+export const repeatedWithinMs = 1_000;
+export const maxRememberedRefusals = 10_000;

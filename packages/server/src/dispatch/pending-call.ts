@@ -1,12 +1,13 @@
 // One decoded request on its way to its handler: identify, wait for a read index if the row asks for it, authorize.
 import { type EtcdError, errors } from '@quorate/base';
 import type { CallContext, Postponed, UnaryCall } from '@quorate/wire';
-import { catchUp } from '../auth/catch-up.ts';
+import type { Sickness } from '../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../contracts/member-api.ts';
 import type { MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import type { Caller } from './caller.ts';
 import { type Barrier, decodeRequest } from './method.ts';
 import type { Policy, RequestSource } from './policy.ts';
+import { shedsWaiting, tryElsewhere } from './shedding.ts';
 
 /** `bytes` is the request as the client encoded it. If it throws or rejects, the call fails with INTERNAL. */
 export type Handler<Call, Request> = (
@@ -89,6 +90,12 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     if (!this.call.cancelled && this.call.postpone?.(this) !== true) this.begin();
   }
 
+  shed(sickness: Sickness): boolean {
+    if (!shedsWaiting(this.call, sickness)) return false;
+    this.failed(tryElsewhere);
+    return true;
+  }
+
   failed(error: EtcdError): void {
     this.#leaveWaitingRoom();
     this.#endpoint.refuse(this.call, error);
@@ -129,8 +136,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   #awaitReadIndex(): void {
     const { policy, member } = this.#endpoint;
     if (policy.authEnabled && this.#caller.identity === undefined && !this.#enterWaitingRoom()) return;
-    if (this.#barrier === 'always') member.readBarrier(this);
-    else catchUp(member, this);
+    member.readBarrier(this);
   }
 
   /** Fails the call if there is no room. */

@@ -1,7 +1,6 @@
 // Applies a v2 route's row: wait for a read index where needed, identify the caller, authorize.
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { AccessControl } from '../auth/access-control.ts';
-import { catchUp } from '../auth/catch-up.ts';
 import type { Passwords } from '../auth/passwords.ts';
 import { BasicAuth, parseBasic } from '../auth/v2/basic-auth.ts';
 import type { V2AuthState } from '../auth/v2/state.ts';
@@ -58,7 +57,11 @@ export class V2Policy {
     else {
       const resume = this.#wait(call, decide);
       if (resume === undefined) return;
-      catchUp(this.#needs, { cancelled: false, ready: () => this.#identify(call, resume), failed: resume });
+      this.#needs.readBarrier({
+        cancelled: false,
+        ready: () => this.#identify(call, resume),
+        failed: resume,
+      });
     }
   }
 

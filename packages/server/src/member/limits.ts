@@ -22,7 +22,7 @@ export const READ_INDEX_RETRY_MS = 500;
 
 /** Syncs run inline while one of the recent ones took less than this … */
 export const INLINE_SYNC_BELOW_MS = 2;
-/** … and none took this long. Waiting for a CPU on a busy machine delays a sync by less. */
+/** … and none took this long. Waiting for a CPU on a busy machine delays a sync by less. An inline sync continues asynchronously after it. */
 export const SLOW_DISK_SYNC_MS = 10;
 /** How many syncs count as recent. */
 export const SYNCS_REMEMBERED = 8;
@@ -61,6 +61,8 @@ export const DISK_BYTES_PER_BYTE = 3;
 /** A disk is full with less free space than the size of the reserve. It is exhausted, or has recovered, at these multiples. */
 export const EXHAUSTED_BELOW_RESERVES = 1 / 4;
 export const RECOVERED_ABOVE_RESERVES = 3;
+/** A leader whose disk is full offers leadership to a member with room at this interval. */
+export const FULL_TRANSFER_INTERVAL_MS = 5000;
 /** The reserve is created this long after the start, which spares short-lived members the work, unless space is scarce. */
 export const RESERVE_DELAY_MS = 60_000;
 export const RESERVE_AT_ONCE_BELOW_BYTES = 4 * 1024 * 1024 * 1024;

@@ -69,6 +69,8 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly compactsForSpace?: boolean;
   /** Watch the free disk space and keep a reserve, so that a full disk is not fatal. Default false. */
   readonly reservesSpace?: boolean;
+  /** Limit how long a WAL sync blocks the thread, so that a hung disk does not freeze the member. Default false. */
+  readonly boundsSyncs?: boolean;
   /** Keys that a large delete removes per step; tests make it small. */
   readonly deleteStepKeys?: number;
   /** Size of a log segment; tests make it small. */

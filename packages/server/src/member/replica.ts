@@ -61,9 +61,9 @@ export class Replica {
     this.log = assembleLog(context, this.#logHooks());
     this.historyWatch = new HistoryWatch(context, this.log.loop, (cause) => this.shutdown.fail(cause));
     this.fitness = new FitnessWatch(context, this.log, (id) => this.historyWatch.reportOf(id));
-    this.leading = assembleLeadership(context, this.log);
+    this.leading = assembleLeadership(context, this.log, this.fitness);
     const { leadership, elections } = this.leading;
-    this.queues = assembleRequests(context, this.log, leadership, {
+    this.queues = assembleRequests(context, this.log, leadership, this.fitness, {
       requestSpace: (costBytes) => this.upkeep.space.requestSpace(costBytes),
       outOfSpace: (sink) => this.upkeep.quotaAlarm.raise(sink),
     });

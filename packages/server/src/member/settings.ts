@@ -13,6 +13,7 @@ export interface MemberSettings extends MemberFields {
   readonly quarantineWhenCorrupt: boolean;
   readonly compactsForSpace: boolean;
   readonly leaseCheckpoints: boolean;
+  readonly boundsSyncs: boolean;
   /** The election timeout in heartbeat intervals. */
   readonly electionTicks: number;
   readonly requestTimeoutMs: number;
@@ -43,6 +44,7 @@ export function memberSettings(options: MemberOptions): MemberSettings {
     clusterVersionLimit: options.clusterVersionLimit,
     quarantineWhenCorrupt: options.quarantineWhenCorrupt ?? false,
     compactsForSpace: options.compactsForSpace === true,
+    boundsSyncs: options.boundsSyncs === true,
     leaseCheckpoints: options.leaseCheckpoints ?? true,
     electionTicks: Math.max(2, Math.floor(fields.electionTimeoutMs / fields.heartbeatIntervalMs)),
     requestTimeoutMs: requestTimeoutMs(fields.electionTimeoutMs),

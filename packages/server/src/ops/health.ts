@@ -1,4 +1,5 @@
 // /health, /livez and /readyz: whether this member can do its work, by the rules and words of etcd 3.4 to 3.7.
+import { type HasFitness, sickText, unreadiness } from '../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../contracts/member-api.ts';
 
 /** Alarm types by their number in the API. */
@@ -10,12 +11,19 @@ export interface Health {
   readonly reason: string;
 }
 
-/** Waits as long as a request does: an election does not make a member unfit. Resolves with the reason of a failure, or undefined. */
-function linearizableRead(member: MemberApi): Promise<string | undefined> {
+/** Waits through an election, but not on a sick member. Resolves with the reason of a failure, or undefined. */
+function linearizableRead(member: MemberApi & HasFitness): Promise<string | undefined> {
   return new Promise((resolve) => {
+    const failIfSick = (): boolean => {
+      const sickness = unreadiness(member);
+      if (sickness !== undefined) resolve(sickText(sickness.reason));
+      return sickness !== undefined;
+    };
+    if (failIfSick()) return;
     const sink: ReadSink = {
       cancelled: false,
       ready: () => resolve(undefined),
+      shed: failIfSick,
       failed: (error) => resolve(error.message),
     };
     member.readBarrier(sink);

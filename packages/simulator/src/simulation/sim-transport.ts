@@ -244,7 +244,7 @@ export class SimTransport implements PeerTransport {
   softwareOf(id: bigint): PeerSoftware | undefined {
     return this.#world.nodeOf(id) === undefined
       ? undefined
-      : { version: '3.7.0', isOurs: true, capabilities: ['history'] };
+      : { version: '3.7.0', isOurs: true, capabilities: ['history', 'term-bound-proposals'] };
   }
 
   renewLease(leader: bigint, leaseId: bigint): Promise<number> {

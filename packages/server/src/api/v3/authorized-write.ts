@@ -2,6 +2,7 @@
 // write is authorized and proposed again, and a client does not fail because another user's permissions changed.
 import { type EtcdError, errors } from '@quorate/base';
 import type { AccessControl, Denial, Identity } from '../../auth/access-control.ts';
+import type { Sickness } from '../../contracts/fitness.ts';
 import type { ApplyResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
 import type { V3Context } from './context.ts';
 
@@ -53,6 +54,10 @@ class RetryingSink implements ResultSink {
 
   proposed(): void {
     this.#sink.proposed?.();
+  }
+
+  shed(sickness: Sickness): boolean {
+    return this.#sink.shed?.(sickness) === true;
   }
 
   done(result: ApplyResult): void {

@@ -2,6 +2,7 @@
 import { GrpcCode } from '@quorate/base';
 import { HealthCheckResponse, ServingStatus } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
+import { unreadiness } from '../../contracts/fitness.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
 import type { V3Context } from './context.ts';
@@ -10,7 +11,15 @@ import type { V3Context } from './context.ts';
 export function registerHealth(dispatcher: Dispatcher, context: V3Context<'isStopping'>): () => void {
   const watching = new Map<ServerStream, boolean>();
   const statusNow = (): ServingStatus =>
-    context.member.isStopping() ? ServingStatus.NOT_SERVING : ServingStatus.SERVING;
+    context.member.isStopping() || unreadiness(context.admission) !== undefined
+      ? ServingStatus.NOT_SERVING
+      : ServingStatus.SERVING;
+  let reported = statusNow();
+  const unsubscribe = context.admission.fitness?.onChange(() => {
+    if (statusNow() === reported) return;
+    reported = statusNow();
+    for (const [stream, known] of watching) if (known) stream.send(encodeStatus(reported));
+  });
 
   dispatcher.unary(methods.Health.Check, (call, request) => {
     // As etcd: only the server as a whole has a status.
@@ -26,6 +35,7 @@ export function registerHealth(dispatcher: Dispatcher, context: V3Context<'isSto
   });
 
   return () => {
+    unsubscribe?.();
     for (const [stream, known] of watching) {
       if (known) stream.send(encodeStatus(ServingStatus.NOT_SERVING));
       stream.end(GrpcCode.Unavailable, 'etcdserver: server stopped');

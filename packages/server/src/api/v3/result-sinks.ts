@@ -2,7 +2,9 @@
 
 import type { EtcdError } from '@quorate/base';
 import type { UnaryCall } from '@quorate/wire';
+import type { Sickness } from '../../contracts/fitness.ts';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
+import { shedsWaiting, tryElsewhere } from '../../dispatch/shedding.ts';
 import type { V3Context } from './context.ts';
 
 /** A sink that responds through a function shared by all calls of a method. */
@@ -29,6 +31,12 @@ export class CallSink<Result extends ApplyResult> implements ResultSink {
       // The entry has been applied completely, so only its response is lost.
       this.failed(this.#context.internalErrors.ofHandler(this.#call.path, thrown));
     }
+  }
+
+  shed(sickness: Sickness): boolean {
+    if (!shedsWaiting(this.#call, sickness)) return false;
+    this.failed(tryElsewhere);
+    return true;
   }
 
   failed(error: EtcdError): void {

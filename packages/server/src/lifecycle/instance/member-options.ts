@@ -23,6 +23,7 @@ export function memberOptions(
     // Always, as in Go etcd: HashKV at a compacted revision responds with this hash.
     hashCompactions: true,
     reservesSpace: true,
+    boundsSyncs: true,
     quarantineWhenCorrupt: config.refillCorruptMember,
     authSettings: config.auth ?? {},
     ...(config.clusterVersionLimit === '' ? {} : { clusterVersionLimit: config.clusterVersionLimit }),

@@ -18,6 +18,8 @@ export class FitnessWatch implements Fitness {
   sickness: Sickness | undefined;
   reasons: readonly SickReason[] = [];
   isOutOfTouch = false;
+  /** The other voters that report a full disk. */
+  fullVoters: readonly bigint[] = [];
   readonly #context: MemberContext;
   readonly #log: Log;
   readonly #reportOf: (id: bigint) => PeerReport | undefined;
@@ -59,8 +61,9 @@ export class FitnessWatch implements Fitness {
 
   /** Whether so many disks are full that a write which adds data would use up the reserve of a member that the quorum needs. */
   get isQuorumFull(): boolean {
-    const voters = this.#context.cluster.votingMembers();
-    return 2 * voters.filter(({ id }) => this.#reportOf(id)?.isDiskFull === true).length >= voters.length;
+    return (
+      this.fullVoters.length > 0 && 2 * this.fullVoters.length >= this.#context.cluster.votingMembers().length
+    );
   }
 
   onChange(listener: () => void): () => void {
@@ -68,8 +71,11 @@ export class FitnessWatch implements Fitness {
   }
 
   tick(nowMs: number): void {
-    const { contact, room } = this.#context;
+    const { contact, room, cluster } = this.#context;
     contact.tick();
+    this.fullVoters = cluster
+      .votingMembers()
+      .flatMap(({ id }) => (this.#reportOf(id)?.isDiskFull === true ? [id] : []));
     if (!this.#log.driver.isSyncing) room.check(nowMs);
     this.#watchSync(nowMs);
     this.#watchApply();
@@ -173,7 +179,7 @@ export class FitnessWatch implements Fitness {
   }
 
   #hasRoom(id: bigint): boolean {
-    return this.#reportOf(id)?.isDiskFull !== true && !this.#context.contact.isGone(id);
+    return !this.fullVoters.includes(id) && !this.#context.contact.isGone(id);
   }
 
   #othersAreQuorum(counts: (id: bigint) => boolean): boolean {

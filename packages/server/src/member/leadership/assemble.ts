@@ -1,4 +1,6 @@
 // Assembles leader tracking, elections and the watch on the leader's disk, and advances Raft's clock.
+import type { FitnessWatch } from '../fitness/fitness-watch.ts';
+import { FULL_TRANSFER_INTERVAL_MS } from '../limits.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { DiskWatch } from './disk-watch.ts';
@@ -13,8 +15,12 @@ export interface Leading {
   tick(nowMs: number): void;
 }
 
-export function assembleLeadership(context: MemberContext, { driver, loop }: Log): Leading {
-  const { node, counters } = context;
+export function assembleLeadership(
+  context: MemberContext,
+  { driver, loop }: Log,
+  fitness: FitnessWatch,
+): Leading {
+  const { node, counters, room } = context;
   const leadership = new Leadership(context);
   const elections = new Elections({ ...context, leadership, driver, loop });
   const lateHeartbeats = new LateHeartbeats(context);
@@ -23,6 +29,7 @@ export function assembleLeadership(context: MemberContext, { driver, loop }: Log
     stalledMs: (nowMs) => driver.stalledMs(nowMs),
     averageSyncMs: () => driver.averageSyncMs,
   });
+  let nextFullTransferMs = 0;
   return {
     leadership,
     elections,
@@ -33,6 +40,10 @@ export function assembleLeadership(context: MemberContext, { driver, loop }: Log
       if (!leadership.isSoleVoter || !node.awaitsVotes) node.tick();
       elections.campaignIfAlone();
       diskWatch.tick(nowMs);
+      if (node.isLeader && room.isFull && nowMs >= nextFullTransferMs && fitness.othersHaveRoom) {
+        nextFullTransferMs = nowMs + FULL_TRANSFER_INTERVAL_MS;
+        elections.resign(fitness.fullVoters);
+      }
     },
   };
 }

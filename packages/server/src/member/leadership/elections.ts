@@ -114,9 +114,9 @@ export class Elections {
   }
 
   /** Starts a leadership transfer if this member leads and has a transferee. Does not wait for it. */
-  resign(): void {
+  resign(excluded: readonly bigint[] = []): void {
     const { lifecycle, node } = this.#options;
-    const transferee = this.transferee();
+    const transferee = this.transferee(excluded);
     if (lifecycle.isRunning && node.isLeader && transferee !== undefined) this.#transfer(transferee);
   }
 

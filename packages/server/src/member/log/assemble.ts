@@ -1,7 +1,7 @@
 // Assembles the path of an entry: from Raft to the WAL, through the apply loop to the state machine, and into snapshots.
 import { FatalError } from '@quorate/base';
 import type { ConfState, Entry } from '@quorate/raft';
-import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
+import { MAX_UNCOMMITTED_BYTES, SLOW_DISK_SYNC_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { Proposal } from '../requests/pending.ts';
 import { ApplyLoop } from './apply-loop.ts';
@@ -48,6 +48,7 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
   const loop = createApplyLoop(context, hooks, snapshots);
   const driver = new LogDriver({
     ...context,
+    inlineLimitMs: context.settings.boundsSyncs ? SLOW_DISK_SYNC_MS : undefined,
     hooks: {
       ...hooks,
       committed: (entries) => {

@@ -31,7 +31,7 @@ test('work that waits for an idle WAL also runs after a failed sync', () => {
   const wal = {
     lastSyncMs: 1000, // the next one is not waited for in the loop
     save() {},
-    sync() {},
+    syncWithin: () => true,
     syncAsync: (done: (error: unknown) => void) => {
       ended = done;
     },

@@ -46,6 +46,8 @@ export interface LogDriverOptions {
   readonly clock: Clock;
   readonly transport: PeerTransport | undefined;
   readonly hooks: LogDriverHooks;
+  /** An inline sync continues asynchronously after this time. Default: never. */
+  readonly inlineLimitMs?: number | undefined;
 }
 
 export class LogDriver {
@@ -55,6 +57,7 @@ export class LogDriver {
   readonly #clock: Clock;
   readonly #transport: PeerTransport | undefined;
   readonly #hooks: LogDriverHooks;
+  readonly #inlineLimitMs: number;
   readonly #policy = new SyncPolicy();
   readonly #commitNotifier: CommitNotifier;
   /** A commit index that is not in the log yet; it is not worth a write of its own. */
@@ -79,6 +82,7 @@ export class LogDriver {
     this.#clock = options.clock;
     this.#transport = options.transport;
     this.#hooks = options.hooks;
+    this.#inlineLimitMs = options.inlineLimitMs ?? Number.POSITIVE_INFINITY;
     this.#commitNotifier = new CommitNotifier(options);
   }
 
@@ -107,7 +111,7 @@ export class LogDriver {
     if (this.#pumping || this.#stopped) return;
     this.#pumping = true;
     try {
-      if (!this.#policy.inline) {
+      if (this.#syncing || !this.#policy.inline) {
         this.#relay();
         this.#applyStable();
       }
@@ -178,15 +182,15 @@ export class LogDriver {
     try {
       this.#wal.save(hardState, ready.entries);
       this.storage.append(ready.entries);
-      if (this.#policy.inline) {
-        this.#wal.sync();
+      const late = (error: unknown): void => this.#synced(ready, error);
+      if (!this.#policy.inline) this.#wal.syncAsync(late);
+      else if (this.#wal.syncWithin(this.#inlineLimitMs, late)) {
         this.#observe();
         this.#finish(ready);
         return;
       }
       this.#syncing = true;
       this.#syncingSinceMs = this.#clock.nowMs();
-      this.#wal.syncAsync((error) => this.#synced(ready, error));
     } catch (error) {
       this.#syncing = false;
       this.#fail(error);

@@ -71,8 +71,14 @@ export class PeerInbox implements PeerReceiver {
       this.#hold({ message, untilMs: clock.nowMs() + settings.requestTimeoutMs });
       return;
     }
-    // Dropped, or the log would grow at the cluster's pace until memory runs out. The leader sends them again.
-    if (bringsEntries(message) && log.loop.waitingBytes > MAX_UNAPPLIED_BYTES) return;
+    if (message.type === MessageType.MsgProp && message.term !== 0) {
+      // Its sender proposes it again once a later term has begun without it, so it must not be passed on to another leader.
+      if (this.#node.isLeader && this.#node.term === message.term) this.step({ ...message, term: 0 });
+      return;
+    }
+    // Dropped, or the log would grow at the cluster's pace until memory or disk space runs out. The leader sends them again.
+    if (bringsEntries(message) && (log.loop.waitingBytes > MAX_UNAPPLIED_BYTES || context.room.isExhausted))
+      return;
     const lastIndex = this.#node.lastIndex;
     this.#messages.step(message);
     if (message.type === MessageType.MsgHeartbeat) this.#checkLog(message);
@@ -85,11 +91,12 @@ export class PeerInbox implements PeerReceiver {
   /**
    * Whether a forwarded proposal must be held back. A follower may apply a membership change and respond before the leader has
    * applied it, and Raft would reject the client's next change. A follower may also learn late that this member has stepped
-   * down: Quorate then fails the request when a new leader is elected, but Go etcd waits for the timeout.
+   * down: Quorate then fails the request when a new leader is elected, but Go etcd waits for the timeout. Raft would also drop a
+   * proposal during a leadership transfer, which may yet fail.
    */
   #mustWait({ from, entries }: Message): boolean {
     const isBusy = this.#node.isChangingMembership || this.#replica.log.loop.isMidEntry;
-    if (isBusy && changesMembership(entries)) return true;
+    if (this.#node.isTransferring || (isBusy && changesMembership(entries))) return true;
     return this.#node.leader === 0n && this.#replica.context.transport?.softwareOf(from)?.isOurs === false;
   }
 
@@ -140,7 +147,8 @@ export class PeerInbox implements PeerReceiver {
   }
 
   takesSnapshots(): boolean {
-    return this.#replica.lifecycle.isRunning && !this.#node.hasPendingSnapshot;
+    const { lifecycle, context } = this.#replica;
+    return lifecycle.isRunning && !this.#node.hasPendingSnapshot && !context.room.isFull;
   }
 
   isRemoved(id: bigint): boolean {

@@ -1,6 +1,7 @@
 // Assembles the request queues: proposals, linearizable reads and lease requests.
 import { LEASE_TICK_MS } from '../../lease/limits.ts';
 import { v2MustWait, v2Rejection } from '../features/v2-support.ts';
+import type { FitnessWatch } from '../fitness/fitness-watch.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
@@ -24,9 +25,10 @@ export function assembleRequests(
   context: MemberContext,
   { driver, loop }: Log,
   leadership: Leadership,
+  fitness: FitnessWatch,
   spaceHooks: Pick<ProposalHooks, 'requestSpace' | 'outOfSpace'>,
 ): Queues {
-  const { cluster, clock, node, lessor, settings, counters, lifecycle } = context;
+  const { cluster, clock, node, lessor, settings, counters, lifecycle, transport, room } = context;
   const proposals = new Proposals({
     ...context,
     memberId: cluster.localId,
@@ -39,6 +41,11 @@ export function assembleRequests(
       timeoutError: (startedMs) => leadership.timeoutError(startedMs),
       v2MustWait: () => context.node.isLeader && v2MustWait(context),
       v2Rejection: () => v2Rejection(context),
+      isHeld: () => fitness.holdsProposals,
+      leaderChecksTerm: () =>
+        transport?.softwareOf(node.leader)?.capabilities?.includes('term-bound-proposals') === true,
+      claimDisk: (costBytes) =>
+        costBytes === 0 ? !room.isExhausted : !fitness.isQuorumFull && room.claim(costBytes),
       failed: () => {
         counters.proposalsFailed++;
       },
@@ -53,7 +60,7 @@ export function assembleRequests(
   const requests = new Requests({ ...context, leadership, driver, proposals, reads });
   const lease = new LeaseService({
     lessor,
-    transport: context.transport,
+    transport,
     timeoutMs: settings.requestTimeoutMs,
     electionTimeoutMs: settings.electionTimeoutMs,
     nowMs: () => clock.nowMs(),
@@ -80,6 +87,10 @@ export function assembleRequests(
     },
     tick(nowMs) {
       proposals.expire(nowMs);
+      if (fitness.sickness !== undefined) {
+        proposals.shed(fitness.sickness);
+        reads.shed(fitness.sickness);
+      }
       if (proposals.queued > 0) requests.scheduleFlush();
       reads.tick();
       counters.slowReadIndexes = reads.slow;

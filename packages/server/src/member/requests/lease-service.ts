@@ -48,8 +48,8 @@ interface LeaseRequest {
   needsReadIndex(lessor: Lessor): boolean;
   /** Responds locally, as the leader. */
   respond(lessor: Lessor): void;
-  /** Forwards it to the leader, and retries if that is unreachable. */
-  forward(transport: PeerTransport, leader: bigint): void;
+  /** Forwards it to the leader, and resolves with the function that responds. Rejects if the leader is unreachable. */
+  forward(transport: PeerTransport, leader: bigint): Promise<() => void>;
   failed(error: EtcdError): void;
 }
 
@@ -85,11 +85,8 @@ class Renewal implements LeaseRequest, RenewSink {
     lessor.renew(this.#id, this);
   }
 
-  forward(transport: PeerTransport, leader: bigint): void {
-    transport.renewLease(leader, this.#id).then(
-      (ttl) => this.renewed(ttl),
-      () => this.#service.retryLater(this, LEADER_RETRY_MS),
-    );
+  forward(transport: PeerTransport, leader: bigint): Promise<() => void> {
+    return transport.renewLease(leader, this.#id).then((ttl) => () => this.renewed(ttl));
   }
 
   renewed(ttlSeconds: number): void {
@@ -116,20 +113,11 @@ class Renewal implements LeaseRequest, RenewSink {
 class TimeToLiveRequest implements LeaseRequest {
   readonly cameMs: number;
   readonly deadlineMs: number;
-  readonly #service: LeaseService;
   readonly #id: bigint;
   readonly withKeys: boolean;
   readonly #sink: TimeToLiveSink;
 
-  constructor(
-    service: LeaseService,
-    id: bigint,
-    withKeys: boolean,
-    sink: TimeToLiveSink,
-    cameMs: number,
-    deadlineMs: number,
-  ) {
-    this.#service = service;
+  constructor(id: bigint, withKeys: boolean, sink: TimeToLiveSink, cameMs: number, deadlineMs: number) {
     this.#id = id;
     this.withKeys = withKeys;
     this.#sink = sink;
@@ -157,16 +145,16 @@ class TimeToLiveRequest implements LeaseRequest {
     }
   }
 
-  forward(transport: PeerTransport, leader: bigint): void {
-    transport.leaseTimeToLive(leader, this.#id, this.withKeys).then(
-      (response) => {
+  forward(transport: PeerTransport, leader: bigint): Promise<() => void> {
+    return transport.leaseTimeToLive(leader, this.#id, this.withKeys).then(
+      (response) => () => {
         if (this.cancelled) return;
         if (response === undefined) this.#sink.answered(-1, 0, NO_KEYS);
         else this.#sink.answered(response.ttl, response.grantedTtl, response.keys);
       },
       (error: unknown) => {
-        if (error instanceof EtcdError) this.failed(error);
-        else this.#service.retryLater(this, LEADER_RETRY_MS);
+        if (!(error instanceof EtcdError)) throw error;
+        return () => this.failed(error);
       },
     );
   }
@@ -182,6 +170,8 @@ export class LeaseService implements LeaseApi {
   #waiting: { readonly request: LeaseRequest; readonly notBeforeMs: number }[] = [];
   /** Requests that wait for a confirmation of leadership. One confirmation serves all that arrived before it was requested. */
   #unconfirmed: LeaseRequest[] = [];
+  /** Requests that wait for this leader's response. A partitioned one gives none, so they are sent again to the next. */
+  #forwarded = { leader: 0n, requests: new Set<LeaseRequest>() };
 
   constructor(options: LeaseServiceOptions) {
     this.#options = options;
@@ -194,7 +184,7 @@ export class LeaseService implements LeaseApi {
 
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink): void {
     const nowMs = this.#options.nowMs();
-    this.#handle(new TimeToLiveRequest(this, id, withKeys, sink, nowMs, nowMs + this.#options.timeoutMs));
+    this.#handle(new TimeToLiveRequest(id, withKeys, sink, nowMs, nowMs + this.#options.timeoutMs));
   }
 
   leases(): readonly bigint[] {
@@ -231,6 +221,7 @@ export class LeaseService implements LeaseApi {
   /** Retries the waiting requests. Called after apply, after a leader change, and periodically. */
   retry(): void {
     if (!this.#options.isLeader()) this.leadershipSettled();
+    this.#followLeader();
     if (this.#waiting.length === 0) return;
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -263,7 +254,26 @@ export class LeaseService implements LeaseApi {
       else if (request.withKeys === true && this.#options.isMidEntry()) this.retryLater(request);
       else request.respond(lessor);
     } else if (leader === 0n || transport === undefined) this.retryLater(request);
-    else request.forward(transport, leader);
+    else this.#forward(request, transport, leader);
+  }
+
+  #forward(request: LeaseRequest, transport: PeerTransport, leader: bigint): void {
+    this.#followLeader();
+    const { requests } = this.#forwarded;
+    requests.add(request);
+    request.forward(transport, leader).then(
+      (respond) => requests.delete(request) && respond(),
+      () => requests.delete(request) && this.retryLater(request, LEADER_RETRY_MS),
+    );
+  }
+
+  #followLeader(): void {
+    const leader = this.#options.leaderId();
+    if (leader === 0n || leader === this.#forwarded.leader) return;
+    const { requests } = this.#forwarded;
+    this.#forwarded = { leader, requests: new Set() };
+    for (const request of requests) this.retryLater(request);
+    requests.clear();
   }
 
   /**

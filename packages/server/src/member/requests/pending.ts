@@ -16,6 +16,8 @@ export class Proposal {
   /** Position in the log, once this member has appended it as leader. */
   index = 0;
   term = 0;
+  /** Whether it can only be appended in `term`. A proposal that was forwarded without that bound may be passed on to a later leader. */
+  isTermBound = false;
 
   constructor(op: RaftOp | InternalOp, sink: ResultSink, startedMs: number, deadlineMs: number) {
     this.op = op;

@@ -22,7 +22,15 @@ function setUp(node: object, unappliedBytes: () => number): Proposals {
     alarms: { noSpace: false },
     settings: { maxRequestBytes: 1000, requestTimeoutMs: 7000 },
     internalErrors: new InternalErrors(silentLogger),
-    hooks: { isMidEntry: () => false, appliedIndex: () => 7, unappliedBytes, failed() {} },
+    hooks: {
+      isMidEntry: () => false,
+      appliedIndex: () => 7,
+      unappliedBytes,
+      isHeld: () => false,
+      leaderChecksTerm: () => false,
+      claimDisk: () => true,
+      failed() {},
+    },
   } as unknown as ProposalsOptions);
 }
 
@@ -39,7 +47,7 @@ test('nothing is proposed while unapplied entries exceed the memory limit', () =
   assert.deepEqual([proposed, proposals.queued], [1, 0]);
 });
 
-test('a replaced proposal fails definitely only once another entry is committed at its index', () => {
+test('a replaced proposal is proposed again only once another entry is committed at its index', () => {
   // The log of a leader of term 1 that lost its end to another leader, and leads again in term 3.
   const log = { term: 1, last: 9 };
   const node = {
@@ -63,9 +71,9 @@ test('a replaced proposal fails definitely only once another entry is committed 
   propose('c');
   assert.deepEqual(told, [['b', errors.timeoutDueToLeaderFail]]);
   assert.equal(proposals.take(10, 2), undefined);
-  assert.deepEqual(told[1], ['a', errors.leaderChanged]);
+  assert.equal(proposals.queued, 1);
   assert.ok(proposals.take(11, 3));
-  assert.equal(told.length, 2);
+  assert.equal(told.length, 1);
 });
 
 test('a request that cannot be encoded fails alone, but one of the member crashes it', () => {

@@ -6,6 +6,7 @@ import { type Entry, EntryType, newEntry, type RawNode } from '@quorate/raft';
 import type { Alarms } from '../../apply/alarms.ts';
 import type { InternalOp, LogOp } from '../../apply/internal-op.ts';
 import { isCapped, leaseGrantCost, putCost, type Quota, txnCost } from '../../apply/quota.ts';
+import type { Sickness } from '../../contracts/fitness.ts';
 import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { ApplyResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
 import type { Lessor } from '../../lease/lessor.ts';
@@ -56,6 +57,12 @@ export interface ProposalHooks {
   v2Rejection(): EtcdError | undefined;
   /** Whether such a request must stay queued. There is no quorum meanwhile, so those behind it lose nothing. */
   v2MustWait(): boolean;
+  /** Whether nothing may be proposed now, because it would probably get no response. */
+  isHeld(): boolean;
+  /** Whether the leader appends a forwarded proposal only in the term that it names. */
+  leaderChecksTerm(): boolean;
+  /** Whether the disk has room for an entry that adds this much data, or for one that adds none. */
+  claimDisk(costBytes: number): boolean;
   /** A request was refused, failed or timed out. */
   failed(): void;
 }
@@ -83,6 +90,8 @@ export class Proposals {
   /** Proposed here as leader, by index; proposed through another leader, by request id. */
   readonly #pending = new PendingRing();
   readonly #forwarded = new Map<bigint, Proposal>();
+  /** Lost in a leader change, in their original order. They return to the front of the queue. */
+  readonly #retried: Proposal[] = [];
   readonly #lostBound = (proposal: Proposal): void => this.#lost(proposal);
   readonly #replacedBound = (proposal: Proposal): void => this.#replaced(proposal);
 
@@ -95,7 +104,7 @@ export class Proposals {
 
   /** Requests not proposed yet. */
   get queued(): number {
-    return this.#queue.length;
+    return this.#queue.length + this.#retried.length;
   }
 
   /** Proposed requests that have no response yet. */
@@ -132,8 +141,9 @@ export class Proposals {
    * @returns whether something was taken from the queue and more is left
    */
   flush(): boolean {
+    this.#requeue(this.#retried);
     const queue = this.#queue;
-    if (queue.length === 0 || this.#node.leader === 0n) return false;
+    if (queue.length === 0 || this.#node.leader === 0n || this.#hooks.isHeld()) return false;
     if (this.#node.committed - this.#hooks.appliedIndex() > MAX_APPLY_LAG_ENTRIES) return false;
     if (this.#hooks.unappliedBytes() > MAX_UNAPPLIED_BYTES) return false;
     if (this.#pending.length + MAX_BATCH_ENTRIES > MAX_PENDING_PROPOSALS) return false;
@@ -160,6 +170,13 @@ export class Proposals {
       // Raft takes one membership change at a time, and would replace this one by an empty entry.
       if (isChanging && isMembershipOp(proposal.op)) {
         this.#postponed.push(proposal);
+        continue;
+      }
+      if (
+        (!proposal.isInternal || isLeaderOnly(proposal.op)) &&
+        !this.#hooks.claimDisk(diskCostOf(proposal.op))
+      ) {
+        this.#fail(proposal, errors.noSpace);
         continue;
       }
       const entry = this.#encode(proposal);
@@ -192,21 +209,30 @@ export class Proposals {
   }
 
   /**
-   * The first entry of a new term was applied. Local proposals of earlier terms that are still pending are lost. Forwarded ones
-   * were not in the new leader's log either: they are most likely lost, and fail now instead of timing out.
+   * The first entry of a new term was applied. Pending proposals that were bound to an earlier term are lost. Other forwarded ones
+   * are most likely lost, but may still be on their way to the new leader: they fail now instead of timing out.
    */
   termBegan(term: number): void {
     this.#pending.takeBefore(term, this.#lostBound);
     for (const [id, proposal] of this.#forwarded) {
       if (proposal.term >= term) continue;
       this.#forwarded.delete(id);
-      this.#fail(proposal, errors.timeoutDueToLeaderFail);
+      if (proposal.isTermBound) this.#lost(proposal);
+      else this.#fail(proposal, errors.timeoutDueToLeaderFail);
     }
+  }
+
+  /** Lets the owners of queued requests refuse them. */
+  shed(sickness: Sickness): void {
+    const queue = this.#queue;
+    this.#queue = [];
+    this.#requeue(queue.filter(({ sink }) => sink?.shed?.(sickness) !== true));
   }
 
   /** Fails requests that have timed out. Their entries may still be applied. */
   expire(nowMs: number): void {
-    if (this.#postponed.length > 0) this.#queue = this.#postponed.splice(0).concat(this.#queue);
+    this.#requeue(this.#postponed);
+    this.#requeue(this.#retried);
     const queue = this.#queue;
     if (queue.length > 0 && (queue[0] as Proposal).deadlineMs <= nowMs) {
       this.#queue = queue.filter((proposal) => proposal.deadlineMs > nowMs);
@@ -226,7 +252,7 @@ export class Proposals {
 
   /** Fails all queued and pending requests. */
   abandon(error: EtcdError): void {
-    const queue = this.#postponed.splice(0).concat(this.#queue);
+    const queue = [...this.#retried.splice(0), ...this.#postponed.splice(0), ...this.#queue];
     this.#queue = [];
     for (const proposal of queue) this.#fail(proposal, error);
     this.#pending.takeAll((proposal) => this.#fail(proposal, error));
@@ -234,8 +260,14 @@ export class Proposals {
     this.#forwarded.clear();
   }
 
+  /** Moves proposals to the front of the queue. */
+  #requeue(proposals: Proposal[]): void {
+    if (proposals.length > 0) this.#queue = proposals.splice(0).concat(this.#queue);
+  }
+
   #propose(proposals: Proposal[], entries: Entry[]): boolean {
-    if (this.#node.proposeEntries(entries) !== undefined) {
+    const termBound = !this.#node.isLeader && this.#hooks.leaderChecksTerm();
+    if (this.#node.proposeEntries(entries, { termBound }) !== undefined) {
       // A leadership transfer is in progress, or too much is uncommitted: they stay queued until their deadlines.
       this.#queue = [...proposals, ...this.#queue];
       return false;
@@ -243,6 +275,7 @@ export class Proposals {
     if (!this.#node.isLeader) {
       for (const proposal of proposals) {
         proposal.term = this.#node.term;
+        proposal.isTermBound = termBound;
         this.#forwarded.set(proposal.id, proposal);
         proposal.sink?.proposed?.();
       }
@@ -376,9 +409,10 @@ export class Proposals {
     );
   }
 
-  /** Another entry was committed at the proposal's index, so the proposal never will be. */
+  /** The proposal's entry can never be committed, so a client's request is proposed again. The member's own may be outdated. */
   #lost(proposal: Proposal): void {
-    this.#fail(proposal, errors.leaderChanged);
+    if (proposal.isInternal || proposal.sink === undefined) this.#fail(proposal, errors.leaderChanged);
+    else this.#retried.push(proposal);
   }
 
   /**
@@ -401,7 +435,14 @@ export class Proposals {
   }
 }
 
-function costOf(op: LogOp): number {
+/** A v2 write that is no delete counts as much as a put of its value. */
+function diskCostOf(op: RaftOp | InternalOp): number {
+  if (op.kind !== 'v2') return costOf(op);
+  const { method, path, val } = op.request;
+  return method === 'PUT' || method === 'POST' ? path.length + val.length : 0;
+}
+
+function costOf(op: RaftOp | InternalOp | LogOp): number {
   switch (op.kind) {
     case 'put':
       return putCost(op.request);

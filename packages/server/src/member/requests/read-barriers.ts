@@ -3,6 +3,7 @@
 // member can commit.
 import { type Clock, equalBytes, errors } from '@quorate/base';
 import type { ReadState } from '@quorate/raft';
+import type { Sickness } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import { MAX_QUEUED_READS, READ_INDEX_RETRY_MS } from '../limits.ts';
 
@@ -23,7 +24,7 @@ export interface ReadBarrierHooks {
 class Batch {
   /** One context per attempt. A response to any of them confirms the batch. */
   readonly contexts: Buffer[] = [];
-  readonly sinks: ReadSink[];
+  sinks: ReadSink[];
   readonly startedMs: number;
   requestedMs: number;
   index = -1;
@@ -138,15 +139,23 @@ export class ReadBarriers {
     for (const batch of this.#confirmed.splice(0, done)) this.#ready(batch);
   }
 
-  /** The leader changed: reads that wait for the old one fail, as in etcd. */
+  /** The leader changed: reads that wait for the old one ask the new one. In etcd they fail. */
   leaderChanged(): void {
     const requested = this.#requested;
     if (requested === undefined) return;
-    this.#requested = undefined;
     this.failed++;
-    for (const sink of requested.sinks) if (!sink.cancelled) sink.failed(errors.leaderChanged);
-    this.#hooks.settled();
-    this.flush();
+    requested.contexts.length = 0;
+    requested.requestedMs = this.#clock.nowMs();
+    this.#request(requested);
+  }
+
+  /** Lets the owners of waiting reads refuse them. */
+  shed(sickness: Sickness): void {
+    const stays = (sink: ReadSink): boolean => sink.shed?.(sickness) !== true;
+    this.#queued = this.#queued.splice(0).filter(stays).concat(this.#queued);
+    for (const batch of [this.#requested, ...this.#confirmed]) {
+      if (batch !== undefined) batch.sinks = batch.sinks.filter(stays);
+    }
   }
 
   /** Retries the read index request, and fails reads that have timed out. */

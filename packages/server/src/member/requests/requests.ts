@@ -12,6 +12,7 @@ import type {
 } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Cluster } from '../../membership/cluster.ts';
+import type { DiskRoom } from '../fitness/disk-room.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { LogDriver } from '../log/log-driver.ts';
@@ -28,6 +29,7 @@ export interface RequestsOptions {
   readonly leadership: Leadership;
   readonly transport: PeerTransport | undefined;
   readonly cluster: Cluster;
+  readonly room: DiskRoom;
   readonly kv: MvccStore;
   readonly v2Memory: V2Memory;
 }
@@ -103,6 +105,7 @@ export class Requests {
     if (this.#lifecycle.isOver) return;
     // Reads first: they need not wait for this turn's sync.
     this.#reads.flush();
+    if (!this.#driver.isSyncing) this.#options.room.check(this.#turnMs);
     // During a sync, proposals accumulate for the next batch.
     const hasMore = !this.#driver.isSyncing && this.#proposals.flush();
     this.#driver.pump();
@@ -137,10 +140,7 @@ export class Requests {
       cancelled: false,
       ready: () => this.#propose(op, sink),
       failed: (error) => {
-        if (sink.cancelled) return;
-        // Like any request that has not been proposed yet, it waits for the next leader.
-        if (error === errors.leaderChanged) this.#proposeUpToDate(op, sink);
-        else sink.failed(error);
+        if (!sink.cancelled) sink.failed(error);
       },
     });
   }

@@ -1,12 +1,21 @@
 // A disk for tests that interferes with the log's files.
-import { type Disk, type DiskCallback, type DiskFile, type DiskOpenMode, nodeDisk } from '@quorate/base';
+import {
+  type Disk,
+  type DiskCallback,
+  type DiskFile,
+  type DiskOpenMode,
+  type DiskSpace,
+  nodeDisk,
+} from '@quorate/base';
 
 /** What a test does to the log's files. */
 export interface Interference {
   write?: () => void;
   sync?: () => void;
-  /** Takes an asynchronous sync over; the test ends it. */
+  /** Takes an asynchronous or bounded sync over; the test ends it. */
   syncAsync?: ((done: DiskCallback) => void) | undefined;
+  /** What the file system reports. */
+  space?: DiskSpace;
 }
 
 /** The node's file system with the test's hands in the log's files. */
@@ -27,6 +36,11 @@ export function interferingDisk(interference: Interference): Disk {
       if (interference.syncAsync === undefined) file.dataSyncAsync(done);
       else interference.syncAsync(done);
     },
+    dataSyncWithin(_waitMs, late) {
+      if (interference.syncAsync === undefined) this.dataSync();
+      else interference.syncAsync(late);
+      return interference.syncAsync === undefined;
+    },
     truncate: (size) => file.truncate(size),
     size: () => file.size(),
     close: () => file.close(),
@@ -40,6 +54,7 @@ export function interferingDisk(interference: Interference): Disk {
           return path.endsWith('.wal') || path.endsWith('/0.tmp') ? wrap(file) : file;
         };
       }
+      if (name === 'space') return (path: string) => interference.space ?? target.space(path);
       const value: unknown = Reflect.get(target, name);
       return typeof value === 'function' ? value.bind(target) : value;
     },

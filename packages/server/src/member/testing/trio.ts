@@ -24,6 +24,8 @@ export class Trio {
   readonly disconnected = new Set<bigint>();
   /** The version that peers report. */
   version: string | undefined;
+  /** The protocol extensions that peers announce. */
+  capabilities = ['term-bound-proposals'];
   sent = 0;
   /** Sees every message that is sent, though it may go nowhere. Snapshots go no further: the store that belongs to them is not carried here. */
   onSend: ((message: Message) => void) | undefined;
@@ -94,9 +96,10 @@ export class Trio {
       updatePeer() {},
       activeSinceMs: (id) => (this.disconnected.has(id) ? undefined : 0),
       versionOf: () => this.version,
-      softwareOf: () => ({ version: '3.7.0', isOurs: true }),
+      softwareOf: () => ({ version: '3.7.0', isOurs: true, capabilities: this.capabilities }),
       renewLease: (leader, id) =>
         new Promise((resolve, reject) => {
+          if (this.cutOff.has(from) || this.cutOff.has(leader)) return;
           const target = this.members.find(({ memberId }) => memberId === leader);
           target?.lease.keepAlive(id, { cancelled: false, renewed: resolve, failed: reject });
         }),

@@ -30,7 +30,10 @@ export const HISTORY_MISMATCH = 'cluster history mismatch';
 const DEFAULT_VERSION = '2.0.0';
 const MIN_VERSION = parseVersion(MIN_CLUSTER_VERSION) as Version;
 /** Quorate extensions, which distinguish a Quorate member from Go etcd of the same version, and from earlier releases. */
-const OURS = { 'X-Server-Software': 'Quorate', 'X-Quorate-Capabilities': 'history' } as const;
+const OURS = {
+  'X-Server-Software': 'Quorate',
+  'X-Quorate-Capabilities': 'history,term-bound-proposals',
+} as const;
 
 export type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
 

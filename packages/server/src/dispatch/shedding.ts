@@ -1,0 +1,193 @@
+// Sends the clients of a sick member elsewhere. Only a call that has not been proposed is ever refused, so that a retry cannot
+// apply it twice. See member/fitness/DESIGN.md.
+import { type Clock, crc32c, EtcdError, errors, GrpcCode } from '@quorate/base';
+import type { CallContext } from '@quorate/wire';
+import { type Fitness, type Sickness, sickText } from '../contracts/fitness.ts';
+import {
+  goClientAttempts,
+  maxCallsAwaitingLeader,
+  maxRefusalPauseMs,
+  maxRememberedRefusals,
+  maxWaitingRequestBytes,
+  minRefusalPauseMs,
+  refusalsBeforeServing,
+  repeatedWithinMs,
+} from './limits.ts';
+import { methods } from './methods.ts';
+
+/** etcd's Go client retries a write only after this text, which otherwise comes from its own balancer. */
+export const tryElsewhere = new EtcdError(GrpcCode.Unavailable, 'there is no connection available');
+
+const WATCH = methods.Watch.Watch.codec.path;
+const KEEP_ALIVE = methods.Lease.LeaseKeepAlive.codec.path;
+const LOGIN = methods.Auth.Authenticate.codec.path;
+
+/** A refusal, which is sent after a pause. A unary call is judged again then. */
+export interface Diversion {
+  readonly error: EtcdError;
+  readonly pauseMs: number;
+}
+
+export interface AbortableStream {
+  abort(error: EtcdError): void;
+}
+
+export interface SheddingOptions {
+  readonly clock: Clock;
+  readonly electionTimeoutMs: number;
+  /** Whether a call that requires a leader is due the error `no leader`. */
+  readonly lacksLeader: () => boolean;
+}
+
+/** Whether the caller is etcd's Go client or Quorate's, which send a call again after `tryElsewhere`. */
+function retries(call: CallContext): boolean {
+  if (call.header('quorate-retries') === 'true') return true;
+  return (
+    call.header('client-api-version') !== undefined &&
+    call.header('user-agent')?.includes('grpc-go/') === true
+  );
+}
+
+/** Whether to refuse a call that was already waiting, unproposed, when the member fell sick. */
+export function shedsWaiting(call: CallContext, { othersServe }: Sickness): boolean {
+  return othersServe === 'likely' && retries(call);
+}
+
+export function requiresLeader(call: CallContext): boolean {
+  return call.header('hasleader') === 'true';
+}
+
+export class Shedding {
+  readonly #fitness: Fitness | undefined;
+  readonly #options: SheddingOptions;
+  readonly #unsubscribe: (() => void) | undefined;
+  readonly #streams = new Map<AbortableStream, CallContext>();
+  /** Recent refusals by connection and request. */
+  readonly #refusals = new Map<string, { count: number; atMs: number }>();
+  #pausedCalls = 0;
+  #pausedBytes = 0;
+
+  constructor(fitness: Fitness | undefined, options: SheddingOptions) {
+    this.#fitness = fitness;
+    this.#options = options;
+    this.#unsubscribe = fitness?.onChange(() => this.#changed());
+  }
+
+  get isActive(): boolean {
+    return this.#fitness?.sickness !== undefined;
+  }
+
+  /** For a unary call that needs the cluster, or a login. Undefined: it is served, or waits, as usual. */
+  divertCall(call: CallContext, request: Uint8Array): Diversion | undefined {
+    const sickness = this.#fitness?.sickness;
+    if (sickness === undefined || sickness.othersServe === 'no') return undefined;
+    if (!retries(call)) return call.path === LOGIN ? undefined : this.#divertOther(call, sickness);
+    if (call.path === LOGIN || (requiresLeader(call) && this.#options.lacksLeader())) {
+      const isDiverted = sickness.othersServe === 'likely' && this.#hasAlternative(call, crc32c(request));
+      return isDiverted ? { error: tryElsewhere, pauseMs: 0 } : undefined;
+    }
+    return { error: tryElsewhere, pauseMs: this.#pauseMs(call, sickness) };
+  }
+
+  /** For a stream that is being opened. Only watch and keep-alive streams are diverted. */
+  divertStream(call: CallContext): Diversion | undefined {
+    const error = isResumable(call) ? this.#streamError(call) : undefined;
+    if (error === undefined) return undefined;
+    const isDue = requiresLeader(call) && this.#options.lacksLeader();
+    if (isDue && !(retries(call) && this.#hasAlternative(call, 0))) return undefined;
+    // The Go client pauses before it reopens a keep-alive stream, but not every version does so for a watch.
+    return { error, pauseMs: call.path === WATCH ? minRefusalPauseMs : 0 };
+  }
+
+  /** Calls `resume` after the pause. False if there is none, or too many calls are paused already. */
+  pause({ pauseMs }: Diversion, bytes: number, resume: () => void): boolean {
+    const hasRoom =
+      this.#pausedCalls < maxCallsAwaitingLeader && this.#pausedBytes + bytes <= maxWaitingRequestBytes;
+    if (pauseMs === 0 || !hasRoom) return false;
+    this.#pausedCalls++;
+    this.#pausedBytes += bytes;
+    this.#options.clock.setTimer(pauseMs, () => {
+      this.#pausedCalls--;
+      this.#pausedBytes -= bytes;
+      resume();
+    });
+    return true;
+  }
+
+  /** Ends the stream when its client is better off elsewhere, if it is a watch or keep-alive stream. */
+  add(call: CallContext, stream: AbortableStream): void {
+    if (isResumable(call)) this.#streams.set(stream, call);
+  }
+
+  delete(stream: AbortableStream): void {
+    this.#streams.delete(stream);
+  }
+
+  close(): void {
+    this.#unsubscribe?.();
+  }
+
+  #changed(): void {
+    if (!this.isActive) this.#refusals.clear();
+    for (const [stream, call] of [...this.#streams]) {
+      const error = this.#streamError(call);
+      if (error !== undefined) stream.abort(error);
+    }
+  }
+
+  /** Never `no leader`, on which the Go client closes a watch instead of resuming it. */
+  #streamError(call: CallContext): EtcdError | undefined {
+    const { sickness, isOutOfTouch = false } = this.#fitness ?? {};
+    // A short lease would not survive the wait until the member counts as sick.
+    if (isOutOfTouch && call.path === KEEP_ALIVE && retries(call)) return sickError('no-leader');
+    if (sickness === undefined || sickness.othersServe === 'no') return undefined;
+    const { reason, othersServe, isLasting } = sickness;
+    let isEnded: boolean;
+    if (reason !== 'no-leader') {
+      // Renewals need no disk, and a full one still delivers events. Clients that may not resume keep what works.
+      isEnded = retries(call) || (call.path === WATCH && (reason !== 'disk-full' || isLasting));
+    } else if (othersServe === 'likely') isEnded = retries(call) || (isLasting && !requiresLeader(call));
+    else isEnded = retries(call) && !requiresLeader(call);
+    return isEnded ? sickError(reason) : undefined;
+  }
+
+  /** A caller that may not retry waits through an election or a short stall, unless it has asked not to. */
+  #divertOther(call: CallContext, { reason, othersServe, isLasting }: Sickness): Diversion | undefined {
+    const error = reason === 'no-leader' ? errors.noLeader : sickError(reason);
+    if (requiresLeader(call) && reason === 'no-leader') return undefined;
+    if (requiresLeader(call) && reason !== 'disk-full') return { error, pauseMs: 0 };
+    return isLasting && othersServe === 'likely'
+      ? { error, pauseMs: this.#options.electionTimeoutMs }
+      : undefined;
+  }
+
+  /**
+   * The Go client gives up after a fixed number of attempts. The pause stretches them over at least the time that the call would
+   * have waited here, so that a client with no other member to turn to loses nothing.
+   */
+  #pauseMs(call: CallContext, { othersServe }: Sickness): number {
+    const { clock, electionTimeoutMs } = this.#options;
+    if (othersServe === 'doubtful') return electionTimeoutMs;
+    const shareMs = (call.deadlineMs - clock.nowMs()) / goClientAttempts;
+    return Math.max(minRefusalPauseMs, electionTimeoutMs / 10, Math.min(2 * shareMs, maxRefusalPauseMs));
+  }
+
+  /** A request that keeps coming back on one connection has nowhere else to go, and gets the response that it would have got. */
+  #hasAlternative({ peer, path }: CallContext, checksum: number): boolean {
+    const key = `${peer.remoteAddress} ${peer.remotePort} ${path} ${checksum}`;
+    const nowMs = this.#options.clock.nowMs();
+    const last = this.#refusals.get(key);
+    const count = last !== undefined && nowMs - last.atMs < repeatedWithinMs ? last.count + 1 : 1;
+    if (this.#refusals.size >= maxRememberedRefusals) this.#refusals.clear();
+    this.#refusals.set(key, { count, atMs: nowMs });
+    return count <= refusalsBeforeServing;
+  }
+}
+
+function isResumable({ path }: CallContext): boolean {
+  return path === WATCH || path === KEEP_ALIVE;
+}
+
+function sickError(reason: Sickness['reason']): EtcdError {
+  return new EtcdError(GrpcCode.Unavailable, sickText(reason));
+}

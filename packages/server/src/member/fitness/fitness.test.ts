@@ -1,0 +1,250 @@
+// Sick members and their clients, through the v3 API of three members whose network and disks the test controls.
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { type DiskCallback, errors, GrpcCode, seededRandom } from '@quorate/base';
+import { type MethodInfo, ServingStatus, services, WatchCreateRequest } from '@quorate/proto';
+import { GrpcRouter } from '@quorate/wire';
+import { registerV3 } from '../../api/v3/register.ts';
+import { FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
+import { sickText } from '../../contracts/fitness.ts';
+import { refusalsBeforeServing } from '../../dispatch/limits.ts';
+import { tryElsewhere } from '../../dispatch/shedding.ts';
+import { checkHealth } from '../../ops/health.ts';
+import type { Member } from '../member.ts';
+import type { MemberOptions } from '../options.ts';
+import { TestPlace } from '../testing/fixtures.ts';
+import { type Interference, interferingDisk } from '../testing/interfering-disk.ts';
+import { TestClock } from '../testing/test-clock.ts';
+import { ELECTION_MS, Trio } from '../testing/trio.ts';
+
+const { KV, Watch, Lease, Health, Maintenance } = services;
+const key = Buffer.from('k');
+const GO = { 'client-api-version': '3.7.5', 'user-agent': 'grpc-go/1.83.2' };
+const HAS_LEADER = { hasleader: 'true' };
+const MIB = 1024 * 1024;
+/** The reserve of this disk is 1 MiB. */
+const space = (freeMib: number) => ({ totalBytes: 16 * MIB, freeBytes: freeMib * MIB });
+
+/** The v3 API of a member. A call's `state` is `pending`, `ok` or its error's text. */
+function apiOf(member: Member, clock: TestClock) {
+  const router = new GrpcRouter();
+  registerV3(router, member, { clock, random: seededRandom(1), electionTimeoutMs: ELECTION_MS });
+  const send = <Request, Response>(
+    method: MethodInfo<Request, Response>,
+    init: Partial<Request>,
+    headers = {},
+  ) => {
+    const call: { state: string; response?: Response } = { state: 'pending' };
+    void start(router, method, init, headers).outcome.then((outcome) =>
+      Object.assign(call, outcome.error ? { state: outcome.error.message } : { state: 'ok', ...outcome }),
+    );
+    return call;
+  };
+  const watch = (headers = {}) => {
+    const stream = new FakeStream(router, Watch.Watch, headers);
+    stream.write({ createRequest: WatchCreateRequest.create({ key }) });
+    return stream;
+  };
+  const states = async (ms: number, ...calls: { state: string }[]): Promise<string[]> => {
+    await clock.advance(ms);
+    await clock.turns(10);
+    return calls.map(({ state }) => state);
+  };
+  return { router, send, watch, states, put: (headers = {}) => send(KV.Put, { key }, headers) };
+}
+
+async function startTrio(t: TestContext, options: Partial<MemberOptions> = {}) {
+  const trio = new Trio();
+  await trio.start({ boundsSyncs: true, ...options });
+  t.after(() => trio.stop());
+  const [leader] = trio.leaders() as [Member];
+  const [follower, other] = trio.members.filter((member) => member !== leader) as [Member, Member];
+  /** Returns the function that lets the disk go on. */
+  const hang = (member: Member): (() => void) => {
+    let held: DiskCallback | undefined;
+    trio.at(member).syncAsync = (done) => (held = done);
+    return () => {
+      // Later syncs are asynchronous too, and real ones would not keep pace with the test clock.
+      trio.at(member).syncAsync = (done) => setImmediate(done, undefined);
+      held?.(undefined);
+    };
+  };
+  return { trio, leader, follower, other, hang };
+}
+
+for (const role of ['leader', 'follower'] as const) {
+  test(`a partitioned ${role} sends retrying clients elsewhere, but never a write that it has proposed`, async (t) => {
+    const { trio, other, [role]: member } = await startTrio(t);
+    const { router, send, put, watch, states } = apiOf(member, trio.clock);
+    const revision = member.revision();
+    const watches = [watch(GO), watch({ ...GO, ...HAS_LEADER }), watch()];
+    const keepAlive = new FakeStream(router, Lease.LeaseKeepAlive, GO);
+    trio.cutOff.add(member.memberId);
+    const inFlight = [put(GO), send(KV.Range, { key }, GO)];
+    await trio.clock.advance(600);
+    const held = [put(GO), put()];
+    await trio.clock.advance(600);
+    assert.equal(keepAlive.status?.code, GrpcCode.Unavailable);
+    assert.equal(member.fitness.sickness, undefined);
+
+    const refused = tryElsewhere.message;
+    assert.deepEqual(await states(1200, ...inFlight, ...held), ['pending', refused, refused, 'pending']);
+    const ended = sickText('no-leader');
+    assert.deepEqual(
+      watches.map(({ status }) => status?.message),
+      [ended, ended, undefined],
+    );
+    const local = [send(KV.Range, { key, serializable: true }, GO), send(Maintenance.Status, {}, GO)];
+    const probe = send(Health.Check, {});
+    assert.deepEqual(await states(300, put(GO), ...local), [refused, 'ok', 'ok']);
+    assert.equal(probe.response?.status, ServingStatus.NOT_SERVING);
+
+    trio.cutOff.clear();
+    // Only a new term proves that the first write was lost, and the follower's leader is still in office.
+    const first = role === 'leader' ? 'ok' : 'pending';
+    assert.deepEqual(await states(2 * ELECTION_MS, ...inFlight, ...held), [first, refused, refused, 'ok']);
+    assert.equal(other.revision(), revision + (first === 'ok' ? 2 : 1));
+    assert.equal(member.fitness.sickness, undefined);
+  });
+}
+
+test('a call that requires a leader gets its error once it keeps coming back', async (t) => {
+  const { trio, follower } = await startTrio(t);
+  const { put, states } = apiOf(follower, trio.clock);
+  trio.cutOff.add(follower.memberId);
+  await trio.clock.advance(4.5 * ELECTION_MS);
+  const attempts = Array.from({ length: refusalsBeforeServing + 1 }, () => put({ ...GO, ...HAS_LEADER }));
+  assert.deepEqual((await states(0, ...attempts)).slice(-2), [tryElsewhere.message, errors.noLeader.message]);
+});
+
+test('callers that may not retry are refused only after a long isolation, and not if nobody can have a leader', async (t) => {
+  const { trio, leader, follower, other } = await startTrio(t);
+  const { put, states } = apiOf(follower, trio.clock);
+  trio.cutOff.add(follower.memberId);
+  await trio.clock.advance(8 * ELECTION_MS);
+  assert.deepEqual(
+    await states(1500, put()),
+    ['pending'],
+    'its peers are connected, so an election may follow',
+  );
+  for (const { memberId } of [leader, other]) trio.disconnected.add(memberId);
+  await trio.clock.advance(200);
+  assert.deepEqual(await states(1500, put()), [errors.noLeader.message]);
+  follower.receiver.peerGone(other.memberId);
+  await trio.clock.advance(200);
+  assert.deepEqual(await states(1500, put()), ['pending']);
+});
+
+for (const role of ['leader', 'follower'] as const) {
+  test(`a ${role} whose disk hangs sends its clients elsewhere, and recovers`, async (t) => {
+    const { trio, other, hang, [role]: member } = await startTrio(t);
+    const { put, watch, states } = apiOf(member, trio.clock);
+    const watches = [watch(GO), watch()];
+    const release = hang(member);
+    const inFlight = put(GO);
+    await trio.clock.advance(100);
+    const queued = [put(GO), put()];
+    assert.deepEqual(await states(2 * ELECTION_MS, inFlight, ...queued), [
+      'pending',
+      tryElsewhere.message,
+      'pending',
+    ]);
+    const reason = sickText('disk-stalled');
+    assert.deepEqual(
+      watches.map(({ status }) => status?.message),
+      [reason, reason],
+    );
+    assert.deepEqual(member.status().errors, [reason]);
+    assert.equal((await checkHealth(member, { serializable: false, exclude: new Set() })).healthy, false);
+    assert.deepEqual(await states(500, apiOf(other, trio.clock).put()), ['ok']);
+
+    release();
+    assert.deepEqual(await states(2 * ELECTION_MS, inFlight, ...queued), ['ok', tryElsewhere.message, 'ok']);
+    assert.equal(member.fitness.sickness, undefined);
+  });
+}
+
+test('when all disks are equally slow, no member blames its own', async (t) => {
+  const { trio, leader, hang } = await startTrio(t);
+  const releases = trio.members.map(hang);
+  const { put, states } = apiOf(leader, trio.clock);
+  const written = put(GO);
+  await trio.clock.advance(2 * ELECTION_MS);
+  assert.deepEqual(
+    trio.members.flatMap(({ fitness }) => fitness.reasons),
+    [],
+  );
+  for (const release of releases) release();
+  assert.deepEqual(await states(4 * ELECTION_MS, written), ['ok']);
+});
+
+test('a leader with a full disk hands over, and the others go on writing while it is out of space', async (t) => {
+  const { trio, leader, follower } = await startTrio(t, { reservesSpace: true });
+  const full = apiOf(leader, trio.clock);
+  const { put, states } = apiOf(follower, trio.clock);
+  trio.at(leader).space = space(0.5);
+  await trio.clock.advance(500);
+  assert.ok(!leader.isLeader());
+  assert.deepEqual(await states(300, full.put(), full.put(GO), put()), [
+    errors.noSpace.message,
+    tryElsewhere.message,
+    'ok',
+  ]);
+  trio.at(leader).space = space(0);
+  await trio.clock.advance(100);
+  trio.at(leader).write = () => assert.fail('nothing is written to a disk without space');
+  assert.deepEqual(await states(300, put()), ['ok']);
+  assert.equal(leader.revision(), follower.revision() - 1);
+
+  trio.at(leader).write = () => {};
+  trio.at(leader).space = space(8);
+  await trio.clock.advance(500);
+  assert.deepEqual(await states(300, full.put()), ['ok']);
+});
+
+async function startAlone(t: TestContext, disk: Interference = {}) {
+  const clock = new TestClock();
+  const place = new TestPlace({ clock, disk: interferingDisk(disk) });
+  const member = await place.start({ reservesSpace: true });
+  t.after(() => place.crash(member).then(() => place.remove()));
+  await clock.advance(500);
+  return { clock, place, member, ...apiOf(member, clock) };
+}
+
+test('a sole member with a full disk gives up its reserve, takes deletes, and recovers by itself', async (t) => {
+  const disk = { space: space(8) };
+  const { place, member, send, put, states } = await startAlone(t, disk);
+  const hasReserve = (): boolean => existsSync(join(place.directory, 'member', 'reserve'));
+  assert.deepEqual([await states(100, put()), hasReserve()], [['ok'], true]);
+  disk.space = space(0.9);
+  await states(100);
+  const calls = [
+    put(GO),
+    send(KV.Range, { key }),
+    send(KV.DeleteRange, { key }),
+    send(KV.Compact, { revision: 2 }),
+  ];
+  assert.deepEqual(await states(100, ...calls), [errors.noSpace.message, 'ok', 'ok', 'ok']);
+  assert.deepEqual([member.fitness.reasons, hasReserve()], [['disk-full'], false]);
+  assert.equal(member.alarms().length, 0);
+  disk.space = space(2);
+  await states(100);
+  assert.deepEqual(await states(100, put()), [errors.noSpace.message], 'the reserve would not fit yet');
+  disk.space = space(8);
+  await states(300);
+  assert.deepEqual([await states(100, put()), hasReserve()], [['ok'], true]);
+});
+
+test('a lease that came due during a pause of the process can be renewed, and otherwise expires', async (t) => {
+  const { clock, router, send, states, member } = await startAlone(t);
+  await states(2000, ...[7n, 8n].map((ID) => send(Lease.LeaseGrant, { ID, TTL: 5 })));
+  clock.skip(8000);
+  await clock.advance(100);
+  const stream = new FakeStream(router, Lease.LeaseKeepAlive);
+  stream.write({ ID: 7n });
+  assert.equal((await stream.take(1))[0]?.TTL, 5);
+  await states(3000);
+  assert.deepEqual(member.lease.leases(), [7n]);
+});
