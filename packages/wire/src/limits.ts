@@ -205,3 +205,8 @@ const BYTES_PER_EXTRA_PIECE = 256;
 export function isFragmented(pieces: number, bytes: number): boolean {
   return pieces > FREE_PIECES + bytes / BYTES_PER_EXTRA_PIECE;
 }
+
+/** A connection beyond the limit is closed after this time. */
+export const PROBE_CONNECTION_MS = 10_000;
+/** A connection with open streams gets a ping after so long without output. Load balancers usually close it after 50 or 60 s. */
+export const QUIET_PING_MS = 20_000;

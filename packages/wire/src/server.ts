@@ -66,11 +66,17 @@ class Server implements WireServer {
     this.#reportError = reportError;
     this.#context = context;
     this.#sweepIntervalMs = sweepInterval(limits);
-    const nodeHttp = new NodeHttp({ limits, http, requestMemory, upgrade: options.upgrade, reportError });
+    const offer = options.upgrade;
+    const upgrade: UpgradeHandler | undefined =
+      offer &&
+      ((request, socket, head) =>
+        !context.probeRoom.refuses(request.socket, '') && offer(request, socket, head));
+    const nodeHttp = new NodeHttp({ limits, http, requestMemory, upgrade, reportError });
     this.#nodeHttp = nodeHttp;
     this.#sockets = new AcceptedSockets({
       limits,
       clock,
+      probeRoom: context.probeRoom,
       onAccepted: () => {
         context.counters.connectionsAccepted++;
         this.#sweepTimer ??= this.#armSweep();
@@ -156,10 +162,16 @@ class Server implements WireServer {
   }
 
   stats(): ServerStats {
-    const { connectionsAccepted, callsStarted, grpcBytesReceived, grpcBytesSent } = this.#context.counters;
+    const { connectionsAccepted, connectionsRefused, callsStarted, grpcBytesReceived, grpcBytesSent } =
+      this.#context.counters;
     return {
       connections: this.#sockets.size,
       connectionsAccepted,
+      connectionLimit: Math.min(
+        this.#context.limits.maxConnections,
+        this.#context.limits.maxConnectionsOfAll,
+      ),
+      connectionsRefused,
       callsStarted,
       grpcBytesReceived,
       grpcBytesSent,

@@ -213,6 +213,10 @@ export interface ServerStats {
   readonly connections: number;
   readonly openStreams: number;
   readonly connectionsAccepted: number;
+  /** The lower of `maxConnections` and `maxConnectionsOfAll`. */
+  readonly connectionLimit: number;
+  /** Closed because of the connection limit. */
+  readonly connectionsRefused: number;
   readonly callsStarted: number;
   readonly bytesReceived: number;
   readonly bytesSent: number;

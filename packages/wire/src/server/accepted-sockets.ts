@@ -6,6 +6,7 @@ import type { Clock } from '@quorate/base';
 import { SocketStall } from '../h2/stall-watch.ts';
 import type { WireLimits } from '../limits.ts';
 import { setTcpKeepalive } from '../tcp-keepalive.ts';
+import type { ProbeRoom } from './probe-room.ts';
 
 /** Accepted by all servers of this process. */
 let connectionsOfAll = 0;
@@ -13,6 +14,7 @@ let connectionsOfAll = 0;
 export interface AcceptedSocketsOptions {
   readonly limits: WireLimits;
   readonly clock: Clock;
+  readonly probeRoom: ProbeRoom;
   readonly onAccepted: () => void;
   /** The last open one closed. */
   readonly onAllClosed: () => void;
@@ -35,9 +37,11 @@ export class AcceptedSockets {
 
   /** Counts a socket until it closes; false if it was refused. */
   accept(socket: Socket): boolean {
-    const { limits, onAccepted, onAllClosed } = this.#options;
-    const isFull = this.#open.size >= limits.maxConnections || connectionsOfAll >= limits.maxConnectionsOfAll;
-    if (this.#closing || isFull) {
+    const { limits, probeRoom, onAccepted, onAllClosed } = this.#options;
+    const isFull =
+      this.#open.size - probeRoom.size >= limits.maxConnections ||
+      connectionsOfAll - probeRoom.size >= limits.maxConnectionsOfAll;
+    if (this.#closing || (isFull && !probeRoom.admit(socket))) {
       socket.destroy();
       return false;
     }
@@ -76,6 +80,7 @@ export class AcceptedSockets {
 
   sweep(nowMs: number): void {
     const { handshakeTimeoutMs, writeStallTimeoutMs } = this.#options.limits;
+    this.#options.probeRoom.sweep(nowMs);
     for (const [socket, sinceMs] of this.#unknown) {
       if (nowMs - sinceMs > handshakeTimeoutMs) socket.destroy();
     }

@@ -27,3 +27,37 @@ test('a server accepts nothing while all servers of the process have as many con
   await open(ports[1]);
   while (servers[1].stats().connections < 2) await new Promise((resolve) => setTimeout(resolve, 1));
 });
+
+test('beyond the limit a server serves probes, refuses other requests, and counts that', async (t) => {
+  const server = createServer({
+    http: (_request, response) => response.end('served'),
+    limits: { maxConnections: 1 },
+    probes: { connections: 2, isProbe: (path) => path === '/health' },
+  });
+  t.after(() => server.destroy());
+  const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
+  const open = async (): Promise<Socket> => {
+    const accepted = server.stats().connectionsAccepted;
+    const socket = connect(port, '127.0.0.1');
+    t.after(() => socket.destroy());
+    while (server.stats().connectionsAccepted === accepted)
+      await new Promise((resolve) => setTimeout(resolve, 1));
+    return socket;
+  };
+  const get = async (socket: Socket, path: string): Promise<string> => {
+    socket.write(`GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
+    return String((await once(socket, 'data'))[0]).slice(9, 12);
+  };
+  const regular = await open();
+  const evicted = once(await open(), 'close');
+  await open();
+  const probe = await open();
+  await evicted;
+  assert.equal(await get(probe, '/health?serializable=true'), '200');
+  const client = await open();
+  const closed = once(client, 'close');
+  assert.equal(await get(client, '/keys'), '503');
+  await closed;
+  assert.equal(await get(regular, '/keys'), '200');
+  assert.equal(server.stats().connectionsRefused, 3);
+});

@@ -6,10 +6,12 @@ import { GrpcRouter } from '../grpc/router.ts';
 import { SharedBudget } from '../h2/shared-budget.ts';
 import { DEFAULT_LIMITS, resolveLimits, type WireLimits } from '../limits.ts';
 import type { HttpHandler, RequestMemory } from '../types.ts';
+import { type ProbeOptions, ProbeRoom } from './probe-room.ts';
 import { HttpRequestMemory } from './request-memory.ts';
 
 export interface Counters {
   connectionsAccepted: number;
+  connectionsRefused: number;
   callsStarted: number;
   grpcBytesReceived: number;
   grpcBytesSent: number;
@@ -25,6 +27,10 @@ export interface ContextOptions {
   readonly http?: HttpHandler;
   readonly limits?: Partial<WireLimits>;
   readonly clock?: Clock;
+  /** Room beyond the connection limit. Default: none. */
+  readonly probes?: ProbeOptions;
+  /** Told of each connection that is refused because of the limit. */
+  readonly onConnectionRefused?: () => void;
 }
 
 export interface ServerContext {
@@ -37,6 +43,7 @@ export interface ServerContext {
   readonly clock: Clock;
   readonly wheel: DeadlineWheel;
   readonly counters: Counters;
+  readonly probeRoom: ProbeRoom;
 }
 
 /** Which protocols a listener serves. */
@@ -50,6 +57,12 @@ const notFound: HttpHandler = (_request, response) => {
   response.end('404 page not found\n');
 };
 
+const tooManyConnections: HttpHandler = (request, response) => {
+  const closing = request.httpVersion.startsWith('1') ? { connection: 'close' } : {};
+  response.writeHead(503, { 'content-type': 'text/plain; charset=utf-8', ...closing });
+  response.end('too many client connections\n');
+};
+
 /** What is asked for, with every default filled in, and nothing counted yet. */
 export function createContext(options: ContextOptions): ServerContext {
   const limits = resolveLimits(DEFAULT_LIMITS, options.limits);
@@ -57,11 +70,25 @@ export function createContext(options: ContextOptions): ServerContext {
   const budget = new SharedBudget(limits.maxBufferedBytes);
   const requestMemory = new HttpRequestMemory(budget);
   const http = options.http ?? notFound;
+  const counters: Counters = {
+    connectionsAccepted: 0,
+    connectionsRefused: 0,
+    callsStarted: 0,
+    grpcBytesReceived: 0,
+    grpcBytesSent: 0,
+    bytesReceived: 0,
+    bytesSent: 0,
+  };
+  const probeRoom = new ProbeRoom(options.probes, clock, () => {
+    counters.connectionsRefused++;
+    options.onConnectionRefused?.();
+  });
   return {
     router: options.grpc ?? new GrpcRouter(),
     http: (request, response) => {
       request.memory = requestMemory;
-      http(request, response);
+      if (probeRoom.refuses(request.socket, request.url ?? '')) tooManyConnections(request, response);
+      else http(request, response);
     },
     limits,
     budget,
@@ -69,13 +96,7 @@ export function createContext(options: ContextOptions): ServerContext {
     answerBudget: new SharedBudget(limits.maxAllUntakenAnswerBytes),
     clock,
     wheel: new DeadlineWheel(clock),
-    counters: {
-      connectionsAccepted: 0,
-      callsStarted: 0,
-      grpcBytesReceived: 0,
-      grpcBytesSent: 0,
-      bytesReceived: 0,
-      bytesSent: 0,
-    },
+    counters,
+    probeRoom,
   };
 }

@@ -454,3 +454,16 @@ test('with many streams, the window may change less often, but as often as a cli
   for (let i = 0; i < 20; i++) connection.receive(change(i % 2));
   assert.equal(await peer.goAwayCode(), ENHANCE_YOUR_CALM);
 });
+
+test('a connection with a quiet stream is pinged, and stays open if its client does not respond', async (t) => {
+  const { connection, socket, peer, clock, calls } = await connect(t);
+  peer.send(ask(1));
+  await until(() => calls.length === 1);
+  for (let second = 0; second < 130; second++) {
+    clock.advance(1_000);
+    connection.sweep(clock.nowMs());
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  await until(() => peer.frames.filter(({ type }) => type === PING).length >= 5);
+  assert.equal(connection.closed || socket.destroyed, false);
+});

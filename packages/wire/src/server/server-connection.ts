@@ -16,6 +16,7 @@ import {
   IDLE_PING_INTERVAL_MS,
   PING_FLOOD_COUNT,
   PING_FLOOD_GAP_MS,
+  QUIET_PING_MS,
   RECEIVE_FRAME_BYTES,
 } from '../limits.ts';
 import type { PeerInfo } from '../types.ts';
@@ -39,6 +40,7 @@ const Disposition = {
 
 const DRAIN_PING = Buffer.from('qr-drain', 'latin1');
 const KEEPALIVE_PING = Buffer.from('qr-alive', 'latin1');
+const QUIET_PING = Buffer.from('qr-quiet', 'latin1');
 
 export interface ServerConnectionOwner {
   readonly context: ServerContext;
@@ -62,6 +64,9 @@ export class ServerConnection extends Http2Connection {
   #lastPingMs = Number.NEGATIVE_INFINITY;
   #lastHeardMs: number;
   #pingSentMs = -1;
+  /** The bytes sent as of the last sweep, and since when. */
+  #sentBytes = 0;
+  #quietSinceMs: number;
   // Graceful shutdown: 0 no, 1 first GOAWAY sent, 2 final GOAWAY sent.
   #drainStage = 0;
   #drainStartedMs = 0;
@@ -76,6 +81,7 @@ export class ServerConnection extends Http2Connection {
     this.#serve = serve;
     this.#startedMs = this.clock.nowMs();
     this.#lastHeardMs = this.#startedMs;
+    this.#quietSinceMs = this.#startedMs;
     this.peer = peerInfo(socket);
     this.responses = new ResponseHeads(this.encoder, this.sender);
     this.held = new HeldRequests(this.sender, this.limits, owner.context.answerBudget);
@@ -189,6 +195,11 @@ export class ServerConnection extends Http2Connection {
     switch (head.disposition) {
       case Disposition.grpc: {
         const { context } = this;
+        if (context.probeRoom.refuses(this.peer, head.path)) {
+          this.streams.fail(id, ErrorCode.refusedStream, 'too many client connections');
+          this.drain();
+          return;
+        }
         context.counters.callsStarted++;
         let deadlineMs = Number.POSITIVE_INFINITY;
         if (head.timeoutMs !== Number.POSITIVE_INFINITY) {
@@ -359,6 +370,19 @@ export class ServerConnection extends Http2Connection {
     }
     if (this.#drainStage === 1 && nowMs - this.#drainStartedMs > DRAIN_PING_TIMEOUT_MS) this.#finishDrain();
     this.#keepalive(nowMs);
+    this.#pingIfQuiet(nowMs);
+  }
+
+  /** Keeps proxies from closing a connection with quiet streams. No response is required: the client may be paused. */
+  #pingIfQuiet(nowMs: number): void {
+    if (this.closed) return;
+    const { bytesSent } = this.sender.out;
+    if (bytesSent === this.#sentBytes && this.streams.size > 0) {
+      if (nowMs - this.#quietSinceMs < QUIET_PING_MS) return;
+      writePing(this.sender, QUIET_PING);
+    }
+    this.#sentBytes = bytesSent;
+    this.#quietSinceMs = nowMs;
   }
 
   get #isWriterWaiting(): boolean {

@@ -5,15 +5,16 @@ import {
   DEFAULT_LIMITS,
   type GrpcRouter,
   type HttpHandler,
-  type ServerOptions,
   type UpgradeHandler,
   type WireServer,
 } from '@quorate/wire';
 import { MAX_ANSWERS_BYTES } from '../../apply/limits.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import { createWebSockets } from '../../gateway/websocket.ts';
+import type { Logger } from '../../log/logger.ts';
 import { createUpgradeGuard, type MemberUrls } from '../../ops/http-guard.ts';
-import { CLIENT_CONNECTIONS, PEER_CONNECTIONS } from './connection-limits.ts';
+import { CLIENT_CONNECTIONS, PEER_CONNECTIONS, PROBE_ROOM, refusalLog } from './connection-limits.ts';
+import { connectionErrorLog } from './listeners.ts';
 
 /** Extra room over --max-request-bytes that a gRPC message may take, as in etcd. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
@@ -25,7 +26,7 @@ export function createClientServer(
   config: ServerConfig,
   http: HttpHandler,
   grpc: GrpcRouter | undefined,
-  onConnectionError: NonNullable<ServerOptions['onConnectionError']>,
+  logger: Logger,
   memberUrls?: MemberUrls,
 ): WireServer {
   const maxReceiveMessageBytes = config.maxRequestBytes + GRPC_OVERHEAD_BYTES;
@@ -53,6 +54,8 @@ export function createClientServer(
       keepaliveIntervalMs: config.grpcKeepaliveIntervalMs || Number.POSITIVE_INFINITY,
       keepaliveTimeoutMs: config.grpcKeepaliveTimeoutMs || Number.POSITIVE_INFINITY,
     },
-    onConnectionError,
+    ...(grpc === undefined ? {} : { probes: PROBE_ROOM }),
+    onConnectionRefused: refusalLog(logger.named('embed/listener'), systemClock),
+    onConnectionError: connectionErrorLog(logger, 'client'),
   });
 }

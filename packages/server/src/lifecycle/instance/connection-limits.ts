@@ -1,10 +1,15 @@
 // How many connections may be open at a time: a member that has no descriptor left for a file of its log or a snapshot ends.
+import type { Clock } from '@quorate/base';
+import { DEFAULT_LIMITS } from '@quorate/wire';
+import type { Logger } from '../../contracts/logger.ts';
 import { limitOf } from '../../ops/process-limits.ts';
 
 /** Descriptors that clients' connections leave to everything else, as in etcd; where there are few, half of them. */
 const NOT_FOR_CLIENTS = 150;
 /** Of these, those that connections of peers, and of who looks how the member does, leave to files and threads. */
 const NOT_FOR_CONNECTIONS = 75;
+const MAX_PROBE_CONNECTIONS = 32;
+const REFUSAL_LOG_INTERVAL_MS = 10_000;
 
 function leaving(descriptors: number): { readonly maxConnectionsOfAll: number } {
   // 0: the system does not tell.
@@ -14,3 +19,39 @@ function leaving(descriptors: number): { readonly maxConnectionsOfAll: number } 
 
 export const CLIENT_CONNECTIONS = leaving(NOT_FOR_CLIENTS);
 export const PEER_CONNECTIONS = leaving(NOT_FOR_CONNECTIONS);
+
+/** The most connections that clients can have. Those of peers count against it too. */
+const CLIENT_CONNECTION_LIMIT = Math.floor(
+  Math.min(CLIENT_CONNECTIONS.maxConnectionsOfAll, DEFAULT_LIMITS.maxConnections),
+);
+
+/** Health checks, metrics, and the reads of `etcdctl doctor` and `endpoint health`. */
+const PROBE_PATH =
+  /^\/(health$|livez|readyz|metrics$|version$|grpc\.health\.|etcdserverpb\.(KV\/Range|Cluster\/MemberList|Maintenance\/(Status|Alarm|HashKV)|Auth\/(Authenticate|AuthStatus))$)/;
+
+/** Probes beyond the limit get less than half of the descriptors that clients leave to peers. */
+export const PROBE_ROOM = {
+  connections: Math.min(
+    MAX_PROBE_CONNECTIONS,
+    Math.floor((PEER_CONNECTIONS.maxConnectionsOfAll - CLIENT_CONNECTION_LIMIT) / 2),
+  ),
+  isProbe: (path: string): boolean => PROBE_PATH.test(path),
+};
+
+/** Returns the function to call for each refused connection. */
+export function refusalLog(logger: Logger, clock: Clock): () => void {
+  let refused = 0;
+  let nextMs = Number.NEGATIVE_INFINITY;
+  return () => {
+    refused++;
+    if (clock.nowMs() < nextMs) return;
+    nextMs = clock.nowMs() + REFUSAL_LOG_INTERVAL_MS;
+    logger.warn(
+      'refused a client connection at the limit; find the client that leaks connections, or raise ulimit -n',
+      {
+        limit: CLIENT_CONNECTION_LIMIT,
+        'refused-so-far': refused,
+      },
+    );
+  };
+}

@@ -81,7 +81,7 @@ export class Ports {
 
   #clientServer(http: HttpHandler, grpc?: GrpcRouter, memberUrls?: () => string[]): WireServer {
     const { config, logger } = this.#parts;
-    const server = createClientServer(config, http, grpc, connectionErrorLog(logger, 'client'), memberUrls);
+    const server = createClientServer(config, http, grpc, logger, memberUrls);
     this.clientServers.push(server);
     return server;
   }

@@ -30,6 +30,20 @@ export function addNetworkMetrics(page: Exposition, network: NetworkView): void 
   page.counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes of gRPC messages to clients.', () =>
     clients((stats) => stats.grpcBytesSent),
   );
+  page.gauge('quorate_client_connections', 'Open client connections.', () =>
+    clients((stats) => stats.connections),
+  );
+  page.gauges(
+    'quorate_client_connections_limit',
+    'The most client connections; those of peers count against it too.',
+    () =>
+      network.servers().length === 0
+        ? []
+        : [[{}, Math.min(...network.servers().map((server) => server.stats().connectionLimit))]],
+  );
+  page.counter('quorate_client_connections_refused_total', 'Client connections refused at the limit.', () =>
+    clients((stats) => stats.connectionsRefused),
+  );
 
   const local = hex64(network.memberId);
   const pairs = (read: (peer: PeerView) => number) => (): Sample[] =>
