@@ -72,6 +72,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     this.#leaderWatches = new WatchPool(caller, { requireLeader: true });
     // The others stay until their member fails a health check.
     this.#connection.onExchange = () => this.#leaderWatches.follow();
+    this.#connection.onReturn = () => this.#watches.follow();
     const { syncIntervalMs: intervalMs = 0 } = options;
     if (intervalMs > 0) {
       const configured = (): readonly string[] => this.#configuredEndpoints;

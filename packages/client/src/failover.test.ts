@@ -5,8 +5,8 @@ import dns from 'node:dns';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { type EtcdError, errors } from '@quorate/base';
-import { connectGrpc } from '@quorate/wire';
+import { EtcdError, errors, GrpcCode } from '@quorate/base';
+import { connectGrpc, type ServerStream } from '@quorate/wire';
 import { hasOrderedProgress } from './connection/watch-progress.ts';
 import { type ClientOptions, type ConnectionEvent, EtcdClient, type RequestTrace, Session } from './index.ts';
 import { waitForEvent } from './keyspace/watcher.ts';
@@ -34,6 +34,23 @@ const put = (store: FakeStore, key: string, value: string): void =>
   store.put(Buffer.from(key), Buffer.from(value));
 
 describe('failover', { concurrency: true, timeout: 60_000 }, () => {
+  it('sends a write that a sick member has refused to another, and later returns with its watches', async (t) => {
+    const first = await start(t);
+    const second = await start(t, first.store);
+    const connected: string[] = [];
+    const client = connect(t, [first.endpoint, second.endpoint], {
+      onConnectionEvent: ({ type, endpoint }) => type === 'connected' && connected.push(endpoint),
+    });
+    first.failures.push(new EtcdError(GrpcCode.Unavailable, 'there is no connection available'));
+    await client.put('a', '1');
+    const watch = client.watch({ key: 'a' }, { onResponse() {} });
+    await until(() => watch.created);
+    const streams = (): ServerStream[] => [...first.store.streams.keys()];
+    const [away] = streams();
+    await until(() => streams().length === 1 && streams()[0] !== away);
+    assert.deepEqual(connected, [first.endpoint, second.endpoint, first.endpoint]);
+  });
+
   it('moves a pending read, watches and renewals from a frozen member', async (t) => {
     const first = await start(t);
     const second = await start(t, first.store);

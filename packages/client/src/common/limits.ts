@@ -12,6 +12,8 @@ export const LOOKUP_PATIENCE_MS = 250;
 /** A member with open calls is checked at this interval, and is unhealthy if it does not respond within the timeout. */
 export const DEFAULT_HEALTH_CHECK_INTERVAL_MS = 1_000;
 export const HEALTH_CHECK_TIMEOUT_MS = 1_500;
+/** A client that had to leave its first member tries to return after this time, or up to twice as long. */
+export const RETURN_AFTER_MS = 5_000;
 /** The timeout starts again if this much other data arrived meanwhile. */
 export const HEALTH_CHECK_PROGRESS_BYTES = 16 * 1024;
 

@@ -12,6 +12,7 @@ import {
   errorReason,
   hasReason,
   isRejection,
+  isSentElsewhere,
   NotAppliedError,
   OutcomeUnknownError,
 } from './request-error.ts';
@@ -243,8 +244,15 @@ export class Caller {
         if (settings.signal?.aborted === true) throw new GrpcError(GrpcCode.Canceled, 'context canceled');
         trace.attempts = attempt;
         if (dedicated === undefined) trace.endpoint = this.connection.endpoint;
+        const mayMove = dedicated === undefined && this.connection.hasAlternative;
         try {
-          const sent = this.#send(route, method.path, bytes, deadlineMs, settings.signal);
+          const sent = this.#send(
+            mayMove ? offeringRetry(route) : route,
+            method.path,
+            bytes,
+            deadlineMs,
+            settings.signal,
+          );
           const resendAfterMs = idempotent ? RESEND_AFTER_MS * (overdue.length + 1) : undefined;
           return method.response.decode(
             await (repeatable ? this.#firstResponse(route.channel, sent, overdue, resendAfterMs) : sent),
@@ -252,7 +260,6 @@ export class Caller {
         } catch (error) {
           if (!(error instanceof GrpcError)) throw error;
           mayBeApplied ||= !readOnly && !isRejection(error);
-          const mayMove = dedicated === undefined && this.connection.hasAlternative;
           if (!this.#mayRetry(error, attempt, { ...settings, repeatable, mayMove }, route)) throw error;
         }
         await pause();
@@ -307,7 +314,8 @@ export class Caller {
     { metadata }: Route,
   ): boolean {
     if (attempt >= MAX_ATTEMPTS || settings.signal?.aborted === true) return false;
-    if (settings.mayMove && hasReason(error, 'notSupportedForLearner')) return true;
+    if (isSentElsewhere(error) || (settings.mayMove && hasReason(error, 'notSupportedForLearner')))
+      return true;
     if (!this.#tokens.isStale(error))
       return error.code === GrpcCode.Unavailable && settings.repeatable === true;
     // UserAdd gives the same error for an empty name, which no login fixes.
@@ -371,6 +379,16 @@ export class Caller {
     const sent = this.#send({ channel, metadata: {} }, path, request.encode(user), deadlineMs);
     return response.decode(await this.#firstResponse(channel, sent, [])).token;
   }
+}
+
+/** Reused, like the metadata that they extend. */
+const retryOffers = new WeakMap<Route['metadata'], Route['metadata']>();
+
+/** Lets a sick member refuse the request instead of holding it. */
+function offeringRetry({ channel, metadata }: Route): Route {
+  const offer = retryOffers.get(metadata) ?? Object.freeze({ ...metadata, 'quorate-retries': 'true' });
+  retryOffers.set(metadata, offer);
+  return { channel, metadata: offer };
 }
 
 function remainingMs(deadlineMs: number): number | undefined {

@@ -26,6 +26,7 @@ import {
   NO_DEADLINE_CONNECT_MS,
   RECONNECT_MAX_MS,
   RECONNECT_MIN_MS,
+  RETURN_AFTER_MS,
 } from '../common/limits.ts';
 import { manyListeners } from '../common/many-listeners.ts';
 import { type Address, AddressBook, isSameAddress } from './addresses.ts';
@@ -60,9 +61,10 @@ export interface ConnectionOptions {
 
 /**
  * `any` starts at the last address, and `others` excludes it. `healthy` accepts only a member that passes a health check,
- * and tries the last address last: a load balancer there may choose another member.
+ * and tries the last address last: a load balancer there may choose another member. `home` accepts only the first
+ * member, and only if it is healthy.
  */
-type Candidates = 'any' | 'others' | 'healthy';
+type Candidates = 'any' | 'others' | 'healthy' | 'home';
 
 interface Waiter {
   readonly resolve: (channel: GrpcChannel) => void;
@@ -78,6 +80,11 @@ export class Connection {
   #channel: GrpcChannel | undefined;
   /** The address of the current or last channel. */
   #address: Address | undefined;
+  /** The address of the first channel. Returning to it restores the spread that clients had before a restart or an outage. */
+  #home: Address | undefined;
+  #returnTimer: Timer | undefined;
+  /** Called after such a return, so that all streams can follow. Without it, the connection stays where it is. */
+  onReturn: (() => void) | undefined;
   readonly #health = new WeakMap<GrpcChannel, ChannelHealth>();
   /** All that were opened and have not closed: also those that take no new calls, until their last one ends. */
   readonly #open = new Set<GrpcChannel>();
@@ -239,6 +246,7 @@ export class Connection {
     const addresses: Search['addresses'] = async () => {
       await this.#book.refresh();
       const all = this.#book.addresses;
+      if (candidates === 'home') return all.filter((address) => isSameAddress(address, this.#home));
       const index = all.findIndex((address) => isSameAddress(address, this.#address));
       if (index === -1) return all;
       const last = all.slice(index, index + 1);
@@ -248,7 +256,7 @@ export class Connection {
     return dialAny({
       addresses,
       open: (address) => this.#openTo(address, Number.POSITIVE_INFINITY),
-      verify: candidates === 'healthy' ? checkHealth : undefined,
+      verify: candidates === 'healthy' || candidates === 'home' ? checkHealth : undefined,
       onFailure: ({ endpoint }, error) => {
         this.#lastError = `${endpoint.text}: ${describeError(error)}`;
       },
@@ -285,6 +293,7 @@ export class Connection {
     if (this.#closed) return;
     this.#closed = true;
     this.#patience?.cancel();
+    this.#returnTimer?.cancel();
     this.#end.abort();
     this.hold.close();
     for (const channel of this.#open) channel.close({ force: true });
@@ -320,6 +329,8 @@ export class Connection {
     if (left !== undefined) this.#report('disconnected', this.#health.get(left)?.failure ?? 'failover');
     this.#channel = channel;
     this.#address = address;
+    this.#home ??= address;
+    this.#planReturn();
     this.#monitor(channel);
     this.#settle((waiter) => waiter.resolve(channel));
     this.#report('connected');
@@ -329,6 +340,35 @@ export class Connection {
       this.#retire(left);
       this.onExchange?.();
     });
+  }
+
+  #planReturn(): void {
+    const { healthCheckIntervalMs = 0 } = this.#options;
+    this.#returnTimer?.cancel();
+    if (this.onReturn === undefined) return;
+    const home = this.#book.addresses.find((address) => isSameAddress(address, this.#home));
+    if (
+      this.#closed ||
+      healthCheckIntervalMs <= 0 ||
+      home === undefined ||
+      isSameAddress(home, this.#address)
+    )
+      return;
+    const delayMs = RETURN_AFTER_MS * (1 + Math.random());
+    this.#returnTimer = systemClock.setTimer(delayMs, () => void this.#returnHome());
+  }
+
+  /** Calls do not wait for this, and those under way finish where they are. */
+  async #returnHome(): Promise<void> {
+    const from = this.current;
+    const dialed = from === undefined ? undefined : await this.#search('home');
+    if (dialed === undefined || this.current !== from || this.#leaving) {
+      dialed?.channel.close();
+      this.#planReturn();
+      return;
+    }
+    this.#adopt(dialed);
+    setImmediate(() => this.onReturn?.());
   }
 
   #monitor(channel: GrpcChannel): void {

@@ -79,17 +79,27 @@ const TRANSIENT_REJECTIONS: ReadonlySet<ErrorReason> = new Set([
   'notSupportedForLearner',
 ]);
 
+/** Whether a sick member has refused the request unproposed, so that it can be sent to another. */
+export function isSentElsewhere({ code, message }: GrpcError): boolean {
+  return code === GrpcCode.Unavailable && message === 'there is no connection available';
+}
+
 /** Whether the status proves that the server did not apply the request. */
 export function isRejection(status: GrpcError): boolean {
   const sizeLimit = /^grpc: received message larger than max \(\d+ vs\. (\d+)\)/.exec(status.message)?.[1];
   // The client's own limit applies to the response, which comes after the write.
   if (sizeLimit !== undefined) return Number(sizeLimit) !== MAX_RECEIVE_BYTES;
-  return REJECTION_CODES.has(status.code) || REJECTION_REASONS.has(errorReason(status));
+  return (
+    isSentElsewhere(status) || REJECTION_CODES.has(status.code) || REJECTION_REASONS.has(errorReason(status))
+  );
 }
 
 /** Whether a request failed because of an outage, so that it may succeed later. */
 export function isTransient(error: unknown): boolean {
-  return error instanceof RequestError && (!isRejection(error) || TRANSIENT_REJECTIONS.has(error.reason));
+  return (
+    error instanceof RequestError &&
+    (!isRejection(error) || isSentElsewhere(error) || TRANSIENT_REJECTIONS.has(error.reason))
+  );
 }
 
 /** Whether a watch ended because the events it needs are gone, so that its owner must read the current state. */
