@@ -85,6 +85,22 @@ groups:
           summary: "{{ $labels.instance }} uses more than 90% of its quota."
           description: Delete keys, compact, or raise --quota-backend-bytes.
 
+      - alert: QuorateDiskNearlyFull
+        expr: quorate_disk_free_bytes{job=~"quorate.*"} / quorate_disk_size_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Less than 10% of the disk of {{ $labels.instance }} is free."
+          description: Free space or enlarge the volume. A member with a full disk refuses writes.
+
+      - alert: QuorateMemberSick
+        expr: quorate_member_sick{job=~"quorate.*", reason!="no-leader"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot serve: {{ $labels.reason }}."
+          description: Check the member's disk. It recovers by itself once the disk responds and has room.
+
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"quorate.*"}[5m])) > 0.25
         for: 10m

@@ -45,6 +45,11 @@ const CASES: Readonly<Record<string, readonly Series[]>> = {
     ['etcd_mvcc_db_total_size_in_use_in_bytes', '80', '95'],
     ['etcd_server_quota_backend_bytes', '100', '100'],
   ],
+  QuorateDiskNearlyFull: [
+    ['quorate_disk_free_bytes', '20', '5'],
+    ['quorate_disk_size_bytes', '100', '100'],
+  ],
+  QuorateMemberSick: [['quorate_member_sick', '0', '1', 'reason="disk-full"']],
   QuorateSlowDisk: [
     ['etcd_disk_wal_fsync_duration_seconds_bucket', '0+100', '0+90', 'le="0.128"'],
     ['etcd_disk_wal_fsync_duration_seconds_bucket', '0+100', '0+100', 'le="0.512"'],
