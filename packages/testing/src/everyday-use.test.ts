@@ -86,3 +86,11 @@ test('a live map is a ReadonlyMap', async () => {
   });
   assert.deepEqual(seen, [['1', 'a', live]]);
 });
+
+test('a take with an invalid TTL does not fail the other takes of its client', async () => {
+  const queue = etcd.queue('ttls');
+  await queue.push('job');
+  const [invalid, valid] = [queue.take({ ttlSeconds: 2 ** 40 }), queue.take()];
+  await assert.rejects(invalid, /TTL/);
+  await (await valid).ack();
+});

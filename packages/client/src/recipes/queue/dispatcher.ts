@@ -6,7 +6,7 @@ import { onAbort, waitBriefly } from '../../common/abort.ts';
 import { DEFAULT_CLAIM_TTL_SECONDS, SPARE_CLAIM_ATTEMPTS } from '../../common/limits.ts';
 import { manyListeners } from '../../common/many-listeners.ts';
 import type { Services } from '../../connection/services.ts';
-import { acquireOnce, persevere } from '../acquire.ts';
+import { acquireOnce, isRecoverable, persevere } from '../acquire.ts';
 import { claimJob, type Delivery } from './delivery.ts';
 import { IdlePlace } from './idle-place.ts';
 import type { QueueScope } from './layout.ts';
@@ -112,8 +112,8 @@ class Dispatcher {
       0,
       this.#place === undefined ? takers.length + SPARE_CLAIM_ATTEMPTS : undefined,
     );
-    const attempts = takers.map((taker) => (taker.attempt = this.#serve(taker, candidates)));
-    const results = await Promise.allSettled(attempts);
+    for (const taker of takers) taker.attempt = this.#serve(taker, candidates);
+    const results = await Promise.allSettled(takers.map(({ attempt }) => attempt));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     this.#needsPlace ||= takers.length === 0 || takers.some((taker) => this.#takers.has(taker));
   }
@@ -135,7 +135,10 @@ class Dispatcher {
       if (this.#remove(taker)) taker.resolve(delivery);
       else await delivery.claim.release();
     } catch (error) {
-      if (!signal.aborted) throw error;
+      if (signal.aborted) return;
+      if (isRecoverable(error)) throw error;
+      // The cause may be this taker's own TTL, so the others keep waiting.
+      if (this.#remove(taker)) taker.reject(error);
     }
   }
 }
