@@ -201,15 +201,21 @@ export class ArchiveHistory implements KeyHistory {
 
   async #seek(revision: number): Promise<Playback> {
     const playback =
-      this.#playback?.mark.revision === revision
-        ? this.#playback
-        : await this.#open(planRestore(this.#archive.spans, { kind: 'revision', revision }, Date.now()));
+      this.#playback?.mark.revision === revision ? this.#playback : await this.#open(this.#planFor(revision));
     if (playback.mark.revision === revision) return playback;
     const nearest = describeMark(playback.mark);
     throw new ExitError(
       ExitCode.Error,
       `revision ${revision} is not in the archive; the nearest is ${nearest}`,
     );
+  }
+
+  /** Of the spans of one history that hold the revision, the newest is the most likely to open with the current key. */
+  #planFor(revision: number): RestorePlan {
+    const target = { kind: 'revision', revision } as const;
+    const plan = planRestore(this.#archive.spans, target, Date.now());
+    const newest = spansWithRevision(this.#archive.spans, revision).at(-1) ?? plan.span;
+    return newest === plan.span ? plan : planRestore([newest], target, Date.now());
   }
 
   async #open(plan: RestorePlan): Promise<Playback> {

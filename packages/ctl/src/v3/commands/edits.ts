@@ -1,45 +1,15 @@
-/** export, apply and undo. */
+/** export and apply. */
 
 import { readFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
-import {
-  type Bytes,
-  describePastChange,
-  describeRevisions,
-  escapeBytes,
-  type KeyFile,
-  type KeyHistory,
-  type PastChange,
-  planApply,
-  planUndo,
-  plural,
-  readKeyFile,
-  readPrefix,
-  recentChanges,
-  type UndoPlan,
-  writeKeyFile,
-} from '@quorate/admin';
-import { hasReason } from '@quorate/client';
-import { parseTime } from '../../archive/parse-time.ts';
-import { argumentBytes } from '../../cli/argument-bytes.ts';
+import { type KeyFile, planApply, plural, readKeyFile, readPrefix, writeKeyFile } from '@quorate/admin';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
-import type { Flags } from '../../cli/flag-set.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { readAllStdin } from '../../cli/stdin.ts';
-import { GrpcKeySpace, toBytes } from '../../edits/grpc-key-space.ts';
-import { LISTED_PAST_CHANGES } from '../../edits/limits.ts';
+import { openKeySpace, prefixOf } from '../../edits/open-key-space.ts';
 import { reviewAndCommit } from '../../edits/review.ts';
 import { CommandContext } from '../context.ts';
-
-async function openKeySpace(context: CommandContext): Promise<GrpcKeySpace> {
-  return new GrpcKeySpace(await context.client(), context.limited);
-}
-
-function prefixOf({ args }: CommandContext, command: string): Bytes {
-  if (args.length !== 1) throw badArgs(`${command} needs one key prefix; "" stands for all keys`);
-  return toBytes(argumentBytes(args[0] as string));
-}
 
 export async function exportKeys(invocation: Invocation): Promise<void> {
   const { flags } = invocation;
@@ -77,96 +47,10 @@ export async function applyFile(invocation: Invocation): Promise<void> {
   const file = loadKeyFile(path);
   const prune = context.flags.bool('prune');
   if (file === undefined || (prune && file.values.size === 0)) {
-    const advice = prune ? "; to delete a whole prefix, use 'etcdctl del --prefix'" : '';
+    const advice = prune ? '; to delete a whole prefix, use the del command with --prefix' : '';
     throw new ExitError(ExitCode.InvalidInput, `${path}: the file is empty, so nothing was changed${advice}`);
   }
   const space = await openKeySpace(context);
   const current = await context.call(readPrefix(space, file.prefix));
   await reviewAndCommit(space, planApply(file, current, { prune }), context.flags);
-}
-
-function printPastChanges(changes: readonly PastChange[]): void {
-  for (const change of changes) {
-    const { firstRevision, lastRevision } = change;
-    const revisions = describeRevisions(firstRevision, lastRevision);
-    stdout.write(`  --rev ${firstRevision - 1}  undoes ${revisions}, which ${describePastChange(change)}\n`);
-  }
-}
-
-function printUntouched({ kept, leased, until, changes }: UndoPlan): void {
-  if (leased > 0) stdout.write(`Leaving ${plural(leased, 'leased key')} alone.\n`);
-  if (kept.length === 0) return;
-  stdout.write(`Keeping ${plural(kept.length, 'key')} that changed after revision ${until}:\n`);
-  for (const { key, before } of kept) {
-    const change = before === undefined ? 'deleted' : `written at revision ${before.modRevision}`;
-    stdout.write(`! ${escapeBytes(key)} (${change})\n`);
-  }
-  stdout.write('Pass --until if the mistake lasted longer, or --overwrite to revert these keys too.\n');
-  const later = changes.largest(LISTED_PAST_CHANGES).filter((change) => change.firstRevision > until);
-  const large = later.filter(({ deleted, overwritten }) => deleted + overwritten > 1);
-  if (large.length > 0) stdout.write('If the mistake came later:\n');
-  printPastChanges(large);
-}
-
-export async function undo(invocation: Invocation): Promise<void> {
-  const context = new CommandContext(invocation);
-  const { flags } = context;
-  const prefix = prefixOf(context, 'undo');
-  if (flags.changed('rev') && flags.changed('time')) throw badArgs('pass --rev or --time, not both');
-  const wallMs = flags.changed('time') ? parseTime(flags.string('time'), Date.now()) : undefined;
-  const hasArchive = flags.string('archive-url') !== '';
-  if (wallMs !== undefined && !hasArchive)
-    throw badArgs('--time requires --archive-url: a cluster does not record times');
-  const space = await openKeySpace(context);
-  const planFrom = async (past: KeyHistory, revision?: number): Promise<UndoPlan | undefined> => {
-    if (revision !== undefined) return planAndDescribe(space, past, prefix, revision, flags);
-    await listPastChanges(past, prefix, flags);
-    return undefined;
-  };
-  const given = flags.changed('rev') ? flags.int('rev') : undefined;
-  const planFromArchive = async (): Promise<UndoPlan | undefined> => {
-    const { withArchiveHistory } = await import('../../archive/with-history.ts');
-    return withArchiveHistory(flags, space, await space.clusterId(), async (past) => {
-      if (wallMs === undefined) return planFrom(past, given);
-      const { revision } = await past.markAt(wallMs);
-      stdout.write(`At ${new Date(wallMs).toISOString()} the revision was ${revision}.\n`);
-      return planFrom(past, revision);
-    });
-  };
-  const plan = await context.call(hasArchive ? planFromArchive() : planFrom(space, given));
-  if (plan !== undefined) await reviewAndCommit(space, plan.edits, flags);
-}
-
-async function listPastChanges(past: KeyHistory, prefix: Bytes, flags: Flags): Promise<void> {
-  const { changes, first, last } = await recentChanges(past, prefix);
-  const largest = changes.largest(LISTED_PAST_CHANGES);
-  const history = first > last ? 'the history, which is compacted' : describeRevisions(first, last);
-  stdout.write(`${largest.length > 0 ? 'The largest' : 'No'} deletes and overwrites in ${history}.\n`);
-  printPastChanges(largest);
-  if (flags.bool('yes')) throw badArgs('nothing was changed; pass --rev to choose what to undo');
-}
-
-async function planAndDescribe(
-  live: KeyHistory,
-  past: KeyHistory,
-  prefix: Bytes,
-  revision: number,
-  flags: Flags,
-): Promise<UndoPlan> {
-  const until = flags.changed('until') ? flags.int('until') : undefined;
-  if (revision < 1) throw badArgs('--rev must be at least 1');
-  if (until !== undefined && until <= revision) throw badArgs('--until must be greater than --rev');
-  const request = { prefix, revision, until, overwrite: flags.bool('overwrite') };
-  const plan = await planUndo(live, past, request).catch((error: unknown) => {
-    if (!hasReason(error, 'compacted')) throw error;
-    throw new ExitError(
-      ExitCode.Error,
-      `revision ${revision} has been compacted, so the cluster no longer has it; if it has an archive, pass --archive-url`,
-    );
-  });
-  if (plan.until > revision && !request.overwrite) {
-    stdout.write(`Undoing ${describeRevisions(revision + 1, plan.until)}.\n`);
-  }
-  printUntouched(plan);
-  return plan;
 }

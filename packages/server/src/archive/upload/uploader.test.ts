@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { seal, unseal } from '../format/envelope.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
 const uploaders = ({ members }: FakeCluster): boolean[] =>
@@ -216,4 +217,20 @@ test('other recipients begin a span with a base of its own, also one member at a
   }
   await expectWhole(cluster, 2);
   assert.deepEqual(await cluster.restore({ kind: 'newest' }, 2), cluster.texts);
+});
+
+test('a span with the head of Quorate 0.3 is continued, unless it is to be encrypted', async () => {
+  for (const recipients of ['', 'key']) {
+    const cluster = new FakeCluster();
+    const member = cluster.start(1n);
+    await cluster.run(3);
+    await cluster.settle();
+    cluster.kill(member);
+    const [name = ''] = cluster.names(/^heads/);
+    const { point, uploader, object } = JSON.parse(String(unseal(name, cluster.objects.get(name)!)));
+    cluster.objects.set(name, seal(name, [Buffer.from(JSON.stringify({ point, uploader, object }))]));
+    cluster.recipients = recipients;
+    cluster.start(1n, member.buffer.pointAt(member.buffer.lastIndex));
+    await expectWhole(cluster, recipients === '' ? 1 : 2);
+  }
 });
