@@ -1,7 +1,7 @@
 // Runs the commands of each operations page in one shell, on free ports, and compares what they print.
 import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { GO_ETCD, hasGoEtcd } from '../harness/cluster.ts';
@@ -60,6 +60,16 @@ function withoutIds(text: string): string {
     .trim();
 }
 
+/** The archive's commands print times, log positions, random IDs and absolute paths. */
+function withoutArchiveDetails(text: string, directory: string): string {
+  return [realpathSync(directory), directory, realpathSync(projectRoot)]
+    .reduce((rest, path) => rest.replaceAll(path, '/srv/quorate'), text)
+    .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME')
+    .replace(/\(index \d+\)/g, '(index N)')
+    .replace(/span \d+-[0-9a-f]{8}\b/g, 'span SPAN')
+    .replace(/\(cluster \w+, history \w+\)/g, '(cluster ID, history ID)');
+}
+
 for (const [page, commands] of Object.entries({
   'OPERATIONS.md': 20,
   'BACKUP.md': 20,
@@ -86,6 +96,9 @@ async function runPage(t: TestContext, page: string, commands: number): Promise<
   const translate = (text: string, table: ReadonlyMap<string, string>): string =>
     text.replace(/127\.0\.0\.1:(\d+)/g, (all, port: string) => `127.0.0.1:${table.get(port) ?? all}`);
 
+  const comparable = (text: string): string =>
+    withoutIds(page === 'BACKUP.md' ? withoutArchiveDetails(text, directory.path) : text);
+
   const shell = new Shell(directory.path);
   try {
     for (const { command, output } of found) {
@@ -94,7 +107,7 @@ async function runPage(t: TestContext, page: string, commands: number): Promise<
         continue;
       }
       const printed = await shell.run(translate(command, ports));
-      assert.equal(withoutIds(translate(printed, back)), withoutIds(output), command);
+      assert.equal(comparable(translate(printed, back)), comparable(output), command);
     }
   } finally {
     await shell.end();

@@ -75,9 +75,9 @@ function staticPod(name: string): Container {
 }
 
 /** Starts or restarts the control plane's member. */
-export async function startStore(): Promise<ChildProcess> {
+export async function startStore(flags: readonly string[] = []): Promise<ChildProcess> {
   const container = staticPod('etcd');
-  const member = start('etcd', [...programOf('ours'), ...container.command.slice(1)]);
+  const member = start('etcd', [...programOf('ours'), ...container.command.slice(1), ...flags]);
   await passProbes(container, '127.0.0.1');
   return member;
 }
@@ -85,10 +85,11 @@ export async function startStore(): Promise<ChildProcess> {
 /** Resolves once the API server is ready. */
 export async function startControlPlane(
   apiServerFlags: readonly string[] = [],
+  storeFlags: readonly string[] = [],
 ): Promise<{ member: ChildProcess; apiServer: ChildProcess }> {
   await run('ip', ['address', 'add', `${NODE_ADDRESS}/32`, 'dev', 'lo']);
   await generateFiles();
-  const member = await startStore();
+  const member = await startStore(storeFlags);
   const apiServer = start('kube-apiserver', [...staticPod('kube-apiserver').command, ...apiServerFlags]);
   start('kubectl-proxy', ['kubectl', ...KUBECTL_FLAGS, 'proxy']);
   await whenOk(`${API_URL}/readyz`);

@@ -1,10 +1,12 @@
 // Kubernetes on Quorate: the storage features that kube-apiserver relies on, used through its API.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
+import { command, projectRoot } from '../../harness/process.ts';
 import { API_URL, KUBERNETES_PROGRAMS, startControlPlane, startStore } from './control-plane.ts';
-import { check, retry, type Scenario, stop, whenOk } from './scenario.ts';
+import { check, retry, run, type Scenario, stop, whenOk } from './scenario.ts';
 
 const CONFIG_MAPS = '/api/v1/namespaces/test/configmaps';
 /** Secrets and events bypass the API server's cache here, so the member serves their lists and watches. */
@@ -18,7 +20,12 @@ const API_SERVER_FLAGS = [
 const NAMES = Array.from({ length: 100 }, (_, at) => `object-${100 + at}`);
 
 interface Resource {
-  readonly metadata: { readonly name: string; readonly resourceVersion: string; readonly continue?: string };
+  readonly metadata: {
+    readonly name: string;
+    readonly uid: string;
+    readonly resourceVersion: string;
+    readonly continue?: string;
+  };
   readonly items?: readonly Resource[];
   readonly data?: Readonly<Record<string, string>>;
 }
@@ -74,12 +81,61 @@ async function checkCustomResource(): Promise<void> {
   await checkLifeCycle('/apis/quorate.test/v1/notes', { apiVersion: 'quorate.test/v1', kind: 'Note' });
 }
 
+/** Runs the command of docs/BACKUP.md, with the time just before the deletion. */
+async function checkNamespaceUndo(archiveUrl: string): Promise<void> {
+  const [shop, neighbour] = ['/api/v1/namespaces/shop', '/api/v1/namespaces/shop2'];
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+  const contents = [`${shop}/configmaps`, `${shop}/secrets`];
+  const objects = [await create('/api/v1/namespaces', 'shop')];
+  for (const path of contents) objects.push(await create(path, 'kept'));
+  const lease = await create(leases, 'scheduler', { spec: { holderIdentity: 'old' } });
+  const time = new Date().toISOString();
+
+  // There is no controller manager, so this takes the steps of its namespace controller.
+  const terminating = await request('DELETE', shop);
+  const renewed = await request('PUT', `${leases}/scheduler`, { ...lease, spec: { holderIdentity: 'new' } });
+  for (const path of contents) await request('DELETE', path);
+  await request('PUT', `${shop}/finalize`, { ...terminating, spec: { finalizers: [] } });
+  await assert.rejects(request('GET', shop), /status 404/);
+  await create('/api/v1/namespaces', 'shop2');
+
+  const page = readFileSync(join(projectRoot, 'docs/BACKUP.md'), 'utf8');
+  const documented = /^etcdctl (undo \/registry\/ .*)$/m.exec(page)?.[1]?.replace('10m ago', time);
+  const env = {
+    archive: archiveUrl,
+    ETCDCTL_ENDPOINTS: 'https://127.0.0.1:2379',
+    ETCDCTL_CACERT: 'pki/etcd/ca.crt',
+    ETCDCTL_CERT: 'pki/etcd/healthcheck-client.crt',
+    ETCDCTL_KEY: 'pki/etcd/healthcheck-client.key',
+  };
+  // undo refuses until the archive has reached the time.
+  const script = `"$0" "$1" ${documented} --yes`;
+  const printed = await retry(() =>
+    run('bash', ['-c', script, process.execPath, command('etcdctl')], { env }),
+  );
+  assert.match(printed, /3 to create, 0 to update, 0 to delete/);
+
+  const restored = await Promise.all(
+    [shop, ...contents.map((path) => `${path}/kept`)].map((path) => request('GET', path)),
+  );
+  const uids = (list: readonly Resource[]): string[] => list.map(({ metadata }) => metadata.uid);
+  assert.deepEqual(uids(restored), uids(objects));
+  await retry(() => create(`${shop}/configmaps`, 'accepted-again'));
+  await retry(async () =>
+    assert.ok(namesOf(await request('GET', `${shop}/configmaps?resourceVersion=0`)).includes('kept')),
+  );
+  assert.deepEqual(await request('GET', `${leases}/scheduler`), renewed);
+  await request('GET', neighbour);
+}
+
 export const kubernetes: Scenario = {
   title: 'Kubernetes',
   programs: KUBERNETES_PROGRAMS,
   async run() {
     check("the API server becomes ready on a member with kubeadm's flags, certificates and probes");
-    const { member } = await startControlPlane(API_SERVER_FLAGS);
+    const archiveUrl = `file://${resolve('archive')}`;
+    const storeFlags = [`--archive-url=${archiveUrl}`];
+    const { member } = await startControlPlane(API_SERVER_FLAGS, storeFlags);
     const namespace = await create('/api/v1/namespaces', 'test');
 
     check('a watch sees create, update and delete, and a stale update conflicts');
@@ -117,7 +173,7 @@ export const kubernetes: Scenario = {
     const writes = NAMES.map((name) => create(SECRETS, `crash-${name}`));
     await Promise.any(writes);
     await stop(member, 'SIGKILL');
-    await startStore();
+    await startStore(storeFlags);
     const outcomes = await Promise.allSettled(writes);
     const stored = namesOf(await retry(() => request('GET', SECRETS)));
     const acknowledged = outcomes.flatMap((write) =>
@@ -134,6 +190,9 @@ export const kubernetes: Scenario = {
     check('the API server compacts old revisions');
     const old = `${SECRETS}?resourceVersionMatch=Exact&resourceVersion=${namespace.metadata.resourceVersion}`;
     await retry(() => assert.rejects(request('GET', old), /status 410/));
+
+    check('undo brings back a deleted namespace, and rewinds nothing else');
+    await checkNamespaceUndo(archiveUrl);
 
     check('the API server is still ready and has logged no missing feature');
     await whenOk(`${API_URL}/readyz`);
