@@ -85,10 +85,7 @@ archive_simulation() { offline npm run --silent simulate -- --seeds 12 --setting
 
 heal_simulation() { offline npm run --silent simulate -- --seeds 25 --settings '{"selfHeal":true}'; }
 
-mutations() { offline npm run --silent simulate -- --mutations --runs 3; }
-
-# Searches up to 300 seeds for each mutation, and must catch them all.
-all_mutations() { offline npm run --silent simulate -- --mutations; }
+mutations() { offline npm run --silent simulate -- --mutations; }
 
 robustness() {
   offline npm run --silent robustness -- --minutes 1 --members 3

@@ -111,6 +111,11 @@ export class SimContent {
     return this.#live.stored;
   }
 
+  /** Whether a sync has covered every change, apart from those of a failed sync, which none ever will. */
+  get isSynced(): boolean {
+    return this.#pending.every(({ doubtful }) => doubtful);
+  }
+
   /** Marks the changes so far: those a sync starting now covers. */
   get mark(): number {
     return this.#sequence;

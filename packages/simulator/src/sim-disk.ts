@@ -133,9 +133,23 @@ export class SimDisk implements Disk {
 
   /** Turns bits of a byte of a file over, behind everybody's back. */
   rot(path: string, position: number, mask: number): void {
+    this.#contentOf(path).rot(position, mask);
+  }
+
+  /** Reads part of a file for a checker: no handle, and no fault. */
+  peek(path: string, position: number, length: number): Buffer {
+    const bytes = Buffer.allocUnsafe(length);
+    return bytes.subarray(0, this.#contentOf(path).read(bytes, 0, length, position));
+  }
+
+  isSynced(path: string): boolean {
+    return this.#contentOf(path).isSynced;
+  }
+
+  #contentOf(path: string): SimContent {
     const node = this.#find(path);
-    if (node?.kind !== 'file') throw new DiskError('ENOENT', 'rot', path);
-    node.content.rot(position, mask);
+    if (node?.kind !== 'file') throw new DiskError('ENOENT', 'open', path);
+    return node.content;
   }
 
   /** Loses power now. */

@@ -1,31 +1,28 @@
 // Clients: each asks for something now and then, of some member, waits for the answer up to its own deadline, and never
 // asks twice for the same write. What it was told is judged at once against the log of revisions.
 import { EtcdError, errors, latin1Key } from '@quorate/base';
-import type { RangeRequest } from '@quorate/proto';
-import type { ApplyResult, Member, RaftOp, RangeOutcome, V2Result } from '@quorate/server';
+import {
+  type DeleteRangeResponse,
+  KeyValue,
+  type MethodInfo,
+  type RangeRequest,
+  type RangeResponse,
+  type ResponseHeader,
+  services,
+  type TxnResponse,
+} from '@quorate/proto';
+import type { ApplyResult, Member, V2Result } from '@quorate/server';
 import { AnswerJudge } from './checkers/answers.ts';
 import type { TrackedLease } from './checkers/leases.ts';
 import { Draw } from './draw.ts';
 import { type Operation, writtenValues } from './history.ts';
 import { afterActivity } from './phases.ts';
-import {
-  bytes,
-  deletion,
-  keyOfRecord,
-  op,
-  optionRange,
-  optionText,
-  put,
-  putAll,
-  range,
-  swap,
-  swapRead,
-  v2,
-  valueOfRecord,
-} from './requests.ts';
+import { deletion, op, optionRange, optionText, put, putAll, range, swap, v2 } from './requests.ts';
 import type { OperationKind } from './settings.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
+
+const { KV, Lease } = services;
 
 /** Errors that say for certain that nothing was or will be done. */
 const REFUSALS: ReadonlySet<string> = new Set([
@@ -37,6 +34,7 @@ const REFUSALS: ReadonlySet<string> = new Set([
   errors.authOldRevision.message,
   errors.compacted.message,
   errors.futureRevision.message,
+  errors.notSupportedForLearner.message,
 ]);
 /** Operations on a set of keys before others are used: keeps the histories of single keys short. */
 const OPERATIONS_PER_KEY = 40;
@@ -46,12 +44,12 @@ interface Asked {
   readonly node: SimNode;
   /** Ends the operation, unless that has happened. */
   readonly settle: (outcome: 'ok' | 'refused' | 'unknown', answer: string) => void;
-  readonly sink: { cancelled: boolean };
+  /** `cancel` ends the call on the member once the client no longer waits. */
+  readonly call: { cancel: (() => void) | undefined };
 }
 
-interface Answered {
-  /** Judges the answer of a write. */
-  done(asked: Asked, result: ApplyResult): void;
+interface Response {
+  readonly header: ResponseHeader | undefined;
 }
 
 export class Clients {
@@ -137,9 +135,7 @@ export class Clients {
         const asked = begin(`put ${key}=${value.slice(0, 12)}`);
         asked.operation.values = [value];
         asked.operation.registers.push({ key, kind: 'write', value, result: { ok: true } });
-        return this.#propose(asked, op('put', put(key, value)), draw, {
-          done: (a, result) => this.#changed(a, result),
-        });
+        return this.#call(asked, KV.Put, put(key, value), draw, (response) => this.#changed(asked, response));
       }
       case 'get': {
         const asked = begin(`get ${key}`);
@@ -171,18 +167,18 @@ export class Clients {
       case 'delete': {
         const asked = begin(`delete ${key}`);
         asked.operation.registers.push({ key, kind: 'remove' });
-        return this.#propose(asked, op('deleteRange', deletion(key)), draw, {
-          done: (a, result) => this.#deleted(a, result, key, ''),
-        });
+        return this.#call(asked, KV.DeleteRange, deletion(key), draw, (response) =>
+          this.#deleted(asked, response, key, ''),
+        );
       }
       case 'deleteRange': {
         const asked = begin(`delete ${this.#epoch(number)}/`);
         for (const one of this.#keys(number)) asked.operation.registers.push({ key: one, kind: 'remove' });
         const start = `${this.#epoch(number)}/`;
         const end = `${this.#epoch(number)}0`;
-        return this.#propose(asked, op('deleteRange', deletion(start, end)), draw, {
-          done: (a, result) => this.#deleted(a, result, start, end),
-        });
+        return this.#call(asked, KV.DeleteRange, deletion(start, end), draw, (response) =>
+          this.#deleted(asked, response, start, end),
+        );
       }
       case 'swap': {
         const current = log.stateAt(key, log.last)?.value;
@@ -194,9 +190,9 @@ export class Clients {
           value,
           ...(expected === undefined ? {} : { expected }),
         });
-        return this.#propose(asked, op('txn', swap(key, expected, value)), draw, {
-          done: (a, result) => this.#swapped(a, result, value),
-        });
+        return this.#call(asked, KV.Txn, swap(key, expected, value), draw, (response) =>
+          this.#swapped(asked, response, value),
+        );
       }
       case 'multi': {
         const chosen = [...new Set([key, this.#key(number, draw), this.#key(number, draw)])];
@@ -205,9 +201,7 @@ export class Clients {
         asked.operation.values = pairs.map(([, one]) => one);
         for (const [one, text] of pairs)
           asked.operation.registers.push({ key: one, kind: 'write', value: text, result: { ok: true } });
-        return this.#propose(asked, op('txn', putAll(pairs)), draw, {
-          done: (a, result) => this.#changed(a, result),
-        });
+        return this.#call(asked, KV.Txn, putAll(pairs), draw, (response) => this.#changed(asked, response));
       }
       case 'lease':
         return this.#lease(client, number, begin, draw);
@@ -243,14 +237,14 @@ export class Clients {
     };
     history.operations.push(operation);
     this.#inFlight[client]!++;
-    const sink = { cancelled: false };
+    const call: Asked['call'] = { cancel: undefined };
     const settle = (outcome: 'ok' | 'refused' | 'unknown', answer: string): void => {
       if (operation.outcome !== 'pending') return;
       operation.outcome = outcome;
       operation.answer = answer;
       operation.completed = history.nextOrder();
       operation.completedMs = scheduler.nowMs;
-      sink.cancelled = true;
+      call.cancel?.();
       this.#inFlight[client]!--;
       this.#world.count(`answer ${outcome}`);
       this.#world.trace(
@@ -259,7 +253,7 @@ export class Clients {
       );
     };
     scheduler.after(draw.between(500, 12_000), () => settle('unknown', 'client gave up'));
-    return { operation, node, settle, sink };
+    return { operation, node, settle, call };
   }
 
   /** Carries the request to the member: it may come too late, or never. */
@@ -305,58 +299,69 @@ export class Clients {
     return writtenValues(operation).some((value) => log.putsOf(value).length > 0);
   }
 
-  #propose(asked: Asked, request: RaftOp, draw: Draw, answered: Answered) {
-    this.#deliver(asked, draw, (member) => {
-      const life = asked.node.clock.life;
-      const { sink } = asked;
-      member.propose({ ...request, requester: member.auth.asRoot() }, {
-        get cancelled() {
-          return sink.cancelled;
-        },
-        done: (result: ApplyResult) => {
-          if (!this.#isAlive(asked, life)) return;
-          answered.done(asked, result);
-        },
-        failed: (error: EtcdError) => {
-          if (this.#isAlive(asked, life)) this.#fail(asked, error);
-        },
-      } as Parameters<Member['propose']>[1]);
+  /** Sends a v3 request through the member's dispatcher. Every other one requires a leader. */
+  #call<Request, Result>(
+    asked: Asked,
+    method: MethodInfo<Request, Result>,
+    request: Request,
+    draw: Draw,
+    done: (response: Result) => void,
+  ): void {
+    this.#deliver(asked, draw, () =>
+      this.#dispatch(asked, method, request, (outcome) =>
+        outcome instanceof EtcdError ? this.#fail(asked, outcome) : done(outcome),
+      ),
+    );
+  }
+
+  #dispatch<Request, Result>(
+    asked: Asked,
+    method: MethodInfo<Request, Result>,
+    request: Request,
+    respond: (outcome: Result | EtcdError) => void,
+  ): void {
+    const { operation, call } = asked;
+    const options = { requiresLeader: operation.number % 2 === 0 };
+    call.cancel = this.#world.api(asked.node).call(method, request, options, (outcome) => {
+      if (operation.outcome === 'pending') respond(outcome);
     });
+    if (operation.outcome !== 'pending') call.cancel();
   }
 
   /** The answer of a write that certainly made a revision of its own. */
-  #changed(asked: Asked, result: { readonly revision: number }): void {
+  #changed(asked: Asked, response: Response): void {
     const { operation } = asked;
-    operation.revision = result.revision;
-    this.#answers.change(operation, result.revision);
-    asked.settle('ok', `revision ${result.revision}`);
+    operation.revision = revisionOf(response);
+    this.#answers.change(operation, operation.revision);
+    asked.settle('ok', `revision ${operation.revision}`);
   }
 
-  #deleted(asked: Asked, result: ApplyResult, start: string, end: string) {
-    if (result.kind !== 'deleteRange') return this.#wrongKind(asked, result);
+  #deleted(asked: Asked, response: DeleteRangeResponse, start: string, end: string) {
     const { operation } = asked;
-    const found = new Set(result.prevKvs?.map(keyOfRecord));
+    const [revision, { deleted }] = [revisionOf(response), response];
+    const found = new Set(response.prevKvs.map(({ key }) => latin1Key(key)));
     for (const register of operation.registers) register.result = { ok: found.has(register.key) };
-    operation.revision = result.revision;
-    this.#answers.deletion(operation, { start, end }, result);
-    asked.settle('ok', `deleted ${result.deleted} at ${result.revision}`);
+    operation.revision = revision;
+    this.#answers.deletion(operation, { start, end }, { revision, deleted });
+    asked.settle('ok', `deleted ${deleted} at ${revision}`);
   }
 
-  #swapped(asked: Asked, result: ApplyResult, value: string) {
-    if (result.kind !== 'txn') return this.#wrongKind(asked, result);
+  #swapped(asked: Asked, response: TxnResponse, value: string) {
     const { operation } = asked;
+    const [revision, { succeeded }] = [revisionOf(response), response];
     const register = operation.registers[0] as Operation['registers'][number];
-    operation.revision = result.revision;
-    if (result.succeeded) {
+    operation.revision = revision;
+    if (succeeded) {
       register.result = { ok: true };
       operation.values = [value];
-      this.#answers.swap(operation, register, { ...result, seen: undefined });
-      return asked.settle('ok', `revision ${result.revision}`);
+      this.#answers.swap(operation, register, { succeeded, revision, seen: undefined });
+      return asked.settle('ok', `revision ${revision}`);
     }
-    const seen = swapRead(result.responses as Uint8Array);
+    const kv = response.responses[0]?.responseRange?.kvs[0];
+    const seen = kv && latin1Key(kv.value);
     register.result = { ok: false, seen };
-    this.#answers.swap(operation, register, { ...result, seen });
-    asked.settle('ok', `found ${seen?.slice(0, 12)} at ${result.revision}`);
+    this.#answers.swap(operation, register, { succeeded, revision, seen });
+    asked.settle('ok', `found ${seen?.slice(0, 12)} at ${revision}`);
   }
 
   #wrongKind(asked: Asked, result: ApplyResult): void {
@@ -367,26 +372,15 @@ export class Clients {
   }
 
   #read(asked: Asked, request: RangeRequest, draw: Draw, linearizable: boolean) {
-    this.#deliver(asked, draw, (member) => {
-      const life = asked.node.clock.life;
-      const run = () => {
-        if (!this.#isAlive(asked, life)) return;
-        let outcome: RangeOutcome;
-        try {
-          outcome = member.range(request);
-        } catch (error) {
-          this.#judgeRefusal(asked, request, error, linearizable);
-          return this.#fail(asked, error);
+    this.#deliver(asked, draw, () => {
+      const checkReadPath = linearizable ? this.#world.readArrived(asked.node) : undefined;
+      this.#dispatch(asked, KV.Range, { ...request, serializable: !linearizable }, (outcome) => {
+        if (outcome instanceof EtcdError) {
+          this.#judgeRefusal(asked, request, outcome, linearizable);
+          return this.#fail(asked, outcome);
         }
+        checkReadPath?.();
         this.#judgeRange(asked, request, outcome, linearizable);
-      };
-      if (!linearizable) return run();
-      member.readBarrier({
-        cancelled: false,
-        ready: run,
-        failed: (error) => {
-          if (this.#isAlive(asked, life)) this.#fail(asked, error);
-        },
       });
     });
   }
@@ -408,7 +402,7 @@ export class Clients {
     }
   }
 
-  #judgeRange(asked: Asked, request: RangeRequest, outcome: RangeOutcome, linearizable: boolean): void {
+  #judgeRange(asked: Asked, request: RangeRequest, response: RangeResponse, linearizable: boolean): void {
     const { operation } = asked;
     const question = {
       start: latin1Key(request.key),
@@ -417,11 +411,13 @@ export class Clients {
       linearizable,
       ...(operation.kind === 'rangeOptions' ? { options: request } : {}),
     };
-    this.#answers.range(operation, question, outcome);
-    operation.revision = outcome.revision;
-    const found = new Map(outcome.kvs.map((kv) => [keyOfRecord(kv), valueOfRecord(kv)]));
+    const revision = revisionOf(response);
+    const kvs = response.kvs.map((kv) => KeyValue.encode(kv));
+    this.#answers.range(operation, question, { ...response, revision, kvs });
+    operation.revision = revision;
+    const found = new Map(response.kvs.map(({ key, value }) => [latin1Key(key), latin1Key(value)]));
     for (const register of operation.registers) register.result = { ok: true, seen: found.get(register.key) };
-    asked.settle('ok', `${outcome.kvs.length} keys at ${outcome.revision}`);
+    asked.settle('ok', `${kvs.length} keys at ${revision}`);
   }
 
   // ------------------------------------------------------------------------------------------------------- leases
@@ -433,17 +429,11 @@ export class Clients {
       const ttl = draw.whole(1, 12);
       const asked = begin(`grant ${ttl} s`);
       const id = BigInt(number + 1);
-      return this.#propose(asked, op('leaseGrant', { ID: id, TTL: ttl }), draw, {
-        done: (_asked, result) => {
-          if (result.kind !== 'leaseGrant') return this.#wrongKind(asked, result);
-          if (result.ttl < ttl)
-            this.#world.report(
-              'lease-safety',
-              `a lease of ${ttl} s was asked for and ${result.ttl} s granted`,
-            );
-          this.#leases[client] = leases.granted(result.id, result.ttl * 1000, asked.operation.invokedMs);
-          asked.settle('ok', `lease ${result.id} of ${result.ttl} s`);
-        },
+      return this.#call(asked, Lease.LeaseGrant, { ID: id, TTL: ttl }, draw, ({ ID, TTL }) => {
+        if (TTL < ttl)
+          this.#world.report('lease-safety', `a lease of ${ttl} s was asked for and ${TTL} s granted`);
+        this.#leases[client] = leases.granted(ID, TTL * 1000, asked.operation.invokedMs);
+        asked.settle('ok', `lease ${ID} of ${TTL} s`);
       });
     }
     const what = draw.weighted({ keepAlive: 6, put: 3, revoke: 0.5, forget: 0.5, timeToLive: 1 });
@@ -453,33 +443,21 @@ export class Clients {
         const value = `v${number}`;
         const asked = begin(`put ${key} under lease`);
         asked.operation.values = [value];
-        return this.#propose(asked, op('put', put(key, value, lease.id)), draw, {
-          done: (a, result) => this.#changed(a, result),
-        });
+        return this.#call(asked, KV.Put, put(key, value, lease.id), draw, (response) =>
+          this.#changed(asked, response),
+        );
       }
       case 'revoke': {
         lease.revoking = true;
         this.#leases[client] = undefined;
         const asked = begin(`revoke ${lease.id}`);
-        return this.#propose(asked, op('leaseRevoke', { ID: lease.id }), draw, {
-          done: () => asked.settle('ok', ''),
-        });
+        return this.#call(asked, Lease.LeaseRevoke, { ID: lease.id }, draw, () => asked.settle('ok', ''));
       }
       case 'timeToLive': {
         const asked = begin(`time to live of ${lease.id}`);
-        return this.#deliver(asked, draw, (member) => {
-          const life = asked.node.clock.life;
-          member.lease.timeToLive(lease.id, true, {
-            cancelled: false,
-            answered: (ttl) => {
-              if (!this.#isAlive(asked, life)) return;
-              if (ttl < 0) leases.missing(lease, scheduler.nowMs);
-              asked.settle('ok', `${ttl} s`);
-            },
-            failed: (error) => {
-              if (this.#isAlive(asked, life)) this.#fail(asked, error);
-            },
-          });
+        return this.#call(asked, Lease.LeaseTimeToLive, { ID: lease.id, keys: true }, draw, ({ TTL }) => {
+          if (TTL < 0) leases.missing(lease, scheduler.nowMs);
+          asked.settle('ok', `${TTL} s`);
         });
       }
       case 'forget':
@@ -487,29 +465,40 @@ export class Clients {
         return;
       default: {
         const asked = begin(`keep ${lease.id} alive`);
-        return this.#deliver(asked, draw, (member) => {
-          const life = asked.node.clock.life;
-          member.lease.keepAlive(lease.id, {
-            cancelled: false,
-            renewed: (ttl) => {
-              if (!this.#isAlive(asked, life)) return;
-              if (ttl > 0) lease.renewedMs = Math.max(lease.renewedMs, asked.operation.invokedMs);
-              else {
-                leases.missing(lease, scheduler.nowMs);
-                if (this.#leases[client] === lease) this.#leases[client] = undefined;
-              }
-              asked.settle('ok', `${ttl} s`);
-            },
-            failed: (error) => {
-              if (this.#isAlive(asked, life)) this.#fail(asked, error);
-            },
-          });
+        return this.#call(asked, Lease.LeaseKeepAlive, { ID: lease.id }, draw, ({ TTL }) => {
+          if (TTL > 0) lease.renewedMs = Math.max(lease.renewedMs, asked.operation.invokedMs);
+          else {
+            leases.missing(lease, scheduler.nowMs);
+            if (this.#leases[client] === lease) this.#leases[client] = undefined;
+          }
+          asked.settle('ok', `${TTL} s`);
         });
       }
     }
   }
 
   // ----------------------------------------------------------------------------------------------------------- v2
+
+  /** v2 requests enter at the member, because their dispatcher is part of the HTTP handler. */
+  #proposeV2(asked: Asked, request: ReturnType<typeof v2>, draw: Draw, done: (result: ApplyResult) => void) {
+    this.#deliver(asked, draw, (member) => {
+      const life = asked.node.clock.life;
+      member.propose(
+        { ...op('v2', request), requester: member.auth.asRoot() },
+        {
+          get cancelled() {
+            return asked.operation.outcome !== 'pending';
+          },
+          done: (result) => {
+            if (this.#isAlive(asked, life)) done(result);
+          },
+          failed: (error) => {
+            if (this.#isAlive(asked, life)) this.#fail(asked, error);
+          },
+        },
+      );
+    });
+  }
 
   #v2(number: number, kind: OperationKind, begin: (text: string) => Asked, draw: Draw, value: string) {
     const path = `/${this.#epoch(number)}/k${draw.whole(0, this.#world.settings.keys - 1)}`;
@@ -520,21 +509,19 @@ export class Clients {
       request: ReturnType<typeof v2>,
       judge: (answer: V2Result['applied']) => void,
     ): void =>
-      this.#propose(asked, op('v2', request), draw, {
-        done: (_asked, result) => {
-          if (result.kind !== 'v2') return this.#wrongKind(asked, result);
-          const { event, error } = result.applied;
-          const node = event?.node;
-          if (node !== undefined && node.value !== undefined && node.key === `/1${path}`)
-            this.#v2Known.set(key, node.value);
-          judge(result.applied);
-          asked.settle(
-            'ok',
-            error === undefined
-              ? `${event?.action} index ${event?.etcdIndex} ${node?.value?.slice(0, 12)}`
-              : error.message,
-          );
-        },
+      this.#proposeV2(asked, request, draw, (result) => {
+        if (result.kind !== 'v2') return this.#wrongKind(asked, result);
+        const { event, error } = result.applied;
+        const node = event?.node;
+        if (node !== undefined && node.value !== undefined && node.key === `/1${path}`)
+          this.#v2Known.set(key, node.value);
+        judge(result.applied);
+        asked.settle(
+          'ok',
+          error === undefined
+            ? `${event?.action} index ${event?.etcdIndex} ${node?.value?.slice(0, 12)}`
+            : error.message,
+        );
       });
     const expectOnly = (asked: Asked, code: number | undefined, ...allowed: number[]): void => {
       if (code !== undefined && !allowed.includes(code))
@@ -628,4 +615,6 @@ export class Clients {
   }
 }
 
-export { bytes };
+function revisionOf({ header }: Response): number {
+  return header?.revision ?? 0;
+}

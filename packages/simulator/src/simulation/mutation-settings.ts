@@ -15,15 +15,77 @@ const STORM: GivenSettings = {
   otherSettings: 0,
 };
 
+/** A leader with queued revocations loses its only follower, and is then the only one that can be elected. */
 export const LEASE_STORM: GivenSettings = {
   ...STORM,
-  clients: 8,
+  members: 2,
+  durationMs: 120_000,
+  clients: 32,
+  pipeline: 2,
+  thinkMeanMs: 2000,
   keys: 2,
+  watchers: 0,
+  v2Watchers: 0,
+  loss: 0,
   networkMeanMs: 5,
+  syncMeanMs: 20,
+  faultLengthMs: 3000,
+  faults: { partition: 3, slowDisk: 3 },
+  operations: { lease: 20, put: 4 },
+};
+
+/** Leaders change while a membership change is uncommitted. */
+export const INHERITED_CHANGES: GivenSettings = {
+  profile: 'membership',
+  members: 3,
+  networkMeanMs: 30,
+  restartMeanMs: 100,
+  faultMeanMs: 400,
+  faults: { membership: 6, kill: 2, leaderTransfer: 3 },
+  moments: ['changeAppended'],
+};
+
+/** Followers commit one entry at a time, and are often behind a read index. */
+export const LAGGING_READERS: GivenSettings = {
+  profile: 'reads',
+  members: 5,
+  appendBytes: 1,
+  inflightAppends: 1,
+  networkMinMs: 0.1,
+  networkMeanMs: 10,
   syncMeanMs: 5,
-  faultMeanMs: 2000,
-  faults: { kill: 2, partition: 3, isolateLeader: 3, slowDisk: 2, pause: 1 },
-  operations: { lease: 20, put: 1 },
+  loss: 0,
+  faults: { pause: 1, slowDisk: 1 },
+};
+
+/** Followers receive entries while their acknowledgements are lost, so snapshots arrive for entries that they have. */
+export const LATE_SNAPSHOTS: GivenSettings = {
+  ...STORM,
+  members: 5,
+  durationMs: 20_000,
+  snapshotCount: 10,
+  snapshotCatchUpEntries: 1,
+  clients: 8,
+  pipeline: 6,
+  watchers: 0,
+  v2Watchers: 0,
+  networkMeanMs: 50,
+  loss: 0,
+  duplication: 0,
+  reordering: true,
+  syncMeanMs: 0,
+  faultMeanMs: 100_000,
+  restartMeanMs: 100,
+  faults: {},
+  operations: { put: 1 },
+};
+
+/** A sole voter loses power soon after it has created its WAL. */
+export const EARLY_POWER_LOSS: GivenSettings = {
+  profile: 'alone',
+  durationMs: 2000,
+  walSegmentBytes: 262_144,
+  faults: { powerLoss: 1 },
 };
 
 /** Followers that lag behind short logs, on slow disks. */

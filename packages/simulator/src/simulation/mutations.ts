@@ -1,10 +1,11 @@
-// Deliberate bugs that the simulator must catch. Each replaces one piece of text in a scratch copy of the build. A text that
+// Deliberate bugs that the simulator must catch. Each replaces one piece of text in a bundle of the build. A text that
 // is no longer found fails too, so that the list stays current.
 import { HEAL_MUTATIONS } from './healing/mutations.ts';
-import { LEASE_STORM, ROT, SNAPSHOT_STORM } from './mutation-settings.ts';
+import { EARLY_POWER_LOSS, LEASE_STORM, ROT, SNAPSHOT_STORM } from './mutation-settings.ts';
 import type { Profile } from './profiles.ts';
 import { RAFT_MUTATIONS } from './raft-mutations.ts';
 import type { GivenSettings } from './settings.ts';
+import { STEP_MUTATIONS } from './step-mutations.ts';
 
 export interface Mutation {
   readonly name: string;
@@ -12,14 +13,15 @@ export interface Mutation {
   readonly file: string;
   readonly find: string;
   readonly replace: string;
-  /** The default seeds with this profile are tried first. */
+  /** The search for a seed tries those of this profile. */
   readonly profile: Profile;
-  /** For a bug that the default seeds rarely catch: the settings to use instead, and the number of seeds. */
+  /** For a bug that those seeds rarely catch: settings under which most seeds do, and how many the search tries. */
   readonly provoke?: { readonly seeds: number; readonly settings: GivenSettings };
 }
 
 export const MUTATIONS: readonly Mutation[] = [
   ...RAFT_MUTATIONS,
+  ...STEP_MUTATIONS,
   ...HEAL_MUTATIONS,
   {
     name: 'a longer log wins a vote whatever its last term',
@@ -52,8 +54,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'acknowledge before fsync',
     file: 'server/dist/member/log/log-driver.js',
-    find: 'if (this.#policy.inline) {',
-    replace: 'if (this.#policy.inline) { this.#finish(ready); return;',
+    find: 'this.#wal.syncWithin(this.#inlineLimitMs, late)',
+    replace: 'true',
     profile: 'alone',
   },
   {
@@ -137,7 +139,7 @@ export const MUTATIONS: readonly Mutation[] = [
     name: 'a synced watcher misses an event',
     file: 'storage/dist/mvcc/watch-hub.js',
     find: 'if (event.modRevision < this.next)',
-    replace: 'if (event.modRevision < this.next || event.modRevision % 97 === 0)',
+    replace: 'if (event.modRevision < this.next || event.modRevision % 13 === 0)',
     profile: 'store',
   },
   {
@@ -211,12 +213,13 @@ export const MUTATIONS: readonly Mutation[] = [
     find: 'disk.syncDirectory(directory);',
     replace: '',
     profile: 'alone',
+    provoke: { seeds: 100, settings: EARLY_POWER_LOSS },
   },
   {
     name: 'a snapshot is staged over one that raft has been told of',
     file: 'server/dist/member/peers/peer-inbox.js',
-    find: 'return this.#replica.lifecycle.isRunning && !this.#node.hasPendingSnapshot;',
-    replace: 'return true;',
+    find: 'lifecycle.isRunning && !this.#node.hasPendingSnapshot &&',
+    replace: '',
     profile: 'snapshots',
     provoke: { seeds: 100, settings: SNAPSHOT_STORM },
   },
@@ -355,7 +358,7 @@ export const MUTATIONS: readonly Mutation[] = [
     name: 'a v2 watcher misses an event',
     file: 'v2store/dist/watcher-hub.js',
     find: 'if (event.node.modifiedIndex >= watcher.sinceIndex)',
-    replace: 'if (event.node.modifiedIndex >= watcher.sinceIndex && event.node.modifiedIndex % 97 !== 0)',
+    replace: 'if (event.node.modifiedIndex >= watcher.sinceIndex && event.node.modifiedIndex % 13 !== 0)',
     profile: 'v2',
   },
   {

@@ -1,4 +1,5 @@
 // One-line violations of the safety arguments in the Raft thesis, each with its section.
+import { INHERITED_CHANGES, LATE_SNAPSHOTS } from './mutation-settings.ts';
 import type { Mutation } from './mutations.ts';
 
 export const RAFT_MUTATIONS: readonly Mutation[] = [
@@ -14,6 +15,13 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     file: 'raft/dist/log.js',
     find: 'const at = this.#firstConflict(entries);',
     replace: 'const at = 0;',
+    profile: 'replication',
+  },
+  {
+    name: 'thesis 3.5: a follower commits beyond the entries that an append has checked',
+    file: 'raft/dist/log.js',
+    find: 'Math.min(commit, lastNew)',
+    replace: 'Math.min(commit, this.lastIndex())',
     profile: 'replication',
   },
   {
@@ -43,6 +51,7 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     find: 'this.pendingConfIndex = this.log.lastIndex();',
     replace: '',
     profile: 'membership',
+    provoke: { seeds: 100, settings: INHERITED_CHANGES },
   },
   {
     name: 'thesis 5.1: a snapshot of a prefix discards the entries after it',
@@ -50,6 +59,7 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     find: 'if (raft.log.matches(index, term))',
     replace: 'if (false)',
     profile: 'snapshots',
+    provoke: { seeds: 100, settings: LATE_SNAPSHOTS },
   },
   {
     name: 'thesis 6.4: a round of heartbeats also confirms reads that arrived after it',

@@ -11,7 +11,6 @@ import {
   SortOrder,
   SortTarget,
   TxnRequest,
-  TxnResponse,
   V2Request,
 } from '@quorate/proto';
 import type { RaftOp } from '@quorate/server';
@@ -93,12 +92,6 @@ export function putAll(pairs: readonly (readonly [key: string, value: string])[]
 
 export function v2(method: string, path: string, rest: Partial<V2Request> = {}): V2Request {
   return V2Request.create({ method, path: `/1${path}`, ...rest });
-}
-
-/** The value that a failed swap read; undefined when there was none. */
-export function swapRead(responses: Uint8Array): string | undefined {
-  const kv = TxnResponse.decode(responses).responses[0]?.responseRange?.kvs[0];
-  return kv === undefined ? undefined : latin1Key(kv.value);
 }
 
 export function keyOfRecord(kv: Uint8Array): string {

@@ -1,22 +1,24 @@
 // Users who are created, log in, read and write on any member, and lose their access in one of several ways, while faults go on.
 // Every tenant has its own user, role and key, and no grant is retried, so nothing can restore a revoked permission.
 import { EtcdError, emptyBytes, errors } from '@quorate/base';
-import { AuthenticateResponse, PermissionType } from '@quorate/proto';
+import { AuthenticateResponse, PermissionType, services } from '@quorate/proto';
 import type { ApplyResult, Member, RaftOp } from '@quorate/server';
 import { RevocationChecker } from './checkers/revocation.ts';
 import { Draw } from './draw.ts';
 import { afterActivity } from './phases.ts';
-import { bytes, op, put, putAll } from './requests.ts';
+import { bytes, op, put, putAll, range } from './requests.ts';
+import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-const PATIENCE_MS = 3000;
+const { KV } = services;
+const TIMEOUT_MS = 3000;
 const REQUESTS_PER_TENANT = 30;
 const REQUEST_MEAN_MS = 40;
 /** bcrypt needs real threads, so logins start at the log entry and no password is ever compared. */
 const PASSWORD = { password: '', hashedPassword: btoa('unused') };
 
 /** Undefined if the member was down or did not respond in time. */
-type Outcome = ApplyResult | EtcdError | 'read' | undefined;
+type Outcome<Result> = Result | EtcdError | undefined;
 
 export class Tenants {
   readonly #world: World;
@@ -50,12 +52,12 @@ export class Tenants {
   }
 
   async #serveTenant(name: string, draw: Draw): Promise<void> {
-    const range = { key: bytes(name), rangeEnd: emptyBytes };
+    const keys = { key: bytes(name), rangeEnd: emptyBytes };
     let last: ApplyResult | undefined;
     for (const step of [
       op('authUserAdd', { name, options: undefined, ...PASSWORD }),
       op('authRoleAdd', { name }),
-      op('authRoleGrantPermission', { name, perm: { permType: PermissionType.READWRITE, ...range } }),
+      op('authRoleGrantPermission', { name, perm: { permType: PermissionType.READWRITE, ...keys } }),
       op('authUserGrantRole', { user: name, role: name }),
       op('authenticate', { name, password: '', simpleToken: 'simulatedxtokens' }),
     ]) {
@@ -65,7 +67,7 @@ export class Tenants {
     if (last?.kind !== 'auth') return;
     const { token } = AuthenticateResponse.decode(last.response);
     const revocation = draw.pick([
-      op('authRoleRevokePermission', { role: name, ...range }),
+      op('authRoleRevokePermission', { role: name, ...keys }),
       op('authUserRevokeRole', { name, role: name }),
       op('authRoleDelete', { role: name }),
       op('authUserDelete', { name }),
@@ -90,21 +92,26 @@ export class Tenants {
     checker: RevocationChecker,
     draw: Draw,
   ): Promise<void> {
-    const write = draw.pick([undefined, op('put', put(key, value)), op('txn', putAll([[key, value]]))]);
+    const kind = draw.pick(['read', 'read', 'put', 'txn', 'dispatched put'] as const);
     const sentAfterRevocation = checker.isRevoked;
-    const outcome = await this.#send(draw, async (member, respond) => {
-      const { auth } = member;
-      const who = await auth.identify(token, undefined);
-      const sink = { cancelled: false, failed: respond };
-      if (who instanceof EtcdError) respond(who);
-      // Writes skip the check before the proposal, so that the one at apply has to hold alone.
-      else if (write !== undefined)
-        member.propose({ ...write, requester: auth.current(who) }, { ...sink, done: respond });
-      else
-        member.readBarrier({
-          ...sink,
-          ready: () => respond(auth.checkRead(who, bytes(key), emptyBytes) ?? 'read'),
-        });
+    const outcome = await this.#send<number>(draw, async (member, respond, node) => {
+      const api = this.#world.api(node);
+      if (kind === 'read')
+        return api.call(KV.Range, range(key), { token }, (outcome) =>
+          respond(outcome instanceof EtcdError ? outcome : 0),
+        );
+      if (kind === 'dispatched put')
+        return api.call(KV.Put, put(key, value), { token }, (outcome) =>
+          respond(outcome instanceof EtcdError ? outcome : outcome.header?.revision),
+        );
+      // The other writes skip the dispatcher's check, so that the one at apply has to hold alone.
+      const who = await member.auth.identify(token, undefined);
+      if (who instanceof EtcdError) return respond(who);
+      const write = kind === 'put' ? op('put', put(key, value)) : op('txn', putAll([[key, value]]));
+      return member.propose(
+        { ...write, requester: member.auth.current(who) },
+        { cancelled: false, failed: respond, done: ({ revision }) => respond(revision) },
+      );
     });
     if (outcome === undefined) return;
     if (outcome instanceof EtcdError) {
@@ -112,36 +119,40 @@ export class Tenants {
       return;
     }
     this.#world.count('tenant request permitted');
-    checker.succeeded({ sentAfterRevocation, writeRevision: outcome === 'read' ? 0 : outcome.revision });
+    checker.succeeded({ sentAfterRevocation, writeRevision: outcome });
   }
 
   /** Undefined unless the change was acknowledged. */
   async #administer(change: RaftOp, draw: Draw): Promise<ApplyResult | undefined> {
-    const outcome = await this.#send(draw, (member, respond) =>
+    const outcome = await this.#send<ApplyResult>(draw, (member, respond) =>
       member.propose(
         { ...change, requester: member.auth.asRoot() },
         { cancelled: false, done: respond, failed: respond },
       ),
     );
-    const result = outcome instanceof EtcdError || outcome === 'read' ? undefined : outcome;
+    const result = outcome instanceof EtcdError ? undefined : outcome;
     this.#world.trace('admin', `${change.kind}: ${result === undefined ? 'not acknowledged' : 'ok'}`);
     return result;
   }
 
-  #send(
+  #send<Result>(
     draw: Draw,
-    arrive: (member: Member, respond: (outcome: Outcome) => void) => unknown,
-  ): Promise<Outcome> {
+    arrive: (member: Member, respond: (outcome: Outcome<Result>) => void, node: SimNode) => unknown,
+  ): Promise<Outcome<Result>> {
     const node = draw.pick(this.#world.nodes);
     if (this.#stopped || !node.isUp) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const { life } = node.clock;
-      this.#world.after(PATIENCE_MS, () => resolve(undefined));
+      this.#world.after(TIMEOUT_MS, () => resolve(undefined));
       this.#world.onNode(node, () => {
         if (node.member === undefined) return;
-        arrive(node.member, (outcome) => {
-          if (node.clock.life === life && !node.disk.crashed) resolve(outcome);
-        });
+        arrive(
+          node.member,
+          (outcome) => {
+            if (node.clock.life === life && !node.disk.crashed) resolve(outcome);
+          },
+          node,
+        );
       });
     });
   }

@@ -10,8 +10,11 @@ import { ArchiveChecker } from './checkers/archive.ts';
 import { ElectionChecker } from './checkers/elections.ts';
 import { LeaderCompletenessChecker } from './checkers/leader-completeness.ts';
 import { LeaseChecker } from './checkers/leases.ts';
+import { LogDriverChecker } from './checkers/log-driver.ts';
 import { hasAlarm, QuotaChecker } from './checkers/quota.ts';
 import { RaftChecker } from './checkers/raft/cluster.ts';
+import type { ReadChecker } from './checkers/raft/reads.ts';
+import { stateOf } from './checkers/raft/step.ts';
 import { checkRegisters } from './checkers/registers.ts';
 import { StateChecker } from './checkers/states.ts';
 import { checkWrites } from './checkers/writes.ts';
@@ -24,6 +27,7 @@ import { Operator } from './operator.ts';
 import { RevisionLog } from './revision-log.ts';
 import { Scheduler } from './scheduler.ts';
 import type { SimSettings } from './settings.ts';
+import { SimApi } from './sim-api.ts';
 import { startSimChecks } from './sim-checks.ts';
 import { SimClock } from './sim-clock.ts';
 import { type InquirerWorld, SimInquirer } from './sim-inquirer.ts';
@@ -80,6 +84,10 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   readonly #elections: ElectionChecker;
   readonly #completeness: LeaderCompletenessChecker;
   readonly #raft: RaftChecker;
+  /** Of each machine's current process. */
+  readonly #logDrivers = new Map<SimNode, LogDriverChecker>();
+  readonly #reads = new Map<SimNode, ReadChecker>();
+  readonly #apis = new Map<SimNode, SimApi>();
   readonly #states: StateChecker;
   readonly #clients: Clients;
   readonly #tenants = new Tenants(this);
@@ -250,11 +258,38 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
       ...(appendBytes > 0 ? { maxSizePerMessage: appendBytes } : {}),
       ...(inflightAppends > 0 ? { maxInflightMessages: inflightAppends } : {}),
     };
-    return this.#raft.createNode(node, limited, (raft, step) => this.faults.stepped(node, raft, step));
+    const checked = this.#raft.createNode(node, limited, (raft, step) =>
+      this.faults.stepped(node, raft, step),
+    );
+    this.#reads.set(node, checked.reads);
+    if (node.isRotten) return checked;
+    const driver = new LogDriverChecker(node.disk, stateOf(checked.raft), (checker, message) =>
+      this.report(checker, `${node.name} ${message}`),
+    );
+    checked.onReady = (ready) => driver.ready(ready);
+    this.#logDrivers.set(node, driver);
+    return checked;
+  }
+
+  /** The WAL of a damaged disk is not what the member wrote. */
+  #logDriverOf(node: SimNode): LogDriverChecker | undefined {
+    return node.isRotten ? undefined : this.#logDrivers.get(node);
+  }
+
+  /** The v3 API of a machine that is up. */
+  api(node: SimNode): SimApi {
+    return this.#apis.get(node) as SimApi;
+  }
+
+  /** A linearizable read arrives at a machine. @returns the check to run when the member responds */
+  readArrived(node: SimNode): () => void {
+    const check = (this.#reads.get(node) as ReadChecker).clientRead();
+    return () => check(node.member?.appliedIndex() ?? 0);
   }
 
   walSynced(node: SimNode): void {
     this.#raft.synced(node);
+    this.#logDriverOf(node)?.synced();
   }
 
   inquirer(node: SimNode): ClusterInquirer {
@@ -266,6 +301,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   }
 
   applied(node: SimNode): void {
+    if (node.member !== undefined) this.#logDriverOf(node)?.applied(node.member.appliedIndex());
     this.#states.applied(node);
     this.quota.applied(node);
     if (this.settings.corruptCheckMs > 0 && hasAlarm(node, AlarmType.CORRUPT))
@@ -274,6 +310,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
 
   started(node: SimNode): void {
     this.count('start');
+    this.#apis.set(node, new SimApi(this.seed, node, this.report));
     this.#states.follow(node);
     this.archive?.follow(node);
     this.#v2Watchers?.follow(node);
@@ -345,6 +382,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   /** Every process that ends is started again after a while, later each time as long as its disk lets it down. */
   wentDown(node: SimNode): void {
     this.#raft.stopped(node);
+    this.#logDrivers.delete(node);
     const patience = Math.min(2 ** node.failedLives, MAX_RESTART_PATIENCE);
     const afterMs = this.#calm ? 100 : this.#restarts.exponential(this.settings.restartMeanMs) * patience;
     const loss = this.#restarts.random.nextBelow(4);
@@ -440,9 +478,11 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
 
   #judge(): void {
     const judgeHashes = this.#states.conclude(this.nodes);
+    const appliedIndex = this.nodes[0]?.member?.appliedIndex() ?? 0;
     drainMicrotasks();
     this.#advance(this.scheduler.nowMs + 5000);
     judgeHashes();
+    for (const node of this.nodes) this.#logDriverOf(node)?.expectCommitWritten(appliedIndex);
     if (this.archive !== undefined) this.#judgeArchive(this.archive);
     this.#judgePosts();
     checkWrites(this.history.operations, this.log, this.report);

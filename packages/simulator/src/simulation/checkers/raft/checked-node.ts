@@ -30,10 +30,12 @@ export interface CheckedNodeOptions {
 }
 
 export class CheckedNode extends RawNode {
+  readonly reads: ReadChecker;
+  /** Told of each Ready that the member takes. */
+  onReady: ((ready: Ready) => void) | undefined;
   readonly #options: CheckedNodeOptions;
   readonly #terms: TermChecker;
   readonly #replication: ReplicationChecker;
-  readonly #reads: ReadChecker;
   /** Messages of the step in progress; undefined between steps. */
   #sent: Message[] | undefined;
 
@@ -44,7 +46,7 @@ export class CheckedNode extends RawNode {
     this.#options = options;
     this.#terms = new TermChecker(raft, tree, report);
     this.#replication = new ReplicationChecker(raft, tree, hasStored, report);
-    this.#reads = new ReadChecker(raft, tree, report);
+    this.reads = new ReadChecker(raft, tree, report);
     const step = raft.step.bind(raft);
     const send = raft.send.bind(raft);
     raft.step = (message) => {
@@ -72,7 +74,7 @@ export class CheckedNode extends RawNode {
   }
 
   override readIndex(context: Uint8Array): void {
-    this.#reads.requested(context);
+    this.reads.requested(context);
     super.readIndex(context);
   }
 
@@ -90,6 +92,7 @@ export class CheckedNode extends RawNode {
     if (!this.#options.isAlive()) return ready;
     this.#options.persistence.writing(ready, stateOf(this.raft));
     this.#replication.applying(ready.committedEntries);
+    this.onReady?.(ready);
     return ready;
   }
 
@@ -117,7 +120,7 @@ export class CheckedNode extends RawNode {
     const step = { message, before, after: stateOf(raft), sent, reads: raft.readStates.slice(readCount) };
     this.#terms.stepped(step);
     this.#replication.stepped(step);
-    this.#reads.stepped(step);
+    this.reads.stepped(step);
     checkPendingChanges(raft, step, this.#options.report);
     this.#options.onStep(raft, step);
     return result;

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
-import { MemoryStorage, type Message, type RawNode, VoteResult } from '@quorate/raft';
+import { MemoryStorage, type Message, VoteResult } from '@quorate/raft';
+import type { CheckedNode } from './checked-node.ts';
 import { RaftChecker } from './cluster.ts';
 
 /** Five voters without a network, led by the first. */
@@ -40,7 +41,7 @@ function startCluster() {
   };
   for (const { node } of members) node.bootstrap(ids.map((id) => ({ id, context: new Uint8Array() })));
   settle();
-  const [leader, follower] = members.map(({ node }) => node) as [RawNode, RawNode];
+  const [leader, follower] = members.map(({ node }) => node) as [CheckedNode, CheckedNode];
   leader.campaign();
   settle();
   assert.ok(leader.isLeader);

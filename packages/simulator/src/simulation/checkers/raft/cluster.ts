@@ -1,5 +1,5 @@
 // Connects the Raft checkers of all members, and keeps what must outlive their processes.
-import type { Config, Message, RawNode } from '@quorate/raft';
+import type { Config, Message } from '@quorate/raft';
 import type { Report } from '../../violation.ts';
 import { CheckedNode, type CheckedNodeOptions } from './checked-node.ts';
 import { LogTree, type Position } from './log-tree.ts';
@@ -31,7 +31,7 @@ export class RaftChecker {
   }
 
   /** The Raft node of a process that is starting. */
-  createNode(host: RaftHost, config: Config, onStep: CheckedNodeOptions['onStep']): RawNode {
+  createNode(host: RaftHost, config: Config, onStep: CheckedNodeOptions['onStep']): CheckedNode {
     const { disk } = host;
     const isAlive = (): boolean => !disk.crashed;
     const report: Report = (checker, message) => {

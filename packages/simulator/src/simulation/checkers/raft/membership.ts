@@ -17,9 +17,9 @@ import {
 import type { Report } from '../../violation.ts';
 import type { Raft, Step } from './step.ts';
 
-type Standing = 'voter' | 'learner' | 'absent';
+type Suffrage = 'voter' | 'learner' | 'absent';
 
-const STANDING_AFTER: ReadonlyMap<number, Standing> = new Map([
+const SUFFRAGE_AFTER: ReadonlyMap<number, Suffrage> = new Map([
   [ConfChangeType.ConfChangeAddNode, 'voter'],
   [ConfChangeType.ConfChangeAddLearnerNode, 'learner'],
   [ConfChangeType.ConfChangeRemoveNode, 'absent'],
@@ -34,6 +34,16 @@ export function checkPendingChanges(
   if (after.role === Role.leader) {
     if (countChanges(raft, before.log.index, after.log.index) > 0 && unapplied(after.log.index) > 1)
       report('membership', 'appends a membership change before it has applied the previous one');
+    // The operator seldom sends a second change this early, so the new leader's readiness to take one is checked as well.
+    if (
+      before.role !== Role.leader &&
+      unapplied(after.log.index) > 0 &&
+      raft.pendingConfIndex <= raft.log.applied
+    )
+      report(
+        'membership',
+        'would accept a membership change before it has applied the one that it inherited',
+      );
   } else if (message?.type !== MessageType.MsgPreVoteResp && sent.some(({ to }) => to === raft.id)) {
     // What a node other than the leader sends to itself is its own vote.
     if (unapplied(after.committed) > 0)
@@ -53,13 +63,13 @@ export function checkAppliedChange(
   for (const id of [...allMembers(before), ...allMembers(after), ...named]) {
     const type = changes.findLast(({ nodeID }) => nodeID === id)?.type;
     const expected =
-      STANDING_AFTER.get(type ?? ConfChangeType.ConfChangeUpdateNode) ?? standingOf(before, id);
-    if (standingOf(after, id) !== expected)
-      report('membership', `has ${hex64(id)} as ${standingOf(after, id)} after a change, not as ${expected}`);
+      SUFFRAGE_AFTER.get(type ?? ConfChangeType.ConfChangeUpdateNode) ?? suffrageOf(before, id);
+    if (suffrageOf(after, id) !== expected)
+      report('membership', `has ${hex64(id)} as ${suffrageOf(after, id)} after a change, not as ${expected}`);
   }
 }
 
-function standingOf(membership: Membership, id: bigint): Standing {
+function suffrageOf(membership: Membership, id: bigint): Suffrage {
   if (isVoter(membership, id)) return 'voter';
   return membership.learners.includes(id) ? 'learner' : 'absent';
 }

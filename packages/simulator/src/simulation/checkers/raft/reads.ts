@@ -12,8 +12,13 @@ export class ReadChecker {
   readonly #raft: Raft;
   readonly #tree: LogTree;
   readonly #report: Report;
-  /** The cluster's commit index when this member made each request, by context. */
-  readonly #floors = new Map<string, number>();
+  /** This member's requests by context: the cluster's commit index then, and the number of client reads that had arrived. */
+  readonly #requests = new Map<string, { readonly floor: number; readonly clientReads: number }>();
+  /** The read indexes that this member has received, each with the number of client reads that it can serve. */
+  readonly #indexes: { readonly index: number; readonly clientReads: number }[] = [];
+  #clientReads = 0;
+  /** The number of client reads that had arrived when this member last led as the only voter. */
+  #soleVoterReads = 0;
   /** Requests that reached this leader, numbered from 1 in order of arrival, by context. */
   readonly #arrivals = new Map<string, number>();
   /** Requests that had arrived when a heartbeat context was first sent. */
@@ -28,10 +33,44 @@ export class ReadChecker {
   }
 
   requested(context: Uint8Array): void {
-    this.#floors.set(latin1Key(context), this.#tree.committed.index);
+    this.#requests.set(latin1Key(context), {
+      floor: this.#tree.committed.index,
+      clientReads: this.#clientReads,
+    });
+  }
+
+  /**
+   * A client's linearizable read arrives. It may be served only from a read index that was requested after now and is applied,
+   * or by a leader that is the only voter.
+   * @returns the check to run when the member responds
+   */
+  clientRead(): (appliedIndex: number) => void {
+    const number = ++this.#clientReads;
+    const floor = this.#tree.committed.index;
+    this.#noteSoleVoter();
+    return (appliedIndex) => {
+      if (appliedIndex < floor)
+        this.#report(
+          'read-path',
+          `serves a read at entry ${appliedIndex}; ${floor} was committed before it arrived`,
+        );
+      const isConfirmed =
+        this.#soleVoterReads >= number ||
+        this.#indexes.findLast(({ index, clientReads }) => clientReads >= number && index <= appliedIndex) !==
+          undefined;
+      if (!isConfirmed)
+        this.#report('read-path', 'serves a read without an applied read index from after its arrival');
+    };
+  }
+
+  #noteSoleVoter(): void {
+    const { id, role, tracker } = this.#raft;
+    if (this.#soleVoterReads === this.#clientReads || role !== Role.leader) return;
+    if (isQuorum(tracker.membership, (voter) => voter === id)) this.#soleVoterReads = this.#clientReads;
   }
 
   stepped({ message, before, after, sent, reads }: Step): void {
+    this.#noteSoleVoter();
     if (after.term !== before.term)
       for (const map of [this.#arrivals, this.#heartbeats, this.#confirmed]) map.clear();
     if (after.role === Role.leader && message !== undefined) this.#received(message);
@@ -44,7 +83,8 @@ export class ReadChecker {
     for (const { index, requestContext } of reads) {
       const context = latin1Key(requestContext);
       if (message?.type !== MessageType.MsgReadIndexResp) this.#responded(context, index, this.#raft.id);
-      const floor = this.#floors.get(context) ?? 0;
+      const { floor, clientReads } = this.#requests.get(context) ?? { floor: 0, clientReads: 0 };
+      this.#indexes.push({ index, clientReads });
       if (index < floor)
         this.#report('read-index', `reads at ${index}; ${floor} was committed before the request`);
     }

@@ -37,6 +37,9 @@ export class ReplicationChecker {
     if (after.committed > before.committed) {
       if (after.role === Role.leader) this.#leaderCommitted(after.committed);
       this.#expectCommitted(after.committed);
+      const { message } = step;
+      if (message?.type === MessageType.MsgApp && after.committed > message.index + message.entries.length)
+        this.#report('commit', `commits entry ${after.committed}, which the append has not checked`);
     }
     for (const sent of step.sent) this.#sent(sent);
   }

@@ -1,0 +1,81 @@
+// Bugs in the log driver, the read path and the dispatcher. Few of them ever reach a client, so the step checks must catch them.
+import { LAGGING_READERS } from './mutation-settings.ts';
+import type { Mutation } from './mutations.ts';
+
+const LOG_DRIVER = 'server/dist/member/log/log-driver.js';
+const READ_BARRIERS = 'server/dist/member/requests/read-barriers.js';
+
+export const STEP_MUTATIONS: readonly Mutation[] = [
+  {
+    name: 'log driver: a membership change is applied before its commit is synced',
+    file: LOG_DRIVER,
+    find: '&& !changesMembership(ready.committedEntries)',
+    replace: '',
+    profile: 'membership',
+  },
+  {
+    name: 'log driver: a change of term or vote alone is not synced',
+    file: LOG_DRIVER,
+    find: '&& !ready.mustSync',
+    replace: '',
+    profile: 'elections',
+  },
+  {
+    name: 'log driver: the hard state is left out of a batch with entries',
+    file: LOG_DRIVER,
+    find: 'this.#wal.save(hardState, ready.entries);',
+    replace: 'this.#wal.save(ready.entries.length > 0 ? undefined : hardState, ready.entries);',
+    profile: 'replication',
+  },
+  {
+    name: 'log driver: committed entries are applied while their sync runs',
+    file: LOG_DRIVER,
+    find: 'this.#syncing = true;',
+    replace:
+      'this.#syncing = true; this.#hooks.committed(ready.committedEntries); ready = { ...ready, committedEntries: [] };',
+    profile: 'disks',
+  },
+  {
+    name: 'log driver: an idle member does not write its commit index',
+    file: LOG_DRIVER,
+    find: 'this.#wal.save(state, []);',
+    replace: 'this.#unsavedHardState = state;',
+    profile: 'store',
+  },
+  {
+    name: 'read path: a read joins a read index that was requested before it arrived',
+    file: READ_BARRIERS,
+    find: 'this.#queued.push(sink);',
+    replace: '(this.#requested?.sinks ?? this.#queued).push(sink);',
+    profile: 'reads',
+  },
+  {
+    name: 'read path: a late response confirms the next batch',
+    file: READ_BARRIERS,
+    find: 'equalBytes(state.requestContext, context)',
+    replace: 'true',
+    profile: 'reads',
+  },
+  {
+    name: 'read path: a read runs one entry before its index',
+    file: READ_BARRIERS,
+    find: '.index <= appliedIndex)',
+    replace: '.index <= appliedIndex + 1)',
+    profile: 'reads',
+    provoke: { seeds: 100, settings: LAGGING_READERS },
+  },
+  {
+    name: 'dispatcher: a linearizable read skips the read index',
+    file: 'server/dist/dispatch/pending-call.js',
+    find: 'member.readBarrier(this);',
+    replace: 'this.ready();',
+    profile: 'reads',
+  },
+  {
+    name: 'dispatcher: a denied request is served',
+    file: 'server/dist/dispatch/pending-call.js',
+    find: 'if (denial !== undefined) {',
+    replace: 'if (this.#refusal !== undefined) {',
+    profile: 'auth',
+  },
+];

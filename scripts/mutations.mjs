@@ -1,0 +1,195 @@
+// `npm run simulate -- --mutations`: shows that the simulator's checkers can fail. Each deliberate bug must be caught by its pinned seed,
+// and that seed must pass without the bug.
+//   NAME …       only the mutations whose name contains one of these
+//   --search     pin a new seed for each mutation that its own no longer catches, after a change has shifted the timelines
+//   --seeds N    with --search: the most seeds to try for one mutation
+//   --rate N     run N seeds of each mutation and print how many catch it, to tune its settings
+//   --jobs N     processes (default: one per core)
+import { spawn } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { parseArgs } from 'node:util';
+import { build } from 'esbuild';
+import { root, setUp } from './setup.mjs';
+
+const PINS = join(root, 'test', 'simulation', 'mutation-seeds.json');
+const SEARCH_SEEDS = 100;
+/** A mutation can make a member loop forever. */
+const RUN_TIMEOUT_MS = 180_000;
+
+const { values: options, positionals: names } = parseArgs({
+  allowPositionals: true,
+  options: {
+    mutations: { type: 'boolean' },
+    search: { type: 'boolean', default: false },
+    seeds: { type: 'string' },
+    rate: { type: 'string' },
+    jobs: { type: 'string', default: String(availableParallelism()) },
+  },
+});
+setUp();
+const { MUTATIONS, profileOf, SIMULATION_NODE_OPTIONS } = await import('../packages/simulator/dist/index.js');
+
+/** Runs the seeds that it reads from standard input, one JSON line each. */
+const RUNNER = `
+  import { createInterface } from 'node:readline';
+  import { simulate } from './packages/simulator/dist/index.js';
+  for await (const line of createInterface(process.stdin)) {
+    const { seed, settings } = JSON.parse(line);
+    console.log(JSON.stringify((await simulate(seed, { settings })).violation ?? null));
+  }`;
+
+/** One file starts several times faster than the packages' modules do. It lies in the project, to find the libraries. */
+async function bundleWith(mutation, outfile) {
+  const target = mutation && join(root, 'packages', mutation.file);
+  let isApplied = false;
+  const setup = (bundler) => {
+    bundler.onResolve({ filter: /^[^./]/ }, ({ path }) =>
+      path.startsWith('@quorate/') ? undefined : { external: true, sideEffects: false },
+    );
+    bundler.onLoad({ filter: /\.js$/ }, ({ path }) => {
+      if (path !== target) return undefined;
+      const parts = readFileSync(path, 'utf8').split(mutation.find);
+      isApplied = parts.length === 2;
+      return { contents: parts.join(mutation.replace) };
+    });
+  };
+  const stdin = { contents: RUNNER, resolveDir: root };
+  const plugins = [{ name: 'mutation', setup }];
+  await build({
+    stdin,
+    outfile,
+    plugins,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    keepNames: false,
+    logLevel: 'silent',
+  });
+  if (mutation && !isApplied) throw new Error(`its target text must occur exactly once in ${mutation.file}`);
+}
+
+/** A process with the simulator, and with the mutation if one is given. A run stops at its first violation. */
+async function startSimulator(mutation) {
+  const file = join(mkdtempSync(join(scratch, 'run-')), 'simulator.mjs');
+  await bundleWith(mutation, file);
+  const child = spawn(process.execPath, [...SIMULATION_NODE_OPTIONS, file], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  child.stdin.on('error', () => {});
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  let queue = Promise.resolve();
+  const runNow = async (seed, settings) => {
+    const timer = setTimeout(() => child.kill('SIGKILL'), RUN_TIMEOUT_MS);
+    child.stdin.write(`${JSON.stringify({ seed, settings })}\n`);
+    const { value } = await lines.next();
+    clearTimeout(timer);
+    if (value === undefined) throw new Error(`seed ${seed} crashed the simulator, or did not end`);
+    return JSON.parse(value);
+  };
+  return {
+    run: (seed, settings) => (queue = queue.then(() => runNow(seed, settings))),
+    end: () => child.stdin.end(),
+  };
+}
+
+/** Mutations often share a seed, whose run without a bug is then needed once. */
+const controls = new Map();
+function control(seed, settings) {
+  const key = JSON.stringify([seed, settings]);
+  if (!controls.has(key)) controls.set(key, unmutated.run(seed, settings));
+  return controls.get(key);
+}
+
+function candidateSeeds({ profile, provoke }, count) {
+  const seeds = [];
+  for (let seed = 1; seeds.length < count; seed++)
+    if (provoke || profileOf(seed) === profile) seeds.push(seed);
+  return seeds;
+}
+
+/** @returns how the mutation was caught @throws Error if it was not */
+async function check(mutation, simulator) {
+  const { name, provoke } = mutation;
+  const settings = provoke?.settings ?? {};
+  const pinned = name in pins ? [pins[name]] : [];
+  const seeds = [
+    ...new Set([
+      ...pinned,
+      ...candidateSeeds(
+        mutation,
+        options.search ? Number(options.seeds ?? provoke?.seeds ?? SEARCH_SEEDS) : 0,
+      ),
+    ]),
+  ];
+  for (const [tried, seed] of seeds.entries()) {
+    const violation = await simulator.run(seed, settings);
+    if (violation === null) continue;
+    if (violation.message.includes('ReferenceError'))
+      throw new Error(`its text is broken: ${violation.message}`);
+    const unsound = await control(seed, settings);
+    if (unsound !== null) {
+      const replay = `npm run simulate -- --seed ${seed} --seeds 1 --settings '${JSON.stringify(settings)}'`;
+      throw new Error(`seed ${seed} fails without it too (${unsound.checker}): ${replay}`);
+    }
+    pins[name] = seed;
+    return `${violation.checker} at seed ${seed}${tried > 0 ? `, after ${tried} other seeds` : ''}`;
+  }
+  if (options.search) throw new Error(`${seeds.length} seeds miss it; give it settings that provoke it`);
+  throw new Error(
+    `${pinned.length > 0 ? `seed ${pinned} misses it` : 'it has no seed'}; run npm run simulate -- --mutations --search`,
+  );
+}
+
+async function measureRate(mutation, simulator) {
+  const caught = [];
+  for (const seed of candidateSeeds(mutation, Number(options.rate))) {
+    const violation = await simulator.run(seed, mutation.provoke?.settings);
+    if (violation !== null) caught.push(`${seed} ${violation.checker}`);
+  }
+  return `by ${caught.length} of ${options.rate} seeds (${caught.join(', ')})`;
+}
+
+function savePins() {
+  const current = MUTATIONS.filter(({ name }) => name in pins).map(({ name }) => [name, pins[name]]);
+  writeFileSync(PINS, `${JSON.stringify(Object.fromEntries(current), null, 2)}\n`);
+}
+
+const chosen = MUTATIONS.filter(
+  ({ name }) => names.length === 0 || names.some((part) => name.includes(part)),
+);
+if (chosen.length === 0) throw new Error(`no mutation has a name that contains ${names.join(' or ')}`);
+const pins = JSON.parse(readFileSync(PINS, 'utf8'));
+mkdirSync(join(root, '.cache'), { recursive: true });
+const scratch = mkdtempSync(join(root, '.cache', 'mutations-'));
+process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
+const unmutated = await startSimulator();
+const waiting = chosen.values();
+let failed = 0;
+
+async function work() {
+  for (const mutation of waiting) {
+    const startedMs = performance.now();
+    let simulator;
+    try {
+      simulator = await startSimulator(mutation);
+      const how = await (options.rate === undefined ? check : measureRate)(mutation, simulator);
+      console.log(
+        `caught ${mutation.name}: ${how}, ${((performance.now() - startedMs) / 1000).toFixed(1)} s`,
+      );
+      if (options.search) savePins();
+    } catch (error) {
+      failed++;
+      console.log(`FAILED: ${mutation.name}: ${error.message}`);
+    } finally {
+      simulator?.end();
+    }
+  }
+}
+
+await Promise.all(Array.from({ length: Number(options.jobs) }, work));
+unmutated.end();
+console.log(`${chosen.length - failed} passed, ${failed} failed`);
+process.exitCode = failed > 0 ? 1 : 0;
