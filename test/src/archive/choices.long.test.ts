@@ -104,6 +104,18 @@ test('undo and restore name the choices instead of guessing', async (t) => {
     assert.match(await restore([`--output=${directory}/newest.db`]), /Restoring revision 1000000009 /);
   });
 
+  await t.test('a member that is restored after its peers does not get another bump unasked', async () => {
+    const peers = 'a=http://127.0.0.1:1,b=http://127.0.0.1:2';
+    const identity = [
+      '--name=a',
+      '--initial-advertise-peer-urls=http://127.0.0.1:1',
+      `--initial-cluster=${peers}`,
+    ];
+    const printed = await restore(['--revision=4', `--data-dir=${directory}/late`, ...identity], 1);
+    assert.match(printed, /--bump-revision 2000000000 on every host.*by default 1000000000/);
+    assert.equal(existsSync(`${directory}/late`), false);
+  });
+
   await t.test('a second restore, to an earlier revision, raises the revision again', async () => {
     await restart(async () => {
       wipe();

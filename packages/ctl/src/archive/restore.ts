@@ -144,6 +144,19 @@ function chooseBump(revision: number, spans: readonly ReadSpan[], flags: Flags):
     .reduce((most, mark) => Math.max(most, mark.revision), 0);
   if (!flags.changed('bump-revision')) {
     const bump = defaultBump(revision, highest);
+    // The higher revisions may come from this very restore, if the other members have started already.
+    const names = new Set(
+      flags
+        .text('initial-cluster')
+        .split(',')
+        .map((peer) => peer.split('=')[0]),
+    );
+    if (bump > BUMP_STEP && names.size > 1) {
+      throw new ExitError(
+        ExitCode.Error,
+        `every member needs the same bump, and the archive shows revisions up to ${highest}. For a new restore, pass --bump-revision ${bump} on every host. If other members of this cluster are already restored, pass the value that they got, by default ${BUMP_STEP}`,
+      );
+    }
     if (bump > BUMP_STEP)
       stdout.write(`Using --bump-revision ${bump}, because the archive shows revisions up to ${highest}.\n`);
     return bump;
