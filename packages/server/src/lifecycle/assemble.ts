@@ -38,6 +38,7 @@ export async function assembleServer(
   const tls = await memberTls(config, logger);
   const state = new LifecycleState(logger.named('server/lifecycle'));
   const metrics = createMetrics(tls.expiries, state);
+  metrics.bindSettings(config);
   const route = chooseRoute(config, { logger, tls, metrics, state });
   const observers = await startRequestObservers(config, metrics.audit, logger);
   const host = createHost(config, {

@@ -6,6 +6,7 @@ import { KeyCounters } from '../api/v2/key-counters.ts';
 import type { V3Observer } from '../api/v3/options.ts';
 import type { ArchiveCounters } from '../archive/upload/archived-member.ts';
 import type { BackupCounters } from '../backup/scheduler.ts';
+import type { ServerConfig } from '../config/index.ts';
 import type { HasAgreement } from '../contracts/agreement.ts';
 import type { HasFitness } from '../contracts/fitness.ts';
 import { LIFECYCLE_STATES, type LifecycleView } from '../contracts/lifecycle.ts';
@@ -21,6 +22,7 @@ import { HealthCounters } from './metrics/health-counters.ts';
 import { addMemberMetrics, type Feature, MemberTimes } from './metrics/member-metrics.ts';
 import { addNetworkMetrics, type NetworkView } from './metrics/network-metrics.ts';
 import { addProcessMetrics } from './metrics/process-metrics.ts';
+import { addSettingsMetrics } from './metrics/settings-metrics.ts';
 import { addStoreMetrics, StoreTimes, type WatchNumbers } from './metrics/store-metrics.ts';
 import { addV2HttpMetrics } from './metrics/v2-http-metrics.ts';
 
@@ -43,6 +45,7 @@ export interface Metrics {
   /** The same for the archive. */
   bindArchive(): ArchiveCounters;
   bindNetwork(network: NetworkView): void;
+  bindSettings(config: ServerConfig): void;
   /** Shows the calls of all methods registered by now. `extensive`: with their durations. */
   bindGrpc(router: GrpcRouter, extensive: boolean): void;
   render(): Promise<{ readonly contentType: string; readonly body: string }>;
@@ -164,6 +167,7 @@ export function createMetrics(
       return archive;
     },
     bindNetwork: (network) => addNetworkMetrics(page, network),
+    bindSettings: (config) => addSettingsMetrics(page, config),
     bindGrpc: (router, extensive) => addGrpcMetrics(page, router, extensive),
     render: async () => ({
       contentType: CONTENT_TYPE,

@@ -3,12 +3,14 @@ import { API_LEVEL, hex64 } from '@quorate/base';
 import type { MemberApi, MemberObserver } from '../../contracts/member-api.ts';
 import { DISK_BOUNDS, exponentialBounds, Histogram } from '../../log/histogram.ts';
 import type { Exposition, Sample } from './exposition.ts';
+import { RecentSyncs } from './recent-syncs.ts';
 
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: 'NOSPACE', 2: 'CORRUPT' };
 
 /** Whatever the member tells as it happens. */
 export class MemberTimes implements MemberObserver {
   readonly walSyncs = new Histogram(DISK_BOUNDS);
+  readonly recentWalSyncs = new RecentSyncs();
   readonly walWrites = new Histogram(DISK_BOUNDS);
   readonly snapshotSaves = new Histogram(DISK_BOUNDS);
   readonly snapshotMarshals = new Histogram(DISK_BOUNDS);
@@ -21,6 +23,7 @@ export class MemberTimes implements MemberObserver {
 
   walSynced(durationMs: number): void {
     this.walSyncs.observeMs(durationMs);
+    this.recentWalSyncs.add(durationMs, performance.now());
   }
   walWritten(bytes: number, durationMs: number): void {
     this.walBytes += bytes;
@@ -163,6 +166,11 @@ export function addMemberMetrics(
   page.histogram('etcd_debugging_lease_ttl_total', 'TTLs of leases granted, in seconds.', times.leaseTtls);
 
   page.histogram('etcd_disk_wal_fsync_duration_seconds', 'WAL fsync latency in seconds.', times.walSyncs);
+  page.gauges(
+    'quorate_disk_wal_fsync_recent_seconds',
+    'Latency of the latest WAL fsyncs; 0 if there are too few.',
+    () => times.recentWalSyncs.samples(performance.now()),
+  );
   page.histogram('etcd_disk_wal_write_duration_seconds', 'WAL write latency in seconds.', times.walWrites);
   page.gauge('etcd_disk_wal_write_bytes_total', 'Total bytes written to the WAL.', () => times.walBytes);
   page.histogram(

@@ -17,6 +17,11 @@ export function addProcessMetrics(page: Exposition): () => Promise<string> {
   page.gauge('process_virtual_memory_max_bytes', 'Maximum virtual memory in bytes.', () =>
     limitOf('Max address space'),
   );
+  page.counter(
+    'quorate_event_loop_busy_seconds_total',
+    'Time in which the main thread was not idle.',
+    () => performance.eventLoopUtilization().active / 1000,
+  );
   return async () => {
     collected ??= startCollecting();
     return (await collected).metrics();
