@@ -6,6 +6,9 @@ export const PROBE_TIMEOUT_MS = 3_000;
 /** For requests that read or rewrite a whole store. */
 export const MAINTENANCE_TIMEOUT_MS = 600_000;
 export const POLL_INTERVAL_MS = 2_000;
+/** The first polls follow each other quickly, because a rate needs two of them and a line three. */
+export const FIRST_POLLS = 4;
+export const FIRST_POLL_INTERVAL_MS = 300;
 export const AUTH_POLL_INTERVAL_MS = 60_000;
 /** A live view rests at least this long after a reload, and `REST_FACTOR` times as long as the reload took. */
 export const MIN_REST_MS = 500;

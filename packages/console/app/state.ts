@@ -34,6 +34,9 @@ export function useShared<T>(shared: Shared<T>): T {
 
 export type Api = 'v3' | 'v2';
 
+/** False once the member in use is known to have no v2 API. */
+export const servesV2 = new Shared(true);
+
 export interface Route {
   readonly page: string;
   readonly api: Api;

@@ -13,6 +13,8 @@ export interface GetSettings {
   readonly tls: ClientTlsOptions | undefined;
   /** 0 means no limit. */
   readonly timeoutMs: number;
+  /** Called when the connection is accepted, which may be before a TLS handshake. */
+  readonly onConnect?: () => void;
 }
 
 export interface Page {
@@ -26,13 +28,14 @@ export interface Page {
 export async function httpGet(
   endpoint: string,
   path: string,
-  { tls, timeoutMs }: GetSettings,
+  { tls, timeoutMs, onConnect }: GetSettings,
 ): Promise<Page> {
   const url = endpoint.replace(USER_INFO, '');
   const { target, host, secure = tls !== undefined } = parseEndpoint(url);
   let certificateExpiryMs: number | undefined;
   const dial = (onread: OnReadOpts): Socket => {
     const socket = dialHttp1(target, secure ? { ...tls } : undefined, onread);
+    if (onConnect !== undefined) socket.once('connect', onConnect);
     return socket.once('secureConnect', () => {
       if (socket instanceof TLSSocket) certificateExpiryMs = Date.parse(socket.getPeerCertificate().valid_to);
     });

@@ -155,6 +155,37 @@ for (const [kind, isInstalled] of [
   });
 }
 
+test('the charts fill at once, and v2 is offered only if it is on', { skip: withoutBrowser }, async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours'], args: ['--enable-v2=false'] });
+  t.after(() => cluster.dispose());
+  browser ??= await launchBrowser();
+  const page = await browser.newPage({ viewport: { width: 1360, height: 860 } });
+  t.after(() => page.close());
+  const ui = new ConsolePage(page);
+  // The page's clock advances by less than one regular poll, however slow this machine is.
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(Date.now());
+  await page.goto(`${cluster.members[0]?.clientURL}/ui/`);
+  await ui.sees('Members');
+  const legend = page.locator('.legend', { hasText: /^v3 [\d.,]+\/s$/ });
+  await page.clock.runFor(400);
+  await legend.waitFor();
+  await page.clock.resume();
+  assert.equal(await page.locator('.legend', { hasText: 'v2' }).count(), 0);
+  for (const [route, title] of [
+    ['keys', 'The v3 key space'],
+    ['watch', 'Prefix to watch'],
+    ['access', 'Who may read'],
+  ] as const) {
+    await ui.go(route);
+    await page.getByText(title).or(page.getByLabel(title)).first().waitFor();
+    assert.doesNotMatch(await page.innerText('body'), /\bv2\b/);
+  }
+  await ui.go('keys?api=v2');
+  await ui.sees('does not serve the v2 API');
+  assert.deepEqual(ui.errors, []);
+});
+
 test('a mixed cluster, through a Go member and through a proxy with a namespace', {
   skip: withoutBrowser || (NEWER_GO_ETCD === undefined && 'needs a newer Go etcd'),
 }, async (t) => {

@@ -16,7 +16,7 @@ import {
 } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
-import { canTraceSyncs, SyncTracer } from '../robustness/sync-trouble.ts';
+import { run as runProgram } from '../robustness/commands.ts';
 
 /** The test machine's own disk must not be a finding. */
 const FAST = ['--unsafe-no-fsync'];
@@ -73,14 +73,10 @@ test('members that are down are named, also through a proxy, with auth, without 
   await client.auth.enable();
   m3.signal('SIGSTOP');
   const open = 'open-v2-port';
-  await expectFindings(m1.clientURL, ['failure-tolerance', 'member-down:m3', open]);
-  await expectFindings(proxy.url, ['failure-tolerance', 'member-down']);
+  await expectFindings(m1.clientURL, ['member-hung:m3', open]);
+  await expectFindings(proxy.url, ['member-down']);
   await m2.end('SIGKILL');
-  await expectFindings(
-    m1.clientURL,
-    ['quorum:m2,m3', 'member-down:m2', 'member-down:m3', open],
-    '--user=root:secret',
-  );
+  await expectFindings(m1.clientURL, ['quorum:m2,m3', open], '--user=root:secret');
   const { stderr } = await run('etcdctl', `--endpoints=${m1.clientURL}`, '--user=root:secret', 'get', 'k');
   assert.match(stderr, /there is no leader at .*\n.*etcdctl --endpoints \S+ --user root doctor\n/);
   await m1.end('SIGKILL');
@@ -132,16 +128,13 @@ test('a member is named if its backups fail, or if it is cut off, lags or differ
 
   await restart();
   await faulty.partition(m3);
-  await expectFindings(url, ['failure-tolerance', 'member-cut-off:m3']);
+  await expectFindings(url, ['member-cut-off:m3']);
   faulty.heal();
   await expectFindings(url, []);
 
   await m3.end('SIGTERM');
   await falsifyHistory(m3);
-  assert.match(
-    await expectFindings(url, ['failure-tolerance', 'member-down:m3']),
-    /etcd --self-heal --name m3/,
-  );
+  assert.match(await expectFindings(url, ['member-down:m3']), /add --self-heal to its flags/);
   await faulty.start([m3]);
   await expectFindings(url, ['members-differ:m3']);
 
@@ -171,10 +164,8 @@ for (const kind of ['ours', 'go'] as const) {
         () => true,
       ),
     );
-    const report = JSON.parse(await expectFindings(url, ['alarm:m1', 'compaction', 'quota:m1']));
-    for (const step of report.findings[0].command.split(' && ')) {
-      assert.equal((await run('etcdctl', `--endpoints=${url}`, ...step.split(' ').slice(1))).code, 0, step);
-    }
+    const report = JSON.parse(await expectFindings(url, ['alarm:m1']));
+    await runProgram('sh', ['-c', report.findings[0].command]);
     await expectFindings(url, []);
   });
 }
@@ -191,15 +182,7 @@ test('different versions, clocks and clusters are reported', {
   await expectFindings(m1.clientURL, ['mixed-versions', 'clock-drift']);
   const other = await start(t, { kinds: ['ours'], args: FAST });
   const both = `${m1.clientURL},${other.members[0].clientURL}`;
-  await expectFindings(both, ['mixed-versions', 'clock-drift', 'different-clusters']);
-});
-
-test('a slow disk is reported', { skip: !canTraceSyncs && 'needs strace' }, async (t) => {
-  const { client, members } = await start(t, { kinds: ['ours'] });
-  const tracer = SyncTracer.slow(members[0].pid, 40);
-  t.after(() => tracer.stop());
-  for (let count = 0; count < 60; count++) await client.kv.put('k', 'v');
-  await expectFindings(members[0].clientURL, ['slow-disk:m1']);
+  await expectFindings(both, ['different-clusters']);
 });
 
 test('expiring certificates and an open port are reported', async (t) => {
@@ -221,4 +204,5 @@ test('expiring certificates and an open port are reported', async (t) => {
   const expected = ['certificate:m1', 'open-v3-port:m1', 'open-v2-port:m1'];
   await expectFindings(url, expected, `--cacert=${file('ca.crt')}`);
   assert.doesNotMatch(await expectFindings(url, ['tls']), /login|is down/);
+  assert.match(await expectFindings(url.replace('https', 'http'), ['tls']), /expects TLS/);
 });

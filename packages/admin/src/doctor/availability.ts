@@ -1,175 +1,265 @@
-// Findings about members that are down, cut off or behind, and about the quorum.
-import { plural } from '../format.ts';
-import { shellWord } from '../printed-command.ts';
-import { assessQuorum, type Verdict } from '../quorum.ts';
+// Findings about members that do not work, and about the quorum.
+import { formatCount, plural } from '../format.ts';
+import { AS_TABLE, atCluster, checkAgain, statusTable, topAt } from './commands.ts';
+import { type Condition, conditionOf, countsTowardsQuorum, toleranceOf, working } from './condition.ts';
 import {
   type ClusterFacts,
-  etcdctlAt,
   type Finding,
   isQuorate,
   leaderOf,
   type MemberFacts,
   namesOf,
+  type RespondingMember,
   responding,
 } from './facts.ts';
+import { isSaturated, loadOf } from './load.ts';
+import { oneWayLink } from './peer-links.ts';
+import { settingsOf } from './settings.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
 const LAG_ENTRIES = 1000;
-/** Something responded, so the member is probably running. */
-const TLS_FAILURE = /\btls: |during the handshake/;
+/** Under heavy load, a read that takes this long is a problem. */
+const SLOW_READ_MS = 200;
+/** Members in these conditions may never return, so a quorum that lacks them may need a recovery. */
+const ABSENT: readonly Condition[] = ['down', 'unstarted', 'waiting', 'hung'];
 
-function isConnected(facts: ClusterFacts, { id }: MemberFacts): boolean {
-  const leader = leaderOf(facts);
-  return (leader === undefined ? responding(facts) : [leader]).some(
-    ({ metrics }) => metrics.sum('etcd_network_active_peers', (labels) => labels['Remote'] === id) > 0,
-  );
-}
-
-function hasLeader(facts: ClusterFacts): boolean {
-  return responding(facts).some(({ metrics }) => metrics.sum('etcd_server_has_leader') > 0);
-}
-
-function isCutOff(facts: ClusterFacts, { metrics }: MemberFacts): boolean {
-  return metrics?.sum('etcd_server_has_leader') === 0 && hasLeader(facts);
-}
-
-/** How many failures the cluster can survive. A member that only the observer cannot reach still counts. */
-export function toleranceOf(facts: ClusterFacts): Verdict {
-  const members = facts.members.map((member) => ({
-    isLearner: member.isLearner,
-    isUp: member.metrics === undefined ? isConnected(facts, member) : !isCutOff(facts, member),
-  }));
-  const verdict = assessQuorum(members, { hasLeader: hasLeader(facts) });
-  // A leader proves a quorum, so some of the unlisted members must be learners.
-  if (verdict.tone === 'bad' && hasLeader(facts) && facts.members.some(({ isUnlisted }) => isUnlisted)) {
-    const detail = 'Without the member list, it is unknown which of them vote.';
-    return { tone: 'warn', title: 'The cluster has a leader, but members are down', detail };
-  }
-  return verdict;
-}
+type Description = Pick<Finding, 'check' | 'problem' | 'advice'> &
+  Partial<Pick<Finding, 'command' | 'severity'>>;
 
 /** Go etcd has neither `etcdutl recover` nor `--self-heal`. */
 function isAllQuorate(facts: ClusterFacts): boolean {
   return responding(facts).length > 0 && responding(facts).every(isQuorate);
 }
 
-function quorumRemedy(
-  facts: ClusterFacts,
-  missing: readonly MemberFacts[],
-): Pick<Finding, 'advice' | 'command'> {
-  if (missing.length === 0) {
-    const advice = 'All members are running, so check the network and certificates between their peer URLs.';
-    return { advice, command: 'etcdctl member list -w table' };
-  }
-  const advice =
-    'Start the members that are down. Only if their disks are lost, stop the survivors and recover from one.';
-  return isAllQuorate(facts)
-    ? {
-        advice: `${advice} Then start it, and the others with --self-heal.`,
-        command: 'etcdutl recover --data-dir DIR',
-      }
-    : { advice, command: 'etcd --force-new-cluster --data-dir DIR ...' };
+/** A member that is down cannot be asked, but the members of a cluster have the same flags as a rule. */
+function allHealThemselves(facts: ClusterFacts): boolean {
+  return isAllQuorate(facts) && responding(facts).every((member) => settingsOf(member).healsItself);
 }
 
-function downRemedy(facts: ClusterFacts, member: MemberFacts): Pick<Finding, 'advice' | 'command'> {
-  const advice = 'Start or restart it, and read its log.';
-  const removal = `etcdctl member remove ${member.id}`;
+/** Silence does not prove that a member is gone, so its removal is never the command to paste. */
+function downAdvice(facts: ClusterFacts, { id }: MemberFacts): string {
+  const start = 'Start or restart it, and read its log.';
+  if (id === '') return `${start} If it is running, it may be waiting: add another member to --endpoints.`;
   // Without a quorum, it can be neither replaced nor removed.
-  if (member.id === '' || toleranceOf(facts).tone === 'bad')
-    return { advice, command: member.isUnlisted ? 'etcdctl doctor' : etcdctlAt(member, 'endpoint health') };
-  if (!isAllQuorate(facts) || (member.url === undefined && !member.isUnlisted))
-    return { advice: `${advice} Remove it only if it will not return.`, command: removal };
+  if (toleranceOf(facts).tone === 'bad') return start;
+  const lostDisk = allHealThemselves(facts)
+    ? ' If its disk is lost, start it with an empty one, and it rejoins by itself.'
+    : ' If its disk is lost, add --self-heal to its flags.';
+  const removal = atCluster(facts, ['member', 'remove', id]);
+  return `${start}${isAllQuorate(facts) ? lostDisk : ''} Only if it will not return, remove it with: ${removal}`;
+}
+
+function overload(facts: ClusterFacts, member: MemberFacts, symptom: string): Description {
+  const top = topAt(facts, member, '--once');
   return {
-    advice: `${advice} If its disk is lost, add --self-heal to its flags. If it will not return, run ${removal}.`,
-    command: `etcd --self-heal --name ${member.name === member.id ? 'NAME' : shellWord(member.name)} ...`,
+    check: 'overload',
+    problem: `${member.name} is overloaded: ${symptom} while it handles ${loadOf(member)}.`,
+    advice: top
+      ? 'top shows which prefixes, users and clients cause the load.'
+      : 'Its log names the slow requests. Reduce them, or spread them over the members.',
+    command: top ?? statusTable(facts),
   };
 }
 
-function* checkQuorum(facts: ClusterFacts): Generator<Finding> {
-  const { tone, title, detail } = toleranceOf(facts);
-  const problem = `${title}. ${detail}`;
-  const voters = facts.members.filter(({ isLearner }) => !isLearner);
-  const missing = voters.filter(({ metrics }) => metrics === undefined);
-  if (tone === 'bad') {
-    yield {
-      check: 'quorum',
-      severity: 'critical',
-      members: namesOf(missing),
-      problem,
-      ...quorumRemedy(facts, missing),
+function stall({ name, metrics, read }: MemberFacts): Description {
+  const reason = metrics?.label('quorate_member_sick', 'reason') ?? '';
+  const failure = read !== undefined && 'error' in read ? ` (${read.error})` : '';
+  const isDisk = metrics?.sum('quorate_member_sick', (labels) => labels['reason'] === 'disk-stalled');
+  const cause = isDisk
+    ? 'its disk does not complete writes'
+    : reason.endsWith('-stalled')
+      ? 'it does not apply committed writes'
+      : `it has a leader, but a linearizable read fails${failure}`;
+  return {
+    check: 'member-stalled',
+    severity: 'critical',
+    problem: `${name} is stalled: ${cause}.`,
+    advice:
+      'Check its disk with iostat and dmesg, and read its log. If it does not recover, stop it, so that its clients move to the other members.',
+  };
+}
+
+function wait({ name, waiting }: MemberFacts): Description {
+  const what = waiting?.state === 'halted' ? 'waiting for an operator' : 'waiting';
+  const why = waiting
+    ? `(${waiting.state}): ${waiting.reason.replace(/\.$/, '')}`
+    : 'and does not serve clients yet';
+  return {
+    check: 'member-waiting',
+    problem: `${name} is running, but ${what} ${why}.`,
+    advice: 'Its log has the details. A restart with the same flags does not help.',
+  };
+}
+
+function connectionLimit({ name, metrics, error }: MemberFacts): Description {
+  const advice =
+    'Find the client that leaks connections, with ss -tn on its host. If they are all needed, raise its limit of open files (ulimit -n, LimitNOFILE).';
+  const finding = { check: 'connection-limit', severity: 'critical' } as const;
+  if (metrics !== undefined)
+    return {
+      ...finding,
+      problem: `${name} has reached its connection limit, and refuses new clients.`,
+      advice,
     };
-  } else if (tone === 'warn' && voters.length > 1) {
-    // A single member is a deliberate choice; two members double the risk of an outage.
-    const isComplete = voters.length === 2 && missing.length === 0;
-    yield {
-      check: 'failure-tolerance',
-      severity: 'warning',
-      members: [],
-      problem,
-      advice: isComplete ? 'Add a member.' : 'Postpone restarts and upgrades until all members are back.',
-      command: isComplete ? 'etcd --join CLIENT_URL ...' : 'etcdctl endpoint health --cluster',
-    };
+  return {
+    ...finding,
+    problem: `${name} accepts connections but does not serve them (${error}). It has probably reached its connection limit.`,
+    advice: `${advice} A proxy without a backend looks the same.`,
+  };
+}
+
+/** Undefined if the member has no problem of its own, or if another check describes it. */
+function describe(facts: ClusterFacts, member: MemberFacts): Description | undefined {
+  const { id, name, url, error = 'no response' } = member;
+  const where = name === url ? '' : `${url}: `;
+  switch (conditionOf(facts, member)) {
+    case 'unstarted':
+      return {
+        check: 'member-down',
+        problem: `${name} was added but has never started.`,
+        advice: 'Start it. If it was added by mistake, this command removes it.',
+        ...(toleranceOf(facts).tone !== 'bad' && { command: atCluster(facts, ['member', 'remove', id]) }),
+      };
+    case 'down':
+      return {
+        check: 'member-down',
+        problem: member.isUnlisted
+          ? `Member ${name} is down, or cut off from the others.`
+          : `${name} is down: ${where}${error}.`,
+        advice: downAdvice(facts, member),
+      };
+    case 'tls-failure':
+      return {
+        check: 'tls',
+        problem: `The TLS connection to ${name === url ? url : `${name} at ${url}`} failed: ${error}.`,
+        advice: "The member may be healthy. Check --cacert, --cert and --key, and the member's certificate.",
+      };
+    case 'unreachable':
+      return {
+        check: 'member-unreachable',
+        problem: `${name} does not respond at ${url ?? 'a known URL'} (${error}), although its peers are connected to it.`,
+        advice: 'A firewall or its --advertise-client-urls may keep clients from it.',
+      };
+    case 'hung':
+      return {
+        check: 'member-hung',
+        problem: `${name} is hung: it accepts connections, but does not respond (${where}${error}).`,
+        advice: 'Its process is suspended, swapping or stalled on its disk. Check its host, then restart it.',
+      };
+    case 'waiting':
+      return wait(member);
+    case 'out-of-connections':
+      return connectionLimit(member);
+    case 'stalled':
+      return stall(member);
+    case 'overloaded':
+      return { ...overload(facts, member, 'reads time out'), severity: 'critical' };
+    case 'cut-off':
+      return {
+        check: 'member-cut-off',
+        problem: `${name} is cut off from the leader.${oneWayLink(facts, member) ?? ''}`,
+        advice: 'Check the firewalls, routes and certificates between the peer URLs, and read its log.',
+        command: atCluster(facts, ['member', 'list'], AS_TABLE),
+      };
+    case 'working':
+      return member.metrics && describeWorking(facts, member as RespondingMember);
+    case 'disk-full':
+    case 'blocked':
+      return undefined;
   }
 }
 
-function* checkMember(facts: ClusterFacts, member: MemberFacts): Generator<Finding> {
-  const { name, url, metrics, error = 'no response' } = member;
-  const severity = responding(facts).length === 0 ? 'critical' : 'warning';
-  const about = { severity, members: [name] } as const;
-  if (member.isUnlisted) {
-    if (isConnected(facts, member)) return;
-    const problem = `Member ${name} is down, or cut off from the others.`;
-    yield { ...about, check: 'member-down', problem, ...downRemedy(facts, member) };
-  } else if (metrics === undefined && TLS_FAILURE.test(error)) {
-    yield {
-      ...about,
-      check: 'tls',
-      problem: `The TLS connection to ${name === url ? url : `${name} at ${url}`} failed: ${error}.`,
-      advice: "The member may be healthy. Check --cacert, --cert and --key, and the member's certificate.",
-      command: etcdctlAt(member, '--cacert CA --cert CERT --key KEY doctor'),
-    };
-  } else if (metrics === undefined && isConnected(facts, member)) {
-    yield {
-      ...about,
-      check: 'member-unreachable',
-      problem: `${name} does not respond at ${url ?? 'a known URL'} (${error}), although its peers are connected to it.`,
-      advice: 'It may have just hung, or a firewall or its --advertise-client-urls keeps clients from it.',
-      command: etcdctlAt(member, 'endpoint health'),
-    };
-  } else if (metrics === undefined) {
-    yield {
-      ...about,
-      check: 'member-down',
-      problem:
-        url === undefined
-          ? `${name} was added but has never started.`
-          : `${name} is down: ${name === url ? '' : `${url}: `}${error}.`,
-      ...downRemedy(facts, member),
-    };
-  } else if (isCutOff(facts, member)) {
-    yield {
-      ...about,
-      check: 'member-cut-off',
-      problem: `${name} has no leader, although other members have one.`,
-      advice: 'Check the network and certificates between the peer URLs, and read its log.',
-      command: 'etcdctl member list -w table',
-    };
-  } else {
-    const committed = leaderOf(facts)?.earlierMetrics?.sum('etcd_server_proposals_committed_total') ?? 0;
-    const behind = committed - metrics.sum('etcd_server_proposals_applied_total');
-    if (behind < LAG_ENTRIES) return;
-    yield {
-      ...about,
+function describeWorking(facts: ClusterFacts, member: RespondingMember): Description | undefined {
+  const { id, name, metrics, read } = member;
+  const leader = leaderOf(facts);
+  const committed = leader?.earlierMetrics?.sum('etcd_server_proposals_committed_total') ?? 0;
+  const behind = committed - metrics.sum('etcd_server_proposals_applied_total');
+  if (read !== undefined && 'ms' in read && read.ms >= SLOW_READ_MS && loadOf(member) !== undefined)
+    return overload(facts, member, `a read takes ${formatCount(read.ms)} ms`);
+  if (isSaturated(member)) return overload(facts, member, 'it is never idle');
+  if (behind >= LAG_ENTRIES) {
+    const busiest = working(facts).find((one) => loadOf(one) !== undefined);
+    const top = busiest && topAt(facts, busiest, '--once', '--sort', 'writes');
+    return {
       check: 'lag',
       problem: `${name} is ${plural(behind, 'write')} behind the leader.`,
-      advice:
-        'It may be catching up after a restart. If the gap does not shrink, check its disk, CPU and network.',
-      command: 'etcdctl endpoint status --cluster -w table',
+      advice: top
+        ? `${busiest.name} handles ${loadOf(busiest)}, and top shows who sends them.`
+        : 'It may be catching up after a restart. If the gap does not shrink, check its disk, CPU and network.',
+      command: top ?? statusTable(facts),
     };
   }
+  if (!member.isLearner || leader?.earlierMetrics === undefined) return undefined;
+  return {
+    check: 'learner',
+    problem: `${name} has caught up, but is still a learner: it does not vote, and adds no failure tolerance.`,
+    advice: 'Promote it, unless it is meant to stay a read replica.',
+    command: atCluster(facts, ['member', 'promote', id]),
+  };
+}
+
+function recoveryAdvice(facts: ClusterFacts): string {
+  const onlyIf = 'Only if their disks are lost, stop the survivors and';
+  if (!isAllQuorate(facts)) return `${onlyIf} start one of them once with --force-new-cluster.`;
+  const others = allHealThemselves(facts) ? 'the others' : 'the others with --self-heal';
+  return `${onlyIf} run etcdutl recover on the data directory of one. Then start it, and ${others}.`;
+}
+
+/** One finding for the outage and the absent members that cause it. */
+function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
+  const { title, detail } = toleranceOf(facts);
+  const causes = absent.map((member) => describe(facts, member)?.problem);
+  return {
+    check: 'quorum',
+    severity: 'critical',
+    members: namesOf(absent),
+    problem: [`${title}.`, detail, ...causes].join(' '),
+    advice:
+      absent.length > 0
+        ? `Bring these members back, and read their logs. ${recoveryAdvice(facts)}`
+        : "No member is known to be down, so check the members' logs, and the network and certificates between their peer URLs.",
+    command: checkAgain(facts),
+  };
+}
+
+function* checkSize(facts: ClusterFacts): Generator<Finding> {
+  // A single member is a deliberate choice; two members double the risk of an outage.
+  if (facts.members.length !== 2) return;
+  if (!facts.members.every((member) => !member.isLearner && countsTowardsQuorum(facts, member))) return;
+  const { title, detail } = toleranceOf(facts);
+  yield {
+    check: 'failure-tolerance',
+    severity: 'warning',
+    members: [],
+    problem: `${title}. ${detail}`,
+    advice: isAllQuorate(facts)
+      ? 'Start a third member with --join and a client URL.'
+      : 'Add a third member.',
+    command: atCluster(facts, ['member', 'list'], AS_TABLE),
+  };
 }
 
 export function* checkAvailability(facts: ClusterFacts): Generator<Finding> {
-  if (responding(facts).length > 0) yield* checkQuorum(facts);
-  for (const member of facts.members) yield* checkMember(facts, member);
+  const isOutage = responding(facts).length === 0 || toleranceOf(facts).tone === 'bad';
+  const failed = facts.members.filter((member) => !member.isLearner && !countsTowardsQuorum(facts, member));
+  const absent =
+    isOutage && responding(facts).length > 0
+      ? failed.filter((member) => ABSENT.includes(conditionOf(facts, member)))
+      : [];
+  if (!isOutage) yield* checkSize(facts);
+  else if (absent.length > 0 || failed.length === 0) yield outage(facts, absent);
+  for (const member of facts.members) {
+    const description = absent.includes(member) ? undefined : describe(facts, member);
+    if (description === undefined) continue;
+    const { check, problem, advice, command = checkAgain(facts), severity = 'warning' } = description;
+    const isCause = isOutage && failed.includes(member);
+    yield {
+      check,
+      severity: isCause ? 'critical' : severity,
+      members: [member.name],
+      problem,
+      advice,
+      command,
+    };
+  }
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Metrics } from '../metrics.ts';
+import { toleranceOf } from './condition.ts';
 import { diagnose } from './diagnose.ts';
 import type { MemberFacts } from './facts.ts';
 
@@ -17,6 +18,7 @@ function member(
     etcd_server_is_leader: Number(name === 'a'),
     etcd_server_proposals_committed_total: 5000,
     etcd_server_proposals_applied_total: 5000,
+    ...Object.fromEntries(['a', 'b', 'c'].map((id) => [`etcd_network_active_peers{Remote="${id}"}`, 1])),
     ...values,
   };
   const metrics = new Metrics(
@@ -37,6 +39,11 @@ function member(
   };
 }
 
+const QUORATE = { 'etcd_server_go_version{server_go_version="node20"}': 1 };
+const lacks = (id: string) => ({ [`etcd_network_active_peers{Remote="${id}"}`]: 0 });
+const report = (...members: MemberFacts[]) => diagnose({ members, nowMs: 0, connection });
+const TIMED_OUT = { read: { error: 'context deadline exceeded' } };
+
 const findings = (third: MemberFacts, leader = member('a')) =>
   diagnose({ members: [leader, member('b'), third], nowMs: 0, connection }).map(
     ({ check, members }) => `${check}:${members}`,
@@ -46,12 +53,9 @@ test('a member is named if it lags, differs, is cut off or has never started', (
   assert.deepEqual(findings(member('c')), []);
   assert.deepEqual(findings(member('c', { etcd_server_proposals_applied_total: 10 })), ['lag:c']);
   assert.deepEqual(findings(member('c', {}, { hash: { scope: '0', value: 2 } })), ['members-differ:c']);
-  assert.deepEqual(findings(member('c', { etcd_server_has_leader: 0 })), [
-    'failure-tolerance:',
-    'member-cut-off:c',
-  ]);
+  assert.deepEqual(findings(member('c', { etcd_server_has_leader: 0 })), ['member-cut-off:c']);
   const unstarted = member('c', {}, { url: undefined, metrics: undefined });
-  assert.deepEqual(findings(unstarted), ['failure-tolerance:', 'member-down:c']);
+  assert.deepEqual(findings(unstarted, member('a', lacks('c'))), ['member-down:c']);
   assert.deepEqual(findings(member('c', { quorate_archive_lag_seconds: 90 })), ['archive:c']);
 });
 
@@ -79,18 +83,114 @@ test('a member that only the observer cannot reach still counts towards the quor
   assert.deepEqual(findings(member('c', {}, { metrics: undefined }), leader), ['member-unreachable:c']);
 });
 
-test('the next command for lost members is one that the cluster has', () => {
-  const commands = (runtime: string, downCount: number) => {
-    const version = { [`etcd_server_go_version{server_go_version="${runtime}"}`]: 1 };
+test('the advice for lost members fits the cluster, and its command changes nothing', () => {
+  const advice = (values: Record<string, number>, downCount: number): string => {
+    const peers = { ...values, ...lacks('c'), ...(downCount > 1 && lacks('b')) };
     const members = ['a', 'b', 'c'].map((name, at) =>
-      member(name, version, { id: `${at}`, ...(at >= 3 - downCount && { metrics: undefined }) }),
+      member(name, peers, at >= 3 - downCount ? { metrics: undefined } : {}),
     );
-    return diagnose({ members, nowMs: 0, connection }).map(({ command }) => command);
+    const [finding, ...others] = report(...members);
+    assert.deepEqual([finding?.command, others], ['etcdctl --endpoints http://a doctor', []]);
+    return finding?.advice ?? '';
   };
-  assert.equal(commands('node22', 1).at(-1), 'etcd --self-heal --name c ...');
-  assert.equal(commands('go1.24', 1).at(-1), 'etcdctl member remove 2');
-  assert.equal(commands('node22', 2)[0], 'etcdutl recover --data-dir DIR');
-  assert.equal(commands('go1.24', 2)[0], 'etcd --force-new-cluster --data-dir DIR ...');
+  const healing = { ...QUORATE, 'quorate_settings_info{self_heal="on"}': 1 };
+  assert.match(advice(QUORATE, 1), /add --self-heal.* etcdctl --endpoints http:\/\/a member remove c$/);
+  assert.match(advice(QUORATE, 2), /etcdutl recover.*--self-heal/);
+  assert.match(advice({}, 2), /--force-new-cluster/);
+  for (const text of [advice({}, 1), advice(healing, 1), advice(healing, 2)])
+    assert.doesNotMatch(text, /--self-heal/);
+});
+
+test('a member counts only if it works, and its fault is told from the others', () => {
+  const judge = (third: MemberFacts, leaderValues: Record<string, number> = {}): string => {
+    const members = [member('a', leaderValues), member('b'), third];
+    const { detail } = toleranceOf({ members, nowMs: 0, connection });
+    return `${report(...members).map(({ check }) => check)} ${detail[0]}`;
+  };
+  const silent = (facts: Partial<MemberFacts>) => member('c', {}, { metrics: undefined, ...facts });
+  const sick = (reason: string) => member('c', { [`quorate_member_sick{reason="${reason}"}`]: 1 });
+  assert.equal(judge(silent({}), lacks('c')), 'member-down 2');
+  assert.equal(judge(silent({ peerPort: 'responds' }), lacks('c')), 'member-waiting 2');
+  assert.equal(judge(silent({ waiting: { state: 'halted', reason: 'why' } })), 'member-waiting 2');
+  assert.equal(judge(silent({ clientPort: 'silent' })), 'member-hung 2');
+  assert.equal(judge(silent({ clientPort: 'silent', peerPort: 'responds' })), 'connection-limit 3');
+  assert.equal(judge(silent({ clientPort: 'closes' })), 'connection-limit 3');
+  assert.equal(judge(member('c', { process_max_fds: 1024, process_open_fds: 900 })), 'connection-limit 3');
+  assert.equal(judge(member('c', {}, TIMED_OUT)), 'member-stalled 2');
+  assert.equal(judge(member('c', {}, TIMED_OUT), lacks('c')), 'member-cut-off 2');
+  assert.equal(judge(sick('disk-stalled')), 'member-stalled 2');
+  assert.equal(judge(sick('disk-full')), 'disk-space 2');
+  assert.equal(judge(member('c', lacks('b'))), 'peer-link 3');
+  const busy = { earlierMetrics: member('c').metrics, intervalSeconds: 1 };
+  assert.equal(
+    judge(member('c', { grpc_server_started_total: 5000 }, { ...busy, read: { ms: 900 } })),
+    'overload 3',
+  );
+  assert.equal(judge(member('c', { grpc_server_started_total: 5000 }, { ...busy, read: { ms: 9 } })), ' 3');
+});
+
+test('a stalled leader is the one finding, although reads fail everywhere', () => {
+  const found = report(...['a', 'b', 'c'].map((name) => member(name, {}, TIMED_OUT)));
+  assert.deepEqual(
+    found.map(({ check, members }) => `${check}:${members}`),
+    ['member-stalled:a'],
+  );
+});
+
+test('one cause on several members is one finding, and the worst comes first', () => {
+  const cramped = { quorate_disk_free_bytes: 5, quorate_disk_size_bytes: 100, ...lacks('c') };
+  const found = report(member('a', cramped), member('b', cramped), member('c', {}, { metrics: undefined }));
+  assert.deepEqual(
+    found.map(({ check, members }) => `${check}:${members}`),
+    ['member-down:c', 'disk-space:a,b'],
+  );
+  assert.deepEqual(report(member('a', { quorate_disk_free_bytes: 5e10, quorate_disk_size_bytes: 1e12 })), []);
+});
+
+test('slow syncs count only if they are recent', () => {
+  const checks = (values: Record<string, number>): string => {
+    const name = 'etcd_disk_wal_fsync_duration_seconds';
+    const past = {
+      [`${name}_bucket{le="0.1"}`]: 0,
+      [`${name}_bucket{le="+Inf"}`]: 99,
+      [`${name}_count`]: 99,
+    };
+    return report(member('a', { ...past, ...values }))
+      .map(({ check }) => check)
+      .join();
+  };
+  const median = 'quorate_disk_wal_fsync_recent_seconds{quantile="0.5"}';
+  assert.deepEqual(
+    [
+      { process_start_time_seconds: -60 },
+      { process_start_time_seconds: -3600 },
+      { [median]: 0 },
+      { [median]: 0.1 },
+    ].map(checks),
+    ['slow-disk', '', '', 'slow-disk'],
+  );
+});
+
+test('a member that compacts by itself is not told to', () => {
+  const advice = (values: Record<string, number>, ...commandLine: string[]) => {
+    const history = { etcd_debugging_mvcc_current_revision: 20_000, etcd_debugging_mvcc_compact_revision: 0 };
+    return report(member('a', { ...history, ...values }, { commandLine }))
+      .map(({ advice }) => advice)
+      .join();
+  };
+  assert.equal(advice({ 'quorate_settings_info{auto_compaction="space"}': 1 }), '');
+  assert.equal(advice({}, 'etcd', '--auto-compaction-retention', '24h'), '');
+  assert.match(advice({}, 'etcd', '--auto-compaction-retention=0'), /--auto-compaction-retention=1h/);
+  assert.match(advice(QUORATE), /unless they have --auto-compaction-mode=space/);
+});
+
+test('endpoints of two clusters get no advice that changes either', () => {
+  const full = { 'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="b"}': 1 };
+  const found = report(member('a'), member('b', full, { isForeign: true }));
+  assert.deepEqual(
+    found.map(({ check }) => check),
+    ['different-clusters'],
+  );
 });
 
 test('members that only a peer knows count by their connections, and may be learners', () => {
@@ -98,15 +198,17 @@ test('members that only a peer knows count by their connections, and may be lear
     const peers = names.map((name) =>
       member(name, {}, { isUnlisted: true, url: undefined, metrics: undefined }),
     );
-    return diagnose({ members: [member('a', values), ...peers], nowMs: 0, connection }).map(
-      ({ check }) => check,
-    );
+    return diagnose({
+      members: [member('a', { ...lacks('b'), ...lacks('c'), ...values }), ...peers],
+      nowMs: 0,
+      connection,
+    }).map(({ check }) => check);
   };
   const [b, c] = ['b', 'c'].map((id) => ({ [`etcd_network_active_peers{Remote="${id}"}`]: 1 }));
   assert.deepEqual(checks({ ...b, ...c }, 'b', 'c'), []);
-  assert.deepEqual(checks({ ...b }, 'b', 'c'), ['failure-tolerance', 'member-down']);
-  assert.deepEqual(checks({}, 'b'), ['failure-tolerance', 'member-down']);
-  assert.deepEqual(checks({ etcd_server_has_leader: 0 }, 'b'), ['quorum', 'member-down']);
+  assert.deepEqual(checks({ ...b }, 'b', 'c'), ['member-down']);
+  assert.deepEqual(checks({}, 'b'), ['member-down']);
+  assert.deepEqual(checks({ etcd_server_has_leader: 0 }, 'b'), ['quorum']);
 });
 
 test('a failed TLS handshake is not taken for a member that is down, and a total outage is critical', () => {
@@ -120,21 +222,22 @@ test('a failed TLS handshake is not taken for a member that is down, and a total
 });
 
 test('a suggested compaction discards history, and is never one that would fail', () => {
-  const commands = (revision: number, compacted: number) => {
+  const commands = (revision: number, compacted: number, alarm = 0) => {
     const full = member('a', {
       etcd_debugging_mvcc_current_revision: revision,
       etcd_debugging_mvcc_compact_revision: compacted,
       etcd_server_quota_backend_bytes: 100,
       etcd_mvcc_db_total_size_in_bytes: 100,
       etcd_mvcc_db_total_size_in_use_in_bytes: 100,
-      'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': 1,
+      'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': alarm,
     });
-    return diagnose({ members: [full], nowMs: 0, connection }).map(({ command }) => command.split(' && ')[0]);
+    return report(full).map(({ command }) => command.replace(/etcdctl --endpoints \S+ (--\S+ \S+ )?/g, ''));
   };
-  assert.deepEqual(commands(301, 0), ['etcdctl compaction 301', 'etcdctl compaction 151']);
-  assert.deepEqual(commands(5100, 5000), ['etcdctl compaction 5100', 'etcdctl compaction 5050']);
-  assert.deepEqual(commands(9000, 5000), ['etcdctl compaction 9000', 'etcdctl compaction 8000']);
-  assert.deepEqual(commands(5000, 5000), ['etcdctl defrag --cluster', 'etcdctl del --prefix PREFIX']);
+  assert.deepEqual(commands(301, 0, 1), ['compaction --physical 301 && defrag && alarm disarm']);
+  assert.deepEqual(commands(301, 0), ['compaction --physical 151 && defrag']);
+  assert.deepEqual(commands(5100, 5000), ['compaction --physical 5050 && defrag']);
+  assert.deepEqual(commands(9000, 5000), ['compaction --physical 8000 && defrag']);
+  assert.deepEqual(commands(5000, 5000, 1), ['endpoint status']);
 });
 
 test('advice about a full store names a Quorate member to scan, because a proxy refuses --cluster', () => {
@@ -146,12 +249,12 @@ test('advice about a full store names a Quorate member to scan, because a proxy 
       etcd_mvcc_db_total_size_in_use_in_bytes: 100,
     });
     return diagnose({ members: [full, ...others], nowMs: 0, connection }).flatMap(
-      ({ advice }) => /etcdctl .*top.*(?= shows)/.exec(advice) ?? [],
+      ({ command }) => /etcdctl .*top.*/.exec(command) ?? [],
     );
   };
   const quorate = member('b', { 'etcd_server_go_version{server_go_version="node20"}': 1 });
   const command = 'etcdctl --endpoints http://b top --space';
-  assert.deepEqual(advice(quorate), [command, command]);
+  assert.deepEqual(advice(quorate), [command]);
   assert.deepEqual(advice(member('b')), []);
 });
 

@@ -1,17 +1,78 @@
-// Turns the facts about a cluster into findings.
+// Turns the facts about a cluster into findings: one for each cause, the worst first.
 import { checkAvailability } from './availability.ts';
 import { checkBackups } from './backups.ts';
-import { checkData } from './data.ts';
-import type { ClusterFacts, Finding } from './facts.ts';
+import { checkClusters, checkData } from './data.ts';
+import { checkDisks } from './disks.ts';
+import { type ClusterFacts, type Finding, leaderOf, responding } from './facts.ts';
+import { checkPeerLinks } from './peer-links.ts';
 import { checkSetup } from './setup.ts';
+import { checkSpace } from './space.ts';
 
-/** The critical findings come first. A healthy cluster has none. */
+/** Within a severity, these checks come first and in this order: lost data, then outages, then their precursors. */
+const WORST_FIRST = [
+  'members-differ',
+  'quorum',
+  'alarm',
+  'member-stalled',
+  'member-hung',
+  'member-down',
+  'member-waiting',
+  'member-cut-off',
+  'disk-space',
+  'connection-limit',
+  'quota',
+];
+
+/** A finding of the first check is left out if one of the others reports all of its members. */
+const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
+  lag: ['slow-disk', 'peer-link'],
+  overload: ['slow-disk'],
+  'slow-disk': ['member-stalled'],
+};
+
+/** These are about one member's own state. Other checks tend to fail on all members for one reason. */
+const isPerMember = ({ check }: Finding): boolean => /^(member-|alarm$|learner$)/.test(check);
+
+function isExplained({ check, members }: Finding, findings: readonly Finding[]): boolean {
+  const causes = findings.filter((cause) => EXPLAINED_BY[check]?.includes(cause.check));
+  return causes.some((cause) => members.every((name) => cause.members.includes(name)));
+}
+
+function merge(findings: readonly Finding[]): Finding[] {
+  const merged: Finding[][] = [];
+  for (const finding of findings) {
+    const group = merged.find(([first]) => first?.check === finding.check && !isPerMember(finding));
+    if (group === undefined) merged.push([finding]);
+    else group.push(finding);
+  }
+  const distinct = (texts: readonly string[]): string[] => [...new Set(texts)];
+  return merged.map((group) => ({
+    ...(group[0] as Finding),
+    members: distinct(group.flatMap(({ members }) => members)),
+    problem: distinct(group.map(({ problem }) => problem)).join(' '),
+    advice: distinct(group.map(({ advice }) => advice)).join(' '),
+  }));
+}
+
+function rank({ severity, check }: Finding): number {
+  const at = WORST_FIRST.includes(check) ? WORST_FIRST.indexOf(check) : WORST_FIRST.length;
+  return severity === 'critical' ? at : WORST_FIRST.length + 1 + at;
+}
+
+/** A healthy cluster has no findings. */
 export function diagnose(facts: ClusterFacts): Finding[] {
+  // Facts from two clusters would produce advice for one with numbers from the other.
+  const mixed = [...checkClusters(facts)];
+  if (mixed.length > 0) return mixed;
+  const witness = leaderOf(facts) ?? responding(facts)[0];
   const findings = [
     ...checkAvailability(facts),
+    ...checkPeerLinks(facts),
     ...checkData(facts),
+    ...(witness === undefined ? [] : checkSpace(facts, witness)),
+    ...checkDisks(facts),
     ...checkBackups(facts),
     ...checkSetup(facts),
   ];
-  return findings.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+  return merge(findings.filter((one) => !isExplained(one, findings)).sort((a, b) => rank(a) - rank(b)));
 }

@@ -1,7 +1,7 @@
 // What `etcdctl doctor` and the console learn about a cluster, and what they conclude. Most facts come from /metrics,
 // which needs neither a quorum nor a login, and which Go etcd serves under the same names.
 import type { Metrics } from '../metrics.ts';
-import { type CommandOptions, type Connection, etcdctlCommand, shellWord } from '../printed-command.ts';
+import { type CommandOptions, type Connection, etcdctlCommand } from '../printed-command.ts';
 
 export interface MemberFacts {
   /** In hex. Empty for an endpoint whose member is unknown. */
@@ -10,14 +10,28 @@ export interface MemberFacts {
   readonly isLearner: boolean;
   /** Known only from a peer's metrics, as behind a proxy. Its URL is unknown, and it may be a learner. */
   readonly isUnlisted?: boolean | undefined;
+  /** It responded at one of the endpoints, but the member list lacks it. */
+  readonly isForeign?: boolean | undefined;
   /** The URL that responded, or else one that was tried. Undefined for a member that has never started. */
   readonly url: string | undefined;
   /** Undefined if the member did not respond. */
   readonly metrics?: Metrics | undefined;
   /** A scrape that was complete, on all members, some time before `metrics` was requested. */
   readonly earlierMetrics?: Metrics | undefined;
+  /** The time between the two scrapes. */
+  readonly intervalSeconds?: number | undefined;
   /** Why there are no metrics. */
   readonly error?: string | undefined;
+  /** What the client port did with a connection that it accepted, if there are no metrics. */
+  readonly clientPort?: 'silent' | 'closes' | undefined;
+  /** Set if a peer URL responds, which is tried only if there are no metrics. `serving`: the member says so there. */
+  readonly peerPort?: 'responds' | 'serving' | undefined;
+  /** The member's lifecycle state, unless it is serving. */
+  readonly waiting?: { readonly state: string; readonly reason: string } | undefined;
+  /** The outcome of a linearizable read at the member. Undefined if none was tried. */
+  readonly read?: { readonly ms: number } | { readonly error: string } | undefined;
+  /** From /debug/vars, for a member whose metrics lack its settings. */
+  readonly commandLine?: readonly string[] | undefined;
   /** The member's clock minus the observer's lies within these bounds. */
   readonly clockOffsetMs?: readonly [least: number, most: number] | undefined;
   /** Hashes are comparable between members with the same `scope`. */
@@ -51,7 +65,7 @@ export interface Finding {
   readonly members: readonly string[];
   readonly problem: string;
   readonly advice: string;
-  /** The next command to run. */
+  /** The next command to run. It can be pasted as it stands, and has no placeholders. */
   readonly command: string;
 }
 
@@ -76,9 +90,6 @@ export function peerIdsOf(metrics: Metrics): string[] {
 }
 
 export const namesOf = (members: readonly MemberFacts[]): string[] => members.map(({ name }) => name);
-
-export const etcdctlAt = ({ url = '' }: MemberFacts, command: string): string =>
-  `etcdctl --endpoints ${shellWord(url)} ${command}`;
 
 /** An etcdctl command for the examined cluster. */
 export function etcdctl(facts: ClusterFacts, words: readonly string[], options?: CommandOptions): string {

@@ -1,7 +1,9 @@
 // Findings about how the members are set up: clocks, certificates, versions and open ports.
 import { formatDuration } from '../format.ts';
+import { checkAgain, statusTable } from './commands.ts';
 import {
   type ClusterFacts,
+  etcdctl,
   type Finding,
   type MemberFacts,
   namesOf,
@@ -13,8 +15,10 @@ import {
 const CLOCK_DRIFT_MS = 1000;
 const CERTIFICATE_WARNING_MS = 14 * 24 * 3_600_000;
 
-function* checkClocks({ members }: ClusterFacts): Generator<Finding> {
-  const clocks = members.flatMap(({ name, clockOffsetMs: offset }) => (offset ? [{ name, offset }] : []));
+function* checkClocks(facts: ClusterFacts): Generator<Finding> {
+  const clocks = facts.members.flatMap(({ name, clockOffsetMs: offset }) =>
+    offset ? [{ name, offset }] : [],
+  );
   const ahead = clocks.toSorted((a, b) => b.offset[0] - a.offset[0])[0];
   const behind = clocks.toSorted((a, b) => a.offset[1] - b.offset[1])[0];
   if (ahead === undefined || behind === undefined) return;
@@ -25,12 +29,14 @@ function* checkClocks({ members }: ClusterFacts): Generator<Finding> {
     severity: 'warning',
     members: [ahead.name, behind.name],
     problem: `The clock of ${ahead.name} is at least ${formatDuration(driftMs / 1000)} ahead of that of ${behind.name}.`,
-    advice: 'v2 TTLs, JWTs and certificates depend on the clocks. Check the time service on both hosts.',
-    command: 'timedatectl status',
+    advice:
+      'v2 TTLs, JWTs and certificates depend on the clocks. Check the time service on both hosts, with timedatectl.',
+    command: checkAgain(facts),
   };
 }
 
-function* checkCertificates(member: MemberFacts, nowMs: number): Generator<Finding> {
+function* checkCertificates(facts: ClusterFacts, member: MemberFacts): Generator<Finding> {
+  const { nowMs } = facts;
   const { name, metrics, certificateExpiryMs } = member;
   const files = metrics?.samples('quorate_tls_certificate_expiry_timestamp_seconds') ?? [];
   const certificates = files.map(({ labels, value }) => ({ what: labels['file'] ?? '', atMs: value * 1000 }));
@@ -45,8 +51,9 @@ function* checkCertificates(member: MemberFacts, nowMs: number): Generator<Findi
       severity: atMs < nowMs ? 'critical' : 'warning',
       members: [name],
       problem: `The certificate ${what} of ${name} ${atMs < nowMs ? `expired ${time} ago` : `expires in ${time}`}.`,
-      advice: 'Renew it and replace the file. The member needs no restart.',
-      command: 'etcdutl certs --dir DIR',
+      advice:
+        'Renew it, with etcdutl certs if that issued it, and replace the file. The member needs no restart.',
+      command: checkAgain(facts),
     };
   }
 }
@@ -61,32 +68,25 @@ function* checkVersions(facts: ClusterFacts): Generator<Finding> {
     members: namesOf(members),
     problem: `Members run different versions: ${members.map(({ name }, at) => `${name} ${versions[at]}`).join(', ')}.`,
     advice: 'The cluster offers only the features of the oldest. Finish the upgrade or migration.',
-    command: 'etcdctl endpoint status --cluster -w table',
+    command: statusTable(facts),
   };
 }
 
-const OPEN_PORTS: Readonly<
-  Record<OpenPort['kind'], readonly [exposed: string, advice: string, command: string]>
-> = {
+const OPEN_PORTS: Readonly<Record<OpenPort['kind'], readonly [exposed: string, advice: string]>> = {
   v3: [
     'v3 keys',
-    'Enable authentication, or require certificates with --client-cert-auth.',
-    'etcdctl user add root',
+    'Require certificates with --client-cert-auth, or add a root user and then enable authentication.',
   ],
-  v2: [
-    'v2 keys',
-    'Enable v2 authentication, or start with --enable-v2=false.',
-    'ETCDCTL_API=2 etcdctl user add root',
-  ],
+  v2: ['v2 keys', 'Start with --enable-v2=false, or add a v2 root user and then enable v2 authentication.'],
   peer: [
     'all data',
-    'Use https peer URLs with --peer-client-cert-auth.',
-    'etcdutl certs --dir DIR --member NAME=HOST',
+    'Use https peer URLs with --peer-client-cert-auth. etcdutl certs issues the certificates.',
   ],
 };
 
-function* checkOpenPorts({ members }: ClusterFacts): Generator<Finding> {
-  for (const [kind, [exposed, advice, command]] of Object.entries(OPEN_PORTS)) {
+function* checkOpenPorts(facts: ClusterFacts): Generator<Finding> {
+  const { members } = facts;
+  for (const [kind, [exposed, advice]] of Object.entries(OPEN_PORTS)) {
     const urlsOf = ({ openPorts = [] }: MemberFacts): string[] =>
       openPorts.filter((port) => port.kind === kind).map(({ url }) => url);
     const open = members.filter((member) => urlsOf(member).length > 0);
@@ -98,14 +98,18 @@ function* checkOpenPorts({ members }: ClusterFacts): Generator<Finding> {
       members: namesOf(open),
       problem,
       advice,
-      command,
+      // Enabling authentication locks out the existing clients, so the command is only the harmless first step.
+      command:
+        kind === 'peer'
+          ? checkAgain(facts)
+          : etcdctl(facts, ['user', 'add', 'root'], { api: kind === 'v2' ? 2 : 3 }),
     };
   }
 }
 
 export function* checkSetup(facts: ClusterFacts): Generator<Finding> {
   yield* checkClocks(facts);
-  for (const member of facts.members) yield* checkCertificates(member, facts.nowMs);
+  for (const member of facts.members) yield* checkCertificates(facts, member);
   yield* checkVersions(facts);
   yield* checkOpenPorts(facts);
 }

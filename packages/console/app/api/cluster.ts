@@ -1,6 +1,12 @@
 // Polls the member list and each member's /metrics, and fails over when the current member cannot serve.
 import { ALL_KEYS, hexId, type Interval, increase, type Metrics, peerIdsOf, quantile } from '@quorate/admin';
-import { CHART_POINTS, POLL_INTERVAL_MS, PROBE_TIMEOUT_MS } from '../limits.ts';
+import {
+  CHART_POINTS,
+  FIRST_POLL_INTERVAL_MS,
+  FIRST_POLLS,
+  POLL_INTERVAL_MS,
+  PROBE_TIMEOUT_MS,
+} from '../limits.ts';
 import { isVisible, Shared } from '../state.ts';
 import { call, type Header, needsSignIn } from './gateway.ts';
 import { ApiError, endpoint, HOME, isKind, sleep } from './http.ts';
@@ -219,6 +225,9 @@ export async function pollCluster(): Promise<never> {
   for (;;) {
     const isActive = isVisible.value && !needsSignIn.value;
     if (isActive) await refresh();
-    await sleep(isActive && !needsSignIn.value ? POLL_INTERVAL_MS : POLL_INTERVAL_MS / 10);
+    const { data, error } = cluster.value;
+    const isStarting = data !== undefined && error === undefined && data.points.length < FIRST_POLLS - 1;
+    const intervalMs = isStarting ? FIRST_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
+    await sleep(isActive && !needsSignIn.value ? intervalMs : POLL_INTERVAL_MS / 10);
   }
 }

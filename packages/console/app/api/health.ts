@@ -1,8 +1,8 @@
 // Gathers the facts for doctor's checks, and sums up the cluster's state for every page.
-import { hexId, type MemberFacts, type Verdict } from '@quorate/admin';
+import { hexId, type MemberFacts, settingsOf, type Verdict } from '@quorate/admin';
 import { type AuthState, assessHealth, type Health, inferOpenPorts } from '../../src/model/health.ts';
 import { AUTH_POLL_INTERVAL_MS, MAINTENANCE_TIMEOUT_MS, POLL_INTERVAL_MS } from '../limits.ts';
-import { isVisible, Shared } from '../state.ts';
+import { isVisible, Shared, servesV2 } from '../state.ts';
 import { v2Access, v3Access } from './access.ts';
 import { type Cluster, cluster } from './cluster.ts';
 import { AUTH_TOKEN, call, needsSignIn } from './gateway.ts';
@@ -65,7 +65,12 @@ function currentStatus(): Status {
   return { health, outage, isServing: outage === undefined && !data.isStalled };
 }
 
-const update = (): void => status.set(currentStatus());
+function update(): void {
+  // Other members reveal it only when a v2 request fails.
+  const isServed = settingsOf(cluster.value.data?.current ?? {}).servesV2;
+  if (isServed !== undefined && isServed !== servesV2.value) servesV2.set(isServed);
+  status.set(currentStatus());
+}
 
 /** Hashing reads the whole store, so it runs only on request. @returns how many members were compared, and whether they agree */
 export async function compareMembers({ members }: Cluster): Promise<{ count: number; agree: boolean }> {

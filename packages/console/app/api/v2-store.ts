@@ -1,6 +1,7 @@
 // v2 keys. A directory's path ends with a slash here, like a v3 prefix.
 
 import { type Bytes, fromText, toText } from '@quorate/admin';
+import { servesV2 } from '../state.ts';
 import { AUTH_TOKEN, renewal } from './gateway.ts';
 import { ApiError, type RequestOptions, readJson, send } from './http.ts';
 import type { Entry, KeyStore } from './key-store.ts';
@@ -33,7 +34,10 @@ export async function sendV2(
     ...(authorization && { authorization }),
   };
   const response = await send(`/v2/${path}`, { ...init, headers }, options);
-  if (response.ok) return response;
+  if (response.ok) {
+    if (!servesV2.value) servesV2.set(true);
+    return response;
+  }
   const {
     errorCode = 0,
     message = '',
@@ -41,7 +45,10 @@ export async function sendV2(
   } = await readJson<{ errorCode: number; cause: string }>(response);
   if (UNMET_CONDITIONS.includes(errorCode)) return undefined;
   if (response.status === 401) throw new ApiError('v2-forbidden', message);
-  if (message === '404 page not found') throw new ApiError('other', 'This member does not serve the v2 API.');
+  if (message === '404 page not found') {
+    servesV2.set(false);
+    throw new ApiError('other', 'This member does not serve the v2 API.');
+  }
   throw new ApiError(
     response.status >= 500 ? 'unavailable' : 'other',
     cause ? `${message} (${cause})` : message,

@@ -23,7 +23,8 @@ const AXIS: uPlot.Axis = {
   grid: { stroke: '#7d859722', width: 1 },
 };
 const HEIGHT_PIXELS = 180;
-const MIN_SPAN_SECONDS = 30;
+/** The labels of the time axis have no fractions of a second. */
+const TICK_SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 4 * 3600, 86_400];
 
 export function Chart({ title, unit, points, series }: ChartProps): VNode {
   const container = useRef<HTMLDivElement>(null);
@@ -45,13 +46,21 @@ export function Chart({ title, unit, points, series }: ChartProps): VNode {
         x: {
           range: ({ data: [times] }) => {
             const last = times.at(-1) ?? Date.now() / 1000;
-            return [Math.min(times[0] ?? last, last - MIN_SPAN_SECONDS), last];
+            // The points so far fill the width.
+            return [times.length > 1 ? times[0]! : last - 1, last];
           },
         },
         y: { range: (_, _min, max) => [0, 1.15 * (max || 1)] },
       },
       axes: [
-        { ...AXIS, size: 28, space: 90, grid: { show: false }, values: (_, ticks) => ticks.map(clock) },
+        {
+          ...AXIS,
+          size: 28,
+          space: 90,
+          incrs: TICK_SECONDS,
+          grid: { show: false },
+          values: (_, ticks) => ticks.map(clock),
+        },
         AXIS,
       ],
       series: [

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { SEARCH_DELAY_MS } from '../limits.ts';
-import { link, type Route } from '../state.ts';
+import { link, type Route, servesV2, useShared } from '../state.ts';
 import { Icon, type IconName } from './icon.tsx';
 import type { Parent } from './layout.tsx';
 
@@ -78,7 +78,9 @@ export function Picker<T extends string>({ label, options, value, onChange }: Pi
   );
 }
 
-export function ApiChoice({ route }: { readonly route: Route }): VNode {
+export function ApiChoice({ route }: { readonly route: Route }): VNode | null {
+  // After a link to a v2 page, the choice stays as the way back.
+  if (!useShared(servesV2) && route.api === 'v3') return null;
   return (
     <Choice
       options={['v3', 'v2']}

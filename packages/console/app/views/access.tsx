@@ -10,7 +10,7 @@ import {
   v3Access,
 } from '../api/access.ts';
 import { useLoad } from '../hooks.ts';
-import type { Route } from '../state.ts';
+import { type Route, servesV2, useShared } from '../state.ts';
 import { Command } from '../ui/command.tsx';
 import { ApiChoice, Button, Field, Select } from '../ui/controls.tsx';
 import { ask } from '../ui/dialog.tsx';
@@ -214,11 +214,12 @@ function Roles({ access, roles }: AccessProps): VNode {
 
 export function AccessView({ route }: { readonly route: Route }): VNode {
   const access = route.api === 'v2' ? v2Access : v3Access;
+  const hasV2 = useShared(servesV2);
   const loaded = useLoad(() => Promise.all([access.isEnabled(), access.users(), access.roles()]), []);
   return (
     <Page
       title="Users and roles"
-      summary="The v3 and v2 APIs have separate users."
+      summary={hasV2 ? 'The v3 and v2 APIs have separate users.' : 'Who may read and write which keys.'}
       actions={<ApiChoice route={route} />}
     >
       <Show of={loaded}>

@@ -1,6 +1,9 @@
 // Doctor's findings as the console shows them, and the facts that a browser has to infer.
 import {
   type ClusterFacts,
+  type Condition,
+  checkAgain,
+  conditionOf,
   diagnose,
   type Finding,
   type Metrics,
@@ -13,6 +16,8 @@ import {
 export interface Health {
   readonly tolerance: Verdict;
   readonly findings: readonly Finding[];
+  /** By member ID in hex. */
+  readonly conditions: ReadonlyMap<string, Condition>;
   /** The worst state that is known. A single member without findings is good, although it survives no failure. */
   readonly tone: Verdict['tone'];
 }
@@ -27,28 +32,29 @@ export interface Observations {
   readonly isStalled: boolean;
 }
 
-const STALLED: Finding = {
+const STALLED: Omit<Finding, 'command'> = {
   check: 'stalled',
   severity: 'critical',
   members: [],
   problem: 'Reads are timing out, although the member reports a leader.',
   advice: 'The cluster may be losing its quorum, or a disk or the network may be overloaded.',
-  command: 'etcdctl endpoint health --cluster',
 };
 
 export function assessHealth(facts: ClusterFacts, { neverReached, isStalled }: Observations): Health {
+  const conditions = new Map(facts.members.map((member) => [member.id, conditionOf(facts, member)]));
   if (responding(facts).length === 0) {
     const detail = 'This page cannot read the /metrics of any member. Run etcdctl doctor.';
     const tolerance: Verdict = { tone: 'warn', title: "The cluster's health is unknown", detail };
-    return { tolerance, findings: [], tone: 'warn' };
+    return { tolerance, findings: [], conditions, tone: 'warn' };
   }
   const findings = diagnose(facts).filter(
     ({ check, members }) => check !== 'member-unreachable' || !neverReached.includes(members[0]!),
   );
-  if (isStalled && findings[0]?.check !== 'quorum') findings.unshift(STALLED);
+  if (isStalled && !findings.some(({ check }) => check === 'quorum' || check === 'member-stalled'))
+    findings.unshift({ ...STALLED, command: checkAgain(facts) });
   const isCritical = findings.some(({ severity }) => severity === 'critical');
   const tone = isCritical ? 'bad' : findings.length > 0 ? 'warn' : 'good';
-  return { tolerance: toleranceOf(facts), findings, tone };
+  return { tolerance: toleranceOf(facts), findings, conditions, tone };
 }
 
 /** Whether each API requires a login. Undefined if that is unknown or the API is off. */

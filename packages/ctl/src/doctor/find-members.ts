@@ -6,7 +6,7 @@ import { type GetSettings, httpGet } from '../http-get.ts';
 import { isProxyList } from '../v3/proxy-list.ts';
 import { type Scrape, scrape } from './scrape.ts';
 
-export interface FoundMember extends MemberFacts {
+export interface FoundMember extends MemberFacts, Pick<Scrape, 'atMs'> {
   readonly clientURLs: readonly string[];
   readonly peerURLs: readonly string[];
 }
@@ -18,6 +18,7 @@ interface ListedMember {
   readonly peerURLs: readonly string[];
   readonly isLearner?: boolean;
   readonly isUnlisted?: boolean;
+  readonly isForeign?: boolean;
 }
 
 async function listMembers(
@@ -72,35 +73,39 @@ export async function findMembers(
   const known = new Map((listed ?? responded.flatMap(peersOf)).map((member) => [member.id, member]));
   for (const { id = '', url } of responded) {
     if (known.get(id)?.isUnlisted ?? !known.has(id))
-      known.set(id, { id, name: url, clientURLs: [], peerURLs: [] });
+      known.set(id, { id, name: url, clientURLs: [], peerURLs: [], isForeign: listed !== undefined });
   }
   const members = await Promise.all(
     [...known.values()].map(
-      async ({ id, name, clientURLs, peerURLs, isLearner = false, isUnlisted }): Promise<FoundMember> => {
+      async ({
+        id,
+        name,
+        clientURLs,
+        peerURLs,
+        isLearner = false,
+        isUnlisted,
+        isForeign,
+      }): Promise<FoundMember> => {
         const own = responded.filter((one) => one.id === id);
         const tried =
           own.length > 0 ? own : await Promise.all(clientURLs.map((url) => scrape(url, settings)));
         const found = tried.find((one) => one.id === id);
-        const base = { id, name: name || id, isLearner, clientURLs, peerURLs };
+        const base = { id, name: name || id, isLearner, isForeign, clientURLs, peerURLs };
         if (found !== undefined) return { ...found, ...base };
-        const [first] = tried;
+        const first = tried.find(({ waiting, clientPort }) => waiting ?? clientPort) ?? tried[0];
         if (first === undefined) return { ...base, url: undefined, isUnlisted };
-        return {
-          ...base,
-          url: first.url,
-          error: first.error ?? `the member ${first.id} responds there instead`,
-        };
+        if (first.id === undefined) return { ...first, ...base };
+        return { ...base, url: first.url, error: `the member ${first.id} responds there instead` };
       },
     ),
   );
   if (members.length > 0)
     return members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  return given.map(({ url, error }) => ({
+  return given.map((one) => ({
+    ...one,
     id: '',
-    name: url,
+    name: one.url,
     isLearner: false,
-    url,
-    error,
     clientURLs: [],
     peerURLs: [],
   }));

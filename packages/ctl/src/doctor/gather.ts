@@ -1,16 +1,20 @@
 /** Collects the facts that `doctor` judges. What cannot be learned is noted, and the rest goes on. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterFacts, MemberFacts } from '@quorate/admin';
+import { type ClusterFacts, hasTooFewSlowSyncs, type MemberFacts, namesOf } from '@quorate/admin';
 import { describeError, type EtcdClient, parseEndpoint } from '@quorate/client';
 import { connectionOf } from '../cli/advice.ts';
 import { openClient } from '../v3/client-factory.ts';
 import type { CommandContext } from '../v3/context.ts';
+import { anonymousClient } from './anonymous.ts';
 import { type FoundMember, findMembers } from './find-members.ts';
-import { anonymousClient, findOpenPorts } from './open-ports.ts';
+import { findOpenPorts } from './open-ports.ts';
+import { probePeerPort, probeRead, readCommandLine } from './probes.ts';
 import { scrape } from './scrape.ts';
 
 /** The time between the two scrapes, in which a healthy member applies what the leader had committed. */
 const SETTLE_MS = 500;
+/** A disk that looks slow is watched for up to this many further intervals. */
+const MAX_EXTRA_SCRAPES = 8;
 
 export interface Examination {
   readonly facts: ClusterFacts;
@@ -38,7 +42,7 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
       return client;
     } catch (error) {
       client.close();
-      unchecked.add(`what needs a login, which failed: ${describeError(error)}`);
+      unchecked.add(`what needs a login, which failed at ${url}: ${describeError(error)}`);
       return anonymous();
     }
   };
@@ -67,29 +71,59 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
     }
   };
 
+  /** Tries a read between two scrapes. It waits as long as any command, so that an election is not taken for a fault. */
+  const observe = async (member: FoundMember): Promise<FoundMember> => {
+    const { url, metrics: earlierMetrics, atMs: earlierMs = 0 } = member;
+    if (url === undefined || earlierMetrics === undefined) return member;
+    const readSettings = {
+      ...settings,
+      timeoutMs: flags.durationMs('command-timeout') || settings.timeoutMs,
+    };
+    const [read] = await Promise.all([probeRead(await clientAt(url), url, readSettings), sleep(SETTLE_MS)]);
+    if (read === undefined)
+      unchecked.add(`whether ${member.name} serves linearizable reads, because it refused the request`);
+    let later = await scrape(url, settings);
+    for (let count = 0; count < MAX_EXTRA_SCRAPES; count++) {
+      if (later.metrics === undefined || !hasTooFewSlowSyncs([earlierMetrics, later.metrics])) break;
+      await sleep(SETTLE_MS);
+      later = await scrape(url, settings);
+    }
+    const { metrics, error, clientPort, waiting, atMs = earlierMs } = later;
+    const intervalSeconds = (atMs - earlierMs) / 1000;
+    return { ...member, metrics, earlierMetrics, intervalSeconds, error, clientPort, waiting, read };
+  };
+
   try {
     const found = await findMembers(endpoints, settings, clientAt, (text) => unchecked.add(text));
-    const revisions = found.flatMap(
-      ({ metrics }) => metrics?.sum('etcd_debugging_mvcc_current_revision') ?? [],
-    );
-    await sleep(revisions.length > 0 ? SETTLE_MS : 0);
+    const observed = await Promise.all(found.map(observe));
+    // A stalled member would not respond with a hash, and its revision may be compacted on the others.
+    const isComparable = ({ metrics, read }: MemberFacts): boolean =>
+      metrics !== undefined && (!(read && 'error' in read) || metrics.sum('etcd_server_has_leader') === 0);
+    const revisions = observed
+      .filter(isComparable)
+      .flatMap(({ earlierMetrics }) => earlierMetrics?.sum('etcd_debugging_mvcc_current_revision') ?? []);
     const examine = async (member: FoundMember): Promise<MemberFacts> => {
-      const { url, metrics: earlierMetrics } = member;
-      if (url === undefined || earlierMetrics === undefined) return member;
-      const { metrics, error } = await scrape(url, settings);
-      if (metrics === undefined) return { ...member, metrics, error };
-      const [status, hash, openPorts] = await Promise.all([
+      const { url, metrics, peerURLs } = member;
+      if (url === undefined || metrics === undefined)
+        return { ...member, ...(await probePeerPort(peerURLs, settings)) };
+      const [status, hash, openPorts, commandLine] = await Promise.all([
         statusAt(url),
-        revisions.length > 1 ? hashAt(url, Math.min(...revisions)) : undefined,
+        revisions.length > 1 && isComparable(member) ? hashAt(url, Math.min(...revisions)) : undefined,
         findOpenPorts(context, member, settings.timeoutMs),
+        readCommandLine(url, metrics, settings),
       ]);
-      return { ...member, metrics, earlierMetrics, hash, openPorts, ...status };
+      return { ...member, hash, openPorts, commandLine, ...status };
     };
-    const members = await Promise.all(found.map(examine));
+    const members = await Promise.all(observed.map(examine));
+    const unmeasured = members.filter(
+      ({ metrics }) => metrics?.samples('quorate_disk_free_bytes').length === 0,
+    );
+    if (unmeasured.length > 0)
+      unchecked.add(`free disk space, which is not reported by ${namesOf(unmeasured).join(', ')}`);
     const hasBackups = members.some(({ metrics }) =>
       ['backup', 'archive'].some((kind) => metrics?.samples(`quorate_${kind}_failures_total`).length),
     );
-    if (revisions.length > 0 && !hasBackups)
+    if (members.some(({ metrics }) => metrics !== undefined) && !hasBackups)
       unchecked.add('backups: no member has --archive-url or --backup-dir');
     return {
       facts: { members, nowMs: Date.now(), connection: connectionOf(context) },

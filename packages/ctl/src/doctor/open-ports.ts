@@ -1,17 +1,14 @@
 /** Which ports of a member serve someone who has neither a password nor a certificate. The probes only read. */
 
 import type { OpenPort } from '@quorate/admin';
-import { type ClientTlsOptions, EtcdClient, hasReason, parseEndpoint } from '@quorate/client';
+import { hasReason, parseEndpoint } from '@quorate/client';
 import { httpGet } from '../http-get.ts';
-import { loadTls } from '../v3/client-factory.ts';
 import type { CommandContext } from '../v3/context.ts';
+import { anonymousClient, unverifiedTls } from './anonymous.ts';
 import type { FoundMember } from './find-members.ts';
 
 /** Other hosts cannot reach these. */
 const isLocal = (url: string): boolean => /^(localhost|127\.[\d.]+|::1)$/.test(parseEndpoint(url).host);
-
-export const anonymousClient = (url: string, tls: ClientTlsOptions | undefined): EtcdClient =>
-  new EtcdClient({ endpoints: [url], tls });
 
 export async function findOpenPorts(
   context: CommandContext,
@@ -19,9 +16,7 @@ export async function findOpenPorts(
   timeoutMs: number,
 ): Promise<OpenPort[]> {
   const url = member.url as string;
-  // No secret is sent, so the server's certificate does not matter. Peers often have a CA of their own.
-  const files = { cert: '', key: '', cacert: '', serverName: '' };
-  const unverified = loadTls({ ...files, insecureTransport: false, insecureSkipVerify: true });
+  const unverified = unverifiedTls();
   const settingsFor = (to: string) => ({
     tls: (parseEndpoint(to).secure ?? context.tls() !== undefined) ? unverified : undefined,
     timeoutMs,

@@ -1,12 +1,12 @@
 // The cluster's health, load and members.
 
-import { formatCount, formatDuration, formatSize, hexId, plural } from '@quorate/admin';
+import { type Condition, formatCount, formatDuration, formatSize, hexId, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { type Cluster, cluster, type Member } from '../../api/cluster.ts';
 import { status } from '../../api/health.ts';
 import { hasLeader, isGoEtcd } from '../../api/scrape.ts';
 import { CERTIFICATE_WARNING_SECONDS, QUOTA_WARNING_SHARE } from '../../limits.ts';
-import { useShared } from '../../state.ts';
+import { servesV2, useShared } from '../../state.ts';
 import { Chart } from '../../ui/chart.tsx';
 import { Button } from '../../ui/controls.tsx';
 import { Badge, Bar, Card, Fact, Page, Table, type Tone } from '../../ui/layout.tsx';
@@ -58,7 +58,21 @@ function Certificate({ member }: { readonly member: Member }): VNode {
   );
 }
 
+/** Conditions of a member that responds, but does not work. */
+const FAULTS: Partial<Record<Condition, string>> = {
+  stalled: 'Stalled',
+  'disk-full': 'Disk full',
+  'out-of-connections': 'Connection limit',
+};
+
+function faultOf({ ID }: Member): string | undefined {
+  const condition = status.value.health?.conditions.get(hexId(ID));
+  return condition && FAULTS[condition];
+}
+
 function Role({ member }: { readonly member: Member }): VNode {
+  const fault = faultOf(member);
+  if (fault !== undefined) return <Badge tone="bad">{fault}</Badge>;
   if (member.clientURLs === undefined && !member.isUnlisted) return <Badge tone="warn">Not started</Badge>;
   if (!member.isUp) return <Badge tone="bad">{member.metrics ? 'No leader' : 'Down'}</Badge>;
   if (member.isLeader) return <Badge tone="info">Leader</Badge>;
@@ -66,7 +80,7 @@ function Role({ member }: { readonly member: Member }): VNode {
 }
 
 function toneOf(member: Member): Tone {
-  if (!member.isUp) return 'bad';
+  if (!member.isUp || faultOf(member) !== undefined) return 'bad';
   return (hasLeader(member) ?? !member.wasReached) ? 'good' : 'warn';
 }
 
@@ -121,6 +135,7 @@ function Overview({ data }: { readonly data: Cluster }): VNode {
   const requestLatency = points.some(({ requestMs }) => requestMs !== undefined)
     ? [['requestMs', 'KV p99'] as const]
     : [];
+  const v2Requests = useShared(servesV2) ? [['v2PerSecond', 'v2'] as const] : [];
   const comparable = members.filter(({ base, isUp, isLearner }) => base && isUp && !isLearner);
   const actions = (
     <>
@@ -142,15 +157,7 @@ function Overview({ data }: { readonly data: Cluster }): VNode {
         </Fact>
       </dl>
       <div class="columns">
-        <Chart
-          title="Requests"
-          unit="/s"
-          points={points}
-          series={[
-            ['v3PerSecond', 'v3'],
-            ['v2PerSecond', 'v2'],
-          ]}
-        />
+        <Chart title="Requests" unit="/s" points={points} series={[['v3PerSecond', 'v3'], ...v2Requests]} />
         <Chart
           title="Latency"
           unit=" ms"

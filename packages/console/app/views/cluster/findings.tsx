@@ -48,7 +48,10 @@ export function Findings({ health: { tolerance, findings, tone } }: { readonly h
   const aboutQuorum = worst?.check === 'quorum' || worst?.check === 'failure-tolerance' ? worst : undefined;
   const others = findings.filter((finding) => finding !== aboutQuorum);
   const summary = `${plural(findings.length, 'problem')} found`;
-  const leadsWithTolerance = aboutQuorum !== undefined || findings.length === 0;
+  const leadsWithTolerance =
+    aboutQuorum !== undefined ||
+    findings.length === 0 ||
+    (tolerance.tone !== 'good' && worst?.check.startsWith('member-'));
   return (
     <>
       <Notice
@@ -58,6 +61,7 @@ export function Findings({ health: { tolerance, findings, tone } }: { readonly h
       >
         {!leadsWithTolerance && `${tolerance.title}. `}
         {tolerance.detail}
+        {aboutQuorum?.problem.slice(`${tolerance.title}. ${tolerance.detail}`.length)}
         {aboutQuorum && <Advice finding={aboutQuorum} />}
       </Notice>
       {others.length > 0 && (

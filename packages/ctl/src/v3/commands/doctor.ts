@@ -1,6 +1,6 @@
 /** doctor: checks a cluster and says what to do next. */
 
-import { diagnose, plural, toleranceOf } from '@quorate/admin';
+import { conditionOf, diagnose, plural, toleranceOf } from '@quorate/admin';
 import { EndpointError } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
@@ -21,14 +21,19 @@ export async function doctor(invocation: Invocation): Promise<void> {
   const findings = diagnose(facts);
   const { title, detail } = toleranceOf(facts);
   const isReachable = facts.members.some(({ metrics }) => metrics !== undefined);
-  const summary = isReachable ? `${title}. ${detail}` : 'No member responds.';
+  const summary = isReachable
+    ? `${title}. ${detail}`
+    : facts.members.some(({ waiting }) => waiting)
+      ? 'No member serves.'
+      : 'No member responds.';
 
   if (format === 'json') {
-    const members = facts.members.map(({ id, name, url, metrics }) => ({
-      id,
-      name,
-      url,
-      responds: !!metrics,
+    const members = facts.members.map((member) => ({
+      id: member.id,
+      name: member.name,
+      url: member.url,
+      responds: member.metrics !== undefined,
+      condition: conditionOf(facts, member),
     }));
     stdout.write(
       `${JSON.stringify({ healthy: findings.length === 0, summary, members, findings, unchecked })}\n`,
@@ -38,7 +43,7 @@ export async function doctor(invocation: Invocation): Promise<void> {
       for (const line of [`${severity.toUpperCase()}: ${problem}`, `  ${advice}`, `  $ ${command}`, ''])
         printLine(line);
     }
-    if (!findings.some(({ problem }) => problem === summary)) printLine(summary);
+    if (!findings.some(({ problem }) => problem.startsWith(summary))) printLine(summary);
     for (const reason of unchecked) printLine(`Not checked: ${reason}`);
     printLine(`${findings.length === 0 ? 'No problems' : plural(findings.length, 'problem')} found.`);
   }

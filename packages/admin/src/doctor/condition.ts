@@ -1,0 +1,139 @@
+// Decides what state each member is in, and from that how many failures the cluster can survive.
+import { increase } from '../metrics.ts';
+import { assessQuorum, type Verdict } from '../quorum.ts';
+import { type ClusterFacts, leaderOf, type MemberFacts, type RespondingMember, responding } from './facts.ts';
+import { loadOf } from './load.ts';
+
+export type Condition =
+  | 'working'
+  /** Added to the cluster, but never started. */
+  | 'unstarted'
+  | 'down'
+  /** The observer cannot reach it, but its peers can. */
+  | 'unreachable'
+  | 'tls-failure'
+  /** The process accepts connections, and responds to nothing. */
+  | 'hung'
+  /** The process runs, but does not serve as a member yet. */
+  | 'waiting'
+  | 'out-of-connections'
+  | 'disk-full'
+  /** It responds, but its disk or apply loop makes no progress. */
+  | 'stalled'
+  /** Reads fail while clients keep it busy. */
+  | 'overloaded'
+  /** It has no contact with a leader that the others have. */
+  | 'cut-off'
+  /** It would work if the cluster had a working leader. */
+  | 'blocked';
+
+/** Something responded, so the member is probably running. */
+const TLS_FAILURE = /\btls: /;
+/** Go etcd and Quorate both keep this many descriptors from their clients, or half if there are few. */
+const RESERVED_DESCRIPTORS = 150;
+const VOTING: readonly Condition[] = ['working', 'unreachable', 'blocked'];
+
+/** Whether `from` has a working connection to the peer with this ID. */
+export function seesPeer({ metrics }: Pick<RespondingMember, 'metrics'>, id: string): boolean {
+  return metrics.sum('etcd_network_active_peers', (labels) => labels['Remote'] === id) > 0;
+}
+
+function isConnected(facts: ClusterFacts, { id }: MemberFacts): boolean {
+  const leader = leaderOf(facts);
+  return (leader === undefined ? responding(facts) : [leader]).some((peer) => seesPeer(peer, id));
+}
+
+function hasLeader(facts: ClusterFacts): boolean {
+  return responding(facts).some(({ metrics }) => metrics.sum('etcd_server_has_leader') > 0);
+}
+
+const hasFailedRead = ({ read }: MemberFacts): boolean => read !== undefined && 'error' in read;
+
+/** False only if reads were tried and all failed. */
+function servesReads(facts: ClusterFacts): boolean {
+  return !responding(facts).every(hasFailedRead);
+}
+
+function isOutOfConnections({ metrics, earlierMetrics = metrics }: RespondingMember): boolean {
+  const refused = increase([[earlierMetrics, metrics]], (one) =>
+    one.sum('quorate_client_connections_refused_total'),
+  );
+  const limit = metrics.sum('quorate_client_connections_limit');
+  if (refused > 0 || limit > 0) return refused > 0 || metrics.sum('quorate_client_connections') >= limit;
+  const descriptors = metrics.sum('process_max_fds');
+  const usable = Math.max(descriptors / 2, descriptors - RESERVED_DESCRIPTORS);
+  return descriptors > 0 && metrics.sum('process_open_fds') >= usable;
+}
+
+function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition {
+  const { url, error = '', clientPort, peerPort } = member;
+  const connected = isConnected(facts, member);
+  if (member.isUnlisted) return connected ? 'working' : 'down';
+  if (TLS_FAILURE.test(error)) return 'tls-failure';
+  // At its limit, Quorate closes a new connection, and Go etcd leaves it in the backlog.
+  if (clientPort === 'closes' && (connected || member.id === '')) return 'out-of-connections';
+  if (clientPort === 'silent' && peerPort === undefined) return 'hung';
+  if (connected && hasLeader(facts)) return clientPort === 'silent' ? 'out-of-connections' : 'unreachable';
+  if (peerPort === 'responds') return 'waiting';
+  if (connected) return 'unreachable';
+  return url === undefined ? 'unstarted' : 'down';
+}
+
+function conditionOfResponding(facts: ClusterFacts, member: RespondingMember): Condition {
+  const { metrics } = member;
+  const isSick = (reason: string): boolean =>
+    metrics.sum('quorate_member_sick', (labels) => labels['reason'] === reason) > 0;
+  if (isSick('disk-full')) return 'disk-full';
+  if (isSick('disk-stalled') || isSick('apply-stalled')) return 'stalled';
+  if (metrics.sum('etcd_server_has_leader') === 0) return hasLeader(facts) ? 'cut-off' : 'blocked';
+  if (!hasFailedRead(member)) return isOutOfConnections(member) ? 'out-of-connections' : 'working';
+  const leader = leaderOf(facts);
+  const isLeader = leader === member;
+  if (!isLeader && !servesReads(facts)) return 'blocked';
+  if (!isLeader && leader !== undefined && !(seesPeer(leader, member.id) && seesPeer(member, leader.id)))
+    return 'cut-off';
+  return loadOf(member) === undefined ? 'stalled' : 'overloaded';
+}
+
+export function conditionOf(facts: ClusterFacts, member: MemberFacts): Condition {
+  if (member.waiting !== undefined) return 'waiting';
+  return member.metrics === undefined
+    ? conditionOfSilent(facts, member)
+    : conditionOfResponding(facts, member as RespondingMember);
+}
+
+/** The members that serve clients, the leader first. */
+export function working(facts: ClusterFacts): RespondingMember[] {
+  const leader = leaderOf(facts);
+  return responding(facts)
+    .filter((member) => conditionOf(facts, member) === 'working')
+    .sort((a, b) => Number(b === leader) - Number(a === leader));
+}
+
+/** A member counts if it works, or if only its clients have trouble and it still replicates. */
+export function countsTowardsQuorum(facts: ClusterFacts, member: MemberFacts): boolean {
+  const condition = conditionOf(facts, member);
+  if (condition === 'tls-failure' || condition === 'out-of-connections')
+    return member.metrics !== undefined || isConnected(facts, member);
+  return VOTING.includes(condition);
+}
+
+/** How many failures the cluster can survive. */
+export function toleranceOf(facts: ClusterFacts): Verdict {
+  const members = facts.members.map((member) => ({
+    isLearner: member.isLearner,
+    isUp: countsTowardsQuorum(facts, member),
+  }));
+  const verdict = assessQuorum(members, { hasLeader: hasLeader(facts) });
+  if (!hasLeader(facts)) return verdict;
+  const [count = ''] = verdict.detail.split(/(?<=\.) /);
+  if (!servesReads(facts)) return { tone: 'bad', title: 'The cluster serves no reads', detail: count };
+  if (verdict.tone !== 'bad') return verdict;
+  // A leader proves a quorum, so some of the unlisted members must be learners.
+  if (facts.members.some((member) => member.isUnlisted && !countsTowardsQuorum(facts, member))) {
+    const detail = 'Without the member list, it is unknown which of them vote.';
+    return { tone: 'warn', title: 'The cluster has a leader, but members are down', detail };
+  }
+  const areAllRunning = responding(facts).length === facts.members.length;
+  return areAllRunning ? { tone: 'bad', title: 'Too few members work', detail: count } : verdict;
+}

@@ -1,0 +1,50 @@
+// Whether clients keep a member busy enough to explain its symptoms.
+import { formatCount, formatSize } from '../format.ts';
+import { increase, type Metrics } from '../metrics.ts';
+import type { MemberFacts } from './facts.ts';
+
+const BUSY_REQUESTS_PER_SECOND = 1000;
+const BUSY_BYTES_PER_SECOND = 10 * 1024 * 1024;
+/** Few requests can be expensive, such as counting a large prefix. Those show in the member's busy time. */
+const BUSY_TIME_SHARE = 0.7;
+const SATURATED_SHARE = 0.95;
+/** More than the observer itself sends. */
+const SOME_REQUESTS = 10;
+
+/** The growth per second of these counters between the two scrapes. */
+function rate({ metrics, earlierMetrics, intervalSeconds }: MemberFacts, ...names: string[]): number {
+  if (metrics === undefined || earlierMetrics === undefined || !intervalSeconds) return 0;
+  const total = (one: Metrics): number => names.reduce((sum, name) => sum + one.sum(name), 0);
+  return increase([[earlierMetrics, metrics]], total) / intervalSeconds;
+}
+
+/** The share of time in which a Quorate member's main thread worked. It also counts as busy during an inline sync. */
+function threadShare(member: MemberFacts): number {
+  return (
+    rate(member, 'quorate_event_loop_busy_seconds_total') -
+    rate(member, 'etcd_disk_wal_fsync_duration_seconds_sum')
+  );
+}
+
+/** Describes the member's client traffic between the two scrapes. Undefined unless it is heavy. */
+export function loadOf(member: MemberFacts): string | undefined {
+  const { metrics, intervalSeconds = 0 } = member;
+  const requests = rate(member, 'grpc_server_started_total', 'etcd_http_received_total');
+  const bytes = rate(
+    member,
+    'etcd_network_client_grpc_received_bytes_total',
+    'etcd_network_client_grpc_sent_bytes_total',
+  );
+  const unary = (name: string): number =>
+    metrics?.sum(name, (labels) => labels['grpc_type'] === 'unary') ?? 0;
+  const pending = unary('grpc_server_started_total') - unary('grpc_server_handled_total');
+  const busyShare = Math.max(threadShare(member), rate(member, 'process_cpu_seconds_total'));
+  const isExpensive = requests * intervalSeconds + pending >= SOME_REQUESTS && busyShare >= BUSY_TIME_SHARE;
+  if (requests < BUSY_REQUESTS_PER_SECOND && bytes < BUSY_BYTES_PER_SECOND && !isExpensive) return undefined;
+  return `${formatCount(requests)} requests and ${formatSize(bytes)} a second`;
+}
+
+/** A member shares its time fairly, so the observer's small read can be quick while other requests queue. */
+export function isSaturated(member: MemberFacts): boolean {
+  return threadShare(member) >= SATURATED_SHARE && loadOf(member) !== undefined;
+}

@@ -1,0 +1,54 @@
+// Findings about connections between members. Each member dials each other, and reports a peer that it cannot dial as
+// inactive. Raft keeps working over the other direction, so a one-way partition shows nowhere else.
+import { AS_TABLE, atCluster } from './commands.ts';
+import { seesPeer, working } from './condition.ts';
+import {
+  type ClusterFacts,
+  type Finding,
+  type MemberFacts,
+  type RespondingMember,
+  responding,
+} from './facts.ts';
+
+/** Both scrapes must agree, because a connection is briefly inactive after a restart. */
+function cannotReach(from: RespondingMember, to: MemberFacts): boolean {
+  const { metrics, earlierMetrics } = from;
+  if (from === to || earlierMetrics === undefined) return false;
+  return ![metrics, earlierMetrics].some((one) => seesPeer({ metrics: one }, to.id));
+}
+
+function describeLink(from: RespondingMember, to: RespondingMember): string {
+  return cannotReach(to, from)
+    ? `${[from.name, to.name].sort().join(' and ')} cannot connect to each other.`
+    : `${from.name} cannot connect to ${to.name}, although ${to.name} connects to ${from.name}: a one-way partition.`;
+}
+
+function brokenLinks(members: readonly RespondingMember[]): [RespondingMember, RespondingMember][] {
+  return members.flatMap((from) =>
+    members
+      .filter((to) => cannotReach(from, to))
+      .map((to): [RespondingMember, RespondingMember] => [from, to]),
+  );
+}
+
+/** A sentence, with a leading space, about a link of this member that works in one direction only. */
+export function oneWayLink(facts: ClusterFacts, member: MemberFacts): string | undefined {
+  const link = brokenLinks(responding(facts)).find(
+    ([from, to]) => (from === member || to === member) && !cannotReach(to, from),
+  );
+  return link && ` ${describeLink(...link)}`;
+}
+
+export function* checkPeerLinks(facts: ClusterFacts): Generator<Finding> {
+  const links = brokenLinks(working(facts).sort((a, b) => a.name.localeCompare(b.name)));
+  if (links.length === 0) return;
+  yield {
+    check: 'peer-link',
+    severity: 'warning',
+    members: [...new Set(links.flat().map(({ name }) => name))].sort(),
+    problem: [...new Set(links.map((link) => describeLink(...link)))].join(' '),
+    advice:
+      'The cluster works now, but an election or a snapshot may fail. Check the firewalls, routes and certificates between the peer URLs.',
+    command: atCluster(facts, ['member', 'list'], AS_TABLE),
+  };
+}

@@ -1,0 +1,27 @@
+/** Connections that carry no password. */
+import { type ClientTlsOptions, EtcdClient, parseEndpoint } from '@quorate/client';
+import { describeTlsError } from '@quorate/tls';
+import { httpGet } from '../http-get.ts';
+import { loadTls } from '../v3/client-factory.ts';
+
+export const anonymousClient = (url: string, tls: ClientTlsOptions | undefined): EtcdClient =>
+  new EtcdClient({ endpoints: [url], tls });
+
+/** For probes that send no secret, so that the server's certificate does not matter. Peers often have a CA of their own. */
+export function unverifiedTls(): ClientTlsOptions | undefined {
+  const files = { cert: '', key: '', cacert: '', serverName: '' };
+  return loadTls({ ...files, insecureTransport: false, insecureSkipVerify: true });
+}
+
+/** Whether a server responds at a URL. A refused certificate proves that as well as a page does. */
+export async function responds(url: string, timeoutMs: number): Promise<boolean> {
+  try {
+    await httpGet(url, '/version', {
+      tls: parseEndpoint(url).secure ? unverifiedTls() : undefined,
+      timeoutMs,
+    });
+    return true;
+  } catch (error) {
+    return describeTlsError(error as Error).startsWith('remote error: tls:');
+  }
+}

@@ -1,0 +1,73 @@
+/** Requests that find out whether a member works. They only read, and never reject. */
+import type { MemberFacts, Metrics } from '@quorate/admin';
+import { describeError, type EtcdClient, GrpcCode, hasCode } from '@quorate/client';
+import { type GetSettings, httpGet } from '../http-get.ts';
+import { responds } from './anonymous.ts';
+import { readLifecycle } from './scrape.ts';
+
+type Read = MemberFacts['read'];
+
+async function timeRead(client: EtcdClient, url: string, settings: GetSettings): Promise<Read> {
+  const { timeoutMs } = settings;
+  let startedMs = performance.now();
+  try {
+    // The key of etcd's own health check, which operators will recognize in logs.
+    await client.kv.range({ key: 'health', countOnly: true }, { timeoutMs });
+    return { ms: performance.now() - startedMs };
+  } catch (error) {
+    // A learner of etcd 3.4 refuses with the code of an outage.
+    const isUnavailable =
+      hasCode(error, GrpcCode.Unavailable) && !/not supported for learner/.test(describeError(error));
+    const hasFailed = isUnavailable || hasCode(error, GrpcCode.DeadlineExceeded);
+    const failure = hasFailed ? { error: describeError(error) } : undefined;
+    if (hasFailed && client.connectionError === undefined) return failure;
+    // The read was refused: for want of a login or a connection, or by a learner. This check needs none of them.
+    startedMs = performance.now();
+    try {
+      const { status, text } = await httpGet(url, '/readyz/linearizable_read', settings);
+      if (status === 200) return { ms: performance.now() - startedMs };
+      return status === 503 ? { error: /failed: (.*)/.exec(text)?.[1] ?? 'not ready' } : failure;
+    } catch {
+      return failure ?? { error: `no response within ${timeoutMs} ms` };
+    }
+  }
+}
+
+/** A linearizable read. Undefined if the member refuses it and has no other way to try one. */
+export async function probeRead(client: EtcdClient, url: string, settings: GetSettings): Promise<Read> {
+  const first = await timeRead(client, url, settings);
+  // The first one includes the time to connect.
+  return first !== undefined && 'ms' in first ? timeRead(client, url, settings) : first;
+}
+
+/** A waiting member keeps its client port closed, so that clients fail over, and gives its state on the peer port. */
+export async function probePeerPort(
+  peerUrls: readonly string[],
+  settings: GetSettings,
+): Promise<Pick<MemberFacts, 'peerPort' | 'waiting'>> {
+  const results = await Promise.all(peerUrls.map((url) => responds(url, settings.timeoutMs)));
+  const url = peerUrls[results.indexOf(true)];
+  if (url === undefined) return {};
+  // With peer TLS, the state is readable only if the peers' CA has issued the user's certificate too.
+  const lifecycle = await readLifecycle(url, settings).catch(() => undefined);
+  return lifecycle?.state === 'serving'
+    ? { peerPort: 'serving' }
+    : { peerPort: 'responds', ...(lifecycle && { waiting: lifecycle }) };
+}
+
+/** The command line from /debug/vars, unless the metrics have the settings already. */
+export async function readCommandLine(
+  url: string,
+  metrics: Metrics,
+  settings: GetSettings,
+): Promise<string[] | undefined> {
+  if (metrics.samples('quorate_settings_info').length > 0) return undefined;
+  try {
+    const { cmdline } = JSON.parse((await httpGet(url, '/debug/vars', settings)).text) as {
+      cmdline?: unknown;
+    };
+    return Array.isArray(cmdline) ? cmdline.map(String) : undefined;
+  } catch {
+    return undefined;
+  }
+}
