@@ -26,6 +26,16 @@ class NodeResponse extends ServerResponse implements HttpResponse {
   isOpenEnded = false;
   /** What is still missing of the chunk that `beginChunk` announced. */
   #chunkBytesLeft = 0;
+  #hasClosed = false;
+
+  /** Node.js 26 emits `close` for a destroyed response that has no socket yet, and Node.js 20 leaves that to `closeWith`. */
+  override emit(event: string | symbol, ...args: unknown[]): boolean {
+    if (event === 'close') {
+      if (this.#hasClosed) return false;
+      this.#hasClosed = true;
+    }
+    return super.emit(event, ...args);
+  }
 
   /** node:http makes a chunk of every write, so its framing is off until this one is complete. */
   beginChunk(bytes: number): void {
