@@ -117,17 +117,6 @@ export class WatchSession implements WatchClient {
 
   #create(request: ExactWatchCreateRequest): void {
     const { key, rangeEnd, prevKv, filters, startRevision } = request;
-    if (!Number.isSafeInteger(startRevision)) {
-      const cancelReason = 'grpcproxy: the start revision must be less than 2^53';
-      this.#respond({
-        header: this.#hub.header,
-        watchId: NO_WATCH_ID,
-        created: true,
-        canceled: true,
-        cancelReason,
-      });
-      return;
-    }
     this.#creating = {
       client: this,
       request,

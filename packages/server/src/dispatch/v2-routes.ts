@@ -39,7 +39,7 @@ function route(
 /** v2 clients read the member list without credentials to find their endpoints. */
 const clusterState = { read: 'public', write: 'cluster' } as const;
 
-const v2Routes: readonly V2Route[] = [
+export const v2Routes: readonly V2Route[] = [
   route('keys', '/v2/keys', { read: 'key', write: 'key' }, keyMethods, keyMethods),
   route('members', '/v2/members', clusterState, memberMethods, memberMethods),
   route('machines', '/v2/machines', clusterState, ['GET', 'HEAD']),

@@ -22,6 +22,9 @@ class KeyForm {
   value: string | undefined = undefined;
 }
 
+/** The names of all parameters. */
+export const keyParameters: readonly string[] = Object.keys(new KeyForm());
+
 function setField(form: KeyForm, name: string, value: string): void {
   switch (name) {
     case 'value':
