@@ -21,6 +21,8 @@ export function describe(error: unknown): string {
 
 /** @throws the error itself when it is none of a request's */
 export function outcomeOf(error: unknown): 'refused' | 'unknown' {
+  // A member survives a bug in the handling of a request, but the run must not.
+  if (describe(error).includes('etcdserver: internal error')) throw error;
   if (error instanceof GrpcError) {
     // The client's own words for a request that was never sent.
     const wasNotSent =

@@ -3,6 +3,8 @@ import { type TestContext, test } from 'node:test';
 import { AssertionError, GrpcCode } from '@quorate/base';
 import { services } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
+import { InternalErrors } from '../../contracts/internal-errors.ts';
+import { silentLogger } from '../../contracts/logger.ts';
 import { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
 import { resolveOptions } from './options.ts';
@@ -20,6 +22,7 @@ function bug(): never {
 async function serve(t: TestContext) {
   const member = await createMemoryMember();
   t.after(() => member.stop());
+  Object.assign(member.api, { internalErrors: new InternalErrors(silentLogger) });
   const router = new GrpcRouter();
   registerV3(router, member.api, testWorld);
   return { api: member.api, router };

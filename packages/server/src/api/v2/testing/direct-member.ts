@@ -7,8 +7,6 @@ import { momentFromUnixNano, permanent, V2Store } from '@quorate/v2store';
 import { applyV2Request } from '../../../apply/v2-apply.ts';
 import { Passwords } from '../../../auth/passwords.ts';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
-import { InternalErrors } from '../../../contracts/internal-errors.ts';
-import { silentLogger } from '../../../contracts/logger.ts';
 import type { ReadSink, ResultSink } from '../../../contracts/member-api.ts';
 import { attributesPath } from '../../../membership/cluster.ts';
 import {
@@ -17,6 +15,7 @@ import {
   encodeAttributes,
   encodeRaftAttributes,
 } from '../../../membership/cluster-member.ts';
+import { crashingInternalErrors } from '../../v3/testing/crashing-errors.ts';
 import { createHandler } from '../handler.ts';
 import type { V2MemberChange, V2Needs } from '../needs.ts';
 
@@ -26,7 +25,7 @@ const clientURL = 'http://localhost:2379';
 /** A lone member whose log is the order of the calls. */
 export class DirectMember implements V2Needs {
   readonly store = new V2Store();
-  readonly internalErrors = new InternalErrors(silentLogger);
+  readonly internalErrors = crashingInternalErrors();
   readonly v3Auth = undefined;
   readonly clientCertAuth = false;
   readonly passwords = new Passwords(4);

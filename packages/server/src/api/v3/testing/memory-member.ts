@@ -8,7 +8,6 @@ import { runRange, toEtcdError } from '../../../apply/range.ts';
 import { checkWriteTxn, putInto, runReadTxn, runWriteTxn } from '../../../apply/txn.ts';
 import { createAuth } from '../../../bootstrap/create-auth.ts';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
-import { InternalErrors } from '../../../contracts/internal-errors.ts';
 import { silentLogger } from '../../../contracts/logger.ts';
 import type {
   ApplyResult,
@@ -19,6 +18,7 @@ import type {
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
 import type { V3Member } from '../register.ts';
+import { crashingInternalErrors } from './crashing-errors.ts';
 
 interface TestLease {
   readonly ttl: number;
@@ -251,7 +251,7 @@ export async function createMemoryMember(): Promise<MemoryMember> {
       errors: state.leader === 0n ? ['etcdserver: no leader'] : [],
       downgradeInfo: { enabled: false, targetVersion: '' },
     }),
-    internalErrors: new InternalErrors(silentLogger),
+    internalErrors: crashingInternalErrors(),
     get counters(): never {
       throw new Error(`the test member ${hex64(memberId)} does not count`);
     },
