@@ -105,7 +105,7 @@ export const V2_EXCEPTIONS: readonly Exception[] = [
   },
   {
     request: /^PUT \/v2\/auth\/users password=huge/,
-    statuses: /^400 200$/,
+    spareGo: true,
     reason: 'Go etcd 3.4 silently ignores all but the first 72 bytes.',
   },
   {
