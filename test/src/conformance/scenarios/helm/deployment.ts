@@ -179,7 +179,7 @@ export class Deployment {
     if (this.#isOutage || !isMember(pod)) return;
     const { metadata } = pod;
     const voters = (await this.members()).filter(({ isLearner }) => !isLearner).map(({ name }) => name);
-    const serving = voters.filter((name) => this.kubelet.isServing(name));
+    const serving = voters.filter((name) => this.kubelet.isVoting(name));
     assert.ok(2 * serving.length > voters.length, `stopping ${metadata.name} leaves ${serving} of ${voters}`);
   }
 

@@ -59,6 +59,11 @@ export class Kubelet {
     return this.#worker(name)?.isServing() ?? false;
   }
 
+  /** Like `isServing`, but also true for a deleted pod whose preStop hook still holds it. */
+  isVoting(name: string): boolean {
+    return this.#worker(name)?.isVoting() ?? false;
+  }
+
   /** What the node controller does some time after a node has failed. */
   async markUnready(name: string): Promise<void> {
     await this.#worker(name)?.report({ started: true, ready: false });
@@ -96,6 +101,7 @@ class PodWorker {
   readonly #sandbox: Sandbox;
   #child: ChildProcess | undefined;
   #isFrozen = false;
+  #isInPreStop = false;
   #reported: ContainerState | undefined;
 
   constructor(kubelet: Kubelet, pod: Pod) {
@@ -120,8 +126,12 @@ class PodWorker {
   }
 
   isServing(): boolean {
+    return this.isVoting() && !this.#isDeleted();
+  }
+
+  isVoting(): boolean {
     const isRunning = this.#child?.killed === false && !this.#isFrozen;
-    return isRunning && this.#reported?.ready === true && !this.#isDeleted();
+    return isRunning && this.#reported?.ready === true && (!this.#isDeleted() || this.#isInPreStop);
   }
 
   async run(): Promise<void> {
@@ -197,6 +207,7 @@ class PodWorker {
     const command = this.pod.spec.containers[0].lifecycle?.preStop.exec.command;
     if (command === undefined) return;
     const startMs = performance.now();
+    this.#isInPreStop = true;
     // Process 1 is not the container's here, and the hook's own output already goes to the pod's log.
     const hook = await this.#sandbox.start(
       this.#bin(),
@@ -208,6 +219,7 @@ class PodWorker {
       await sleep(100);
     assert.ok(!hook.exitCode, `the preStop hook of ${this.pod.metadata.name} exited with ${hook.exitCode}`);
     hook.kill('SIGKILL');
+    this.#isInPreStop = false;
   }
 
   #killStuck(reason: string): void {
