@@ -76,3 +76,10 @@ summary() {
 
 # For runs that need no registry: Node.js would parse the extra CAs in each of their many processes.
 offline() { env -u NODE_EXTRA_CA_CERTS "$@"; }
+
+# Runs the rest of the calling step on the Node.js of the release archive.
+use_archive_runtime() {
+  [ -x .cache/archive/lib/node ] || { echo 'run the step release_files first' >&2; exit 1; }
+  export PATH=$PWD/.cache/archive/lib:$PATH
+  echo "Node.js $(node --version)"
+}

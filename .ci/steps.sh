@@ -13,7 +13,8 @@ export CGO_ENABLED=0
 system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
     golang-1.19-go python3-etcd python3-etcd3 python3-etcd3gw dnsmasq-base nghttp2-client wrk curl procps iproute2 nftables strace
-    libfaketime e2fsprogs gcc libc6-dev openssl chromium fonts-dejavu-core patroni postgresql prometheus systemd age)
+    libfaketime e2fsprogs gcc libc6-dev openssl chromium fonts-dejavu-core patroni postgresql prometheus systemd age
+    libatomic1 buildah mmdebstrap)
   export DEBIAN_FRONTEND=noninteractive
   for attempt in 1 2 3; do
     dpkg -s "${packages[@]}" >/dev/null 2>&1 && break
@@ -35,7 +36,7 @@ go_tools() {
 conda_tools() {
   if command -v micromamba >/dev/null; then
     micromamba create -y -q -p "$tools/conda" --override-channels -c conda-forge \
-      kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4 docker-compose=5 etcd=3.3.10
+      kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4 docker-compose=5 etcd=3.3.10 actionlint
   else
     skip 'micromamba is needed to install Kubernetes, docker-compose and etcd 3.3'
   fi
@@ -68,8 +69,23 @@ previous_release() {
   done
 }
 
-# The steps `kills` and `robustness` run more of what the two excepted files run.
-long_tests() { npm test -- .long.test --except=kill-cycles --except=robustness.long; }
+# Other steps run the excepted files, or more of the same.
+long_tests() { npm test -- .long.test --except=kill-cycles --except=robustness.long --except=test/src/cluster/ --except=storage/upgrade; }
+
+# Writes release/, and unpacks the archive whose Node.js the steps below use.
+release_files() {
+  npm run --silent release
+  rm -rf .cache/archive
+  mkdir -p .cache/archive
+  tar -xzf release/*-amd64.tar.gz -C .cache/archive --strip-components=1
+}
+
+release_tests() { npm run --silent test:release; }
+
+cluster_tests() {
+  use_archive_runtime
+  npm test -- test/src/cluster/ storage/upgrade
+}
 
 # One cluster, one series of kills and the simulator's regressions.
 quick_long_tests() { npm test -- cluster/three-members kill-cycles simulation/regressions; }
@@ -102,6 +118,7 @@ suite_binaries() {
 
 conformance() {
   npm ci --prefix test/peers/node --no-audit --no-fund
+  use_archive_runtime
   offline npm run --silent conformance
 }
 
@@ -134,5 +151,7 @@ arm64() {
 applications() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- kubernetes patroni etcd33; }
 
 deploy() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- deploy; }
+
+workflows() { "$tools/conda/bin/actionlint"; }
 
 package() { npm run --silent test:package; }
