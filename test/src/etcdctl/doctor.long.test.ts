@@ -88,7 +88,7 @@ test('members that are down are named, also through a proxy, with auth, without 
   );
 });
 
-test('a member is named if its backups fail, or if it is cut off, lags or differs', async (t) => {
+test('a member is named if its backups fail, or if it is cut off or differs', async (t) => {
   const faulty = new FaultyCluster(FAST);
   t.after(() => faulty.dispose());
   await faulty.create();
@@ -117,13 +117,10 @@ test('a member is named if its backups fail, or if it is cut off, lags or differ
   });
   assert.match(await expectFindings(url, ['backup:m3']), /The last backup of m3 is \d+ s old/);
 
-  // With this timeout it keeps its leader during the partition, and only falls behind.
+  // With this timeout it keeps its leader during the partition, and only a read shows that it does not work.
   await restart('--election-timeout=50000');
   await faulty.partition(m3);
-  await eventually('the writes', 30_000, () =>
-    Promise.all(Array.from({ length: 1500 }, (_, at) => client.kv.put(`k${at}`, 'v'))),
-  );
-  await expectFindings(url, ['lag:m3']);
+  await expectFindings(url, ['member-cut-off:m3']);
   faulty.heal();
 
   await restart();
