@@ -188,9 +188,12 @@ test('neither a recovery nor a restore of one member overrules a running quorum'
   await isKeptOut(cluster, a, /was restored, but a majority of its former cluster is running/);
   assert.equal(await c.get('newer'), '1');
 
-  await b.end('SIGKILL');
+  await end([b, c]);
   copy(recovered, a.dataDir);
+  await isKeptOut(cluster, a, /It will not start until you decide/);
+  rmSync(join(a.dataDir, 'member', 'superseded'));
   await run(cluster, a);
+  cluster.startMember(c, 'new');
   await exits(c, /restored or recovered without this member/);
   assert.ok(!existsSync(join(a.dataDir, 'member', 'former-peers')));
 });

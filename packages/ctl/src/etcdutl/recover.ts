@@ -46,8 +46,15 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
     }
     const member = held[survivors.indexOf(chosen)] as StoppedMember;
     await scanStoreFile(storeFilePath(member.storeDirectory), () => {});
-    if (!chosen.isRecovering) await checkQuorumIsLost(chosen.memberId, await memberRecords(member));
+    const unchecked = chosen.isRecovering
+      ? []
+      : await checkQuorumIsLost(chosen.memberId, await memberRecords(member));
     stdout.write(planOf(chosen, survivors));
+    if (unchecked.length > 0) {
+      stdout.write(
+        `Warning: could not check whether these members are running: ${unchecked.join(', ')}. Make sure that the quorum is lost. The first start asks them again, with the member's certificates.\n`,
+      );
+    }
     if (!flags.bool('yes')) confirm(`Recover ${dataDir}?`);
     member.releaseWal();
     const recovery = await recoverMember({
@@ -110,7 +117,7 @@ function planOf(chosen: Survivor, survivors: readonly Survivor[]): string {
     unseen.length > 0
       ? `Writes after index ${lastIndex} that only ${unseen.map(hex64).join(', ')} had are lost.`
       : '',
-    'Stop the other members first. It does not start while it can reach a running majority of them.',
+    'Stop the other members first. If it finds a majority of them running, or one that has applied more, it refuses to start.',
   ];
   return lines.map((line) => line && `${line}\n`).join('');
 }

@@ -1,7 +1,7 @@
 // Creates a member: opens or founds its log, restores its state, and starts Raft.
 
 import { FatalError, hex64 } from '@quorate/base';
-import { Snapshotter } from '@quorate/storage';
+import { type Backend, Snapshotter } from '@quorate/storage';
 import type { TransportCluster } from '../contracts/transport.ts';
 import { dataPaths, makeDataDirs } from '../datadir/data-dir.ts';
 import { openReserves } from '../datadir/space-reserve.ts';
@@ -13,10 +13,12 @@ import { memberSettings } from '../member/settings.ts';
 import { V2Memory } from '../member/upkeep/v2-memory.ts';
 import { storedMembers } from '../membership/cluster.ts';
 import { withAppendFilter } from './append-filter.ts';
+import { checkIdentity } from './check-identity.ts';
 import { checkForceIsNew } from './forgotten-force.ts';
 import { checkHistoryFiles, openHistory } from './open-history.ts';
-import { openLog } from './open-log.ts';
+import { type OpenedLog, openLog } from './open-log.ts';
 import { createApplier, restoreState } from './restore-state.ts';
+import { startFromStore } from './start-from-store.ts';
 import { startRaft } from './start-raft.ts';
 import type { Startup } from './startup.ts';
 
@@ -60,7 +62,13 @@ async function assemble(startup: Startup): Promise<Member> {
   options.origin?.onOpened?.({ memberId, clusterId });
   const history = openHistory(startup, opened);
 
-  const { state, log } = await restoreState(startup, opened, snapshotter);
+  const { state, log } = await restoreState(
+    startup,
+    opened,
+    snapshotter,
+    repairOf(startup, opened, snapshotter),
+  );
+  if (!settings.forceNewCluster) await checkIdentity(options, memberId, storedMembers(state.backend));
   await checkForceIsNew(startup, log, storedMembers(state.backend));
   const applying = createApplier(startup, state);
   const raft = startRaft(withAppendFilter(startup), settings, log, { ...state, history });
@@ -100,6 +108,11 @@ async function assemble(startup: Startup): Promise<Member> {
   });
   start(member);
   return member;
+}
+
+function repairOf(startup: Startup, log: OpenedLog, snapshotter: Snapshotter) {
+  return (backend: Backend): Promise<OpenedLog> | undefined =>
+    startup.options.distrustsWal === true ? startFromStore(startup, log, backend, snapshotter) : undefined;
 }
 
 function transportFactory(startup: Startup, cluster: TransportCluster): MemberParts['createTransport'] {

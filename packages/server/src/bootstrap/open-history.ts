@@ -1,6 +1,8 @@
 // Reads a member's history, or begins one for a founder.
+
 import { DiskError, FatalError } from '@quorate/base';
 import { historyPath, readHistory, Wal } from '@quorate/storage';
+import { doubtPath } from '../datadir/log-doubt.ts';
 import { expectNoRecovery } from '../datadir/recovery-record.ts';
 import { expectNotSuperseded, supersededPath } from '../datadir/superseded.ts';
 import { OwnHistory } from '../member/history/own-history.ts';
@@ -15,7 +17,10 @@ export function checkHistoryFiles({ options: { disk }, settings, paths }: Startu
     expectNoRecovery(disk, paths);
     const hasLog = Wal.exists(disk, walDir);
     if (hasLog && !settings.forceNewCluster) expectNotSuperseded(disk, memberDir);
-    const outdated = [supersededPath(memberDir), ...(hasLog ? [] : [historyPath(memberDir)])];
+    const outdated = [
+      supersededPath(memberDir),
+      ...(hasLog ? [] : [historyPath(memberDir), doubtPath(memberDir)]),
+    ];
     for (const path of outdated.filter((one) => disk.stat(one) !== undefined)) {
       disk.remove(path);
       disk.syncDirectory(memberDir);

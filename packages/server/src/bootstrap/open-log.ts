@@ -1,4 +1,5 @@
 // Opens a member's WAL, or creates one when the member founds or joins a cluster.
+
 import { type Disk, FatalError, hex64, joinPath } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import type { Snapshot } from '@quorate/raft';
@@ -15,6 +16,7 @@ import type { ClusterMember } from '../contracts/cluster-member.ts';
 import { type MemberOrigin, type NewIdentity, UnusableData } from '../contracts/healing.ts';
 import { LOST_WAL_ADVICE } from '../datadir/check-store-position.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
+import { LogDoubt } from '../datadir/log-doubt.ts';
 import { isAboutPosition, readLog } from '../datadir/read-log.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../membership/urls.ts';
@@ -44,7 +46,11 @@ export async function openLog(
   const walOptions: WalOptions = {
     clock,
     unsafeNoSync: settings.unsafeNoFsync,
-    warn: (message, fields) => logger.warn(message, fields),
+    warn: (message, fields) => {
+      logger.warn(message, fields);
+      const hasTruncated = fields['broken-path'] !== undefined;
+      if (hasTruncated && options.distrustsWal === true) new LogDoubt(disk, paths.memberDir).raise(0);
+    },
     ...(options.walSegmentBytes === undefined ? {} : { segmentBytes: options.walSegmentBytes }),
     ...(observer === undefined
       ? {}

@@ -20,11 +20,16 @@ import type { Startup } from './startup.ts';
 
 export type RestoredState = Pick<MemberParts, 'backend' | 'kv' | 'v2' | 'lessor' | 'cluster' | 'alarms'>;
 
-/** @returns the state, and the log to replay onto it @throws FatalError (rejects) */
+/**
+ * @param repair may replace the log, before the store is opened on the backend
+ * @returns the state, and the log to replay onto it
+ * @throws FatalError (rejects)
+ */
 export async function restoreState(
   startup: Startup,
-  opened: OpenedLog,
+  found: OpenedLog,
   snapshotter: Snapshotter,
+  repair: (backend: Backend) => Promise<OpenedLog> | undefined,
 ): Promise<{ state: RestoredState; log: OpenedLog }> {
   const { options, settings, paths, cleanups } = startup;
   const { logger } = options;
@@ -35,6 +40,8 @@ export async function restoreState(
   };
   const backend = await openBackend(options, settings, paths, onError);
   cleanups.push(() => backend.close());
+  const repaired = repair(backend);
+  const opened = repaired === undefined ? found : await repaired;
 
   // Leases first: the store attaches its keys to them while it opens.
   const lessor = createLessor(startup, backend);

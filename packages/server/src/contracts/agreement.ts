@@ -1,5 +1,6 @@
 // How a member's history and data compare with its peers'. See member/history/DESIGN.md.
 import type { History } from '@quorate/storage';
+import type { LogPosition } from './peer-report.ts';
 
 export interface DigestStanding {
   /** Peers whose digest was equal, and different, at the last comparison. The others have none, or do not respond. */
@@ -18,6 +19,8 @@ export interface Agreement {
   history(): History | undefined;
   /** Whether what responds at this member's peer URLs has another history. */
   isForeign(id: bigint): boolean;
+  /** How far the log is known to be committed. */
+  committed?(): LogPosition;
   digests(): DigestStanding;
   /** Called after each comparison that found a difference. Returns the function that stops it. */
   onDigestMismatch(listener: () => void): () => void;

@@ -1,8 +1,10 @@
 // What --self-heal asks of the other members, and what it tells the member that it starts.
+
 import { FatalError } from '@quorate/base';
 import type { FoundedCluster, History } from '@quorate/storage';
 import type { ClusterMember } from './cluster-member.ts';
 import type { MemberPromoteChange } from './member-api.ts';
+import { type LogPosition, parsePosition } from './peer-report.ts';
 
 /** The state of the process at a peer URL. */
 export type Standing = SilentStanding | WaitingStanding | MemberStanding;
@@ -10,6 +12,20 @@ export type Standing = SilentStanding | WaitingStanding | MemberStanding;
 export interface SilentStanding {
   readonly kind: 'silent';
   readonly reason: string;
+  /** `refused`: nothing listens there. `responded`: a process is starting there. Undefined: nothing is known. */
+  readonly sign?: 'refused' | 'responded' | undefined;
+}
+
+/** Where the log of a survivor stood when `etcdutl recover` began its history. */
+export interface RecoveryMark {
+  readonly historyId: string;
+  /** The ID of the history that it replaces; empty if that had none. */
+  readonly predecessor: string;
+  readonly last: LogPosition;
+  /** The last entry that is not just an election's. */
+  readonly lastWrite: LogPosition;
+  /** It has passed the checks of its first start. */
+  readonly hasStarted: boolean;
 }
 
 /** A process that runs --self-heal and has no member yet. */
@@ -19,6 +35,8 @@ export interface WaitingStanding {
   readonly token: string;
   /** The ID of the cluster that it is prepared to found. Undefined if it has data, or may only join. */
   readonly founds: bigint | undefined;
+  /** Set while a recovered member starts. */
+  readonly recovery?: RecoveryMark | undefined;
 }
 
 export interface MemberStanding {
@@ -34,6 +52,10 @@ export interface MemberStanding {
   readonly foundedWith: readonly string[];
   /** Its peer port requires a client certificate, and therefore accepts a `RosterChange`. */
   readonly acceptsChanges: boolean;
+  /** Go etcd and Quorate 0.3 report none of these. */
+  readonly memberId?: bigint | undefined;
+  readonly committed?: LogPosition | undefined;
+  readonly recovery?: RecoveryMark | undefined;
 }
 
 export type RosterChange =
@@ -68,7 +90,18 @@ export interface MemberOrigin {
   readonly onOpened?: (identity: OpenedIdentity) => void;
 }
 
-export type DataTrouble = 'blank' | 'damaged log' | 'damaged store' | 'removed' | 'superseded';
+export type DataTrouble =
+  | 'blank'
+  | 'damaged log'
+  | 'damaged store'
+  | 'removed'
+  | 'superseded'
+  /** The log lacks entries that this member has acknowledged. */
+  | 'reverted'
+  /** The data belongs to another member. */
+  | 'copied'
+  /** Another survivor was recovered too, and has every write of this one. */
+  | 'sibling';
 
 /** The member cannot go on with its data, but a new member could take its place. */
 export class UnusableData extends FatalError {
@@ -78,4 +111,19 @@ export class UnusableData extends FatalError {
     super(reason, options);
     this.trouble = trouble;
   }
+}
+
+/** The first sentence of an error says what failed. The rest tells an operator what to do, which is wrong while the member heals. */
+export function diagnosisOf({ message }: Error): string {
+  return message.split(/\. (?=[A-Z])/, 1)[0] as string;
+}
+
+/** Undefined if the value is not one. */
+export function parseRecoveryMark(value: unknown): RecoveryMark | undefined {
+  const fields = { ...(value as object) } as Record<keyof RecoveryMark, unknown>;
+  const { historyId, predecessor } = fields;
+  const [last, lastWrite] = [parsePosition(fields.last), parsePosition(fields.lastWrite)];
+  if (typeof historyId !== 'string' || typeof predecessor !== 'string' || !last || !lastWrite)
+    return undefined;
+  return { historyId, predecessor, last, lastWrite, hasStarted: fields.hasStarted === true };
 }

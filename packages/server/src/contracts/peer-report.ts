@@ -29,6 +29,16 @@ export interface DigestReport {
   readonly agreesWith: readonly bigint[];
 }
 
+export interface LogPosition {
+  readonly index: number;
+  readonly term: number;
+}
+
+/** Tells an entry from another one with the same index and term. A release that computes it differently must rename the field. */
+export interface EntryMark extends LogPosition {
+  readonly fingerprint: number;
+}
+
 export interface PeerReport {
   readonly memberId: bigint;
   readonly clusterId: bigint;
@@ -49,6 +59,11 @@ export interface PeerReport {
   readonly term: number;
   readonly appliedIndex: number;
   readonly appliedTerm: number;
+  /** How far its log is known to be committed, and where it ends. Quorate 0.3 sends none of these three. */
+  readonly committed?: LogPosition | undefined;
+  readonly last?: LogPosition | undefined;
+  /** Its newest committed request. */
+  readonly lastRequest?: EntryMark | undefined;
   /** Undefined while it replays its log. */
   readonly digest?: DigestReport | undefined;
   /** Its disk is full, so it refuses writes that add data. */
@@ -74,4 +89,11 @@ export function stoppedReport(memberId: bigint, clusterId: bigint, history: Hist
     appliedIndex: 0,
     appliedTerm: 0,
   };
+}
+
+/** Undefined if the value is not one. */
+export function parsePosition(value: unknown): LogPosition | undefined {
+  const { index, term } = { ...(value as object) } as Record<keyof LogPosition, unknown>;
+  const isCount = (one: unknown): one is number => Number.isSafeInteger(one) && (one as number) >= 0;
+  return isCount(index) && isCount(term) ? { index, term } : undefined;
 }

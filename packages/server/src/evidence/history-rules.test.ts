@@ -96,6 +96,13 @@ test('a member stops for a successor that has had a quorum, or for a majority of
   assert.equal(verdict(member(1n, founding), member(2n, first)), 'lost-data');
 });
 
+test('a member stops for a fork that only the leader of a majority can still see', () => {
+  const led = { leaderId: 2n, term: 3 };
+  const leader = member(2n, first, { ...led, rejection: 'forked' });
+  assert.equal(verdict(member(1n, first), leader, member(3n, first, led)), 'forked');
+  assert.equal(verdict(member(1n, first), leader, member(3n, first)), undefined);
+});
+
 test('no stray member stops a healthy one', () => {
   for (const stray of [founding, refounded, restoring, undefined]) {
     assert.equal(

@@ -1,7 +1,8 @@
 // Decides from reports whether two members may exchange Raft messages, and whether this member must stop. No I/O and no state.
-import { compareHistories } from '@quorate/storage';
-import type { PeerReport, Rejection } from '../contracts/peer-report.ts';
+import { compareHistories, type History } from '@quorate/storage';
+import type { EntryMark, PeerReport, Rejection } from '../contracts/peer-report.ts';
 import {
+  forked,
   lostData,
   outvoted,
   refounded,
@@ -14,6 +15,8 @@ import {
 export interface LocalView {
   /** The term of an applied entry; undefined if it is compacted. */
   termAt(index: number): number | undefined;
+  /** A committed entry; undefined if it is compacted, or not known to be committed. */
+  markAt?(index: number): EntryMark | undefined;
   /** Whether a peer of this history knows that member as started. */
   isVouchedFor(id: bigint): boolean;
 }
@@ -31,6 +34,10 @@ export function rejectionOf(own: PeerReport, peer: PeerReport, local: LocalView)
 
 /** Applied entries are committed. In one log they have one term each, and terms never decrease. */
 function isForked(own: PeerReport, peer: PeerReport, local: LocalView): boolean {
+  // Both sides of a fork may have reached the same term.
+  const theirs = peer.lastRequest;
+  const ours = theirs && local.markAt?.(theirs.index);
+  if (theirs && ours && (ours.term !== theirs.term || ours.fingerprint !== theirs.fingerprint)) return true;
   if (own.appliedIndex === 0 || peer.appliedIndex === 0) return false;
   if (peer.appliedIndex > own.appliedIndex) return peer.appliedTerm < own.appliedTerm;
   const term = peer.appliedIndex === own.appliedIndex ? own.appliedTerm : local.termAt(peer.appliedIndex);
@@ -55,6 +62,7 @@ export function verdictOf(
   responses: ReadonlyMap<bigint, { readonly report: PeerReport; readonly rejection: Rejection | undefined }>,
 ): WrongHistoryError | undefined {
   const against: bigint[] = [];
+  let isFork = false;
   for (const [id, { report, rejection }] of responses) {
     const isNamed = report.history?.id !== undefined;
     if (own.isFresh) {
@@ -65,10 +73,25 @@ export function verdictOf(
     }
     if (isNamed && report.memberId === id && replaces(report, own)) return superseded(id);
     const isOther = isNamed && (rejection === 'unrelated' || rejection === 'successor');
-    if (isOther || rejection === 'forked' || report.rejection === 'forked' || report.rejection === 'stranger')
-      against.push(id);
+    // Followers trim their logs earlier than their leader, which may be the only one that can still tell.
+    const leader = responses.get(report.leaderId);
+    const isLed = leader?.report.leaderId === report.leaderId && leader.report.term === report.term;
+    const hasForked = showsFork({ report, rejection }) || (isLed && showsFork(leader));
+    if (isOther || hasForked || report.rejection === 'stranger') against.push(id);
+    isFork ||= hasForked && compareHistories(own.history, report.history) === 'same';
   }
-  return 2 * against.length > voters ? outvoted(against) : undefined;
+  if (2 * against.length <= voters) return undefined;
+  return isFork ? forked(against) : outvoted(against);
+}
+
+function showsFork({
+  report,
+  rejection,
+}: {
+  readonly report: PeerReport;
+  readonly rejection: Rejection | undefined;
+}): boolean {
+  return rejection === 'forked' || report.rejection === 'forked';
 }
 
 /** A restore is deliberate, so it also replaces an older history that its snapshot file did not name, once it has a leader. */
@@ -99,4 +122,10 @@ export function verdictOnUnknown(
   if (!exists) return undefined;
   const isOlder = history.beganMs < sender.history.beganMs;
   return isOlder ? replacedByUnrelated(sender.memberId) : refounded(sender.memberId);
+}
+
+/** Whether two histories were each recovered from the same one. */
+export function areSiblings(own: History | undefined, other: History | undefined): boolean {
+  if (own?.kind !== 'recovered' || other?.kind !== 'recovered') return false;
+  return own.id !== other.id && own.ancestors[0] === other.ancestors[0];
 }

@@ -19,3 +19,5 @@ export const START_WATCH_INTERVAL_MS = 3000;
 export const MAX_ATTEMPTS = 4;
 /** Senders of streams that are remembered for the promotion. */
 export const MAX_CALLERS = 1000;
+/** A member whose listed peer URL is not its own asks at this interval what responds there. */
+export const MOVE_WATCH_INTERVAL_MS = 2000;

@@ -1,6 +1,6 @@
 // What a member finds on its own disk, and how it sets unusable data aside.
 import { type Disk, DiskError, FatalError, joinPath, makeDirectoryDurable } from '@quorate/base';
-import { StoreDamageError, Wal, WalError } from '@quorate/storage';
+import { StoreDamageError, storeFilePath, Wal, WalError } from '@quorate/storage';
 import { UnusableData } from '../contracts/healing.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
 import { WrongHistoryError } from '../membership/wrong-history.ts';
@@ -18,6 +18,7 @@ export function asUnusable(error: unknown): UnusableData | undefined {
   if (!(error instanceof FatalError)) return undefined;
   if (error instanceof WrongHistoryError) {
     if (error.reason === 'lost-data') return new UnusableData('damaged log', error.message);
+    if (error.reason === 'sibling') return new UnusableData('sibling', error.message);
     // Whether the others' history is a successor is checked before the data is set aside.
     const isBehind = error.reason === 'superseded' || error.reason === 'outvoted';
     return isBehind ? new UnusableData('superseded', error.message) : undefined;
@@ -58,4 +59,35 @@ export function setAside(disk: Disk, paths: DataPaths, wallMs: number): string {
     if (!(cause instanceof DiskError)) throw cause;
     throw new FatalError(`cannot set the data in ${memberDir} aside: ${cause.message}`, { cause });
   }
+}
+
+/** A new member's first WAL segment and an empty store, with some slack. */
+const MIN_ROOM_BYTES = 8 * 2 ** 20;
+
+function sizeOf(disk: Disk, path: string): number {
+  const found = disk.stat(path);
+  if (found?.isDirectory !== true) return found?.size ?? 0;
+  return disk.list(path).reduce((sum, name) => sum + sizeOf(disk, joinPath(path, name)), 0);
+}
+
+/** The directories that earlier healings have left. @throws DiskError */
+export function setAsideDirectories(disk: Disk, { dataDir }: DataPaths): string[] {
+  return list(disk, dataDir).flatMap((name) =>
+    name.startsWith('member.set-aside-') ? [joinPath(dataDir, name)] : [],
+  );
+}
+
+/** Old data stays on the disk, so a second copy of the store and of its recent entries must fit. @throws FatalError, DiskError */
+export function checkRoomBeside(disk: Disk, paths: DataPaths): void {
+  const storeBytes = sizeOf(disk, storeFilePath(paths.backendDir));
+  const isWalHere = paths.walDir === joinPath(paths.memberDir, 'wal');
+  const walBytes = isWalHere ? Math.min(storeBytes, sizeOf(disk, paths.walDir)) : 0;
+  const neededBytes = storeBytes + walBytes + MIN_ROOM_BYTES;
+  const { freeBytes } = disk.space(paths.dataDir);
+  if (freeBytes >= neededBytes) return;
+  const kept = [paths.memberDir, ...setAsideDirectories(disk, paths)];
+  throw new FatalError(
+    `there is no room to keep ${paths.memberDir} as set-aside data beside a new copy: that needs about ${neededBytes} bytes, and ${freeBytes} are free. ` +
+      `Nothing was changed. Enlarge the disk, or move ${kept.join(' or ')} to another one, and start this member again`,
+  );
 }

@@ -17,6 +17,8 @@ export interface Learner {
 export interface Instance extends Learner {
   /** Waits until the member is ready, and opens the client ports. @returns false if the signal or a replacement came first */
   serve(signal: AbortSignal): Promise<boolean>;
+  /** Proposes new peer URLs for this member. @throws EtcdError (rejects) */
+  changePeerUrls?(peerURLs: readonly string[]): Promise<void>;
   /** May be called more than once. */
   stop(): Promise<void>;
 }

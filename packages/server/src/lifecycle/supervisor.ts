@@ -94,6 +94,7 @@ export class Supervisor<I extends Instance> {
         return await this.#carryOut(attempt, outcome);
       } catch (error) {
         ending.throwIfAborted();
+        outcome.abort(error);
         if (attempt === undefined) throw error;
         failure = error;
       } finally {

@@ -78,6 +78,7 @@ export class Member implements MemberApi {
     this.agreement = {
       history: () => parts.history.current,
       isForeign: (id) => replica.historyWatch.isForeign(id),
+      committed: () => replica.historyWatch.committed.position,
       digests: () => digests.standing(),
       onDigestMismatch: (listener) => digests.mismatched.add(listener),
     };

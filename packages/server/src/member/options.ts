@@ -71,6 +71,11 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly reservesSpace?: boolean;
   /** Limit how long a WAL sync blocks the thread, so that a hung disk does not freeze the member. Default false. */
   readonly boundsSyncs?: boolean;
+  /**
+   * Allow for a disk that loses synced records. After truncating a torn tail, a member waits for the other voters before it
+   * votes. A sole member whose store is ahead of its WAL starts from the store, which must have been verified. Default false.
+   */
+  readonly distrustsWal?: boolean;
   /** Keys that a large delete removes per step; tests make it small. */
   readonly deleteStepKeys?: number;
   /** Size of a log segment; tests make it small. */

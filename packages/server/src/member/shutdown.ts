@@ -1,6 +1,8 @@
 // The three ways in which a member halts: a graceful stop, a fatal error, and a restart from a received snapshot.
+
 import { AssertionError, type Clock, FatalError } from '@quorate/base';
 import type { Backend, MvccStore, Wal } from '@quorate/storage';
+import { diagnosisOf } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { PeerTransport } from '../contracts/transport.ts';
 import type { Lessor } from '../lease/lessor.ts';
@@ -64,7 +66,8 @@ export class Shutdown {
     lifecycle.failed(error);
     driver.stop();
     lessor.demote();
-    logger.error('fatal error; stopping member', { error: error.message });
+    // The advice follows when the process exits, which it may not have to.
+    logger.error('fatal error; stopping member', { error: diagnosisOf(error) });
     halt();
     onFatal(error);
   }

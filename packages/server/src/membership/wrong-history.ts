@@ -2,7 +2,18 @@
 import { FatalError, hex64 } from '@quorate/base';
 import { replacementAdvice } from './replacement.ts';
 
-export type WrongHistoryReason = 'superseded' | 'refounded' | 'outvoted' | 'lost-data' | 'duplicate';
+export type WrongHistoryReason =
+  | 'superseded'
+  | 'refounded'
+  | 'outvoted'
+  | 'lost-data'
+  | 'duplicate'
+  /** It has committed entries that a majority of its own history lacks. */
+  | 'forked'
+  /** The first start after a recovery or a restore was refused. */
+  | 'refused'
+  /** Another survivor was recovered too, and has every write of this one. */
+  | 'sibling';
 
 export class WrongHistoryError extends FatalError {
   readonly reason: WrongHistoryReason;
@@ -41,6 +52,16 @@ export function outvoted(peers: readonly bigint[]): WrongHistoryError {
   return new WrongHistoryError(
     'outvoted',
     `a majority of the members (${peers.map(hex64).join(', ')}) has another history: they or this member were restored, wiped or rolled back. This member's data is unchanged. ${REJOIN}. To keep this member's data instead, stop the others and run "etcdutl recover" on it`,
+  );
+}
+
+export function forked(peers: readonly bigint[]): WrongHistoryError {
+  return new WrongHistoryError(
+    'forked',
+    `a majority of the members (${peers.map(hex64).join(', ')}) has another history: their disks were reverted, and this member may have the only copy of acknowledged writes. ` +
+      `This member's data is unchanged. To compare, run "etcdutl dump-logs" on its data directory and on theirs. ` +
+      'To read and save its writes, start a copy of its data directory on other ports with --force-new-cluster. ' +
+      `To keep this member's data instead of theirs, stop the others and run "etcdutl recover" on it. ${REJOIN}`,
   );
 }
 

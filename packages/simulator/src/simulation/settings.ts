@@ -90,6 +90,12 @@ export type Incident =
   | 'revive'
   | 'recover'
   | 'recoverTooEarly'
+  | 'recoverTwice'
+  | 'overrule'
+  | 'copy'
+  | 'namesake'
+  | 'revert'
+  | 'fork'
   | 'restore'
   | 'refound';
 

@@ -93,6 +93,17 @@ export class RunningInstance implements Instance {
     return this.#parts.callers.size > 0;
   }
 
+  changePeerUrls(peerURLs: readonly string[]): Promise<void> {
+    const member = this.#member;
+    const request = { id: member.memberId, peerURLs };
+    return new Promise((resolve, failed) =>
+      member.propose(
+        { kind: 'memberUpdate', request, raw: undefined, requester: undefined },
+        { cancelled: false, done: () => resolve(), failed },
+      ),
+    );
+  }
+
   async serve(signal: AbortSignal): Promise<boolean> {
     const member = this.#member;
     const ready = new Promise<void>((resolve) => member.onReady(resolve)).then(() => this.#enableAuth());
@@ -125,6 +136,7 @@ export class RunningInstance implements Instance {
     this.#member = await openMember(this.#parts, {
       network,
       damage: this.#damage,
+      signal: this.#events.signal,
       received: replaced === undefined ? undefined : replaced.#network.stagedIndex,
       onApplied: this.#archive?.onApplied,
       onReplaced: () => this.#replace(),

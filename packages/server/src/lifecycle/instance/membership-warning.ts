@@ -10,7 +10,7 @@ import { type InitialCluster, parseInitialCluster } from '../../membership/urls.
 
 /** Reads the store before it returns, and resolves names afterwards. Never rejects. */
 export async function warnAboutMembership(
-  config: Pick<ServerConfig, 'initialAdvertisePeerUrls' | 'initialCluster'>,
+  config: Pick<ServerConfig, 'initialAdvertisePeerUrls' | 'initialCluster' | 'selfHeal'>,
   { memberId, backend }: { readonly memberId: bigint; readonly backend: Backend },
   logger: Logger,
 ): Promise<void> {
@@ -19,7 +19,11 @@ export async function warnAboutMembership(
   const hasChanged = backend.range('members_removed', emptyBytes, undefined, 1).length > 0;
   const own = members.find(({ id }) => id === memberId);
   if (own === undefined) return;
-  if (!(await sameAddresses(own.peerURLs, config.initialAdvertisePeerUrls))) {
+  // --self-heal updates the URL itself.
+  if (
+    config.selfHeal === undefined &&
+    !(await sameAddresses(own.peerURLs, config.initialAdvertisePeerUrls))
+  ) {
     logger.warn(
       'the stored peer URLs of this member differ from --initial-advertise-peer-urls, and peers dial the stored ones; run "etcdctl member update", or restore again with the same flags',
       { 'stored-peer-urls': own.peerURLs, 'initial-advertise-peer-urls': config.initialAdvertisePeerUrls },

@@ -9,7 +9,7 @@ import type { Member } from '../../member/member.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
 import type { StagedIndex } from '../../snapshot/index.ts';
-import { checkFirstStart } from '../recover/running-quorum.ts';
+import { checkFirstStart } from '../recover/first-start.ts';
 import type { DamageResponse } from '../resync/damage-response.ts';
 import { readyStore } from '../resync/ready-store.ts';
 import { memberOptions } from './member-options.ts';
@@ -22,13 +22,14 @@ export interface MemberWiring extends Pick<MemberOptions, 'onApplied' | 'onFatal
   readonly damage: DamageResponse;
   /** The index of a store that the previous instance has received. */
   readonly received: StagedIndex | undefined;
+  readonly signal: AbortSignal;
   onReplaced(): void;
 }
 
 /** The caller has locked the data directory. @throws FatalError (rejects) */
 export async function openMember(
   { config, logger, metrics, resyncs, state }: InstanceParts,
-  { network, damage, received, ...callbacks }: MemberWiring,
+  { network, damage, received, signal, ...callbacks }: MemberWiring,
 ): Promise<Member> {
   const hashing = { ask: network.askHash, timeoutMs: requestTimeoutMs(config.electionTimeoutMs) };
   const stagedIndex = await readyStore(
@@ -56,6 +57,7 @@ export async function openMember(
     ...(discover === undefined ? {} : { discover }),
     ...callbacks,
     stagedIndex,
+    distrustsWal: true,
     clock: systemClock,
     random: systemRandom,
     disk: nodeDisk,
@@ -67,7 +69,15 @@ export async function openMember(
       new LmdbBackend({ ...options, directory, isVerified: true, onDamage: (error) => damage.found(error) }),
     beforeStart: async (starting) => {
       await checkFirstStart(
-        { disk: nodeDisk, paths: dataPaths(config.dataDir, config.walDir), inquirer: network.inquirer },
+        {
+          disk: nodeDisk,
+          paths: dataPaths(config.dataDir, config.walDir),
+          inquirer: network.inquirer,
+          clock: systemClock,
+          logger: logger.named('server/lifecycle'),
+          signal,
+          ask: (urls) => network.askStanding(urls),
+        },
         starting.members,
         [...listedIn(config.initialCluster).values()].flat(),
       );

@@ -6,6 +6,7 @@ import { readHistory } from '@quorate/storage';
 import type { ClientTlsOptions } from '@quorate/tls';
 import type { HttpHandler } from '@quorate/wire';
 import { isTlsUrl, type ServerConfig } from '../../config/index.ts';
+import type { RecoveryMark, Standing } from '../../contracts/healing.ts';
 import { stoppedReport } from '../../contracts/peer-report.ts';
 import type { PeerReceiver, TransportCluster } from '../../contracts/transport.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
@@ -13,10 +14,11 @@ import type { Logger } from '../../log/logger.ts';
 import { compareVersions, parseVersion, SERVER_VERSION } from '../../membership/version.ts';
 import type { PeerView } from '../../ops/metrics/network-metrics.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
-import type { Identity } from '../../peer/http/headers.ts';
+import { HEAL_PATH, type Identity } from '../../peer/http/headers.ts';
 import { PeerPort } from '../../peer/peer-port.ts';
 import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { type AskHash, createHashAsker } from '../../peer/requests/hash.ts';
+import { askStanding, respondWithStanding } from '../../peer/requests/healing.ts';
 import type { HealingService } from '../../peer/requests/healing-service.ts';
 import type { SinkEvents, StoreSink } from '../../peer/snapshot/body.ts';
 import { SnapshotGiver } from '../../peer/snapshot/download.ts';
@@ -33,6 +35,7 @@ import {
   StoreIntake,
   stageSnapshot,
 } from '../../snapshot/index.ts';
+import { recoveryMark } from '../recover/recovery-mark.ts';
 
 /**
  * The version that peers are told: what the cluster version is made of. A limit on that holds for what we say as well,
@@ -51,6 +54,7 @@ export class PeerNetwork {
   readonly #client: PeerHttpClient;
   readonly #port = new PeerPort();
   #transport: EtcdTransport | undefined;
+  #isOpen = false;
   #remotes: TransportCluster['remotes'] = [];
   #giver: SnapshotGiver | undefined;
   #receiver: PeerReceiver | undefined;
@@ -65,8 +69,29 @@ export class PeerNetwork {
     this.#client = new PeerHttpClient(tls, config.peerRoutes, config.memberLocalAddress);
   }
 
-  get handler(): HttpHandler {
-    return this.#port.handler;
+  readonly handler: HttpHandler = (request, response) => {
+    const recovery = !this.#isOpen && request.url === HEAL_PATH ? this.#recovery() : undefined;
+    if (recovery === undefined) return this.#port.handler(request, response);
+    request.resume();
+    respondWithStanding(response, {
+      kind: 'waiting',
+      token: recovery.historyId,
+      founds: undefined,
+      recovery,
+    });
+  };
+
+  askStanding(peerURLs: readonly string[]): Promise<Standing> {
+    return askStanding(this.#client, peerURLs);
+  }
+
+  #recovery(): RecoveryMark | undefined {
+    try {
+      return recoveryMark(nodeDisk, dataPaths(this.#config.dataDir, this.#config.walDir));
+    } catch {
+      // The start reports an unreadable data directory.
+      return undefined;
+    }
   }
 
   get inquirer() {
@@ -111,9 +136,10 @@ export class PeerNetwork {
     const paths = dataPaths(this.#config.dataDir, this.#config.walDir);
     const { origin, peerTls, listenPeerUrls } = this.#config;
     const acceptsChanges = peerTls.trustedCaFile !== '' && listenPeerUrls.every(isTlsUrl);
+    this.#isOpen = true;
     this.#port.open({
       member,
-      healing: { member, acceptsChanges, foundedWith: origin?.foundedWith ?? [] },
+      healing: { member, acceptsChanges, foundedWith: origin?.foundedWith ?? [], recovery: this.#recovery() },
       transport: this.#transport,
       snapshots: new SnapshotReceiver({
         directory: paths.snapDir,

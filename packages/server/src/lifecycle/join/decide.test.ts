@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { foundCluster, type History } from '@quorate/storage';
 import { type MemberStanding, type Standing, UnusableData } from '../../contracts/healing.ts';
+import { NAMESAKE_SILENCE_MS } from '../../evidence/gate.ts';
 import { decide, judgeStart, type Observation, type Peer } from './decide.ts';
 
 const url = (name: string): string[] => [`http://${name}:2380`];
@@ -36,7 +37,7 @@ function seeing(b: Standing, c: Standing, rest: Partial<Observation> = {}, more:
 
 function outcome(seen: Observation): string {
   const decision = decide(seen);
-  if (decision.action === 'join') return `join, replacing [${decision.replaces}]`;
+  if (decision.action === 'join') return `join, replacing [${decision.replaces.map(({ id }) => id)}]`;
   return 'reason' in decision ? `${decision.action}: ${decision.reason}` : decision.action;
 }
 
@@ -89,13 +90,20 @@ test('does not choose between two clusters', () => {
   assert.match(outcome(seeing(member(), member({ clusterId: 7n }))), /^wait.*different clusters/);
 });
 
-test('a new member removes nobody, and a moved one removes its namesake unless that responds', () => {
+test('a new member removes nobody, and a moved one removes its namesake only if that cannot be restarting', () => {
   const others = plan.members.filter(({ name }) => name !== 'a');
   assert.equal(outcome(seeing(member({ members: others }), silent)), 'join, replacing []');
   const moved = member({ members: [...others, { ...plan.local, peerURLs: url('old') }] });
-  const old = (standing: Standing): Peer[] => [{ role: 'learned', urls: url('old'), standing }];
+  const old = (standing: Standing, silentMs = 0): Peer[] => [
+    { role: 'learned', urls: url('old'), standing, silentMs },
+  ];
   assert.equal(outcome(seeing(moved, moved)), 'survey again');
-  assert.equal(outcome(seeing(moved, moved, {}, old(silent))), REPLACES_A);
+  assert.match(outcome(seeing(moved, moved, {}, old(silent))), /^wait.*may only be restarting/);
+  assert.equal(outcome(seeing(moved, moved, {}, old(silent, NAMESAKE_SILENCE_MS))), REPLACES_A);
+  assert.equal(
+    outcome(seeing(moved, moved, { unusable: damaged, storedId: plan.local.id }, old(silent))),
+    REPLACES_A,
+  );
   assert.match(outcome(seeing(moved, moved, {}, old(moved))), /^wait.*change --name/);
 });
 
@@ -103,6 +111,23 @@ test('never removes a member that responds at its own peer URL', () => {
   const seen = seeing(member(), member());
   const peers = seen.peers.with(0, { role: 'own', urls: url('a'), standing: member() });
   assert.match(outcome({ ...seen, peers }), /^wait.*another process/);
+});
+
+test('claiming a peer URL removes its member only if the URL leads to this process', () => {
+  const seen = seeing(member(), member());
+  const peers = seen.peers.with(0, { role: 'own', urls: url('a'), standing: silent });
+  assert.match(outcome({ ...seen, peers }), /^wait.*nothing shows that the URL leads to this process/);
+  assert.equal(outcome({ ...seen, peers, dialledBy: [plan.clusterId] }), REPLACES_A);
+});
+
+test('a reverted member is replaced through a quorum, and restarts without one', () => {
+  const unusable = new UnusableData('reverted', 'the log has lost entries');
+  assert.equal(outcome(seeing(member(), member(), { unusable })), REPLACES_A);
+  assert.equal(outcome(seeing(empty('b'), member({ hasQuorum: false }), { unusable })), 'restart');
+});
+
+test('silent peers are not described as a new cluster', () => {
+  assert.match(outcome(seeing(silent, silent)), /^wait: cannot tell yet whether a cluster exists/);
 });
 
 test('damaged data is replaced through a quorum, and never leads to a new cluster', () => {

@@ -1,4 +1,5 @@
 // What a member without usable data does next, as a pure function of what it has observed. DESIGN.md gives the reasons.
+
 import { FatalError, hex64 } from '@quorate/base';
 import { compareHistories, type FoundedCluster, type History } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
@@ -8,12 +9,16 @@ import {
   type Standing,
   UnusableData,
 } from '../../contracts/healing.ts';
+import { type Claim, objectionTo, type Step } from '../../evidence/gate.ts';
+import { areSiblings } from '../../evidence/history-rules.ts';
 
 export interface Peer {
   readonly urls: readonly string[];
   /** `own`: this member's URLs. `founder`: in the configuration. `learned`: listed by a peer, or has dialled this member. */
   readonly role: 'own' | 'founder' | 'learned';
   readonly standing: Standing;
+  /** For how long it has given no sign of life. */
+  readonly silentMs?: number;
 }
 
 export interface RunningPeer extends Peer {
@@ -27,6 +32,10 @@ export interface Observation {
   readonly unusable: UnusableData | undefined;
   /** The history of that data, if it is known. */
   readonly history: History | undefined;
+  /** The member that it belongs to, if that is known. */
+  readonly storedId?: bigint | undefined;
+  /** The clusters whose members have dialled this process. */
+  readonly dialledBy?: readonly bigint[];
   /** The cluster that the configuration describes, or the reason why this member cannot found one. */
   readonly plan: FoundedCluster | string;
   readonly peers: readonly Peer[];
@@ -37,10 +46,19 @@ export interface Observation {
   readonly archive: 'unknown' | 'empty' | 'holds data';
 }
 
+export type Removal = Extract<Step, { step: 'remove a member' }>;
+
 export type Decision =
   | { readonly action: 'found'; readonly cluster: FoundedCluster; readonly foundedWith: readonly string[] }
   /** Remove `replaces` through one of `via`, then join as a learner. */
-  | { readonly action: 'join'; readonly via: readonly RunningPeer[]; readonly replaces: readonly bigint[] }
+  | {
+      readonly action: 'join';
+      readonly via: readonly RunningPeer[];
+      readonly replaces: readonly Removal[];
+      readonly setAside: Step;
+    }
+  /** Start on the data again. */
+  | { readonly action: 'restart' }
   | { readonly action: 'inspect archive' }
   | { readonly action: 'survey again' }
   | { readonly action: 'wait' | 'exit'; readonly reason: string };
@@ -48,7 +66,7 @@ export type Decision =
 /** The name of members that were given none. It identifies nobody. */
 const DEFAULT_NAME = 'default';
 const UNRELATED =
-  'The running cluster does not continue the history of this data, so --self-heal leaves it alone. To join that cluster, empty the data directory';
+  'The running cluster does not continue the history of this data, so --self-heal leaves it alone. It may be the only copy of its writes. To join that cluster, move the data directory aside';
 const AGAIN: Decision = { action: 'survey again' };
 
 const wait = (reason: string): Decision => ({ action: 'wait', reason });
@@ -67,11 +85,13 @@ export function decide(seen: Observation): Decision {
   if (invitation !== undefined) return invitation;
   // A cluster that has a successor is about to stop.
   const quorate = withQuorum(running).filter(({ standing }) => !hasSuccessor(standing.history, running));
-  const joinable = quorate.filter(({ standing }) => mayReplaceData(seen, standing));
+  const joinable = quorate.filter(({ standing }) => objectionTo(settingAside(seen, standing)) === undefined);
   if (joinable.length > 0) return join(seen, joinable);
   if (quorate.length > 0 && !hasSuccessor(seen.history, running))
     return leaveDataAlone(seen, quorate, others);
   const { unusable } = seen;
+  // If a majority was reverted, nobody can replace them. The member with the lost entries can still be elected.
+  if (unusable?.trouble === 'reverted') return seen.hasListened ? { action: 'restart' } : AGAIN;
   // Nobody can replace a lone member, and the next start may be able to resync a damaged store.
   if (unusable !== undefined && (others.length === 0 || unusable.trouble === 'damaged store'))
     return seen.hasListened ? { action: 'exit', reason: unusable.message } : AGAIN;
@@ -140,11 +160,16 @@ function hasSuccessor(history: History | undefined, running: readonly RunningPee
   return running.some(({ standing }) => compareHistories(history, standing.history) === 'successor');
 }
 
-/** Whether that cluster continues the history of this member's data. */
-function mayReplaceData({ unusable, history }: Observation, standing: MemberStanding): boolean {
-  const relation = compareHistories(history, standing.history);
-  if (unusable?.trouble === 'superseded') return relation === 'successor';
-  return relation !== 'unrelated' && relation !== 'predecessor';
+/** @param standing of a member that has a quorum */
+function settingAside({ unusable, history }: Observation, standing: MemberStanding): Step {
+  const trouble = unusable?.trouble;
+  const isSibling = trouble === 'sibling' && areSiblings(history, standing.history);
+  return {
+    step: 'set data aside',
+    relation: isSibling ? 'sibling' : compareHistories(history, standing.history),
+    needsNewerHistory: trouble === 'superseded' || trouble === 'sibling',
+    hasQuorum: standing.hasQuorum !== false,
+  };
 }
 
 function isSelf({ token }: Observation, { role, standing }: Peer): boolean {
@@ -181,15 +206,35 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
   if (rival !== undefined) {
     return wait(`${quorate[0]!.urls} and ${rival.urls} belong to different clusters; stop the wrong one`);
   }
-  const replaced = formerIdentities(seen, members);
-  for (const { id, peerURLs } of replaced) {
+  const replaces: Removal[] = [];
+  for (const { id, peerURLs } of formerIdentities(seen, members)) {
     const asked = seen.peers.filter(({ urls }) => sharesUrl(urls, peerURLs));
     if (asked.length === 0) return AGAIN;
     if (asked.some((peer) => peer.standing.kind !== 'silent' && !isSelf(seen, peer))) {
       return wait(`member ${hex64(id)} at ${peerURLs} is running and has this member's name; change --name`);
     }
+    const removal: Removal = { step: 'remove a member', id, claim: claimTo(seen, id, clusterId, asked) };
+    const objection = objectionTo(removal);
+    if (objection !== undefined)
+      return removal.claim.by === 'name' || seen.hasListened ? wait(objection) : AGAIN;
+    replaces.push(removal);
   }
-  return { action: 'join', via: quorate, replaces: replaced.map(({ id }) => id) };
+  return { action: 'join', via: quorate, replaces, setAside: settingAside(seen, quorate[0]!.standing) };
+}
+
+/** @param asked what was found at that member's peer URLs */
+function claimTo(seen: Observation, id: bigint, clusterId: bigint, asked: readonly Peer[]): Claim {
+  const own = asked.find(({ role }) => role === 'own');
+  if (own !== undefined)
+    return {
+      by: 'peer URL',
+      leadsHere: own.standing.kind === 'waiting' || seen.dialledBy?.includes(clusterId) === true,
+    };
+  const isStarting = asked.some(
+    ({ standing }) => standing.kind === 'silent' && standing.sign === 'responded',
+  );
+  const silentMs = Math.min(...asked.map((peer) => peer.silentMs ?? 0));
+  return { by: 'name', isInOwnFiles: id === seen.storedId && !isStarting, silentMs };
 }
 
 /** The members with this one's peer URL or, if it has moved, the only one with its name. */
@@ -208,7 +253,13 @@ function found(seen: Observation, others: readonly Peer[]): Decision {
     ({ standing }) =>
       standing.kind === 'silent' || (standing.kind === 'waiting' && standing.founds !== plan.clusterId),
   );
-  if (missing.length > 0) return wait(`a new cluster needs all its members; ${describeAll(missing)}`);
+  if (missing.length > 0) {
+    const isUnknown = missing.some(({ standing }) => standing.kind === 'silent');
+    const reason = isUnknown
+      ? 'cannot tell yet whether a cluster exists'
+      : 'the empty members do not agree on a new cluster';
+    return wait(`${reason}; ${describeAll(missing)}`);
+  }
   const founders = others.filter(({ role }) => role === 'founder');
   const tokens = founders.flatMap(({ standing }) => (standing.kind === 'waiting' ? [standing.token] : []));
   if (new Set(tokens).size + founders.filter(isRunning).length !== plan.members.length - 1)

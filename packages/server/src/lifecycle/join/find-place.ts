@@ -1,18 +1,23 @@
 // Surveys the peers until a member without usable data can found a cluster or join one, and carries out the decision.
 // After a crash at any step, the next start finds that step's result in the member list.
-import { DiskError, FatalError, hex64 } from '@quorate/base';
-import { type History, readHistory } from '@quorate/storage';
-import type { MemberOrigin, NewIdentity, UnusableData } from '../../contracts/healing.ts';
+
+import { AssertionError, assert, DiskError, FatalError, hex64 } from '@quorate/base';
+import { readHistory, type StoredHistory } from '@quorate/storage';
+import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
+import { diagnosisOf } from '../../contracts/healing.ts';
+import { permit } from '../../evidence/gate.ts';
 import { CALLER_MEMORY_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
-import { hasData, setAside } from '../local-data.ts';
+import { checkRoomBeside, hasData, setAside } from '../local-data.ts';
 import type { HealParts, Seeds } from '../parts.ts';
 import { Patience } from '../patience.ts';
 import { type Decision, decide, type Observation, type Peer, sharesUrl } from './decide.ts';
 import { addLearner } from './engine.ts';
 import { knownPeers, rememberPeers } from './known-peers.ts';
 
+export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
+
 /**
- * Resolves when the data directory is empty and the member has an identity that has never voted.
+ * Resolves when the data directory is empty and the member has an identity that has never voted, or with `RESTART`.
  * @param unusable why the start on the existing data failed
  * @throws FatalError (rejects) if a person must decide; the signal's reason
  */
@@ -24,12 +29,18 @@ export async function findPlace(
   const { disk, paths, clock, logger, state } = parts;
   state.enter('waiting', 'asking the peers whether a cluster exists');
   const isBlank = unusable === undefined || unusable.trouble === 'blank';
-  if (!isBlank) logger.warn('self-heal: this member needs a new identity', { error: unusable.message });
+  if (!isBlank) logger.warn('self-heal: this member needs a new identity', { error: diagnosisOf(unusable) });
   const origin = await new Search(parts, isBlank ? undefined : unusable).run(signal);
+  if (origin.identity === undefined) {
+    state.enter('checking', 'the cluster has no quorum, so this member restarts on its data');
+    return origin;
+  }
+  const { founding, memberId } = origin.identity;
+  assert(founding === undefined || isBlank, 'a member with data never founds a cluster');
   // Only now, because adding the learner has proved that the others have a quorum.
   if (hasData(disk, paths))
     logger.warn('self-heal: set the old data aside', { path: setAside(disk, paths, clock.wallMs()) });
-  const { founding, memberId } = origin.identity as NewIdentity;
+  assert(!hasData(disk, paths), 'a new identity starts without data');
   if (founding === undefined) state.enter('joining', `catching up as the learner ${hex64(memberId)}`);
   else state.enter('founding', 'waiting for the first election');
   return origin;
@@ -38,23 +49,28 @@ export async function findPlace(
 class Search {
   readonly #parts: HealParts;
   readonly #unusable: UnusableData | undefined;
-  readonly #history: History | undefined;
+  readonly #stored: StoredHistory | undefined;
   readonly #token: string;
   readonly #patience: Patience;
   /** Members that have dialled this one, by their peer URLs, and when they last did. */
   readonly #callers = new Map<string, number>();
   /** The peer URLs of the members that peers have listed most recently. They are asked even when those peers fall silent. */
   #known: readonly (readonly string[])[];
+  readonly #dialledBy = new Set<bigint>();
+  /** Since when each peer of the last survey has given no sign of life. */
+  #silentSinceMs = new Map<string, number>();
   #remembered = '';
   #seeds: Seeds | undefined;
   #peers: readonly Peer[] = [];
   #archive: Observation['archive'];
+  /** The removals whose evidence has been logged. They may take many attempts. */
+  readonly #permitted = new Set<bigint>();
   #attempts = 0;
 
   constructor(parts: HealParts, unusable: UnusableData | undefined) {
     this.#parts = parts;
     this.#unusable = unusable;
-    this.#history = unusable && readHistory(parts.disk, parts.paths.memberDir)?.history;
+    this.#stored = unusable && readHistory(parts.disk, parts.paths.memberDir);
     this.#known = knownPeers(parts.disk, parts.paths);
     this.#token = Buffer.from(parts.random.fill(new Uint8Array(16))).toString('hex');
     this.#patience = new Patience(parts);
@@ -82,7 +98,7 @@ class Search {
           const origin = signal.aborted ? undefined : await this.#act(decide(seen), signal);
           if (origin !== undefined) return origin;
         } catch (error) {
-          if (error instanceof FatalError) throw error;
+          if (error instanceof FatalError || error instanceof AssertionError) throw error;
           if (error instanceof DiskError)
             throw new FatalError(`cannot access data directory: ${error.message}`, { cause: error });
           await this.#patience.wait((error as Error).message);
@@ -101,6 +117,7 @@ class Search {
 
   /** A cluster may have grown beyond this member's --initial-cluster. Its other members then reveal it by dialling. */
   #dialled(clusterId: bigint, peerURLs: readonly string[]): void {
+    if (this.#dialledBy.size < MAX_LEARNED_PEERS) this.#dialledBy.add(clusterId);
     const plan = this.#seeds?.plan;
     if (typeof plan !== 'object' || plan.clusterId !== clusterId) return;
     const key = peerURLs.join(',');
@@ -124,8 +141,10 @@ class Search {
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
         targets.push({ role: 'learned', urls });
     }
-    const peers = await Promise.all(
-      targets.map(async (target) => ({ ...target, standing: await network.ask(target.urls) })),
+    const peers = this.#withSilence(
+      await Promise.all(
+        targets.map(async (target) => ({ ...target, standing: await network.ask(target.urls) })),
+      ),
     );
     this.#peers = peers;
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
@@ -135,10 +154,24 @@ class Search {
       name,
       token: this.#token,
       unusable: this.#unusable,
-      history: this.#history,
+      history: this.#stored?.history,
+      storedId: this.#stored?.memberId,
+      dialledBy: [...this.#dialledBy],
       plan: this.#plan(),
     };
     return { ...own, peers, previous, hasListened, archive: this.#archive };
+  }
+
+  #withSilence(peers: readonly Peer[]): Peer[] {
+    const nowMs = this.#parts.clock.nowMs();
+    const earlier = this.#silentSinceMs;
+    this.#silentSinceMs = new Map();
+    return peers.map((peer) => {
+      if (peer.standing.kind !== 'silent' || peer.standing.sign === 'responded') return peer;
+      const sinceMs = earlier.get(String(peer.urls)) ?? nowMs;
+      this.#silentSinceMs.set(String(peer.urls), sinceMs);
+      return { ...peer, silentMs: nowMs - sinceMs };
+    });
   }
 
   async #act(decision: Decision, signal: AbortSignal): Promise<MemberOrigin | undefined> {
@@ -151,6 +184,8 @@ class Search {
       }
       case 'join':
         return this.#join(decision);
+      case 'restart':
+        return RESTART;
       case 'inspect archive':
         this.#archive = (await this.#inspectArchive(signal)) ? 'holds data' : 'empty';
         return undefined;
@@ -177,17 +212,25 @@ class Search {
     }
   }
 
-  async #join({ via, replaces }: Extract<Decision, { action: 'join' }>): Promise<MemberOrigin> {
+  async #join({
+    via,
+    replaces,
+    setAside: keepsData,
+  }: Extract<Decision, { action: 'join' }>): Promise<MemberOrigin> {
     const { network, logger, disk, paths } = this.#parts;
     const { ownUrls } = this.#seeds as Seeds;
     const peer = via[this.#attempts++ % via.length]!;
     const failed = (what: string) => (error: Error) => {
       throw new Error(`cannot ${what}: ${error.message}`);
     };
+    if (this.#unusable !== undefined) checkRoomBeside(disk, paths);
     if (this.#remembered !== String(this.#known)) rememberPeers(disk, paths, this.#known);
     this.#remembered = String(this.#known);
     // First, so that the quorum never counts both identities.
-    for (const id of replaces) {
+    for (const removal of replaces) {
+      const { id } = removal;
+      if (!this.#permitted.has(id)) permit(logger, removal);
+      this.#permitted.add(id);
       await network
         .change(peer, { kind: 'remove', id })
         .catch(failed(`remove the former identity ${hex64(id)}`));
@@ -198,6 +241,7 @@ class Search {
       ownUrls,
     ).catch(failed('add this member as a learner'));
     logger.info('self-heal: added this member as a learner', { 'local-member-id': hex64(memberId) });
+    if (hasData(disk, paths)) permit(logger, keepsData);
     const { clusterId } = peer.standing;
     return { identity: { memberId, clusterId, founding: undefined, remotes }, foundedWith: [] };
   }

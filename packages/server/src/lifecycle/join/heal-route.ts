@@ -1,17 +1,16 @@
 // --self-heal: a member restarts on its data, or gets a new identity if it has none or cannot use it.
 import { type FatalError, hex64 } from '@quorate/base';
-import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
-import { asUnusable, hasData } from '../local-data.ts';
+import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
+import { asUnusable, hasData, setAsideDirectories } from '../local-data.ts';
 import type { HealParts } from '../parts.ts';
 import { Patience } from '../patience.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
 import { withQuorum } from './decide.ts';
 import { NotYet, promote } from './engine.ts';
-import { findPlace } from './find-place.ts';
+import { findPlace, RESTART } from './find-place.ts';
+import { followMove } from './follow-move.ts';
 import { forgetPeers } from './known-peers.ts';
 import { watchStart } from './watch-start.ts';
-
-const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
 
 export class HealRoute implements Route {
   readonly #parts: HealParts;
@@ -30,14 +29,28 @@ export class HealRoute implements Route {
     const parts = this.#parts;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
     const watch = watchStart(parts, context.fail);
+    let isFollowing = origin.identity !== undefined;
+    const onOpened = (identity: OpenedIdentity): void => {
+      watch.begin(identity);
+      if (!isFollowing) void followMove(parts, identity.memberId, context.instance, context.signal);
+      isFollowing = true;
+    };
     return {
       settings: {
-        origin: { ...origin, onOpened: watch.begin },
+        origin: { ...origin, onOpened },
         initialClusterState: origin.identity?.founding ? 'new' : 'existing',
       },
       complete: async (learner) => {
         watch.end();
         forgetPeers(parts.disk, parts.paths);
+        const paths = setAsideDirectories(parts.disk, parts.paths);
+        if (paths.length > 0) {
+          const { freeBytes } = parts.disk.space(parts.paths.dataDir);
+          parts.logger.warn('self-heal: set-aside data takes up disk space', {
+            paths,
+            'free-bytes': freeBytes,
+          });
+        }
         if (!learner.member.isLearner()) return;
         let requests = 0;
         await promote(parts, learner, new Patience(parts), context.signal, () =>

@@ -1,4 +1,5 @@
 // --join: one attempt through the client API of a running cluster, which is rolled back if it fails or takes too long.
+
 import { FatalError, hex64, nodeDisk, systemClock } from '@quorate/base';
 import { Wal } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
@@ -6,6 +7,7 @@ import type { JoinSettings } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths, lockDataDir, makeDataDirs } from '../../datadir/data-dir.ts';
+import { permit } from '../../evidence/gate.ts';
 import type { RunningInstance } from '../instance/instance.ts';
 import { Patience } from '../patience.ts';
 import type { Attempt, AttemptContext, Route } from '../route.ts';
@@ -131,7 +133,9 @@ class Join {
           `${config.dataDir} holds an unfinished join of cluster ${hex64(record.clusterId)}, not ${hex64(roster.clusterId)}`,
         );
       }
-      if (roster.members.some(({ id }) => id === record.memberId)) return { ...record, ...roster };
+      const isListed = roster.members.some(({ id }) => id === record.memberId);
+      if (isListed) return { ...record, ...roster };
+      permit(logger, { step: 'discard an unfinished join', isListed });
       discardJoin(this.#paths);
       this.#mayBeVoter = false;
     }
@@ -195,7 +199,12 @@ class Join {
     if (clusterId !== readJoinRecord(this.#paths)?.clusterId) throw new Error('another cluster responded');
     const listed = members.find(({ id }) => id === memberId);
     if (listed?.isLearner === false) return 'voter';
-    if (listed !== undefined) await this.#client.change({ kind: 'remove', id: memberId });
+    if (listed !== undefined) {
+      const claim = { by: 'own addition', isLearner: listed.isLearner } as const;
+      permit(this.#parts.logger, { step: 'remove a member', id: memberId, claim });
+      await this.#client.change({ kind: 'remove', id: memberId });
+    }
+    permit(this.#parts.logger, { step: 'discard an unfinished join', isListed: false });
     return 'removed';
   }
 

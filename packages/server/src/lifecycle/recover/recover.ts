@@ -1,5 +1,6 @@
 // `etcdutl recover`: makes a stopped survivor the only member of a new history. Every step checks whether it is already done,
 // so a run after a crash continues the earlier one. See ../../member/history/DESIGN.md.
+
 import { assert, emptyBytes, FatalError, joinPath } from '@quorate/base';
 import { AlarmMember, ConfState, WalMetadata } from '@quorate/proto';
 import { type Backend, bumpRevision, readMeta, Snapshotter } from '@quorate/storage';
@@ -9,6 +10,7 @@ import type { OpenedLog } from '../../bootstrap/open-log.ts';
 import { checkBackend, openBackend } from '../../bootstrap/open-store.ts';
 import { openReplayState } from '../../bootstrap/replay-state.ts';
 import { memberFields } from '../../config/flag-fields.ts';
+import type { LogPosition } from '../../contracts/peer-report.ts';
 import { copyMember } from '../../datadir/copy-member.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
 import { readLog } from '../../datadir/read-log.ts';
@@ -22,6 +24,7 @@ import { supersededPath } from '../../datadir/superseded.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { storedMembers } from '../../membership/cluster.ts';
 import { withV2Snapshot } from '../../snapshot/rebuild-v2.ts';
+import { recordRecovery } from './recovery-mark.ts';
 import { recordFormerPeers } from './running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
 
@@ -110,13 +113,26 @@ async function rewrite(
   const state = await openReplayState({ clusterId, v2: found.snapshot?.data }, backend, clock);
   let log: OpenedLog;
   try {
-    const lastIndex = found.contents.entries.at(-1)?.index ?? found.snapshot?.metadata.index ?? 0;
+    const { entries } = found.contents;
+    const positionOf = (
+      { index, term }: LogPosition = found.snapshot?.metadata ?? { index: 0, term: 0 },
+    ) => ({ index, term });
+    const last = positionOf(entries.at(-1));
     const history = openHistory({ options, paths }, found);
     writeRecoveryRecord(disk, paths, record);
     recordFormerPeers(disk, paths, storedMembers(backend));
     if ((history.current?.id ?? '') === record.from) history.recover();
+    const lastWrite = positionOf(entries.findLast(({ data }) => data.length > 0));
+    recordRecovery(disk, paths, {
+      historyId: history.current?.id ?? '',
+      predecessor: record.from,
+      last,
+      lastWrite,
+    });
     // An entry that is not known to be committed may have been acknowledged all the same.
-    log = forceNewCluster({ logger, name: '', peerURLs: [] }, found, lastIndex, false, { recover: () => {} });
+    log = forceNewCluster({ logger, name: '', peerURLs: [] }, found, last.index, false, {
+      recover: () => {},
+    });
     for (const [at, entry] of log.contents.entries.entries()) {
       state.apply({ ...entry, wallMs: clock.wallMs() });
       if (at % APPLY_BATCH_ENTRIES === 0) await state.drain();

@@ -1,15 +1,7 @@
 // The members of an old history give way to a recovered or restored one, even if they have a quorum, and the writes that only
 // they acknowledged would vanish. So the new history must not begin while that quorum runs. See ../../member/history/DESIGN.md.
-import {
-  type Disk,
-  FatalError,
-  joinPath,
-  readWholeFile,
-  utf8Bytes,
-  utf8Text,
-  writeFileDurably,
-} from '@quorate/base';
-import { readHistory } from '@quorate/storage';
+import { type Disk, FatalError, utf8Bytes, utf8Text, writeFileDurably } from '@quorate/base';
+import { clientTls } from '@quorate/tls';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { ClusterInquirer, RemoteCluster } from '../../contracts/remote-cluster.ts';
@@ -17,16 +9,16 @@ import type { DataPaths } from '../../datadir/data-dir.ts';
 import { parseMemberContext } from '../../membership/cluster-member.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
 import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
+import { askStanding } from '../../peer/requests/healing.ts';
+import { formerPeersPath } from './recovery-mark.ts';
 
 /** A frozen or unreachable member delays the check by this much. */
 const ASK_TIMEOUT_MS = 3000;
 
-type Inquirer = Pick<ClusterInquirer, 'members'>;
+export type Inquirer = Pick<ClusterInquirer, 'members'>;
 
-const urlsOf = (members: readonly ClusterMember[]): string[] => members.flatMap(({ peerURLs }) => peerURLs);
-
-/** Exists from a recovery until the member's first start, and holds a peer URL on each line. */
-const formerPeersPath = ({ memberDir }: DataPaths): string => joinPath(memberDir, 'former-peers');
+export const urlsOf = (members: readonly ClusterMember[]): string[] =>
+  members.flatMap(({ peerURLs }) => peerURLs);
 
 /**
  * Looks for a cluster that lists one of `ownURLs`, and whose voters run as a majority without them. It asks for member lists,
@@ -61,18 +53,30 @@ export async function runningQuorum(
 }
 
 /**
- * For `etcdutl recover`, which has no certificate and so leaves TLS peers to `checkFirstStart`.
+ * For `etcdutl recover`. It has no certificates, so it does not verify the peers' either: a response can only stop the recovery.
  * @param records the values of the survivor's `members` bucket
+ * @returns the peers that may be running but could not be asked, each with the reason
  * @throws FatalError (rejects)
  */
-export async function checkQuorumIsLost(memberId: bigint, records: readonly Uint8Array[]): Promise<void> {
+export async function checkQuorumIsLost(memberId: bigint, records: readonly Uint8Array[]): Promise<string[]> {
   const members = records.map((record) => parseMemberContext(utf8Text(record)).member);
   const own = urlsOf(members.filter(({ id }) => id === memberId));
-  const plain = urlsOf(members).filter((url) => /^(http|unix):/.test(url));
-  const client = new PeerHttpClient();
-  const running = await runningQuorum(createInquirer(client, silentLogger), own, plain);
+  const others = members.filter(({ id }) => id !== memberId);
+  const client = new PeerHttpClient(clientTls({ insecureSkipVerify: true }));
+  const [running, standings] = await Promise.all([
+    runningQuorum(createInquirer(client, silentLogger), own, urlsOf(others)),
+    Promise.all(others.map(({ peerURLs }) => askStanding(client, peerURLs))),
+  ]);
   client.close();
-  if (running.length === 0) return;
+  if (running.length === 0) {
+    return standings.flatMap((standing, at) =>
+      standing.kind === 'silent' && standing.sign !== 'refused'
+        ? [
+            `${others[at]?.peerURLs} (${/:SSL routines:[^:]*:([^:]+)/.exec(standing.reason)?.[1] ?? standing.reason.trim()})`,
+          ]
+        : [],
+    );
+  }
   throw new FatalError(
     `the quorum is not lost: a majority of the members is running (${running.join(', ')}), and their newer writes would be lost; nothing was changed. Start this member as usual. To replace their data with this member's, stop them first. To make a separate copy, use "etcdutl export" and "etcdutl snapshot restore"`,
   );
@@ -82,30 +86,4 @@ export async function checkQuorumIsLost(memberId: bigint, records: readonly Uint
 export function recordFormerPeers(disk: Disk, paths: DataPaths, members: readonly ClusterMember[]): void {
   const path = formerPeersPath(paths);
   if (disk.stat(path) === undefined) writeFileDurably(disk, path, [utf8Bytes(urlsOf(members).join('\n'))]);
-}
-
-/**
- * Does nothing unless the member was recovered or restored and has not run since.
- * @param listed the peer URLs of --initial-cluster, which are all that a restored member knows of the old cluster
- * @throws FatalError, DiskError (rejects)
- */
-export async function checkFirstStart(
-  { disk, paths, inquirer }: { readonly disk: Disk; readonly paths: DataPaths; readonly inquirer: Inquirer },
-  members: readonly ClusterMember[],
-  listed: readonly string[],
-): Promise<void> {
-  const path = formerPeersPath(paths);
-  const isRecovered = disk.stat(path) !== undefined;
-  const history = readHistory(disk, paths.memberDir)?.history;
-  if (!isRecovered && (history?.kind !== 'restored' || history.id !== undefined)) return;
-  const former = isRecovered ? utf8Text(readWholeFile(disk, path)).split('\n').filter(Boolean) : [];
-  const running = await runningQuorum(inquirer, urlsOf(members), [...former, ...listed]);
-  if (running.length > 0) {
-    throw new FatalError(
-      `this member was ${isRecovered ? 'recovered' : 'restored'}, but a majority of its former cluster is running (${running.join(', ')}), and may have newer writes. To keep their data, move ${paths.memberDir} aside and start this member with --self-heal, or remove it from the cluster and use --join. To replace their data with this member's, stop them until it has started`,
-    );
-  }
-  if (!isRecovered) return;
-  disk.remove(path);
-  disk.syncDirectory(paths.memberDir);
 }

@@ -2,6 +2,7 @@
 // hash, and replaces the local store. The WAL stays, because it holds this member's votes and acknowledged entries; those after
 // the snapshot are applied to the new store at startup.
 // A crash at any point leaves either the old or the new store intact, and the order, which is then run again.
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, type Disk, FatalError, hex64, systemClock, systemRandom } from '@quorate/base';
@@ -11,6 +12,7 @@ import type { Logger } from '../../contracts/logger.ts';
 import { RESYNC_PAUSE_MS, RESYNC_ROUNDS } from '../../corruption/limits.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
 import { readLog } from '../../datadir/read-log.ts';
+import { objectionTo, permit, type Step } from '../../evidence/gate.ts';
 import { type AskHash, hashTimeoutMs, type PeerHash } from '../../peer/requests/hash.ts';
 import { buildStore } from '../../snapshot/build.ts';
 import {
@@ -133,7 +135,12 @@ async function fetchFrom(
     const { index, term } = snapshot.metadata;
     await buildStore(file, fetched, { atLeast: { index, term } });
     options.step?.('fetched');
-    if (order.isDamaged !== true) await verify(options, fetched, order);
+    const isDamaged = order.isDamaged === true;
+    const agreeing = isDamaged ? 0 : await countAgreeing(options, fetched, order);
+    const step: Step = { step: 'resync', isDamaged, agreeing, members: order.others.length + 1 };
+    if (objectionTo(step) !== undefined)
+      throw new Error("the fetched store does not match the majority's hash");
+    permit(options.logger, step);
     placeFetched(paths.backendDir);
     options.step?.('verified');
     return snapshot;
@@ -143,11 +150,8 @@ async function fetchFrom(
   }
 }
 
-/**
- * The fetched store must match a majority of all members. It stands in for this member, and does not count toward that
- * majority.
- */
-async function verify(options: ResyncOptions, directory: string, order: ResyncOrder): Promise<void> {
+/** The members that have the fetched store's hash. That store stands in for this member, and is not counted. */
+async function countAgreeing(options: ResyncOptions, directory: string, order: ResyncOrder): Promise<number> {
   const { own, timeoutMs } = await hashOf(directory, options.timeoutMs);
   const answers = new Map<bigint, PeerHash>();
   // At the compacted revision a member responds with the hash from before that compaction.
@@ -161,9 +165,7 @@ async function verify(options: ResyncOptions, directory: string, order: ResyncOr
   const matching = [...answers.values()].filter(
     ({ hash, compactRevision }) => hash === own.hash && compactRevision === own.compactRevision,
   );
-  if (matching.length <= (order.others.length + 1) / 2) {
-    throw new Error("the fetched store does not match the majority's hash");
-  }
+  return matching.length;
 }
 
 /** The store's hash, and how long the others may take to compute theirs. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryStorage } from '@quorate/raft';
 import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';
 import { REPORT_POLL_MS } from '../limits.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
@@ -8,15 +9,18 @@ import { HistoryWatch } from './history-watch.ts';
 
 const peerAs = (instance: string): PeerReport => ({ ...stoppedReport(2n, 9n, undefined), instance });
 
-test('a peer that has just restarted is not reported as a copy, but a copy is', () => {
-  const members = [1n, 2n].map((id) => ({ id, clientURLs: [] }));
+/** Member 1, which polls member 2. That one has published itself. */
+function setUp() {
+  const members = [1n, 2n].map((id) => ({ id, clientURLs: id === 2n ? ['url'] : [] }));
   const warnings: string[] = [];
-  let [nowMs, responder] = [0, 'first start'];
+  const peer = { report: peerAs('first start') };
+  let nowMs = 0;
   const context = {
     clock: { nowMs: () => nowMs, wallMs: () => nowMs },
     logger: { warn: (message: string) => warnings.push(message) },
     backend: { range: () => [] },
-    history: { replaysFrom: () => {}, isFresh: () => false },
+    storage: new MemoryStorage(),
+    history: { replaysFrom: () => {}, isFresh: () => false, doubt: {} },
     digests: { report: () => {}, compare: () => {}, received: () => {} },
     lifecycle: { isRunning: true },
     node: {},
@@ -31,8 +35,7 @@ test('a peer that has just restarted is not reported as a copy, but a copy is', 
       softwareOf: () => undefined,
       // The restart is so quick that no connection is seen to close.
       activeSinceMs: () => 0,
-      askReport: (_id: bigint, _timeoutMs: number, done: (report: PeerReport) => void) =>
-        done(peerAs(responder)),
+      askReport: (_id: bigint, _timeoutMs: number, done: (report: PeerReport) => void) => done(peer.report),
     },
   } as unknown as MemberContext;
   const watch = new HistoryWatch(context, { appliedIndex: 0 } as ApplyLoop, assert.ifError);
@@ -40,9 +43,14 @@ test('a peer that has just restarted is not reported as a copy, but a copy is', 
     nowMs += REPORT_POLL_MS;
     watch.tick(nowMs);
   };
+  return { watch, peer, poll, warnings };
+}
 
+test('a peer that has just restarted is not reported as a copy, but a copy is', () => {
+  const { watch, peer, poll, warnings } = setUp();
+  const responder = 'second start';
   poll();
-  responder = 'second start';
+  peer.report = peerAs(responder);
   watch.admit(peerAs(responder));
   watch.admit(peerAs(responder));
   poll();
@@ -53,4 +61,16 @@ test('a peer that has just restarted is not reported as a copy, but a copy is', 
   poll();
   assert.equal(watch.admit(peerAs('copy')), 'duplicate');
   assert.match(warnings.join(), /another process responds at its peer URL/);
+});
+
+test("a founder's first dial that arrives late is not reported as a wiped disk, but a wiped disk is", () => {
+  const { watch, peer, poll, warnings } = setUp();
+  const fresh = { ...peer.report, isFresh: true };
+  poll();
+  assert.equal(watch.admit(fresh), 'data-lost');
+  poll();
+  assert.deepEqual(warnings, []);
+  peer.report = fresh;
+  poll();
+  assert.match(warnings.join(), /it was wiped/);
 });

@@ -1,8 +1,12 @@
 // Exchanges reports with the peers: keeps out those of another history, spreads the history's ID, passes on their
 // digests, and stops this member if it is on the wrong side.
+
 import { hex64 } from '@quorate/base';
+import type { Message } from '@quorate/raft';
 import { compareHistories, historyHash } from '@quorate/storage';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
+import { REMEMBERED } from '../../datadir/superseded.ts';
+import { permit } from '../../evidence/gate.ts';
 import { type LocalView, rejectionOf, verdictOf, verdictOnUnknown } from '../../evidence/history-rules.ts';
 import { storedMembers } from '../../membership/cluster.ts';
 import { duplicate, type WrongHistoryError } from '../../membership/wrong-history.ts';
@@ -14,6 +18,9 @@ import {
 } from '../limits.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { CommittedLog } from './committed-log.ts';
+import { ELECTION, HeldMessages } from './held-messages.ts';
+import { VoteGuard } from './vote-guard.ts';
 
 /** What responded to the last request at a member's peer URLs. */
 interface Response {
@@ -32,11 +39,16 @@ interface Peer {
   dueMs: number;
   /** Since when it has called this member a duplicate. */
   duplicateSinceMs: number | undefined;
+  /** The last process under its ID that has been asked for a report, or is about to be. */
+  instance?: string;
   /** The last process that sent under its ID, but was not the one that had responded. */
   suspect?: { readonly instance: string; readonly sinceMs: number };
 }
 
 export class HistoryWatch {
+  readonly committed: CommittedLog;
+  readonly #guard: VoteGuard;
+  readonly #held: HeldMessages;
   readonly #context: MemberContext;
   readonly #loop: Pick<ApplyLoop, 'appliedIndex' | 'appliedTerm'>;
   readonly #fail: (cause: unknown) => void;
@@ -58,10 +70,18 @@ export class HistoryWatch {
     this.#startedBefore = storedMembers(backend).flatMap(({ id, clientURLs }) =>
       clientURLs.length > 0 ? [id] : [],
     );
+    this.committed = new CommittedLog(storage, loop);
+    this.#guard = new VoteGuard(context);
+    const { localId } = context.cluster;
+    const hasDataAtStake =
+      this.#startedBefore.includes(localId) && context.transport?.askReport !== undefined;
+    const peers = hasDataAtStake ? this.#startedBefore.filter((id) => id !== localId) : [];
+    this.#held = new HeldMessages(peers, this.#startedMs);
     history.replaysFrom(context.snapshotIndex);
     this.#local = {
       termAt: (index) =>
         index < storage.firstIndex() || index > storage.lastIndex() ? undefined : storage.term(index),
+      markAt: (index) => this.committed.markAt(index),
       isVouchedFor: (started) =>
         [...this.#peers].some(
           ([id, { response, isForeign }]) =>
@@ -87,6 +107,9 @@ export class HistoryWatch {
       term: node.term,
       appliedIndex: this.#loop.appliedIndex,
       appliedTerm: this.#loop.appliedTerm,
+      committed: this.committed.position,
+      last: this.committed.last,
+      lastRequest: this.committed.lastRequest,
       digest: this.#context.digests.report(),
     };
   }
@@ -100,6 +123,12 @@ export class HistoryWatch {
     return this.#peers.get(id)?.isForeign === true;
   }
 
+  /** Whether a message may reach Raft now. If it must wait for a report, it is passed to `deliver` later. */
+  screen(message: Message, deliver: (message: Message) => void): boolean {
+    if (this.isForeign(message.from) || this.#held.holds(message, deliver)) return false;
+    return !ELECTION.has(message.type) || this.#guard.allows(message);
+  }
+
   /** Judges the sender of a request or of a stream. */
   admit(sender: PeerReport): Rejection | undefined {
     const { cluster, clock } = this.#context;
@@ -111,11 +140,29 @@ export class HistoryWatch {
     if (peer !== undefined && (rejection !== undefined) !== peer.isForeign) {
       peer.dueMs = Math.min(peer.dueMs, peer.askedMs + REPORT_RETRY_MS);
     }
-    if (rejection === undefined) return undefined;
-    if (rejection !== 'duplicate' || this.#isConfirmedCopy(sender)) this.#warn(own, sender, rejection);
+    if (rejection === undefined) {
+      if (peer !== undefined) this.#vet(peer, sender);
+      return undefined;
+    }
+    // A request may be older than what this member knows: a founder can start while its first dial is under way. Only its
+    // response proves that it has lost its data.
+    const isProven = rejection === 'duplicate' ? this.#isConfirmedCopy(sender) : rejection !== 'data-lost';
+    if (isProven) this.#warn(own, sender, rejection);
     const isKnown = cluster.member(sender.memberId) !== undefined || cluster.isRemoved(sender.memberId);
-    if (!isKnown && rejection === 'unrelated') this.#stop(verdictOnUnknown(own, sender, clock.wallMs()));
+    if (!isKnown && rejection === 'unrelated')
+      this.#stop(verdictOnUnknown(own, sender, clock.wallMs()), [sender.memberId]);
     return rejection;
+  }
+
+  /** A peer that has restarted may be on a reverted disk. If it is ahead, only it can tell whether it has this member's entries. */
+  #vet(peer: Peer, { memberId, instance }: PeerReport): void {
+    if (instance === '' || instance === peer.instance) return;
+    peer.instance = instance;
+    const nowMs = this.#context.clock.nowMs();
+    if (!this.#context.lifecycle.isReady && !this.#startedBefore.includes(this.#context.cluster.localId))
+      return;
+    this.#held.awaitReport(memberId, nowMs);
+    if (!peer.isAsking) this.#ask(memberId, peer, nowMs);
   }
 
   /** A member without an ID can learn it now. */
@@ -131,6 +178,7 @@ export class HistoryWatch {
     for (const id of this.#peers.keys()) {
       if (cluster.member(id) !== undefined) continue;
       this.#peers.delete(id);
+      this.#guard.forget(id);
       digests.received(id, undefined);
       // The removed member may have passed on an ID since the others reported.
       for (const peer of this.#peers.values()) peer.response = undefined;
@@ -145,9 +193,15 @@ export class HistoryWatch {
         peer.response = undefined;
         peer.isForeign = false;
         digests.received(id, undefined);
+        this.#guard.forget(id);
+        this.#held.release(id);
       } else this.#ask(id, peer, nowMs);
     }
-    this.#guarded(() => this.#adoptIfUnnamed());
+    this.#held.tick(nowMs);
+    this.#guarded(() => {
+      this.#guard.tick();
+      this.#adoptIfUnnamed();
+    });
   }
 
   #peerOf(id: bigint): Peer {
@@ -171,6 +225,7 @@ export class HistoryWatch {
     peer.dueMs = nowMs + REPORT_POLL_MS;
     // Taken first: a peer that was fresh when it responded may have started by the time that the response is read.
     const own = this.report();
+    const expected = peer.instance;
     transport.askReport(id, REPORT_POLL_MS, (report) => {
       peer.isAsking = false;
       if (!lifecycle.isRunning || this.#peers.get(id) !== peer) return;
@@ -181,6 +236,16 @@ export class HistoryWatch {
       const isOurs =
         peer.response?.report.memberId === id && !peer.isForeign && report?.rejection === undefined;
       digests.received(id, isOurs && lifecycle.isRunning ? report : undefined);
+      const { id: historyId } = own.history ?? {};
+      if (report === undefined) this.#guard.silent(id);
+      else if (isOurs && historyId !== undefined && report.history?.id === historyId)
+        this.#guard.responded(id, report);
+      else if (peer.isForeign) this.#guard.forget(id);
+      // A process that has appeared meanwhile has yet to be asked.
+      const isOutdated = peer.instance !== expected && peer.instance !== report?.instance;
+      if (isOutdated && lifecycle.isRunning) return this.#ask(id, peer, this.#context.clock.nowMs());
+      if (report !== undefined) peer.instance = report.instance;
+      this.#held.release(id);
     });
   }
 
@@ -191,7 +256,10 @@ export class HistoryWatch {
     peer.isForeign = rejection !== undefined || report.rejection === 'forked';
     if (rejection !== undefined) this.#warn(own, report, rejection);
     if (!peer.isForeign && report.memberId === id) this.#learnFrom(own, report);
-    this.#stop(this.#verdict(own));
+    this.#stop(
+      this.#verdict(own),
+      [...this.#peers].flatMap(([witness, { response }]) => (response === undefined ? [] : [witness])),
+    );
   }
 
   #verdict(own: PeerReport): WrongHistoryError | undefined {
@@ -250,10 +318,10 @@ export class HistoryWatch {
     history.adopt(unnamed);
   }
 
-  #stop(error: WrongHistoryError | undefined): void {
+  #stop(error: WrongHistoryError | undefined, witnesses: readonly bigint[]): void {
     if (error === undefined || !this.#context.lifecycle.isRunning) return;
-    if (error.reason === 'superseded' || error.reason === 'refounded')
-      this.#context.history.markSuperseded(error);
+    permit(this.#context.logger, { step: 'give way', reason: error.reason, witnesses });
+    if (REMEMBERED.includes(error.reason)) this.#context.history.markSuperseded(error);
     this.#fail(error);
   }
 

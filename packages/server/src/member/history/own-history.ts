@@ -1,9 +1,11 @@
 // This member's history, and the three ways in which it gets an ID: derived from the log, learned from a peer, or drawn at
 // random. Every change is on disk before it is announced.
+
 import { type Clock, type Disk, FatalError, hex64, type Random } from '@quorate/base';
 import { type Entry, EntryType } from '@quorate/raft';
 import { type History, historyHash, lineageOf, type StoredHistory, writeHistory } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
+import { LogDoubt } from '../../datadir/log-doubt.ts';
 import { markSuperseded } from '../../datadir/superseded.ts';
 import type { WrongHistoryError } from '../../membership/wrong-history.ts';
 
@@ -19,6 +21,7 @@ export interface OwnHistoryOptions {
 }
 
 export class OwnHistory {
+  readonly doubt: LogDoubt;
   readonly #options: OwnHistoryOptions;
   #current: History | undefined;
   #originIndex: number;
@@ -26,6 +29,7 @@ export class OwnHistory {
 
   constructor(options: OwnHistoryOptions) {
     this.#options = options;
+    this.doubt = new LogDoubt(options.disk, options.memberDir);
     this.#current = options.stored?.history;
     this.#originIndex = options.stored?.originIndex ?? 0;
   }
@@ -82,6 +86,7 @@ export class OwnHistory {
     const id = this.#randomId();
     const beganMs = this.#options.clock.wallMs();
     this.#originIndex = 0;
+    this.doubt.clear();
     this.#save({ kind: 'recovered', origin: id, id, ancestors: lineageOf(this.#current), beganMs });
   }
 

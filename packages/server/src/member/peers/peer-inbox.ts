@@ -62,9 +62,11 @@ export class PeerInbox implements PeerReceiver {
     });
   }
 
+  readonly #stepLater = (message: Message): void => this.step(message);
+
   step(message: Message): void {
     const { lifecycle, log, queues, historyWatch, context } = this.#replica;
-    if (lifecycle.isOver || historyWatch.isForeign(message.from)) return;
+    if (lifecycle.isOver || !historyWatch.screen(message, this.#stepLater)) return;
     context.contact.heard(message.from);
     if (message.type === MessageType.MsgProp && this.#mustWait(message)) {
       const { clock, settings } = this.#parts;
@@ -113,9 +115,14 @@ export class PeerInbox implements PeerReceiver {
     }
     this.#logLostSinceMs ??= clock.nowMs();
     if (clock.nowMs() - this.#logLostSinceMs < settings.electionTimeoutMs) return;
+    try {
+      this.#parts.history.doubt.raise(commit);
+    } catch (error) {
+      this.#parts.logger.warn('cannot record that the log has lost entries', { error: String(error) });
+    }
     this.reportFailure(
       new UnusableData(
-        'damaged log',
+        'reverted',
         `the log has lost entries: member ${hex64(node.id)} acknowledged index ${commit}, but its log ends at ${node.lastIndex}. ` +
           `Its data was wiped or rolled back. ${replacementAdvice(node.id)}`,
       ),

@@ -6,7 +6,7 @@ import type { AttestedPromotion, MemberStanding, RosterChange } from '../../cont
 import type { MemberApi, MembershipResult, RaftOp, ReadSink } from '../../contracts/member-api.ts';
 import { QUORUM_WAIT_MS } from '../limits.ts';
 
-export interface HealingService extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges'> {
+export interface HealingService extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'recovery'> {
   readonly member: MemberApi & HasAgreement & { isPristine(): boolean };
 }
 
@@ -28,6 +28,8 @@ export async function standingOf(
     clusterId,
     members: membership.members(),
     history: member.agreement?.history(),
+    memberId: member.memberId,
+    committed: member.agreement?.committed?.(),
     hasQuorum,
     isPristine: member.isPristine(),
     ...settings,

@@ -1,9 +1,18 @@
 // Both sides of the peer routes of --self-heal: `GET /self-heal` reports a process's standing, and `POST` changes the membership.
+
 import { hex64 } from '@quorate/base';
 import { parseHistory } from '@quorate/storage';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { MemberStanding, RosterChange, Standing, WaitingStanding } from '../../contracts/healing.ts';
+import type {
+  MemberStanding,
+  RosterChange,
+  SilentStanding,
+  Standing,
+  WaitingStanding,
+} from '../../contracts/healing.ts';
+import { parseRecoveryMark } from '../../contracts/healing.ts';
+import { parsePosition } from '../../contracts/peer-report.ts';
 import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
 import { CLUSTER_ID_MISMATCH, HEAL_PATH, headerText, parseId } from '../http/headers.ts';
 import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
@@ -63,7 +72,16 @@ export function askStanding(client: PeerHttpClient, urls: readonly string[]): Pr
   return Promise.any(urls.map((url) => fetchStanding(client, url))).catch(({ errors }: AggregateError) => ({
     kind: 'silent',
     reason: errors.map((error: NodeJS.ErrnoException) => error.message || error.code).join(', '),
+    sign: signIn(errors),
   }));
+}
+
+/** A process has responded, but not with its standing. */
+class NotReady extends Error {}
+
+function signIn(errors: readonly NodeJS.ErrnoException[]): SilentStanding['sign'] {
+  if (errors.some((error) => error instanceof NotReady)) return 'responded';
+  return errors.every(({ code }) => code === 'ECONNREFUSED' || code === 'ENOENT') ? 'refused' : undefined;
 }
 
 async function fetchStanding(client: PeerHttpClient, url: string): Promise<Standing> {
@@ -115,13 +133,19 @@ export async function requestChange(
 
 function jsonOf({ status, body }: PeerAnswer): unknown {
   if (status === 200) return JSON.parse(body.toString('utf8'));
-  throw new Error(body.toString('utf8', 0, 200).trim() || `status ${status}`);
+  throw new NotReady(body.toString('utf8', 0, 200).trim() || `status ${status}`);
 }
 
 function parseStanding(value: Fields): Standing {
-  const { kind, token, founds } = value;
+  const { kind, token, founds, memberId } = value;
+  const recovery = parseRecoveryMark(value['recovery']);
   if (kind === 'waiting' && typeof token === 'string')
-    return { kind, token, founds: founds === undefined ? undefined : idOf(founds) };
+    return {
+      kind,
+      token,
+      founds: founds === undefined ? undefined : idOf(founds),
+      ...(recovery && { recovery }),
+    };
   if (kind !== 'member') throw new SyntaxError('unknown standing');
   return {
     kind,
@@ -132,6 +156,9 @@ function parseStanding(value: Fields): Standing {
     isPristine: value['isPristine'] === true,
     foundedWith: stringsOf(value['foundedWith']),
     acceptsChanges: value['acceptsChanges'] === true,
+    memberId: memberId === undefined ? undefined : idOf(memberId),
+    committed: parsePosition(value['committed']),
+    recovery,
   };
 }
 

@@ -1,6 +1,12 @@
 // Peer reports on the wire: JSON, in a header of every Raft request and as the body of `GET /members/history`.
 import { parseHistory } from '@quorate/storage';
-import { type DigestReport, type PeerReport, REJECTIONS } from '../../contracts/peer-report.ts';
+import {
+  type DigestReport,
+  type EntryMark,
+  type PeerReport,
+  parsePosition,
+  REJECTIONS,
+} from '../../contracts/peer-report.ts';
 import type { PeerAnswer } from '../http/client.ts';
 import { toPeerJson } from './peer-json.ts';
 
@@ -31,6 +37,9 @@ export function parseReport(text: string): PeerReport | undefined {
       appliedTerm: count(fields.appliedTerm),
       ...(fields.digest === undefined ? {} : { digest: parseDigest(fields.digest) }),
       ...(fields.isDiskFull === true ? { isDiskFull: true } : {}),
+      ...(fields.committed === undefined ? {} : { committed: parsePosition(fields.committed) }),
+      ...(fields.last === undefined ? {} : { last: parsePosition(fields.last) }),
+      ...(fields.lastRequest === undefined ? {} : { lastRequest: parseMark(fields.lastRequest) }),
       rejection: REJECTIONS.find((one) => one === fields.rejection),
     };
   } catch {
@@ -52,6 +61,11 @@ function parseDigest(value: unknown): DigestReport {
     v2: v2 as number,
     agreesWith: (agreesWith as unknown[]).map(id),
   };
+}
+
+function parseMark(value: unknown): EntryMark {
+  const { index, term, fingerprint } = value as Record<keyof EntryMark, unknown>;
+  return { index: count(index), term: count(term), fingerprint: count(fingerprint) };
 }
 
 function id(value: unknown): bigint {

@@ -7,6 +7,7 @@ import {
   type Reception,
   type RosterChange,
   type RunningPeer,
+  recoveryMark,
   type Seeds,
   type Standing,
   standingOf,
@@ -41,11 +42,19 @@ export class SimHealNetwork implements HealNetwork {
   }
 
   ask(peerURLs: readonly string[]): Promise<Standing> {
-    return this.#request(peerURLs, STANDING_TIMEOUT_MS, async ({ reception, node, foundedWith }) => {
-      if (reception !== undefined) return reception.standing();
-      if (node.member === undefined) throw new Error('connection refused');
-      return standingOf({ member: node.member, foundedWith, acceptsChanges: true }, node.clock);
-    }).catch((error: Error) => ({ kind: 'silent', reason: error.message }));
+    return this.#request<Standing>(
+      peerURLs,
+      STANDING_TIMEOUT_MS,
+      async ({ reception, node, foundedWith, paths }) => {
+        if (reception !== undefined) return reception.standing();
+        const recovery =
+          node.state === 'down' || node.disk.crashed ? undefined : recoveryMark(node.disk, paths);
+        if (node.member === undefined && recovery !== undefined)
+          return { kind: 'waiting', token: '', founds: undefined, recovery };
+        if (node.member === undefined) throw new Error('connection refused');
+        return standingOf({ member: node.member, foundedWith, recovery, acceptsChanges: true }, node.clock);
+      },
+    ).catch((error: Error) => ({ kind: 'silent', reason: error.message }));
   }
 
   change(via: RunningPeer, change: RosterChange): Promise<readonly ClusterMember[]> {

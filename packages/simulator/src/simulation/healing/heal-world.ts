@@ -45,6 +45,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
   readonly log = { attach: (): void => {} };
   readonly initialCluster = '';
   readonly archive = undefined;
+  isWriting = true;
   readonly #owners = new Map<bigint, SimNode>();
   readonly #counts = new Map<string, number>();
   readonly #timeline: string[] = [];
@@ -163,7 +164,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
   #write(number: number): void {
     this.after(this.draw.exponential(WRITE_MEAN_MS), () => this.#write(number + 1));
     const { node, isServing, lineage } = this.draw.pick(this.machines);
-    if (!isServing) return;
+    if (!isServing || !this.isWriting) return;
     const done = (): void => {
       if (node.disk.crashed) return;
       lineage?.acknowledged.push(`key${number}`);

@@ -8,10 +8,12 @@ import type { DiskImage } from '../sim-node.ts';
 import type { HealWorld } from './heal-world.ts';
 import { Lineage } from './lineage.ts';
 import type { Machine } from './machine.ts';
+import { Mistakes } from './mistakes.ts';
 
 const ALL: readonly Incident[] = [
   ...(['wipe', 'wipe', 'damage', 'scale', 'revive', 'revive'] as const),
-  ...(['recover', 'recover', 'recoverTooEarly', 'restore', 'refound'] as const),
+  ...(['recover', 'recover', 'overrule', 'restore', 'refound'] as const),
+  ...(['copy', 'namesake', 'revert', 'fork', 'recoverTooEarly', 'recoverTwice'] as const),
 ];
 const INCIDENTS_PER_RUN = 5;
 const TROUBLE_MS = 8000;
@@ -33,11 +35,11 @@ export class Incidents {
   readonly #world: HealWorld;
   readonly #oldDisks: OldDisk[] = [];
   /** Machines that have a reason to take a new identity, and those that have one to exit. */
-  readonly #lost = new Set<Machine>();
-  readonly #mayExit = new Set<Machine>();
+  readonly lost = new Set<Machine>();
+  readonly mayExit = new Set<Machine>();
   #mayFound = true;
   /** The keys that every member had when the cluster was last healthy. */
-  #replicated: readonly string[] = [];
+  replicated: readonly string[] = [];
 
   constructor(world: HealWorld) {
     this.#world = world;
@@ -46,6 +48,7 @@ export class Incidents {
 
   async run(): Promise<void> {
     const { draw, settings } = this.#world;
+    const mistakes = new Mistakes(this.#world, this);
     await this.#found();
     const drawn = Array.from({ length: INCIDENTS_PER_RUN }, () => draw.pick(ALL));
     for (const incident of settings.incidents.length > 0 ? settings.incidents : drawn) {
@@ -53,7 +56,9 @@ export class Incidents {
       if (this.#enabled().length === 1) await this.scale().then(() => this.#healed());
       this.#world.trace('operator', incident);
       this.#world.count(`incident ${incident}`);
-      await this[incident]();
+      await (incident in mistakes
+        ? mistakes[incident as keyof Mistakes]()
+        : this[incident as Exclude<Incident, keyof Mistakes>]());
       await this.#healed();
     }
   }
@@ -69,7 +74,7 @@ export class Incidents {
       report('identity-reused', `${name} starts empty as ${hex64(memberId)}, which has voted`);
     if (founding !== undefined && !this.#mayFound)
       report('refounded', `${name} founds a cluster, but one exists`);
-    if (!this.#lost.has(machine))
+    if (!this.lost.has(machine))
       report('needless-replacement', `${name} takes a new identity, but its data was usable`);
     return lineage;
   }
@@ -86,21 +91,22 @@ export class Incidents {
   }
 
   exited(machine: Machine): void {
-    if (!this.#mayExit.has(machine))
+    if (!this.mayExit.has(machine))
       this.#world.report('unexpected-end', `${machine.node.name}: ${machine.lastWords}`);
   }
 
   async #healed(): Promise<void> {
     await this.#world.pause(this.#world.troubles.remainingMs);
-    this.#replicated = await this.#world.healthy();
-    this.#lost.clear();
-    this.#mayExit.clear();
+    this.replicated = await this.#world.healthy();
+    this.lost.clear();
+    this.mayExit.clear();
+    for (const machine of this.#world.machines) machine.keepsLog = false;
     this.#mayFound = false;
     this.archiveHoldsData = true;
   }
 
   /** Waits, and expects that each of the machines has told the operator what to do. */
-  async #expectAdvice(machines: readonly Machine[], advice: RegExp): Promise<void> {
+  async expectAdvice(machines: readonly Machine[], advice: RegExp): Promise<void> {
     await this.#world.pause(STALEMATE_MS);
     for (const machine of machines)
       await this.#world.until('advice', () =>
@@ -119,7 +125,7 @@ export class Incidents {
     const hasTroubles = draw.chance(0.5);
     if (hasTroubles) troubles.last(TROUBLE_MS);
     for (const machine of all) {
-      this.#lost.add(machine);
+      this.lost.add(machine);
       machine.enable();
       await this.#world.pause(draw.exponential(300));
     }
@@ -147,7 +153,7 @@ export class Incidents {
       const { disk } = machine.node;
       const { walDir } = machine.paths;
       machine.kill();
-      this.#lost.add(machine);
+      this.lost.add(machine);
       disk.reboot('keep-all');
       // In the metadata record, which no start can take for a torn write.
       disk.rot(`${walDir}/${disk.list(walDir).findLast((name) => name.endsWith('.wal'))}`, 40, 0x10);
@@ -162,7 +168,7 @@ export class Incidents {
     if (spare.length > 0) {
       troubles.last(TROUBLE_MS);
       for (const machine of spare) {
-        this.#lost.add(machine);
+        this.lost.add(machine);
         // One whose log was abandoned is a case for `revive`.
         if (machine.lineage !== undefined && !this.lineage.continues(machine.lineage)) machine.node.wipe();
         machine.enable();
@@ -193,29 +199,29 @@ export class Incidents {
       return this.#expectSetAside([machine]);
     }
     this.#world.count('unrelated disks');
-    this.#lost.delete(machine);
-    this.#mayExit.add(machine);
-    await this.#expectAdvice([machine], /leaves it alone|data is unchanged|founded its cluster again/);
+    this.lost.delete(machine);
+    this.mayExit.add(machine);
+    await this.expectAdvice([machine], /leaves it alone|data is unchanged|founded its cluster again/);
     machine.kill();
     machine.node.wipe();
-    this.#lost.add(machine);
+    this.lost.add(machine);
   }
 
   /** A majority loses its disks. */
   async recover(): Promise<void> {
-    const [survivor, ...others] = this.#shuffled();
+    const [survivor, ...others] = this.shuffled();
     const wiped = others.slice(0, this.#world.draw.whole((others.length >> 1) + 1, others.length));
     for (const machine of wiped) this.#takeDisk(machine);
-    await this.#expectAdvice(
+    await this.expectAdvice(
       wiped.filter((one) => this.#hasSeeds(one)),
       /etcdutl recover/,
     );
-    await this.#recoverOn(survivor!, this.lineage, this.#replicated);
+    await this.#recoverOn(survivor!, this.lineage, this.replicated);
   }
 
-  /** The other members are alive and have a quorum. */
-  async recoverTooEarly(): Promise<void> {
-    await this.#recoverOn(this.#shuffled()[0]!, this.lineage, this.#replicated);
+  /** The other members are alive and have a quorum, but cannot be reached at the first start. */
+  async overrule(): Promise<void> {
+    await this.#recoverOn(this.shuffled()[0]!, this.lineage, this.replicated);
   }
 
   /** Every disk is lost, and the archive is not. An earlier disk stands in for what a restore writes. */
@@ -223,9 +229,9 @@ export class Incidents {
     const all = this.#enabled();
     for (const machine of all) {
       this.#takeDisk(machine);
-      this.#mayExit.add(machine);
+      this.mayExit.add(machine);
     }
-    await this.#expectAdvice(all.slice(0, 1), /archive restore|does not respond/);
+    await this.expectAdvice(all.slice(0, 1), /archive restore|does not respond/);
     const backups = this.#oldDisks.filter(({ machine }) => this.#world.founders.has(machine.node.name));
     const backup = this.#world.draw.pick(backups);
     this.#mount(backup);
@@ -241,7 +247,8 @@ export class Incidents {
 
   // ------------------------------------------------------------------------------------------------------- steps
 
-  async #recoverOn(machine: Machine, parent: Lineage, keys: readonly string[]): Promise<void> {
+  /** Stops the machine and runs `etcdutl recover` on it, perhaps twice because the power fails. */
+  async runRecover(machine: Machine): Promise<void> {
     const { node } = machine;
     const world = this.#world;
     machine.disable();
@@ -259,10 +266,18 @@ export class Incidents {
       disk.crashAt = 0;
     }
     await recover();
+  }
+
+  async #recoverOn(machine: Machine, parent: Lineage, keys: readonly string[]): Promise<void> {
+    const world = this.#world;
+    await this.runRecover(machine);
     this.lineage = machine.lineage = new Lineage(world.report, parent, keys);
-    for (const other of this.#enabled()) this.#lost.add(other);
-    this.#lost.delete(machine);
+    for (const other of this.#enabled()) this.lost.add(other);
+    this.lost.delete(machine);
+    // Otherwise a running member that has applied more would make it refuse.
+    world.troubles.isolate(machine, STALEMATE_MS);
     machine.enable();
+    await world.pause(STALEMATE_MS);
     if (world.founders.size > 1) world.troubles.last(TROUBLE_MS);
   }
 
@@ -293,11 +308,11 @@ export class Incidents {
       machine,
       image: machine.node.image(),
       lineage: this.lineage,
-      keys: this.#replicated,
+      keys: this.replicated,
     });
     machine.node.wipe();
     machine.lastWords = '';
-    this.#lost.add(machine);
+    this.lost.add(machine);
   }
 
   #mount(old: OldDisk): void {
@@ -307,7 +322,7 @@ export class Incidents {
     machine.node.mount(old.image);
     machine.lineage = old.lineage;
     machine.lastWords = '';
-    this.#lost.add(machine);
+    this.lost.add(machine);
   }
 
   #hasSeeds({ node }: Machine): boolean {
@@ -319,7 +334,7 @@ export class Incidents {
   }
 
   /** The machines in service, a founder first: the others look only for founders. */
-  #shuffled(): Machine[] {
+  shuffled(): Machine[] {
     const { draw, founders, machines } = this.#world;
     const first = machines[draw.whole(0, founders.size - 1)]!;
     const others = this.#enabled().filter((one) => one !== first);

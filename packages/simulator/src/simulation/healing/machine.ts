@@ -1,8 +1,9 @@
 // A machine whose process is the product's `Supervisor`, under a service manager that restarts it. The member that the process starts
 // is a `SimNode`, which may end and start again while the process lives.
 import { AssertionError, type FatalError } from '@quorate/base';
-import type { MemberLogger } from '@quorate/server';
+import type { ClusterMember, MemberLogger } from '@quorate/server';
 import {
+  checkFirstStart,
   type DataPaths,
   dataPaths,
   HealRoute,
@@ -11,6 +12,7 @@ import {
   LifecycleState,
   type MemberOrigin,
   type Reception,
+  type Standing,
   Supervisor,
 } from '@quorate/server/internal';
 import { Draw } from '../draw.ts';
@@ -42,6 +44,12 @@ export class Machine {
   isEnabled = false;
   isRunning = false;
   isServing = false;
+  /** Its --name. */
+  name: string;
+  /** Its data contradicts what the others have acknowledged. */
+  mustNotServe = false;
+  /** It starts without taking snapshots. */
+  keepsLog = false;
   /** What the process last waited for or exited with. */
   lastWords = '';
   readonly #world: HealWorld;
@@ -51,6 +59,7 @@ export class Machine {
   constructor(index: number, world: HealWorld) {
     this.#world = world;
     this.node = new SimNode(index, world);
+    this.name = this.node.name;
     this.clock = new SimClock(world.scheduler, 1);
   }
 
@@ -87,6 +96,7 @@ export class Machine {
     const attempt = this.#attempt;
     attempt?.opened();
     this.node.member?.onReady(() => {
+      if (this.mustNotServe) this.#world.report('wrong-side-serves', `${this.name} serves clients`);
       this.isServing = true;
       attempt?.ready();
     });
@@ -124,7 +134,7 @@ export class Machine {
     const state = new LifecycleState({ info: (message, fields) => node.logger.info(message, fields) });
     const parts = {
       state,
-      name: node.name,
+      name: this.name,
       peerURLs: [node.url],
       mayFound: true,
       paths,
@@ -183,8 +193,28 @@ export class Machine {
         failed: (error) => (isOpen ? events.onFatal(error as FatalError) : reject(error)),
       };
       this.#attempt = attempt;
-      node.start({ origin });
+      node.start({
+        origin,
+        name: this.name,
+        distrustsWal: true,
+        ...(this.keepsLog ? { snapshotCount: 100_000, snapshotCatchupEntries: 5000 } : {}),
+        beforeStart: ({ members }) => this.#checkFirstStart(members, events.signal),
+      });
     });
+  }
+
+  #checkFirstStart(members: readonly ClusterMember[], signal: AbortSignal): Promise<void> {
+    const { node, paths } = this;
+    const { disk, clock, logger } = node;
+    const network = new SimHealNetwork(this.#world, this);
+    const inquirer = this.#world.inquirer(node);
+    const { life } = clock;
+    // A member that has ended goes on with nothing.
+    const ask = (urls: readonly string[]): Promise<Standing> =>
+      new Promise((resolve) =>
+        network.ask(urls).then((standing) => clock.life === life && resolve(standing)),
+      );
+    return checkFirstStart({ disk, clock, logger, paths, inquirer, signal, ask }, members, []);
   }
 
   #logger(): MemberLogger {

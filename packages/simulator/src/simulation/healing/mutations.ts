@@ -15,7 +15,7 @@ function mutation(
   };
   return {
     name: `self-heal: ${name}`,
-    file: `server/dist/lifecycle/${file}.js`,
+    file: `server/dist/${file.startsWith('../') ? file.slice(3) : `lifecycle/${file}`}.js`,
     find,
     replace,
     profile: 'mixed',
@@ -51,8 +51,8 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'the former identity stays',
     'join/find-place',
-    'for (const id of replaces)',
-    'for (const id of [])',
+    'for (const removal of replaces)',
+    'for (const removal of [])',
     'wipe',
   ),
   mutation(
@@ -79,10 +79,10 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'data of a predecessor is not set aside',
-    'join/decide',
-    "return relation === 'successor';",
-    'return false;',
-    'recoverTooEarly',
+    '../evidence/gate',
+    "step.relation === 'successor' ||",
+    '',
+    'overrule',
   ),
   mutation(
     'data of an unrelated history is set aside',
@@ -99,5 +99,48 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
     'this.#callers.set(key, this.#parts.clock.nowMs());',
     '{}',
     'wipe',
+  ),
+  mutation(
+    'a copy runs under the identity of its source',
+    '../bootstrap/check-identity',
+    'if (!isCopy ||',
+    'if (true ||',
+    'copy',
+  ),
+  mutation(
+    'a name is enough to remove a member',
+    '../evidence/gate',
+    'claim.isInOwnFiles ||',
+    'true ||',
+    'namesake',
+  ),
+  mutation(
+    'reverted members ignore what a peer has committed',
+    '../member/history/vote-guard',
+    'if (!mayHold(last, committed))',
+    'if (false)',
+    'revert',
+    'revert',
+  ),
+  mutation(
+    'a fork in the same term goes unnoticed',
+    '../evidence/history-rules',
+    'ours.fingerprint !== theirs.fingerprint',
+    'false',
+    'fork',
+  ),
+  mutation(
+    'a refused recovery is not remembered',
+    '../datadir/superseded',
+    'if (disk.stat(path) === undefined)',
+    'if (true)',
+    'recoverTooEarly',
+  ),
+  mutation(
+    'recovered survivors ignore each other',
+    'recover/first-start',
+    'if (siblings.length === 0)',
+    'if (true)',
+    'recoverTwice',
   ),
 ];

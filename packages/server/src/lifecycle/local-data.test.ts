@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { type Disk, nodeDisk } from '@quorate/base';
+import { storeFilePath } from '@quorate/storage';
+import { dataPaths } from '../datadir/data-dir.ts';
+import { checkRoomBeside } from './local-data.ts';
+
+test('data is set aside only if a new copy fits beside it, and the error names what takes the room', (t) => {
+  const paths = dataPaths(mkdtempSync(join(tmpdir(), 'quorate-room-')), undefined);
+  t.after(() => rmSync(paths.dataDir, { recursive: true }));
+  for (const path of [paths.backendDir, `${paths.memberDir}.set-aside-1`])
+    mkdirSync(path, { recursive: true });
+  writeFileSync(storeFilePath(paths.backendDir), '');
+  truncateSync(storeFilePath(paths.backendDir), 100e6);
+  const withFree = (freeBytes: number): Disk =>
+    Object.assign(Object.create(nodeDisk), { space: () => ({ freeBytes }) });
+  checkRoomBeside(withFree(120e6), paths);
+  assert.throws(
+    () => checkRoomBeside(withFree(90e6), paths),
+    /no room .*member or .*member\.set-aside-1 to another/,
+  );
+});

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { nodeDisk, systemClock } from '@quorate/base';
+import { type History, writeHistory } from '@quorate/storage';
+import type { MemberStanding, RecoveryMark, Standing } from '../../contracts/healing.ts';
+import { silentLogger } from '../../contracts/logger.ts';
+import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
+import { expectNotSuperseded } from '../../datadir/superseded.ts';
+import { checkFirstStart } from './first-start.ts';
+import { recordRecovery } from './recovery-mark.ts';
+import { recordFormerPeers } from './running-quorum.ts';
+
+const [OLD, OWN, OTHER] = ['0', '1', '2'].map((digit) => digit.repeat(16)) as [string, string, string];
+const at = (index: number) => ({ index, term: 2 });
+const historyOf = (id: string): History =>
+  id === OLD
+    ? { kind: 'founded', origin: id, id, ancestors: [], beganMs: 1 }
+    : { kind: 'recovered', origin: id, id, ancestors: [OLD], beganMs: 2 };
+const markOf = (historyId: string, index: number, hasStarted: boolean): RecoveryMark => ({
+  historyId,
+  predecessor: OLD,
+  last: at(index),
+  lastWrite: at(index),
+  hasStarted,
+});
+const running = (id: string, fields: Partial<MemberStanding>): Standing =>
+  ({ kind: 'member', history: historyOf(id), ...fields }) as MemberStanding;
+
+/** Starts a survivor that was recovered at index 10. @returns the reason that it remembers for not starting */
+async function firstStart(t: TestContext, peer: Standing): Promise<string | undefined> {
+  const paths = dataPaths(mkdtempSync(join(tmpdir(), 'quorate-first-')), undefined);
+  t.after(() => rmSync(paths.dataDir, { recursive: true }));
+  const members = ['a', 'b'].map((name, n) => ({
+    id: BigInt(n + 1),
+    name,
+    peerURLs: [name],
+    clientURLs: [],
+    isLearner: false,
+  }));
+  makeDataDirs(nodeDisk, paths);
+  writeHistory(nodeDisk, paths.memberDir, {
+    memberId: 1n,
+    clusterId: 9n,
+    history: historyOf(OWN),
+    originIndex: 0,
+  });
+  recordFormerPeers(nodeDisk, paths, members);
+  recordRecovery(nodeDisk, paths, markOf(OWN, 10, false));
+  const parts = {
+    disk: nodeDisk,
+    clock: systemClock,
+    logger: silentLogger,
+    paths,
+    signal: new AbortController().signal,
+    inquirer: { members: async () => undefined },
+    ask: async () => peer,
+  };
+  return checkFirstStart(parts, members.slice(0, 1), []).then(
+    () => undefined,
+    ({ reason }) => {
+      assert.throws(() => expectNotSuperseded(nodeDisk, paths.memberDir), { reason });
+      return reason;
+    },
+  );
+}
+
+test('one running member that has applied more refuses a recovery, without any majority', async (t) => {
+  assert.equal(await firstStart(t, running(OLD, { committed: at(11) })), 'refused');
+  assert.equal(await firstStart(t, running(OLD, { committed: at(10) })), undefined);
+});
+
+test('a survivor gives way to another recovered one only if that has all its writes', async (t) => {
+  assert.equal(await firstStart(t, running(OTHER, { recovery: markOf(OTHER, 10, true) })), 'sibling');
+  assert.equal(await firstStart(t, running(OTHER, { recovery: markOf(OTHER, 9, true) })), 'refused');
+  assert.equal(await firstStart(t, running(OTHER, {})), 'refused');
+  const starting: Standing = {
+    kind: 'waiting',
+    token: '',
+    founds: undefined,
+    recovery: markOf(OTHER, 11, false),
+  };
+  assert.equal(await firstStart(t, starting), 'sibling');
+});

@@ -1,0 +1,158 @@
+// The first start after a recovery or a restore. The members of the old history give way to the new one, so it must not begin
+// while they hold more, or while another survivor has begun one too. A refusal is remembered, because a later start could
+// pass by luck, for example while one of them reboots.
+import { type Clock, type Disk, joinPath, readWholeFile, utf8Text } from '@quorate/base';
+import { type History, readHistory } from '@quorate/storage';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { RecoveryMark, Standing } from '../../contracts/healing.ts';
+import type { Logger } from '../../contracts/logger.ts';
+import type { DataPaths } from '../../datadir/data-dir.ts';
+import { markSuperseded, supersededPath } from '../../datadir/superseded.ts';
+import { objectionTo, permit, type Step } from '../../evidence/gate.ts';
+import { areSiblings } from '../../evidence/history-rules.ts';
+import { comparePositions, mayHold } from '../../evidence/log-position.ts';
+import { WrongHistoryError } from '../../membership/wrong-history.ts';
+import { SURVEY_INTERVAL_MS } from '../limits.ts';
+import { formerPeersPath, recoveryMark } from './recovery-mark.ts';
+import { type Inquirer, runningQuorum, urlsOf } from './running-quorum.ts';
+
+export interface FirstStartParts {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly paths: DataPaths;
+  readonly inquirer: Inquirer;
+  readonly signal: AbortSignal;
+  /** Never rejects. */
+  ask(peerURLs: readonly string[]): Promise<Standing>;
+}
+
+interface FormerPeer {
+  readonly url: string;
+  readonly standing: Standing;
+}
+
+/**
+ * Does nothing unless the member was recovered or restored and has not run since. The peer port must already report this
+ * member's `RecoveryMark`: then at least one of two survivors that start together sees the other.
+ * @param listed the peer URLs of --initial-cluster, which are all that a restored member knows of the old cluster
+ * @throws WrongHistoryError, DiskError (rejects); the signal's reason
+ */
+export async function checkFirstStart(
+  parts: FirstStartParts,
+  members: readonly ClusterMember[],
+  listed: readonly string[],
+): Promise<void> {
+  const { disk, paths, logger } = parts;
+  const path = formerPeersPath(paths);
+  const isRecovered = disk.stat(path) !== undefined;
+  const history = readHistory(disk, paths.memberDir)?.history;
+  if (!isRecovered && (history?.kind !== 'restored' || history.id !== undefined)) return;
+  const own = urlsOf(members);
+  const former = isRecovered ? utf8Text(readWholeFile(disk, path)).split('\n').filter(Boolean) : [];
+  const mark = recoveryMark(disk, paths);
+  const others = former.filter((url) => !own.includes(url));
+  const [majority, peers] = await Promise.all([
+    runningQuorum(parts.inquirer, own, [...former, ...listed]),
+    mark === undefined ? [] : surveyFormerPeers(parts, mark, others),
+  ]);
+  const ahead = peers.flatMap(({ url, standing }) => (mark && hasAppliedMore(standing, mark) ? [url] : []));
+  const step: Step = { step: 'replace a history', majority, ahead };
+  const objection = objectionTo(step);
+  if (objection !== undefined) refuse(parts, isRecovered ? 'recovered' : 'restored', objection);
+  if (mark !== undefined) checkSiblings(parts, mark, history, peers);
+  permit(logger, step);
+  if (!isRecovered) return;
+  disk.remove(path);
+  disk.syncDirectory(paths.memberDir);
+}
+
+/** Waits while a survivor with a worse log is still deciding: it either gives way, or has not seen this one and starts. */
+async function surveyFormerPeers(
+  { ask, clock, signal }: FirstStartParts,
+  mark: RecoveryMark,
+  urls: readonly string[],
+): Promise<FormerPeer[]> {
+  for (;;) {
+    const peers = await Promise.all(urls.map(async (url) => ({ url, standing: await ask([url]) })));
+    const marks = peers.flatMap(({ standing }) => siblingMark(standing, mark) ?? []);
+    if (marks.length === 0 || marks.some((other) => other.hasStarted || outranks(other, mark))) return peers;
+    await new Promise<void>((resolve) => clock.setTimer(SURVEY_INTERVAL_MS, resolve));
+    signal.throwIfAborted();
+  }
+}
+
+function siblingMark(standing: Standing, own: RecoveryMark): RecoveryMark | undefined {
+  const other = standing.kind === 'silent' ? undefined : standing.recovery;
+  return other?.predecessor === own.predecessor && other.historyId !== own.historyId ? other : undefined;
+}
+
+function outranks(a: RecoveryMark, b: RecoveryMark): boolean {
+  const order = comparePositions(a.lastWrite, b.lastWrite);
+  return order === 0 ? a.historyId > b.historyId : order > 0;
+}
+
+function hasAppliedMore(standing: Standing, { predecessor, last }: RecoveryMark): boolean {
+  if (standing.kind !== 'member' || standing.committed === undefined || predecessor === '') return false;
+  return standing.history?.id === predecessor && !mayHold(last, standing.committed);
+}
+
+/** @throws WrongHistoryError if another survivor of the same history was recovered too, and goes on */
+function checkSiblings(
+  parts: FirstStartParts,
+  mark: RecoveryMark,
+  history: History | undefined,
+  peers: readonly FormerPeer[],
+): void {
+  const siblings = peers.filter(
+    ({ standing }) =>
+      siblingMark(standing, mark) !== undefined ||
+      (standing.kind === 'member' && areSiblings(history, standing.history)),
+  );
+  if (siblings.length === 0) return;
+  const winner = siblings.find(({ standing }) => {
+    const other = siblingMark(standing, mark);
+    const goesOn = other !== undefined && (other.hasStarted || outranks(other, mark));
+    return goesOn && comparePositions(other.last, mark.lastWrite) >= 0;
+  });
+  if (winner === undefined) {
+    const urls = siblings.map(({ url }) => url).join(', ');
+    refuse(
+      parts,
+      'recovered',
+      `another survivor was recovered too and is running (${urls}), and may lack writes that this one has`,
+    );
+  }
+  permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [winner.url] });
+  const error = new WrongHistoryError(
+    'sibling',
+    `another survivor was recovered too (${winner.url}), and has every write of this one. This member's data is unchanged. To rejoin, start it with --self-heal, or move ${parts.paths.memberDir} aside and use --join`,
+  );
+  markSuperseded(parts.disk, parts.paths.memberDir, error);
+  throw error;
+}
+
+function refuse({ disk, paths }: FirstStartParts, kind: 'recovered' | 'restored', objection: string): never {
+  const { dataDir, memberDir, walDir } = paths;
+  const copy = disk
+    .list(dataDir)
+    .filter((name) => /^before-recover-\d+$/.test(name))
+    .sort((a, b) => a.length - b.length || (a < b ? -1 : 1))
+    .at(-1);
+  const wal =
+    walDir === joinPath(memberDir, 'wal')
+      ? ''
+      : `, and exchange the files in ${walDir} for those in its wal directory`;
+  const undo =
+    kind === 'recovered' && copy !== undefined
+      ? ` To undo the recovery, move ${memberDir} aside and put ${joinPath(joinPath(dataDir, copy), 'member')} in its place${wal}.`
+      : '';
+  const error = new WrongHistoryError(
+    'refused',
+    `this member was ${kind}, but ${objection}. It will not start until you decide.${undo} ` +
+      `To keep their data, move ${memberDir} aside and start this member with --self-heal, or remove it from the cluster and use --join. ` +
+      `To replace their data with this member's, stop them, delete ${supersededPath(memberDir)} and start this member first`,
+  );
+  markSuperseded(disk, memberDir, error);
+  throw error;
+}

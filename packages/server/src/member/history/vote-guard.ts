@@ -1,0 +1,100 @@
+// Keeps this member from electing a leader that lacks committed entries. Raft guarantees that by itself as long as no disk
+// forgets, and then this guard changes no result. It matters after a disk was reverted or a WAL was truncated.
+import { hex64 } from '@quorate/base';
+import { type Message, MessageType } from '@quorate/raft';
+import type { LogPosition, PeerReport } from '../../contracts/peer-report.ts';
+import { comparePositions, mayHold } from '../../evidence/log-position.ts';
+import { REJECTION_REPORT_INTERVAL_MS } from '../limits.ts';
+import type { MemberContext } from '../member-parts.ts';
+
+/** After truncating a torn WAL tail, a member waits this long for voters that are down before it votes without them. */
+export const TORN_TAIL_WAIT_MS = 60_000;
+
+type Context = Pick<
+  MemberContext,
+  'clock' | 'logger' | 'cluster' | 'storage' | 'node' | 'history' | 'lifecycle' | 'transport'
+>;
+
+export class VoteGuard {
+  readonly #context: Context;
+  readonly #startedMs: number;
+  /** What each peer of this history has reported as committed. It stays known when that peer goes down. */
+  readonly #committed = new Map<bigint, LogPosition>();
+  /** The end of the log of each peer that responds. */
+  readonly #last = new Map<bigint, LogPosition>();
+  #nextWarningMs = 0;
+
+  constructor(context: Context) {
+    this.#context = context;
+    this.#startedMs = context.clock.nowMs();
+  }
+
+  /** @param report a response from the peer's own URL, if it has this member's history */
+  responded(id: bigint, { committed, last }: PeerReport): void {
+    if (committed !== undefined) this.#committed.set(id, committed);
+    if (last !== undefined) this.#last.set(id, last);
+  }
+
+  silent(id: bigint): void {
+    this.#last.delete(id);
+  }
+
+  /** The peer was removed, or belongs to another log. */
+  forget(id: bigint): void {
+    this.#committed.delete(id);
+    this.#last.delete(id);
+  }
+
+  /** @throws FatalError */
+  tick(): void {
+    const { history, lifecycle, node } = this.#context;
+    const { index } = history.doubt;
+    if (index !== undefined && lifecycle.isReady && node.committed >= index) history.doubt.clear();
+  }
+
+  /** Whether a request for a vote, or a granted vote, may reach Raft. */
+  allows(message: Message): boolean {
+    const { storage, clock, logger } = this.#context;
+    const isRequest = message.type === MessageType.MsgVote || message.type === MessageType.MsgPreVote;
+    if (!isRequest && message.reject) return true;
+    const own = { index: storage.lastIndex(), term: storage.term(storage.lastIndex()) };
+    // If this member's log is complete, Raft's own comparison is enough.
+    const reason =
+      this.#objection(own) &&
+      this.#objection(isRequest ? { index: message.index, term: message.logTerm } : own);
+    if (reason === undefined) return true;
+    if (clock.nowMs() >= this.#nextWarningMs) {
+      this.#nextWarningMs = clock.nowMs() + REJECTION_REPORT_INTERVAL_MS;
+      logger.info('abstaining from the election', { reason });
+    }
+    return false;
+  }
+
+  /** Why a member whose log ends at `last` must not lead. */
+  #objection(last: LogPosition): string | undefined {
+    for (const [id, committed] of this.#committed) {
+      if (!mayHold(last, committed))
+        return `member ${hex64(id)} has committed index ${committed.index}, which the candidate lacks`;
+    }
+    const { index, path } = this.#context.history.doubt;
+    if (index === undefined) return undefined;
+    if (last.index < index)
+      return `this member has lost entries up to index ${index}, which the candidate lacks too. If no member has them, delete ${path} and restart`;
+    return index === 0 ? this.#objectionAfterTruncation(last) : undefined;
+  }
+
+  /** The truncated entries are on another voter if they were ever committed, so the best log of all voters has them. */
+  #objectionAfterTruncation(last: LogPosition): string | undefined {
+    const { cluster, clock, transport } = this.#context;
+    // A power cut tears only entries that nobody has counted on, and must not leave a quorum waiting for ever.
+    if (clock.nowMs() - this.#startedMs >= TORN_TAIL_WAIT_MS) return undefined;
+    for (const { id } of cluster.votingMembers()) {
+      if (id === cluster.localId) continue;
+      const theirs = this.#last.get(id);
+      const isAbsent = theirs === undefined && transport?.activeSinceMs(id) === undefined;
+      if (isAbsent || (theirs !== undefined && comparePositions(theirs, last) > 0))
+        return `this member has truncated its WAL, and member ${hex64(id)} may have the lost entries`;
+    }
+    return undefined;
+  }
+}

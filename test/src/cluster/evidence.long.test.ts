@@ -1,0 +1,176 @@
+// An operator's mistakes on real processes with mutual TLS and auth: none may cost an acknowledged write or a member's place.
+// QUORATE_INCIDENT_SEED chooses their order and their victims.
+import assert from 'node:assert/strict';
+import { cpSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { seededRandom } from '@quorate/base';
+import { services } from '@quorate/proto';
+import { prefix } from '../auth/session.ts';
+import { eventually, type TestMember } from '../harness/cluster.ts';
+import { freePort } from '../harness/process.ts';
+import { utl } from '../snapshot/tools.ts';
+import { enableAuth, JOINED, logs, READY, setUp } from './healing-cluster.ts';
+
+const SEED = Number(process.env['QUORATE_INCIDENT_SEED'] ?? 1);
+
+type Incident = (a: TestMember, b: TestMember, c: TestMember) => Promise<void>;
+
+function copy(from: string, to: string): void {
+  rmSync(to, { recursive: true, force: true });
+  cpSync(from, to, { recursive: true });
+}
+
+const kill = (...members: TestMember[]) => Promise.all(members.map((member) => member.end('SIGKILL')));
+
+test(`mistakes lose no acknowledged write (seed ${SEED})`, async (t) => {
+  const { cluster, start, wipe, asRoot, roster, voters } = await setUp(t, Array(4).fill('ours'), {
+    mutualTls: true,
+  });
+  const [members, spare] = [cluster.members.slice(0, 3), cluster.members[3]!];
+  const random = seededRandom(SEED);
+  const shuffled = <T>(items: readonly T[]): T[] =>
+    items
+      .map((item) => ({ item, rank: random.nextFloat() }))
+      .sort((x, y) => x.rank - y.rank)
+      .map(({ item }) => item);
+  const acknowledged: string[] = [];
+  const write = (member: TestMember, key: string) =>
+    eventually('a write', 30_000, () => asRoot(member, (root) => root.put(key)).then(() => true));
+  const run = async (...started: TestMember[]): Promise<void> => {
+    for (const member of started) start(member);
+    for (const member of started) await logs(member, READY);
+  };
+  const refuses = async (member: TestMember, reason: string): Promise<void> => {
+    start(member);
+    await logs(member, reason);
+    await member.ended();
+    assert.ok(!member.log.includes(READY));
+  };
+  const check = async (): Promise<void> => {
+    for (const member of members) {
+      await eventually(
+        'three voters',
+        60_000,
+        async () => (await voters(member)) === 'm1,m2,m3' || undefined,
+      );
+      const { kvs } = await asRoot(member, (root) => root.call(services.KV.Range, prefix('kept/')));
+      assert.deepEqual(
+        kvs.map(({ key }) => Buffer.from(key).toString()),
+        acknowledged.toSorted(),
+      );
+    }
+  };
+  const keep = async (member: TestMember): Promise<void> => {
+    await write(member, `kept/${acknowledged.length}`);
+    acknowledged.push(`kept/${acknowledged.length}`);
+  };
+  /** Leaves all stopped, and `a` and `b` on their disks from before `work`. */
+  const revert = async (a: TestMember, b: TestMember, work: () => Promise<unknown>): Promise<void> => {
+    await kill(...members);
+    for (const { dataDir } of [a, b]) copy(dataDir, `${dataDir}.image`);
+    await run(...members);
+    await work();
+    // The read makes each member apply the writes, and a graceful stop persists that.
+    await check();
+    await Promise.all(members.map((member) => member.end('SIGTERM')));
+    for (const { dataDir } of [a, b]) copy(`${dataDir}.image`, dataDir);
+  };
+
+  const incidents: Record<string, Incident> = {
+    'a copied directory heals instead of running as its source': async (a, _b, c) => {
+      await kill(a, c);
+      copy(a.dataDir, c.dataDir);
+      start(c);
+      await logs(c, 'has no quorum');
+      assert.match(c.log, /belongs to member/);
+      await run(a);
+      await logs(c, JOINED);
+      assert.doesNotMatch(a.log, /new identity/);
+      assert.doesNotMatch(c.log, /member remove/);
+    },
+    'a namesake leaves a restarting member its place, and says so on /readyz': async (a) => {
+      const probes = `http://127.0.0.1:${await freePort()}`;
+      await kill(a);
+      const list = members.flatMap((member) => (member === a ? [] : `${member.name}=${member.peerURL}`));
+      start(spare, `--name=${a.name}`, `--initial-cluster=${list}`, `--listen-metrics-urls=${probes}`);
+      await logs(spare, 'may only be restarting');
+      assert.match(
+        await (await fetch(`${probes}/readyz?verbose`)).text(),
+        /^lifecycle: waiting: member \w+ has this/m,
+      );
+      assert.match(
+        await (await fetch(`${probes}/metrics`)).text(),
+        /quorate_lifecycle_state\{state="waiting"\} 1/,
+      );
+      await run(a);
+      await wipe(spare);
+      assert.doesNotMatch(a.log, /new identity/);
+    },
+    'a mistaken recovery stays refused, and can be undone': async (a, b, c) => {
+      await kill(a);
+      assert.match(await utl('recover', '--data-dir', a.dataDir, '--yes'), /could not check whether/);
+      await keep(b);
+      await refuses(a, 'a majority of its former cluster is running');
+      await kill(b, c);
+      await refuses(a, 'To undo the recovery');
+      const [, present, earlier] = /move (\S+) aside and put (\S+) in its place/.exec(a.log)!;
+      renameSync(present!, join(a.dataDir, 'mistake'));
+      renameSync(earlier!, present!);
+      await run(a, b, c);
+    },
+    'a reverted pair follows the member that has applied more': async (a, b, c) => {
+      await revert(a, b, () => keep(c));
+      start(c, '--election-timeout=4000', '--initial-election-tick-advance=false');
+      await logs(c, 'has not caught up with a leader');
+      await run(a, b);
+      await logs(c, READY);
+    },
+    'a member that finds a fork serves nothing, and keeps the only copy': async (a, b, c) => {
+      await revert(a, b, () => write(c, 'only-here'));
+      await run(a, b);
+      for (let n = 0; n < 10; n++) await keep(a);
+      await refuses(c, 'may have the only copy');
+      await refuses(c, 'superseded instead');
+      assert.match(await utl('dump-logs', c.dataDir), /only-here/);
+      cluster.wipe(c);
+      await run(c);
+    },
+    'two recovered survivors form one cluster': async (a, b, c) => {
+      await kill(...members);
+      cluster.wipe(c);
+      for (const { dataDir } of [a, b]) await utl('recover', '--data-dir', dataDir, '--yes');
+      for (const member of [a, b]) start(member);
+      const loser = await eventually('one to give way', 60_000, async () =>
+        [a, b].find(({ log }) => log.includes('another survivor was recovered too')),
+      );
+      await logs(loser, JOINED);
+      await run(c);
+    },
+  };
+
+  await run(...members);
+  await enableAuth(members[0]!);
+  for (const [name, incident] of shuffled(Object.entries(incidents))) {
+    let isBroken = false;
+    await t.test(name, async () => {
+      isBroken = true;
+      await keep(members[0]!);
+      await check();
+      await incident(...(shuffled(members) as Parameters<Incident>));
+      await check();
+      isBroken = false;
+    });
+    if (isBroken) return;
+  }
+
+  await t.test('a member that moves with its disk keeps its ID, and gets the new peer URL', async () => {
+    const [a, b] = members as [TestMember, TestMember];
+    const { ID } = (await roster(b)).find(({ name }) => name === a.name)!;
+    await kill(a);
+    start(a, `--listen-peer-urls=${spare.peerURL}`, `--initial-advertise-peer-urls=${spare.peerURL}`);
+    await logs(a, 'changed the peer URL');
+    assert.deepEqual((await roster(b)).find((member) => member.ID === ID)?.peerURLs, [spare.peerURL]);
+    await check();
+  });
+});
