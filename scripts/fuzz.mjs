@@ -3,7 +3,6 @@
 //   --jobs J      concurrent targets (default 1)         --seed S      the random seed
 //   --save        add new inputs to the corpus           --failures D  directory for failing inputs (fuzz-failures)
 //   --list        print the targets                      --no-build    skip the build
-// `npm run campaign` runs ten million inputs per target.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from './setup.mjs';

@@ -1,4 +1,4 @@
-// `npm test`: installs and builds where needed, checks format, lint and imports, then runs the quick tests.
+// `npm test`: installs and builds where needed, checks format, lint, imports and unused code, then runs the quick tests.
 // `npm run test:full` adds the files named *.long.test.ts.
 // `npm test -- PATTERN …` runs only the test files, quick or long, that a pattern selects: the path of a test's source or
 // of a folder, or any part of either. The path of another source file selects the test beside it.
@@ -40,6 +40,10 @@ function step(name, args) {
 if (patterns.length === 0) {
   step('format and lint', [join('node_modules', '@biomejs', 'biome', 'bin', 'biome'), 'check', '.']);
   step('imports', [join('scripts', 'check-imports.mjs')]);
+  step('unused files, exports or dependencies', [
+    join('node_modules', 'knip', 'bin', 'knip.js'),
+    '--no-config-hints',
+  ]);
 }
 
 const projects = [...readdirSync(join(root, 'packages')).map((name) => join('packages', name)), 'test'];

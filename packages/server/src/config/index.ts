@@ -1,11 +1,8 @@
 export { FEATURE_GATES, type FeatureGate } from './feature-gates.ts';
 export { withFlagDefaults } from './flag-fields.ts';
-export type { FlagSpec } from './flag-spec.ts';
-export { flagTable } from './flag-table.ts';
-export { formatGoDuration, parseGoBool, parseGoDuration, parseGoInt } from './go-values.ts';
-export { flagsPage, helpText, usage } from './help.ts';
+export { formatGoDuration } from './go-values.ts';
+export { flagsPage } from './help.ts';
 export { type Command, loadCommand } from './load.ts';
-export type { AutoCompaction, ServerConfig } from './server-config.ts';
+export type { ServerConfig } from './server-config.ts';
 export { publicArguments, SettingsError } from './settings.ts';
-export type { TlsFiles } from './tls-settings.ts';
 export { isTlsUrl, type ListenUrl } from './url-settings.ts';

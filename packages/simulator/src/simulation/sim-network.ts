@@ -25,9 +25,6 @@ const CONNECTION_LIVES_MS = 5000;
 /** Mean time after which TCP notices that it gets through again. */
 const RESEND_MEAN_MS = 300;
 
-/** A letter that has come; `life` of the sender when it was sent. */
-export type Deliver = (from: number, bytes: Uint8Array) => void;
-
 export class SimNetwork {
   /** Counters for the report. */
   sent = 0;
