@@ -81,7 +81,9 @@ export function askToImport(): void {
     async submit(field, { data, signal }) {
       const upload = data.get('file') as File;
       // As bytes, because the parser detects the encoding. One byte too many lets it report the size limit.
-      const file = readKeyFile(new Uint8Array(await upload.slice(0, MAX_KEY_FILE_BYTES + 1).arrayBuffer()), { name: upload.name });
+      const file = readKeyFile(new Uint8Array(await upload.slice(0, MAX_KEY_FILE_BYTES + 1).arrayBuffer()), {
+        name: upload.name,
+      });
       const prune = field('prune') !== '';
       if (file === undefined || (prune && file.values.size === 0))
         throw new Error('The file is empty, so nothing was changed.');
