@@ -12,7 +12,7 @@ export interface Sickness {
    * `no`: they are too few for a quorum, or no better off.
    */
   readonly othersServe: 'likely' | 'doubtful' | 'no';
-  /** It has lasted much longer than an election, and nothing suggests that it is about to end. */
+  /** It has lasted much longer than an election, and nothing suggests that it is about to end. For `disk-full`: the reserve is used up. */
   readonly isLasting: boolean;
 }
 

@@ -41,4 +41,5 @@ export const maxRefusalPauseMs = 250;
 /** A call that would fail or succeed here at once is refused only this often, counting repeats that follow within this time. */
 export const refusalsBeforeServing = 6;
 export const repeatedWithinMs = 1_000;
+export const sameDeadlineMs = 50;
 export const maxRememberedRefusals = 10_000;

@@ -12,6 +12,7 @@ import {
   minRefusalPauseMs,
   refusalsBeforeServing,
   repeatedWithinMs,
+  sameDeadlineMs,
 } from './limits.ts';
 import { methods } from './methods.ts';
 
@@ -49,8 +50,8 @@ function retries(call: CallContext): boolean {
 }
 
 /** Whether to refuse a call that was already waiting, unproposed, when the member fell sick. */
-export function shedsWaiting(call: CallContext, { othersServe }: Sickness): boolean {
-  return othersServe === 'likely' && retries(call);
+export function shedsWaiting(call: CallContext, sickness: Sickness): boolean {
+  return sickness.othersServe === 'likely' && !hasReserve(sickness) && retries(call);
 }
 
 export function requiresLeader(call: CallContext): boolean {
@@ -82,7 +83,11 @@ export class Shedding {
     const sickness = this.#fitness?.sickness;
     if (sickness === undefined || sickness.othersServe === 'no') return undefined;
     if (!retries(call)) return call.path === LOGIN ? undefined : this.#divertOther(call, sickness);
-    if (call.path === LOGIN || (requiresLeader(call) && this.#options.lacksLeader())) {
+    if (
+      call.path === LOGIN ||
+      hasReserve(sickness) ||
+      (requiresLeader(call) && this.#options.lacksLeader())
+    ) {
       const isDiverted = sickness.othersServe === 'likely' && this.#hasAlternative(call, crc32c(request));
       return isDiverted ? { error: tryElsewhere, pauseMs: 0 } : undefined;
     }
@@ -93,6 +98,13 @@ export class Shedding {
   divertStream(call: CallContext): Diversion | undefined {
     const error = isResumable(call) ? this.#streamError(call) : undefined;
     if (error === undefined) return undefined;
+    // Renewals need no disk, so a client that comes back keeps its leases here.
+    if (
+      call.path === KEEP_ALIVE &&
+      this.#fitness?.isOutOfTouch === false &&
+      !this.#fitness.reasons.includes('no-leader')
+    )
+      return undefined;
     const isDue = requiresLeader(call) && this.#options.lacksLeader();
     if (isDue && !(retries(call) && this.#hasAlternative(call, 0))) return undefined;
     // The Go client pauses before it reopens a keep-alive stream, but not every version does so for a watch.
@@ -143,10 +155,8 @@ export class Shedding {
     if (sickness === undefined || sickness.othersServe === 'no') return undefined;
     const { reason, othersServe, isLasting } = sickness;
     let isEnded: boolean;
-    if (reason !== 'no-leader') {
-      // Renewals need no disk, and a full one still delivers events. Clients that may not resume keep what works.
-      isEnded = retries(call) || (call.path === WATCH && (reason !== 'disk-full' || isLasting));
-    } else if (othersServe === 'likely') isEnded = retries(call) || (isLasting && !requiresLeader(call));
+    if (reason !== 'no-leader') isEnded = !hasReserve(sickness) && (retries(call) || call.path === WATCH);
+    else if (othersServe === 'likely') isEnded = retries(call) || (isLasting && !requiresLeader(call));
     else isEnded = retries(call) && !requiresLeader(call);
     return isEnded ? sickError(reason) : undefined;
   }
@@ -173,15 +183,22 @@ export class Shedding {
   }
 
   /** A request that keeps coming back on one connection has nowhere else to go, and gets the response that it would have got. */
-  #hasAlternative({ peer, path }: CallContext, checksum: number): boolean {
-    const key = `${peer.remoteAddress} ${peer.remotePort} ${path} ${checksum}`;
+  #hasAlternative({ peer, path, deadlineMs }: CallContext, checksum: number): boolean {
+    // A retry has the deadline of its first attempt, unlike a new call with the same request.
+    const deadline = Math.round(deadlineMs / sameDeadlineMs);
+    const key = `${peer.remoteAddress} ${peer.remotePort} ${path} ${checksum} ${deadline}`;
     const nowMs = this.#options.clock.nowMs();
     const last = this.#refusals.get(key);
     const count = last !== undefined && nowMs - last.atMs < repeatedWithinMs ? last.count + 1 : 1;
     if (this.#refusals.size >= maxRememberedRefusals) this.#refusals.clear();
-    this.#refusals.set(key, { count, atMs: nowMs });
+    this.#refusals.set(key, { count: count % (refusalsBeforeServing + 1), atMs: nowMs });
     return count <= refusalsBeforeServing;
   }
+}
+
+/** With its reserve, a member whose disk is full still follows the log and responds to every call. */
+function hasReserve({ reason, isLasting }: Sickness): boolean {
+  return reason === 'disk-full' && !isLasting;
 }
 
 function isResumable({ path }: CallContext): boolean {

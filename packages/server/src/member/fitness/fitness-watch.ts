@@ -141,11 +141,11 @@ export class FitnessWatch implements Fitness {
 
   #describe(reason: SickReason): Sickness {
     const isOld = this.#lasted(this.#sickTicks, SICK_AFTER.lasting);
-    const isHopeless =
-      reason === 'no-leader'
-        ? !this.#reachesQuorum()
-        : reason !== 'disk-full' || this.#context.room.isExhausted;
-    return { reason, othersServe: this.#othersServe(reason), isLasting: isOld && isHopeless };
+    const isLasting =
+      reason === 'disk-full'
+        ? this.#context.room.isExhausted
+        : isOld && (reason !== 'no-leader' || !this.#reachesQuorum());
+    return { reason, othersServe: this.#othersServe(reason), isLasting };
   }
 
   #othersServe(reason: SickReason): Sickness['othersServe'] {

@@ -140,7 +140,7 @@ test('callers that may not retry are refused only after a long isolation, and no
 for (const role of ['leader', 'follower'] as const) {
   test(`a ${role} whose disk hangs sends its clients elsewhere, and recovers`, async (t) => {
     const { trio, other, hang, [role]: member } = await startTrio(t);
-    const { put, watch, states } = apiOf(member, trio.clock);
+    const { router, put, watch, states } = apiOf(member, trio.clock);
     const watches = [watch(GO), watch()];
     const release = hang(member);
     const inFlight = put(GO);
@@ -157,6 +157,9 @@ for (const role of ['leader', 'follower'] as const) {
       [reason, reason],
     );
     assert.deepEqual(member.status().errors, [reason]);
+    const keepAlive = new FakeStream(router, Lease.LeaseKeepAlive, GO);
+    await trio.clock.advance(100);
+    assert.equal(keepAlive.status, undefined, 'renewals need no disk');
     assert.equal((await checkHealth(member, { serializable: false, exclude: new Set() })).healthy, false);
     assert.deepEqual(await states(500, apiOf(other, trio.clock).put()), ['ok']);
 
@@ -192,6 +195,8 @@ test('a leader with a full disk hands over, and the others go on writing while i
     tryElsewhere.message,
     'ok',
   ]);
+  const reads = Array.from({ length: refusalsBeforeServing + 1 }, () => full.send(KV.Range, { key }, GO));
+  assert.equal((await states(100, ...reads)).at(-1), 'ok', 'a client with no other endpoint is served');
   trio.at(leader).space = space(0);
   await trio.clock.advance(100);
   trio.at(leader).write = () => assert.fail('nothing is written to a disk without space');
