@@ -56,7 +56,7 @@ export const sections: readonly Section[] = [
     title: 'Incidents',
     note:
       'Nine Go clients with all three endpoints and default settings send 100 requests a second, half puts and half linearizable gets, with a 5 s deadline. ' +
-      'Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is aborted if a put is lost or applied twice. ' +
+      'Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is aborted if a read is stale, or a put is lost or applied twice. ' +
       '[Availability](AVAILABILITY.md) describes what the members do.',
     baseline,
     withoutRatios: true,

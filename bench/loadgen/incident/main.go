@@ -50,6 +50,8 @@ var (
 	acknowledged []string
 	lastEvent    [clients]time.Time
 	keys         atomic.Int64
+	// The highest revision of any response so far.
+	revision int64
 )
 
 func must[T any](value T, err error) T {
@@ -68,12 +70,20 @@ func record(update func()) {
 	}
 }
 
-func request(kind string, send func(context.Context) error) {
+// request exits if the revision of a response contradicts the order in real time, as that of a stale read does.
+func request(kind string, send func(context.Context) (int64, error)) {
+	mutex.Lock()
+	least := revision
+	mutex.Unlock()
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
-	err := send(ctx)
+	seen, err := send(ctx)
+	if err == nil && (seen < least || (kind == "put" && seen == least)) {
+		log.Fatalf("a %s returned revision %d, although %d was seen before it began", kind, seen, least)
+	}
 	record(func() {
+		revision = max(revision, seen)
 		total.Requests++
 		latencies = append(latencies, time.Since(began))
 		if err != nil {
@@ -85,20 +95,24 @@ func request(kind string, send func(context.Context) error) {
 }
 
 func put(client *clientv3.Client, prefix string) {
-	request("put", func(ctx context.Context) error {
+	request("put", func(ctx context.Context) (int64, error) {
 		key := prefix + strconv.FormatInt(keys.Add(1), 10)
-		_, err := client.Put(ctx, key, "value")
-		if err == nil {
-			record(func() { acknowledged = append(acknowledged, key) })
+		response, err := client.Put(ctx, key, "value")
+		if err != nil {
+			return 0, err
 		}
-		return err
+		record(func() { acknowledged = append(acknowledged, key) })
+		return response.Header.Revision, nil
 	})
 }
 
 func get(client *clientv3.Client) {
-	request("get", func(ctx context.Context) error {
-		_, err := client.Get(ctx, prefix)
-		return err
+	request("get", func(ctx context.Context) (int64, error) {
+		response, err := client.Get(ctx, prefix)
+		if err != nil {
+			return 0, err
+		}
+		return response.Header.Revision, nil
 	})
 }
 
