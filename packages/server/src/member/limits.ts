@@ -51,7 +51,9 @@ export const SICK_AFTER = {
   /** No entry is applied, although some are committed. */
   applyStalled: 2,
   /** From the start of a sickness until it counts as lasting. */
-  lasting: 5,
+  lasting: 4,
+  /** A peer that could vote for this member would have responded to a campaign by now. */
+  peerSilent: 3,
 } as const;
 
 /** Free disk space is measured before a batch is proposed, but at most this often. */

@@ -166,14 +166,12 @@ export class FitnessWatch implements Fitness {
     }
   }
 
-  /** Whether an election could succeed here. A peer that is connected and has a leader shows that only this member lacks one. */
+  /** Whether an election could succeed here. Peers that have a leader do not respond to this member's campaigns. */
   #reachesQuorum(): boolean {
-    const { cluster, transport } = this.#context;
+    const { cluster, contact } = this.#context;
     const voters = cluster.votingMembers();
     const electors = voters.filter(
-      ({ id }) =>
-        id === cluster.localId ||
-        (transport?.activeSinceMs(id) !== undefined && (this.#reportOf(id)?.leaderId ?? 0n) === 0n),
+      ({ id }) => id === cluster.localId || !this.#lasted(contact.silentTicksOf(id), SICK_AFTER.peerSilent),
     );
     return 2 * electors.length > voters.length;
   }

@@ -124,13 +124,14 @@ test('callers that may not retry are refused only after a long isolation, and no
   const { put, states } = apiOf(follower, trio.clock);
   trio.cutOff.add(follower.memberId);
   await trio.clock.advance(8 * ELECTION_MS);
+  follower.receiver.peerReachable(leader.memberId);
+  await trio.clock.advance(100);
   assert.deepEqual(
     await states(1500, put()),
     ['pending'],
-    'its peers are connected, so an election may follow',
+    'a peer has just connected, so an election may follow',
   );
-  for (const { memberId } of [leader, other]) trio.disconnected.add(memberId);
-  await trio.clock.advance(200);
+  await trio.clock.advance(2 * ELECTION_MS);
   assert.deepEqual(await states(1500, put()), [errors.noLeader.message]);
   follower.receiver.peerGone(other.memberId);
   await trio.clock.advance(200);

@@ -20,6 +20,10 @@ export class LeaderContact {
     return this.#ticks - this.#contactTick;
   }
 
+  silentTicksOf(id: bigint): number {
+    return this.#ticks - (this.#heard.get(id) ?? 0);
+  }
+
   heard(id: bigint): void {
     this.#heard.set(id, this.#ticks);
     if (this.#gone.size > 0) this.#gone.delete(id);
@@ -30,7 +34,7 @@ export class LeaderContact {
   }
 
   peerReachable(id: bigint): void {
-    this.#gone.delete(id);
+    this.heard(id);
   }
 
   isGone(id: bigint): boolean {
