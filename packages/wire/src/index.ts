@@ -12,6 +12,7 @@ export {
   type Http1ClientRequest,
   Http1Pool,
 } from './http1/client-pool.ts';
+export { type BufferedResponse, responseOf } from './http1/node-response.ts';
 export { ResponseError, type ResponseEvents, ResponseReader } from './http1/response-reader.ts';
 export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, isFragmented, type WireLimits } from './limits.ts';
 export { peerCommonName } from './peer-common-name.ts';

@@ -1,10 +1,10 @@
 /** Plain HTTP requests to any of the endpoints: failover, redirects, basic authentication, deadlines. */
 
-import { type ClientRequest, type IncomingMessage, request as requestHttp } from 'node:http';
+import { type ClientRequest, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
 import { describeTlsError, TlsAgent } from '@quorate/tls';
-import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions } from '@quorate/wire';
+import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions, responseOf } from '@quorate/wire';
 import { linkedController } from '../common/abort.ts';
 import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../common/limits.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
@@ -190,13 +190,9 @@ export class V2Http {
       sent.on('response', (incoming) => {
         clearTimer(toHeaders);
         if (incoming.statusCode === 200) request.onHeaders?.(incoming.headers);
-        readBody(incoming).then((body) => {
-          settle();
-          resolve({ status: incoming.statusCode ?? 0, headers: incoming.headers, body });
-        }, reject);
       });
-      sent.on('error', (error) => {
-        settle();
+      const limit = { maxBytes: MAX_V2_BODY_BYTES, message: 'client: response is too large' };
+      void responseOf(sent, limit).finally(settle).then(resolve, (error: Error) => {
         const description = describeTlsError(error);
         if (description !== error.message) error.message = description;
         reject(connected || error instanceof V2DeadlineError ? error : new NotSentError(error));
@@ -215,20 +211,6 @@ function curlCommand(url: URL, { method, body }: V2Request): string {
   const shown = body?.replace(/"password":"(?:[^"\\]|\\.)+"/g, `"password":"${HIDDEN}"`);
   const data = shown === undefined ? '' : ` -d ${JSON.stringify(shown)}`;
   return `curl -X ${method} ${url.origin}${url.pathname}${url.search}${data}`;
-}
-
-function readBody(incoming: IncomingMessage): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
-    let size = 0;
-    incoming.on('data', (chunk: Buffer) => {
-      size += chunk.length;
-      if (size > MAX_V2_BODY_BYTES) incoming.destroy(new Error('client: response is too large'));
-      else chunks.push(chunk);
-    });
-    incoming.on('end', () => resolve(Buffer.concat(chunks).toString('utf8')));
-    incoming.on('error', reject);
-  });
 }
 
 const ERRNO_TEXTS: Readonly<Record<string, string>> = {

@@ -1,8 +1,7 @@
 // The few Kubernetes API calls that a pod makes for the chart, with the credentials of its service account.
 import { readFileSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
-import { text } from 'node:stream/consumers';
+import { responseOf } from '@quorate/wire';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 
 const ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -99,7 +98,6 @@ export class KubernetesApi {
 
   async #call<T>(method: string, group: string, path: string, body?: object): Promise<T> {
     const payload = body === undefined ? '' : JSON.stringify(body);
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const options = {
         host: process.env['KUBERNETES_SERVICE_HOST'],
         port: process.env['KUBERNETES_SERVICE_PORT'],
@@ -114,12 +112,9 @@ export class KubernetesApi {
         },
         signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
       };
-      request(options, resolve).on('error', reject).end(payload);
-    });
-    const content = await text(response);
-    const { statusCode = 0, headers } = response;
-    if (statusCode < 300) return JSON.parse(content);
+    const { status, headers, body: content } = await responseOf(request(options).end(payload));
+    if (status < 300) return JSON.parse(content);
     const message = headers['content-type'] === 'application/json' ? JSON.parse(content).message : content;
-    throw new ApiError(statusCode, message);
+    throw new ApiError(status, message);
   }
 }

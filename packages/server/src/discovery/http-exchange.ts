@@ -1,9 +1,8 @@
 // One HTTP/1.1 request and its whole answer, directly or through an HTTP proxy, redirects followed.
+import { type BufferedResponse, responseOf } from '@quorate/wire';
 import {
   type ClientRequest,
   request as httpRequest,
-  type IncomingHttpHeaders,
-  type IncomingMessage,
 } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
@@ -20,11 +19,7 @@ export interface HttpAsk {
   readonly timeoutMs: number;
 }
 
-export interface HttpTold {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly body: string;
-}
+export type HttpTold = BufferedResponse;
 
 /** The time given for a request ran out. */
 export class ExchangeTimeout extends RegistryUnavailable {}
@@ -185,8 +180,12 @@ class Attempt {
     else if (to.protocol === 'https:')
       request = httpsRequest({ ...options, ...clientTls({}), agent: new TlsAgent() });
     else request = httpRequest({ ...options, agent: false });
-    this.#watch(request);
-    request.on('response', (response) => this.#read(response));
+    this.#requests.push(request);
+    const message = `${this.#ask.url.host} returned more than ${MAX_ANSWER_BYTES} bytes`;
+    responseOf(request, { maxBytes: MAX_ANSWER_BYTES, message }).then(
+      (response) => this.#settle(undefined, response),
+      (error: Error) => this.fail(unavailable(error)),
+    );
     request.end(this.#ask.form);
   }
 
@@ -204,7 +203,8 @@ class Attempt {
       proxy.protocol === 'https:'
         ? httpsRequest({ ...options, ...clientTls({}), agent: new TlsAgent() })
         : httpRequest(options);
-    this.#watch(request);
+    this.#requests.push(request);
+    request.on('error', (error) => this.fail(unavailable(error)));
     request.on('response', ({ statusCode }) => this.#refusedByProxy(proxy, statusCode));
     request.on('connect', ({ statusCode }, socket) => {
       if (statusCode !== 200) {
@@ -225,37 +225,6 @@ class Attempt {
 
   #refusedByProxy(proxy: URL, status: number | undefined): void {
     this.fail(new RegistryUnavailable(`the proxy ${proxy.host} returned status ${status}`));
-  }
-
-  #watch(request: ClientRequest): void {
-    this.#requests.push(request);
-    request.on('error', (error) => this.fail(unavailable(error)));
-  }
-
-  #read(response: IncomingMessage): void {
-    const chunks: Buffer[] = [];
-    let size = 0;
-    response.on('data', (chunk: Buffer) => {
-      size += chunk.length;
-      chunks.push(chunk);
-      if (size > MAX_ANSWER_BYTES) {
-        this.fail(
-          new RegistryUnavailable(`${this.#ask.url.host} returned more than ${MAX_ANSWER_BYTES} bytes`),
-        );
-      }
-    });
-    response.on('error', (error) => this.fail(unavailable(error)));
-    response.on('close', () => this.fail(new RegistryUnavailable('the response was truncated')));
-    response.on('end', () => {
-      if (this.#settled) return;
-      this.#settled = true;
-      const { statusCode = 0, headers } = response;
-      this.#settle(undefined, {
-        status: statusCode,
-        headers,
-        body: Buffer.concat(chunks).toString('utf8'),
-      });
-    });
   }
 }
 
