@@ -62,3 +62,8 @@ export function prefixRangeEnd(prefix: Uint8Array): Uint8Array {
 export function hex64(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16);
 }
+
+/** The inverse of `hex64`; undefined for anything but 1 to 16 hexadecimal digits. */
+export function parseHex64(text: unknown): bigint | undefined {
+  return typeof text === 'string' && /^[0-9a-f]{1,16}$/i.test(text) ? BigInt(`0x${text}`) : undefined;
+}

@@ -192,11 +192,13 @@ export class V2Http {
         if (incoming.statusCode === 200) request.onHeaders?.(incoming.headers);
       });
       const limit = { maxBytes: MAX_V2_BODY_BYTES, message: 'client: response is too large' };
-      void responseOf(sent, limit).finally(settle).then(resolve, (error: Error) => {
-        const description = describeTlsError(error);
-        if (description !== error.message) error.message = description;
-        reject(connected || error instanceof V2DeadlineError ? error : new NotSentError(error));
-      });
+      void responseOf(sent, limit)
+        .finally(settle)
+        .then(resolve, (error: Error) => {
+          const description = describeTlsError(error);
+          if (description !== error.message) error.message = description;
+          reject(connected || error instanceof V2DeadlineError ? error : new NotSentError(error));
+        });
       sent.end(request.body);
     });
   }

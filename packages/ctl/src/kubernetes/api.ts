@@ -98,20 +98,20 @@ export class KubernetesApi {
 
   async #call<T>(method: string, group: string, path: string, body?: object): Promise<T> {
     const payload = body === undefined ? '' : JSON.stringify(body);
-      const options = {
-        host: process.env['KUBERNETES_SERVICE_HOST'],
-        port: process.env['KUBERNETES_SERVICE_PORT'],
-        method,
-        path: `/${group}/namespaces/${this.#namespace}/${path}`,
-        ca: accountFile('ca.crt'),
-        headers: {
-          // Read each time, because the kubelet rotates it.
-          authorization: `Bearer ${accountFile('token').trim()}`,
-          'content-type': 'application/json',
-          'content-length': Buffer.byteLength(payload),
-        },
-        signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
-      };
+    const options = {
+      host: process.env['KUBERNETES_SERVICE_HOST'],
+      port: process.env['KUBERNETES_SERVICE_PORT'],
+      method,
+      path: `/${group}/namespaces/${this.#namespace}/${path}`,
+      ca: accountFile('ca.crt'),
+      headers: {
+        // Read each time, because the kubelet rotates it.
+        authorization: `Bearer ${accountFile('token').trim()}`,
+        'content-type': 'application/json',
+        'content-length': Buffer.byteLength(payload),
+      },
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+    };
     const { status, headers, body: content } = await responseOf(request(options).end(payload));
     if (status < 300) return JSON.parse(content);
     const message = headers['content-type'] === 'application/json' ? JSON.parse(content).message : content;

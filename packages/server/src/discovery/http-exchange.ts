@@ -1,13 +1,11 @@
 // One HTTP/1.1 request and its whole answer, directly or through an HTTP proxy, redirects followed.
-import { type BufferedResponse, responseOf } from '@quorate/wire';
-import {
-  type ClientRequest,
-  request as httpRequest,
-} from 'node:http';
+
+import { type ClientRequest, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
 import { clientTls, connectTls, TlsAgent } from '@quorate/tls';
+import { type BufferedResponse, responseOf } from '@quorate/wire';
 import { DiscoveryFailure, RegistryUnavailable } from './failures.ts';
 import { MAX_ANSWER_BYTES, MAX_REDIRECTS } from './limits.ts';
 

@@ -1,6 +1,6 @@
 // Parses members from entries, the backend and the v2 store. IDs and encoders are in the storage package, because etcdutl uses
 // them too.
-import { assert } from '@quorate/base';
+import { assert, parseHex64 } from '@quorate/base';
 import type { ClusterMember, MemberAttributes, RaftAttributes } from '@quorate/storage';
 
 export {
@@ -82,8 +82,9 @@ function stringsField(value: Record<string, unknown>, name: string): readonly st
   return field as string[];
 }
 
-/** Parses an id as Go prints ids: hexadecimal without prefix. */
+/** `parseHex64` for an ID from the member's own data, which must be valid. */
 export function parseHexId(text: string): bigint {
-  assert(/^[0-9a-f]{1,16}$/i.test(text), `not a member id: ${text}`);
-  return BigInt(`0x${text}`);
+  const id = parseHex64(text);
+  assert(id !== undefined, `not a member id: ${text}`);
+  return id;
 }

@@ -1,5 +1,5 @@
 // The real network of --self-heal: DNS, the peers' ports, and this member's own ports while it waits.
-import { hex64, nodeDisk } from '@quorate/base';
+import { hex64, nodeDisk, parseHex64 } from '@quorate/base';
 import type { HttpHandler } from '@quorate/wire';
 import type { JoinCredentials } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
@@ -8,7 +8,7 @@ import { dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
 import type { Metrics } from '../../ops/metrics.ts';
 import { StartPages } from '../../ops/start-pages.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
-import { HEAL_PATH, headerText, parseId, senderOf } from '../../peer/http/headers.ts';
+import { HEAL_PATH, headerText, senderOf } from '../../peer/http/headers.ts';
 import { fail } from '../../peer/http/respond.ts';
 import { askStanding, requestChange, respondWithStanding } from '../../peer/requests/healing.ts';
 import { type PortParts, Ports } from '../instance/ports.ts';
@@ -90,7 +90,7 @@ function waitingHandler(reception: Reception): HttpHandler {
     request.resume();
     if (request.method === 'GET' && request.url === HEAL_PATH)
       return respondWithStanding(response, reception.standing());
-    const clusterId = parseId(headerText(request.headers, 'x-etcd-cluster-id'));
+    const clusterId = parseHex64(headerText(request.headers, 'x-etcd-cluster-id'));
     const sender = senderOf(request.headers);
     if (clusterId !== undefined && sender !== undefined) reception.dialled(clusterId, sender.peerURLs);
     fail(response, 503, 'the member is starting');

@@ -1,9 +1,9 @@
 // Checks the sender of a Raft message, stream or snapshot: its cluster, history and version, and whether it was removed.
-import { hex64 } from '@quorate/base';
+import { hex64, parseHex64 } from '@quorate/base';
 import type { RaftMessage } from '@quorate/proto';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { PeerPortParts } from '../port-parts.ts';
-import { HISTORY_MISMATCH, headerText, parseId, refusalOf, senderOf } from './headers.ts';
+import { HISTORY_MISMATCH, headerText, refusalOf, senderOf } from './headers.ts';
 import { fail, JSON_TYPE, respond } from './respond.ts';
 
 export function setClusterHeader(parts: PeerPortParts, response: HttpResponse): void {
@@ -38,7 +38,7 @@ export function admit(parts: PeerPortParts, request: HttpRequest, response: Http
 }
 
 export function recordSender(parts: PeerPortParts, request: HttpRequest): void {
-  const from = parseId(headerText(request.headers, 'x-server-from'));
+  const from = parseHex64(headerText(request.headers, 'x-server-from'));
   if (from !== undefined) parts.transport.peers.get(from)?.status.noteHeaders(request.headers);
   const sender = senderOf(request.headers);
   if (sender !== undefined) parts.transport.addRemote(sender.id, sender.peerURLs);
@@ -54,7 +54,7 @@ export function rejectRemoved(
   message: RaftMessage,
   response: HttpResponse,
 ): boolean {
-  const from = parseId(headerText(request.headers, 'x-server-from')) ?? message.from;
+  const from = parseHex64(headerText(request.headers, 'x-server-from')) ?? message.from;
   if (!parts.transport.isRemoved(from)) return false;
   parts.logger.warn('rejected Raft message from removed member', {
     'local-member-id': hex64(parts.member.memberId),

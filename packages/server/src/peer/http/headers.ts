@@ -1,6 +1,6 @@
 // The paths of the peer protocol, the headers that identify a peer, and the compatibility check on them.
 
-import { hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
+import { hex64, MIN_CLUSTER_VERSION, parseHex64 } from '@quorate/base';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerSoftware } from '../../contracts/transport.ts';
 import { compareVersions, parseVersion, type Version } from '../../membership/version.ts';
@@ -79,11 +79,6 @@ export function rejectionIn(headers: Headers, { admit }: Identity): Rejection | 
   return sender && admit?.(sender);
 }
 
-/** Parses a hexadecimal ID as Go prints it. Returns undefined if it is invalid. */
-export function parseId(text: string): bigint | undefined {
-  return /^[0-9a-fA-F]{1,16}$/.test(text) ? BigInt(`0x${text}`) : undefined;
-}
-
 /** The sender's version, or undefined if the header is invalid. */
 export function serverVersionOf(headers: Headers): string | undefined {
   const text = headerText(headers, 'x-server-version') || DEFAULT_VERSION;
@@ -114,7 +109,7 @@ export function refusalOf(headers: Headers, identity: Identity): string | undefi
 
 /** The sender's ID and peer URLs, if the headers carry both. */
 export function senderOf(headers: Headers): { id: bigint; peerURLs: string[] } | undefined {
-  const id = parseId(headerText(headers, 'x-server-from'));
+  const id = parseHex64(headerText(headers, 'x-server-from'));
   const urls = headerText(headers, 'x-peerurls');
   return id === undefined || urls === '' ? undefined : { id, peerURLs: urls.split(',') };
 }

@@ -1,9 +1,9 @@
 // Serves `POST /raft` and `GET /raft/stream/{kind}/{id}`.
-import { hex64 } from '@quorate/base';
+import { hex64, parseHex64 } from '@quorate/base';
 import { DecodeError, RaftMessage } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import { admit, recordSender, rejectRemoved } from '../http/admission.ts';
-import { extensionHeaders, headerText, parseId, STREAM_PATHS, type StreamKind } from '../http/headers.ts';
+import { extensionHeaders, headerText, STREAM_PATHS, type StreamKind } from '../http/headers.ts';
 import { disconnect, fail, noContent, requireMethod } from '../http/respond.ts';
 import { MAX_MESSAGE_BYTES } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
@@ -49,7 +49,7 @@ export function serveStream(
     fail(response, 404, 'invalid path');
     return;
   }
-  const from = parseId(path.slice(slash + 1));
+  const from = parseHex64(path.slice(slash + 1));
   if (from === undefined) {
     fail(response, 404, 'invalid from');
     return;

@@ -1,9 +1,10 @@
 // Fetches the members and versions of a cluster that this member has not joined yet.
 
+import { parseHex64 } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import type { ClusterInquirer, RemoteCluster, RemoteVersions } from '../../contracts/remote-cluster.ts';
 import type { PeerHttpClient } from '../http/client.ts';
-import { headerText, MEMBERS_PATH, parseId, REPORT_PATH, VERSION_PATH } from '../http/headers.ts';
+import { headerText, MEMBERS_PATH, REPORT_PATH, VERSION_PATH } from '../http/headers.ts';
 import { CLUSTER_QUESTION_TIMEOUT_MS } from '../limits.ts';
 import { parseMembers } from './members-json.ts';
 import { reportIn } from './report.ts';
@@ -16,7 +17,7 @@ export async function fetchMembers(
   const response = await client.fetch({ method: 'GET', url, path: MEMBERS_PATH, timeoutMs });
   if (response.status !== 200) throw new Error(`unexpected http status ${response.status}`);
   const members = parseMembers(response.body.toString('utf8'));
-  const clusterId = parseId(headerText(response.headers, 'x-etcd-cluster-id'));
+  const clusterId = parseHex64(headerText(response.headers, 'x-etcd-cluster-id'));
   if (clusterId === undefined) throw new Error('the response has no cluster ID');
   if (members.length === 0) throw new Error('failed to get raft cluster member(s) from the given URLs');
   return { clusterId, members };

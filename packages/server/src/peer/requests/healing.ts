@@ -1,6 +1,6 @@
 // Both sides of the peer routes of --self-heal: `GET /self-heal` reports a process's standing, and `POST` changes the membership.
 
-import { hex64 } from '@quorate/base';
+import { hex64, parseHex64 } from '@quorate/base';
 import { parseHistory } from '@quorate/storage';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
@@ -14,7 +14,7 @@ import type {
 import { parseRecoveryMark } from '../../contracts/healing.ts';
 import { parsePosition } from '../../contracts/peer-report.ts';
 import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
-import { CLUSTER_ID_MISMATCH, HEAL_PATH, headerText, parseId } from '../http/headers.ts';
+import { CLUSTER_ID_MISMATCH, HEAL_PATH, headerText } from '../http/headers.ts';
 import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
 import { CLUSTER_QUESTION_TIMEOUT_MS, MAX_LEASE_REQUEST_BYTES, STANDING_TIMEOUT_MS } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
@@ -185,7 +185,7 @@ function fieldsOf(value: unknown): Fields {
 }
 
 function idOf(value: unknown): bigint {
-  const id = typeof value === 'string' ? parseId(value) : undefined;
+  const id = parseHex64(value);
   if (id === undefined) throw new SyntaxError('expected a hexadecimal ID');
   return id;
 }

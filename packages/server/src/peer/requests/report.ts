@@ -1,4 +1,5 @@
 // Peer reports on the wire: JSON, in a header of every Raft request and as the body of `GET /members/history`.
+import { parseHex64 } from '@quorate/base';
 import { parseHistory } from '@quorate/storage';
 import {
   type DigestReport,
@@ -69,8 +70,9 @@ function parseMark(value: unknown): EntryMark {
 }
 
 function id(value: unknown): bigint {
-  if (typeof value !== 'string' || !/^[0-9a-f]{1,16}$/.test(value)) throw new SyntaxError('invalid ID');
-  return BigInt(`0x${value}`);
+  const parsed = parseHex64(value);
+  if (parsed === undefined) throw new SyntaxError('invalid ID');
+  return parsed;
 }
 
 function count(value: unknown): number {

@@ -1,9 +1,9 @@
 // Serves `/raft/snapshot`: POST receives a snapshot, GET downloads one, and OPTIONS lists the accepted formats.
-import { errors } from '@quorate/base';
+import { errors, parseHex64 } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import { admit, recordSender, rejectRemoved } from '../http/admission.ts';
-import { headerText, parseId } from '../http/headers.ts';
+import { headerText } from '../http/headers.ts';
 import { disconnect, fail, noContent, requireMethod, respond, TEXT } from '../http/respond.ts';
 import type { PeerPortParts } from '../port-parts.ts';
 import { BBOLT_FORM, PAGES_FORM } from './body.ts';
@@ -49,7 +49,7 @@ export function serveSnapshot(parts: PeerPortParts, request: HttpRequest, respon
 function serveDownload(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
   if (!admit(parts, request, response)) return;
   const { giver, member } = parts;
-  const from = parseId(headerText(request.headers, 'x-server-from'));
+  const from = parseHex64(headerText(request.headers, 'x-server-from'));
   if (from === undefined || member.membership.member(from) === undefined) {
     fail(response, 403, 'error sender not found');
   } else if (member.isQuarantined()) fail(response, 503, errors.corrupt.message);
