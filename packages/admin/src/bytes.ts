@@ -8,6 +8,8 @@ const UTF8_SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\x
 /** Control, formatting and spacing characters, which would make different keys look the same. */
 const INVISIBLE = /[\p{C}\p{Z}]/u;
 const HEX_ROW_BYTES = 16;
+/** Few enough to be the arguments of one call. */
+const PIECE_BYTES = 8192;
 
 export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
   const array = new Uint8Array(bytes.length);
@@ -16,7 +18,11 @@ export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
 }
 
 export function fromText(text: string): Bytes {
-  return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
+  const array = new TextEncoder().encode(text);
+  const pieces: Bytes[] = [];
+  for (let at = 0; at < array.length; at += PIECE_BYTES)
+    pieces.push(Reflect.apply(String.fromCharCode, undefined, array.subarray(at, at + PIECE_BYTES)));
+  return pieces.join('');
 }
 
 /** Undefined if the bytes are not valid UTF-8. */

@@ -1,11 +1,17 @@
 // The text of a key file, and errors that name a line of it.
-import { escapeBytes, fromText } from '../bytes.ts';
+import { type Bytes, escapeBytes, fromText } from '../bytes.ts';
 
 /** A valid file nests three levels deep. */
 export const MAX_NESTING = 32;
 export const TOO_DEEP = `lists and mappings nest more than ${MAX_NESTING} levels deep`;
 
 const EXCERPT_LENGTH = 60;
+const MAX_QUOTED_BYTES = 200;
+
+/** Part of a file, escaped and shortened for an error message. */
+export function shorten(bytes: Bytes): string {
+  return escapeBytes(bytes.slice(0, MAX_QUOTED_BYTES)) + (bytes.length > MAX_QUOTED_BYTES ? '…' : '');
+}
 
 export class KeyFileError extends Error {
   override readonly name = 'KeyFileError';

@@ -1,18 +1,14 @@
 // Reads the file of `etcdctl apply`, in YAML or JSON. People edit it, so every value stays as typed, and whatever YAML
 // would silently read as something else is an error with its line.
 import { isAlias, isMap, isScalar, type Node, type YAMLMap } from 'yaml';
-import { type Bytes, escapeBytes, fromText } from '../bytes.ts';
+import { type Bytes, fromText } from '../bytes.ts';
+import { HeapBudget } from './heap-budget.ts';
 import { NO_COMMENTS, parseJsonNodes } from './json-nodes.ts';
-import { KeyFileError, Source } from './key-file-source.ts';
+import { KeyFileError, Source, shorten } from './key-file-source.ts';
 import { parseYamlNodes } from './yaml-nodes.ts';
 
 export const MAX_KEY_FILE_BYTES = 128 * 1024 * 1024;
 
-/** The memory that parsing takes, measured. The YAML library builds a string in double quotes one character at a time. */
-const YAML_LEXEME_BYTES = 200;
-const YAML_COLLECTION_BYTES = 1000;
-const YAML_QUOTED_CHARACTER_BYTES = 32;
-const JSON_VALUE_BYTES = 500;
 const DEFAULT_HEAP_BYTES = 4 * 1024 ** 3;
 
 /** The start of a JSON object, which a file has whatever its name. */
@@ -46,16 +42,18 @@ function decode(file: Uint8Array): string {
     return normalize(new TextDecoder(encoding, { fatal: true }).decode(file));
   } catch {
     const text = normalize(new TextDecoder(encoding).decode(file));
-    const line = text.slice(0, text.indexOf('\ufffd')).split('\n').length;
-    throw new KeyFileError(`line ${line}: the text is not valid ${encoding}; save the file as UTF-8`);
+    const problem = `the text is not valid ${encoding}; save the file as UTF-8`;
+    throw new Source(text).error(text.indexOf('\ufffd'), problem);
   }
 }
 
 class Parser {
   readonly #source: Source;
+  readonly #budget: HeapBudget;
   readonly #looksLikeJson: boolean;
 
-  constructor(source: Source) {
+  constructor(source: Source, budget: HeapBudget) {
+    this.#budget = budget;
     this.#source = source;
     this.#looksLikeJson = JSON_START.test(source.text);
   }
@@ -70,12 +68,12 @@ class Parser {
     for (const section of ['keys', 'base64Keys']) {
       for (const { key: node, value } of this.#entries(fields.get(section), section)) {
         const key = section === 'keys' ? this.#text(node, 'the key') : this.#base64(node, 'the key');
-        const name = `the key "${escapeBytes(key)}"`;
+        this.#budget.checkKey(this.#source, offsetOf(node), key);
+        const name = `the key "${shorten(key)}"`;
         if (key === '') this.#fail(node, 'a key is empty');
         if (values.has(key))
           this.#fail(node, `${name} is already on line ${this.#line(firstNodes.get(key))}`);
-        if (!key.startsWith(prefix))
-          this.#fail(node, `${name} is outside the prefix "${escapeBytes(prefix)}"`);
+        if (!key.startsWith(prefix)) this.#fail(node, `${name} is outside the prefix "${shorten(prefix)}"`);
         firstNodes.set(key, node);
         values.set(key, this.#value(value, `the value of ${name}`, node));
       }
@@ -90,7 +88,7 @@ class Parser {
     for (const { key, value } of root.items) {
       const name = this.#text(key, 'the field name');
       if (!['prefix', 'keys', 'base64Keys'].includes(name)) {
-        this.#fail(key, `unknown field "${escapeBytes(name)}"; ${layout}`);
+        this.#fail(key, `unknown field "${shorten(name)}"; ${layout}`);
       }
       if (fields.has(name)) this.#fail(key, `the field "${name}" appears twice`);
       fields.set(name, value);
@@ -125,6 +123,7 @@ class Parser {
       this.#fail(node, `${what} starts with a YAML anchor or tag; ${QUOTE_ADVICE}`);
     }
     const text = String(node.value);
+    this.#budget.checkText(this.#source, offsetOf(node), text);
     if (this.#looksLikeJson && node.type === 'PLAIN') {
       if (COMMENT.test(text)) this.#fail(node, NO_COMMENTS);
       if (text === 'null')
@@ -141,7 +140,7 @@ class Parser {
   }
 
   #line(node: unknown): number {
-    return this.#source.lineAt((node as Node | null)?.range?.[0] ?? 0);
+    return this.#source.lineAt(offsetOf(node));
   }
 
   #fail(node: unknown, problem: string): never {
@@ -149,14 +148,12 @@ class Parser {
   }
 }
 
-function isBlank(node: unknown): boolean {
-  return node === undefined || node === null || (isScalar(node) && node.type === 'PLAIN' && !node.value);
+function offsetOf(node: unknown): number {
+  return (node as Node | null)?.range?.[0] ?? 0;
 }
 
-function yamlCost(lexeme: string): number {
-  if (/^[[{?-]$/.test(lexeme)) return YAML_COLLECTION_BYTES;
-  if (lexeme === ',') return 3 * YAML_LEXEME_BYTES;
-  return YAML_LEXEME_BYTES + (lexeme[0] === '"' ? YAML_QUOTED_CHARACTER_BYTES * lexeme.length : 0);
+function isBlank(node: unknown): boolean {
+  return node === undefined || node === null || (isScalar(node) && node.type === 'PLAIN' && !node.value);
 }
 
 /** @returns undefined for a file without content @throws KeyFileError */
@@ -167,19 +164,10 @@ export function readKeyFile(
   if (file.length > MAX_KEY_FILE_BYTES) {
     throw new KeyFileError(`the file exceeds ${MAX_KEY_FILE_BYTES >> 20} MiB; split it by prefix`);
   }
+  const budget = new HeapBudget(heapBytes, file);
   const source = new Source(decode(file));
-  // The text, and the keys and values that are made of it.
-  let freeBytes = 0.9 * heapBytes - 3 * source.text.length;
-  const charge = (offset: number, bytes: number): void => {
-    freeBytes -= bytes;
-    if (freeBytes >= 0) return;
-    throw source.error(
-      offset,
-      `the file is too large for a heap of ${Math.round(heapBytes / 2 ** 20)} MiB; split it by prefix`,
-    );
-  };
   const root = /\.json$/i.test(name)
-    ? parseJsonNodes(source, (offset) => charge(offset, JSON_VALUE_BYTES))
-    : parseYamlNodes(source, (offset, lexeme) => charge(offset, yamlCost(lexeme)));
-  return new Parser(source).parse(root);
+    ? parseJsonNodes(source, (offset) => budget.chargeJsonValue(source, offset))
+    : parseYamlNodes(source, (offset, lexeme) => budget.chargeYamlLexeme(source, offset, lexeme));
+  return new Parser(source, budget).parse(root);
 }

@@ -1,8 +1,8 @@
 // Drives the YAML library token by token. Its `parseDocument` builds the whole tree and collects every error before
 // anything can be checked, so that a megabyte of brackets takes a gigabyte of memory.
 import { Composer, type CST, Lexer, Parser } from 'yaml';
-import { escapeBytes, fromText } from '../bytes.ts';
-import { type KeyFileError, MAX_NESTING, type Source, TOO_DEEP } from './key-file-source.ts';
+import { fromText } from '../bytes.ts';
+import { type KeyFileError, MAX_NESTING, type Source, shorten, TOO_DEEP } from './key-file-source.ts';
 
 /** Besides the collections, the parser's stack holds the document and one scalar. */
 const MAX_STACK = MAX_NESTING + 2;
@@ -24,7 +24,7 @@ function* tokensOf(source: Source, onLexeme: (offset: number, lexeme: string) =>
 /** @param onLexeme called before each lexeme is parsed @returns the root node @throws KeyFileError */
 export function parseYamlNodes(source: Source, onLexeme: (offset: number, lexeme: string) => void): unknown {
   const syntaxError = (offset: number, message: string): KeyFileError =>
-    source.syntaxError(offset, escapeBytes(fromText(message)));
+    source.syntaxError(offset, shorten(fromText(message)));
   let firstError: KeyFileError | undefined;
   // The composer catches what this throws and reports it again, once for each level.
   const onError = (

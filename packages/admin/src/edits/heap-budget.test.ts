@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { test } from 'node:test';
+import { readKeyFile } from './read-key-file.ts';
+
+const HEAP_MIB = 32;
+
+// Files are built as buffers, which are outside the heap.
+const SCRIPT = String.raw`
+  const { readKeyFile } = await import(process.argv[1]);
+  const yaml = 'prefix: ""\nkeys:\n  a: ';
+  const json = '{"prefix": "", "keys": {"a';
+  const files = [
+    ['k.json', json + '": "', 'x', 5, '"}}'],
+    ['k.json', json + '": "', 'x', 40, '"}}'],
+    ['k.json', json + '": {"base64": "', 'A ', 4, '"}}}'],
+    ['k.json', json, '\x7f', 0.8, '": ""}}'],
+    ['k.json', '', '\r', 4, '{}'],
+    ['k.yaml', yaml + '|\n', '   x\n', 4, ''],
+    ['k.yaml', yaml + 'x\n', '   x\n', 4, ''],
+    ['k.yaml', yaml + "'", "''", 4, "'"],
+  ];
+  for (const [name, start, unit, mib, end] of files) {
+    const middle = Buffer.alloc(Math.floor((mib * 2 ** 20) / unit.length) * unit.length, unit);
+    try {
+      readKeyFile(Buffer.concat([Buffer.from(start), middle, Buffer.from(end)]), { name, heapBytes: ${HEAP_MIB} << 20 });
+    } catch (error) {
+      console.log(error.message);
+    }
+  }`;
+
+test('a file with long keys, values or runs of line breaks is refused before it exhausts the heap', () => {
+  const module = new URL('./read-key-file.js', import.meta.url).href;
+  const flags = [`--max-old-space-size=${HEAP_MIB}`, '--input-type=module', '-e', SCRIPT, module];
+  const { status, stdout, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
+  assert.equal(status, 0, stderr.slice(0, 1000));
+  assert.equal(stdout.match(/too large for a heap of 32 MiB/g)?.length, 8, stdout);
+});
+
+test('a value as large as a request fits a small heap', () => {
+  const value = 'é'.repeat(750_000);
+  const file = Buffer.from(JSON.stringify({ prefix: '', keys: { a: value } }));
+  const read = readKeyFile(file, { name: 'k.json', heapBytes: 96 << 20 });
+  assert.ok(read?.values.get('a') === Buffer.from(value).toString('latin1'));
+});
+
+test('an error repeats only the start of a long key', () => {
+  const file = Buffer.from(JSON.stringify({ prefix: '/a', keys: { ['k'.repeat(100_000)]: '' } }));
+  assert.throws(() => readKeyFile(file, { name: 'k.json' }), {
+    message: /^line 1: the key "k{200}…" is outside the prefix "\/a"$/,
+  });
+});
