@@ -82,10 +82,15 @@ export class Admission {
     );
   }
 
+  /** Whether the call asked for a leader and is due the error `no leader`. */
+  lacksLeaderFor(call: CallContext): boolean {
+    return this.#lacksLeader() && requiresLeader(call);
+  }
+
   /** Why the call cannot be served now, if so. A stream is admitted when it opens, before it has a request. */
   refuse<Request>(method: Method<Request>, call: CallContext, request?: Request): EtcdError | undefined {
     const member = this.#member;
-    const lacksLeader = this.#lacksLeader() && requiresLeader(call);
+    const lacksLeader = this.lacksLeaderFor(call);
     if (method.isProbe) {
       // Quorate's client leaves a member on this error.
       const isShedding = this.fitness?.sickness?.othersServe === 'likely' && requiresLeader(call);

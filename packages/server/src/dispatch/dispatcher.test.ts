@@ -7,11 +7,13 @@ import { createServer, GrpcRouter } from '@quorate/wire';
 import { registerV3 } from '../api/v3/register.ts';
 import { FakeStream, failure, start, startRaw } from '../api/v3/testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
+import type { Fitness } from '../contracts/fitness.ts';
 import type { ReadSink } from '../contracts/member-api.ts';
 import { createGateway } from '../gateway/gateway.ts';
 import type { Authorizer, Who } from './caller.ts';
 import type { Outcome } from './completion.ts';
 import { maxUnscreenedBytes, maxWaitingRequestBytes } from './limits.ts';
+import { tryElsewhere } from './shedding.ts';
 
 const { KV, Watch } = services;
 const key = Buffer.from('k');
@@ -40,14 +42,14 @@ class SwitchedAuth implements Authorizer {
 }
 
 /** A member whose read barriers wait until the test releases them. */
-async function laggingMember(t: TestContext) {
+async function laggingMember(t: TestContext, fitness?: Fitness) {
   const member = await createMemoryMember();
   t.after(() => member.stop());
   const auth = new SwitchedAuth();
   const router = new GrpcRouter();
   const barriers: ReadSink[] = [];
   const outcomes: Outcome[] = [];
-  const api = Object.assign(member.api, { readBarrier: (sink: ReadSink) => barriers.push(sink) });
+  const api = Object.assign(member.api, { fitness, readBarrier: (sink: ReadSink) => barriers.push(sink) });
   const requestObserver = { begin: () => (outcome: Outcome) => outcomes.push(outcome) };
   const { answers } = registerV3(router, api, { ...testWorld, auth, requestObserver });
   const catchUp = (): void => {
@@ -158,6 +160,20 @@ test('unknown callers wait within a budget, which a cancelled call leaves only w
   catchUp();
   const codes = await Promise.all(calls.map(async ({ outcome }) => (await outcome).error?.code));
   assert.deepEqual(codes, [undefined, GrpcCode.PermissionDenied, GrpcCode.PermissionDenied]);
+});
+
+test('a large request of an unknown caller does not wait on a member without a leader', async (t) => {
+  const sickness = { reason: 'no-leader', othersServe: 'likely', isLasting: true } as const;
+  const fitness = { sickness, reasons: [], isOutOfTouch: true, space: undefined, onChange: () => () => {} };
+  const { member, router, barriers } = await laggingMember(t, fitness);
+  member.state.leader = 0n;
+  barriers.push = () => assert.fail('the request waits for a read index');
+  for (const value of [key, Buffer.alloc(maxUnscreenedBytes)]) {
+    const refusal = async (headers: Record<string, string>) =>
+      (await start(router, KV.Put, { key, value }, headers).outcome).error?.message;
+    assert.equal(await refusal({ hasleader: 'true' }), errors.noLeader.message);
+    assert.equal(await refusal({ hasleader: 'true', 'quorate-retries': 'true' }), tryElsewhere.message);
+  }
 });
 
 test('a large request is decoded only once its caller is known', async (t) => {

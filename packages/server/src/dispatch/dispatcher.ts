@@ -110,7 +110,7 @@ export class Dispatcher {
   }
 
   #addScreen<Request>(endpoint: MeteredMethod<Request>): void {
-    const screen = new CallerScreen(this.#policy, this.#member);
+    const screen = new CallerScreen(this.#policy, this.admission, this.#member);
     this.#screens.set(endpoint.method.codec.path, (call, bytes, decide) =>
       screen.screen(call, bytes, (refusal) => {
         if (refusal !== undefined && call.meter === undefined) meterOf(endpoint, call, bytes);
