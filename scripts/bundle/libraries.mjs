@@ -6,9 +6,9 @@ import { root } from '../setup.mjs';
 
 /**
  * Tracing uses a small part of the OpenTelemetry SDK, whose API package is installed anyway, for prom-client. The archive
- * uses a small part of age's cryptography libraries. croner is a single file.
+ * uses a small part of age's cryptography libraries.
  */
-const INLINED = /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|croner)$|^@(noble|scure)\//;
+const INLINED = /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch)$|^@(noble|scure)\//;
 
 export const externalLibraries = {
   name: 'external-libraries',
