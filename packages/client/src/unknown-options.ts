@@ -1,5 +1,6 @@
 /** Warns of client options that have no effect, such as those of the etcd3 package. */
 import type { ClientOptions } from './client-options.ts';
+import { warnOfIgnoredOptions } from './common/ignored-options.ts';
 
 const KNOWN: Readonly<Record<keyof ClientOptions, true>> = {
   endpoints: true,
@@ -29,11 +30,5 @@ const REPLACEMENTS = new Map([
 ]);
 
 export function warnOfUnknownOptions(options: object): void {
-  for (const [name, value] of Object.entries(options)) {
-    if (Object.hasOwn(KNOWN, name) || value === undefined) continue;
-    const replacement = REPLACEMENTS.get(name) ?? `one of ${Object.keys(KNOWN).join(', ')}`;
-    process.emitWarning(`EtcdClient ignores the option ${JSON.stringify(name)}; use ${replacement}`, {
-      code: 'QUORATE_UNKNOWN_OPTION',
-    });
-  }
+  warnOfIgnoredOptions('EtcdClient', options, KNOWN, REPLACEMENTS);
 }

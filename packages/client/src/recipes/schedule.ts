@@ -8,6 +8,7 @@
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CompareTarget } from '@quorate/proto';
+import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { CLOCK_CHECK_MS, DEFAULT_MAX_LATENESS_MS, MIN_LATENESS_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
 import { isTransient } from '../connection/request-error.ts';
@@ -51,6 +52,14 @@ export interface Schedule extends DrainableTask {
   readonly claim: Claim | undefined;
 }
 
+const KNOWN_OPTIONS: Readonly<Record<keyof ScheduleOptions, true>> = {
+  timeZone: true,
+  maxLatenessMs: true,
+  ttlSeconds: true,
+  signal: true,
+  onError: true,
+};
+
 interface Position {
   readonly timeMs: number;
   readonly modRevision: number;
@@ -65,6 +74,8 @@ export function schedule(
 ): Schedule {
   const scope = parent.derive(textCodec, queueOf(name));
   const label = labelOf('schedule', name);
+  // Other schedulers spell it `timezone` or `tz`, which would run the task in UTC without notice.
+  warnOfIgnoredOptions(label, options, KNOWN_OPTIONS);
   const runner = new Runner(scope, label, new Ticks(expression, options.timeZone ?? 'UTC'), task, options);
   const { ttlSeconds } = options;
   const standing = keepHolding(
