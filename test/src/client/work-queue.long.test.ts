@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Job, ValidationError } from '@quorate/client';
+import { type ClientOptions, type Job, ValidationError } from '@quorate/client';
+import { connectGrpc } from '@quorate/wire';
 import {
   connectPrevious,
   losingResponses,
@@ -41,6 +42,58 @@ onEveryServer(
       await Promise.all([consumer.stop(), drained]);
       await using again = await queue.take();
       assert.deepEqual([again.value, again.deliveries], [running[2]?.value, 2]);
+    });
+
+    it('runs a job whose claim is in flight when the drain begins', async (t) => {
+      const dial: ClientOptions['dial'] = (target, options) => {
+        const channel = connectGrpc(target, options);
+        const unary = channel.unary.bind(channel);
+        channel.unary = async (path, request, settings) => {
+          const response = await unary(path, request, settings);
+          if (Buffer.concat([request].flat()).includes('/deliveries/'))
+            void consumer.stop({ drain: true });
+          return response;
+        };
+        return channel;
+      };
+      const queue = connect(t, { dial }).queue('in-flight');
+      for (const value of ['first', 'second']) await queue.push(value);
+      const handled: string[] = [];
+      const consumer = queue.consume(({ value }) => handled.push(value), { maxDeliveries: 1 });
+      await consumer.done;
+      assert.deepEqual(handled, ['first']);
+      await using next = await queue.take();
+      assert.deepEqual([next.value, next.deliveries], ['second', 1]);
+    });
+
+    it('lets a handler acknowledge or release its job, and reports a lost claim as such', async (t) => {
+      const etcd = connect(t);
+      const queue = etcd.queue('by-hand');
+      for (const value of ['ack', 'release', 'lose']) await queue.push(value);
+      const errors: unknown[] = [];
+      const consumer = queue.consume(
+        async (job) => {
+          if (job.value === 'ack') await job.ack();
+          else if (job.deliveries > 1) return;
+          else if (job.value === 'release') await job.release();
+          else await Promise.all([etcd.lease.revoke(job.claim.lease), job.claim.ended]);
+        },
+        { onError: (error) => errors.push(error) },
+      );
+      await until('an empty queue', async () => (await queue.size()) === 0);
+      await consumer.stop({ drain: true });
+      assert.match(errors.join('\n'), /^ClaimLostError: [^\n]*$/);
+    });
+
+    it('leaves the jobs of a nested queue alone', async (t) => {
+      const etcd = connect(t);
+      for (const name of ['outer/jobs', 'outer/dead']) await etcd.queue(name).push('nested');
+      const queue = etcd.queue('outer');
+      await queue.push('own');
+      await using job = await queue.take();
+      assert.equal(job.value, 'own');
+      await assert.rejects(queue.take({ timeoutMs: 200 }), { name: 'TimeoutError' });
+      assert.deepEqual(await take(queue.deadLetters.list()), []);
     });
 
     it('puts a failed job behind those that are waiting', async (t) => {

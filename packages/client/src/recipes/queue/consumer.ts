@@ -13,6 +13,7 @@ import {
   startTask,
   type TaskOptions,
 } from '../background-task.ts';
+import { ClaimLostError } from '../claim.ts';
 import { bury } from './dead-letters.ts';
 import { type Delivery, expedite, moveJob } from './delivery.ts';
 import { takeJob } from './dispatcher.ts';
@@ -56,6 +57,19 @@ function atMost(name: string, value: number, limit: number): number {
   return value;
 }
 
+/** Does nothing if the handler has released the job. Throws ClaimLostError if its claim was lost. */
+async function acknowledge(job: Job<unknown>): Promise<void> {
+  const { signal } = job.claim;
+  try {
+    await job.ack({ signal });
+  } catch (error) {
+    if (!signal.aborted || error instanceof ClaimLostError) throw error;
+    if (signal.reason instanceof ClaimLostError) throw signal.reason;
+  } finally {
+    await job.release();
+  }
+}
+
 class Consumer<T> {
   readonly #scope: Scope<T, never>;
   readonly #handler: JobHandler<T>;
@@ -88,7 +102,7 @@ class Consumer<T> {
   }
 
   async handleOne(stopping: AbortSignal, draining: AbortSignal): Promise<void> {
-    const delivery = await takeJob(this.#scope, ttlOf(this.#options), draining);
+    const delivery = await takeJob(this.#scope, ttlOf(this.#options), stopping, draining);
     const { claim, deliveries } = delivery;
     if (deliveries > this.#maxDeliveries) {
       const error = new Error(`job ${delivery.id} was not acknowledged in ${deliveries - 1} deliveries`);
@@ -102,7 +116,7 @@ class Consumer<T> {
       if (!isCausedByAbort(error, stopping)) report(this.#options, 'a job failed', error);
       return claim.release();
     }
-    await job.ack({ signal: claim.signal }).finally(() => claim.release());
+    await acknowledge(job);
   }
 
   /** Without retry options, a stop leaves failed jobs ready, where consumers of 0.3 see them too. */

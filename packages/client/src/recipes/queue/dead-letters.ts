@@ -3,7 +3,7 @@ import { DEAD_LETTER_ERROR_CHARS } from '../../common/limits.ts';
 import type { ListOptions, RequestOptions, Scope } from '../../keyspace/scope.ts';
 import { createdAt } from '../lock-queue.ts';
 import { type Delivery, moveJob } from './delivery.ts';
-import { keyIn, lazyValue, parseKey, type QueueScope } from './layout.ts';
+import { isJobId, keyIn, lazyValue, parseKey, type QueueScope } from './layout.ts';
 
 export interface DeadLetter<T> {
   /** What `push` returned. */
@@ -73,10 +73,12 @@ export class DeadLetters<T> {
     const scope = this.#scope;
     for await (const { kvs } of scope.pages('dead/', { ...options, keysOnly: false })) {
       for (const { key, value: stored } of kvs) {
+        const { id } = parseKey(scope, key);
+        if (!isJobId(id)) continue;
         const { header, bytes } = split(stored);
         const value = await lazyValue(scope, bytes, key);
         yield {
-          id: parseKey(scope, key).id,
+          id,
           get value() {
             return value();
           },

@@ -2,7 +2,7 @@
  * Finds jobs for all of a client's waiting `take` calls and consumers on one queue. It first tries to claim what is there.
  * If that leaves a taker without a job, it continues from a place among the idle clients, which bounds the competition.
  */
-import { onAbort, waitBriefly } from '../../common/abort.ts';
+import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { DEFAULT_CLAIM_TTL_SECONDS, SPARE_CLAIM_ATTEMPTS } from '../../common/limits.ts';
 import { manyListeners } from '../../common/many-listeners.ts';
 import type { Services } from '../../connection/services.ts';
@@ -15,6 +15,10 @@ import { type Candidate, survey } from './survey.ts';
 interface Taker {
   readonly ttlSeconds: number;
   readonly signal: AbortSignal;
+  /** Aborts `signal` if the taker is draining, unless it is claiming. */
+  readonly leaveIfDraining: () => void;
+  /** True from sending a claim until that has failed or its job is handed over. */
+  isClaiming?: boolean;
   readonly resolve: (delivery: Delivery) => void;
   readonly reject: (error: unknown) => void;
   /** Settles when the taker's latest attempt has either claimed a job or revoked its lease. */
@@ -24,14 +28,22 @@ interface Taker {
 /** By the queue's prefix in hex. A dispatcher exists while it has takers. */
 const dispatchersByClient = new WeakMap<Services, Map<string, Dispatcher>>();
 
-/** Waits for a job through any outage. Rejects with the signal's reason, or with a permanent error. */
-export function takeJob(scope: QueueScope, ttlSeconds: number, signal: AbortSignal): Promise<Delivery> {
+/**
+ * Waits for a job through any outage. Rejects with a signal's reason, or with a permanent error. Unlike `signal`, `draining`
+ * lets a claim in flight finish: that counts as a delivery, so a job that was dropped could become a dead letter without running.
+ */
+export function takeJob(
+  scope: QueueScope,
+  ttlSeconds: number,
+  signal: AbortSignal,
+  draining?: AbortSignal,
+): Promise<Delivery> {
   const dispatchers = dispatchersByClient.get(scope.client) ?? new Map<string, Dispatcher>();
   dispatchersByClient.set(scope.client, dispatchers);
   const id = scope.key('').toString('hex');
   const dispatcher = dispatchers.get(id) ?? new Dispatcher(scope, () => dispatchers.delete(id));
   dispatchers.set(id, dispatcher);
-  return dispatcher.take(ttlSeconds, signal);
+  return dispatcher.take(ttlSeconds, signal, draining);
 }
 
 class Dispatcher {
@@ -51,15 +63,25 @@ class Dispatcher {
     this.#onEnd = onEnd;
   }
 
-  async take(ttlSeconds: number, signal: AbortSignal): Promise<Delivery> {
+  async take(
+    ttlSeconds: number,
+    stopping: AbortSignal,
+    draining: AbortSignal | undefined,
+  ): Promise<Delivery> {
+    const { controller, unlink } = linkedController([stopping]);
+    const { signal } = controller;
     let taker!: Taker;
+    const leaveIfDraining = (): void => {
+      if (draining?.aborted === true && taker.isClaiming !== true) controller.abort(draining.reason);
+    };
     const delivery = new Promise<Delivery>((resolve, reject) => {
-      taker = { ttlSeconds, signal, resolve, reject };
+      taker = { ttlSeconds, signal, leaveIfDraining, resolve, reject };
     });
     this.#takers.add(taker);
     const unsubscribe = onAbort([signal], (reason) => {
       if (this.#remove(taker)) taker.reject(reason);
     });
+    const ignoreDraining = onAbort([draining], leaveIfDraining);
     this.#running ??= this.#run();
     try {
       return await delivery;
@@ -69,6 +91,8 @@ class Dispatcher {
       throw error;
     } finally {
       unsubscribe();
+      ignoreDraining();
+      unlink();
     }
   }
 
@@ -126,8 +150,12 @@ class Dispatcher {
     try {
       const delivery = await acquireOnce(scope.client, { ttlSeconds, signal }, async (session, untilLost) => {
         for (let candidate = first; candidate !== undefined; candidate = candidates.shift()) {
+          taker.isClaiming = true;
           const claimed = await claimJob(scope, session, candidate, untilLost);
           if (claimed !== undefined) return claimed;
+          taker.isClaiming = false;
+          taker.leaveIfDraining();
+          if (signal.aborted) break;
         }
         return undefined;
       });
@@ -139,6 +167,9 @@ class Dispatcher {
       if (isRecoverable(error)) throw error;
       // The cause may be this taker's own TTL, so the others keep waiting.
       if (this.#remove(taker)) taker.reject(error);
+    } finally {
+      taker.isClaiming = false;
+      taker.leaveIfDraining();
     }
   }
 }

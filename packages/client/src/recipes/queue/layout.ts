@@ -46,6 +46,11 @@ export function parseKey(
   return { folder, id: rest.join('/'), dueMs };
 }
 
+/** False for the keys of a queue that is nested in one of this queue's folders, such as `name/jobs`. */
+export function isJobId(id: string): boolean {
+  return id !== '' && !id.includes('/');
+}
+
 export function exists(key: Uint8Array): MessageInit<Compare> {
   return { key, target: CompareTarget.VERSION, result: CompareResult.GREATER, version: 0 };
 }

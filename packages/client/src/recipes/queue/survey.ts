@@ -3,7 +3,7 @@ import type { KeyValue } from '@quorate/proto';
 import { JOB_CANDIDATES } from '../../common/limits.ts';
 import { revisionOf } from '../../keyspace/scope.ts';
 import { oldestOf } from '../lock-queue.ts';
-import { parseKey, type QueueScope } from './layout.ts';
+import { isJobId, parseKey, type QueueScope } from './layout.ts';
 
 export interface Candidate {
   readonly id: string;
@@ -46,7 +46,7 @@ export async function survey(scope: QueueScope, claimCount: number, signal: Abor
   const unclaimed = (kvs: readonly KeyValue[]): Candidate[] =>
     kvs
       .map(({ key, createRevision }) => ({ ...parseKey(scope, key), key, createRevision }))
-      .filter(({ id }) => !claimed.has(id));
+      .filter(({ id }) => isJobId(id) && !claimed.has(id));
   const nowMs = Date.now();
   const waiting = unclaimed(delayed);
   return {
