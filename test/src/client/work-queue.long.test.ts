@@ -50,8 +50,7 @@ onEveryServer(
         const unary = channel.unary.bind(channel);
         channel.unary = async (path, request, settings) => {
           const response = await unary(path, request, settings);
-          if (Buffer.concat([request].flat()).includes('/deliveries/'))
-            void consumer.stop({ drain: true });
+          if (Buffer.concat([request].flat()).includes('/deliveries/')) void consumer.stop({ drain: true });
           return response;
         };
         return channel;
