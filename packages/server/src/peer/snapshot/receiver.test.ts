@@ -70,7 +70,9 @@ test('a snapshot is not staged over one that Raft has accepted', async () => {
   });
   told = (await receiver.receive(request(7))).snapshot?.metadata?.index ?? 0;
   assert.equal(told, 7);
-  await assert.rejects(receiver.receive(request(8)), { message: 'another snapshot is being installed' });
+  await assert.rejects(receiver.receive(request(8)), {
+    message: 'another snapshot is being installed, or the disk is full',
+  });
   assert.deepEqual(staged, [join(directory, '0000000000000007.snap.db')]);
   assert.deepEqual(readdirSync(directory), ['0000000000000007.snap.db']);
   told = 0;
@@ -92,7 +94,7 @@ test('a file is not staged if Raft accepted another snapshot during its transfer
   const before = readdirSync(directory);
   const coming = receiver.receive(request(41));
   isOpen = false;
-  await assert.rejects(coming, { message: 'another snapshot is being installed' });
+  await assert.rejects(coming, { message: 'another snapshot is being installed, or the disk is full' });
   assert.deepEqual(readdirSync(directory), before);
 });
 
@@ -189,6 +191,6 @@ test('pages are streamed to the store builder, and counted once verified', async
   // But Raft may have accepted another snapshot since.
   isOpen = false;
   finish(staged);
-  await assert.rejects(next, { message: 'another snapshot is being installed' });
+  await assert.rejects(next, { message: 'another snapshot is being installed, or the disk is full' });
   assert.deepEqual(steps, ['open', 'store at 32', 'finish', 'drop']);
 });

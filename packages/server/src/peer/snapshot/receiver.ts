@@ -139,7 +139,7 @@ export class SnapshotReceiver {
 
   /** Checked before the transfer and again before staging, because Raft may accept another snapshot in between. */
   #checkMayStage(): void {
-    if (!this.#options.isOpen()) throw new Error('another snapshot is being installed');
+    if (!this.#options.isOpen()) throw new Error('another snapshot is being installed, or the disk is full');
   }
 }
 
