@@ -77,6 +77,14 @@ test('a message that is too long ends the call', async () => {
   await noWatchers();
 });
 
+test('a request in too many tiny messages closes the connection', { timeout: 20_000 }, async () => {
+  const socket = await open('/v3/watch');
+  socket.on('error', () => {});
+  for (let count = 0; count < 17_000; count++) socket.send(' ');
+  await new Promise((resolve) => socket.on('close', resolve));
+  assert.equal(socket.readyState, WebSocket.CLOSED);
+});
+
 test('an upgrade of any other path is ignored', async () => {
   const socket = new WebSocket(`ws://${url}/version`);
   const [, response] = await once(socket, 'unexpected-response');

@@ -42,7 +42,9 @@ export function createWebSockets(http: HttpHandler, maxRequestBytes: number): Up
       client.on('error', end);
       const { url, httpVersion, socket: peer, memory } = request;
       const headers = { ...request.headers, ...authorization(request) };
-      http(Object.assign(body, { method: 'POST', url, headers, httpVersion, socket: peer, memory }), answer);
+      const reset = (): void => client.terminate();
+      const call = { method: 'POST', url, headers, httpVersion, socket: peer, memory, reset };
+      http(Object.assign(body, call), answer);
     });
     return true;
   };
