@@ -12,6 +12,7 @@ import { objectionTo, permit, type Step } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
 import { comparePositions, mayHold } from '../../evidence/log-position.ts';
 import { WrongHistoryError } from '../../membership/wrong-history.ts';
+import { rememberPeers } from '../join/known-peers.ts';
 import { SURVEY_INTERVAL_MS } from '../limits.ts';
 import { formerPeersPath, recoveryMark } from './recovery-mark.ts';
 import { type Inquirer, runningQuorum, urlsOf } from './running-quorum.ts';
@@ -124,6 +125,8 @@ function checkSiblings(
     );
   }
   permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [winner.url] });
+  // --initial-cluster may not list it, and it dials nobody.
+  rememberPeers(parts.disk, parts.paths, [[winner.url]]);
   const error = new WrongHistoryError(
     'sibling',
     `another survivor was recovered too (${winner.url}), and has every write of this one. This member's data is unchanged. To rejoin, start it with --self-heal, or move ${parts.paths.memberDir} aside and use --join`,

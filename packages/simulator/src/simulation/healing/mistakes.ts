@@ -96,7 +96,9 @@ export class Mistakes {
   async recoverTwice(): Promise<void> {
     const [world, incidents] = [this.#world, this.#incidents];
     const all = incidents.shuffled();
-    const survivors = all.slice(0, 2);
+    // Empty members look only for founders.
+    const survivors = all.filter(({ name }) => world.founders.has(name)).slice(0, 2);
+    if (survivors.length < 2) return;
     for (const machine of all) machine.disable();
     for (const machine of survivors) {
       await incidents.runRecover(machine);
