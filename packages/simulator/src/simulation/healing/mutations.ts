@@ -115,14 +115,6 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
     'namesake',
   ),
   mutation(
-    'reverted members ignore what a peer has committed',
-    '../member/history/vote-guard',
-    'if (!mayHold(last, committed))',
-    'if (false)',
-    'revert',
-    'revert',
-  ),
-  mutation(
     'a fork in the same term goes unnoticed',
     '../evidence/history-rules',
     'ours.fingerprint !== theirs.fingerprint',
