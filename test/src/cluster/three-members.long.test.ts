@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
+import { compactLogBeyond } from '../harness/compaction.ts';
 
 /** Longest pause of writes that the loss of a leader may cause: 1.5 election timeouts, and room for a busy machine. */
 const FAILOVER_LIMIT_MS = Number(process.env['QUORATE_FAILOVER_LIMIT_MS'] ?? 4000);
@@ -124,13 +125,13 @@ test('a follower that is far behind is sent a snapshot', async (t) => {
   const slow = cluster.members.find((member) => member !== leader) as TestMember;
   await slow.end('SIGKILL');
   await leader.v2('PUT', '/v2-key?value=1');
+  const { raftIndex: missed } = await leader.status();
   for (let batch = 0; batch < 6; batch++) {
     await Promise.all(
       Array.from({ length: 100 }, (_, at) => leader.put(`s/${batch}/${at}`, 'x'.repeat(100))),
     );
-    // A snapshot is taken at most once a second.
-    await new Promise((resolve) => setTimeout(resolve, 300));
   }
+  await compactLogBeyond(leader, missed);
   cluster.startMember(slow, 'new');
   await cluster.healthy();
   await eventually('all keys', 15_000, async () => ((await slow.count('s/')) === 600 ? true : undefined));

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually, hasGoEtcd, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { compactLogBeyond } from '../harness/compaction.ts';
 
 const skip = hasGoEtcd ? false : 'Go etcd is not installed';
 
@@ -128,12 +129,14 @@ for (const receiver of ['ours', 'go'] as const) {
     const leader = cluster.members[0] as TestMember;
     await slow.end('SIGKILL');
     await leader.v2('PUT', '/v2-key?value=1');
+    const { raftIndex: missed } = await leader.status();
     // Both keep 5000 entries for stragglers.
     for (let batch = 0; batch < 30; batch++) {
       await Promise.all(
         Array.from({ length: 200 }, (_, at) => leader.put(`s/${batch}/${at}`, 'x'.repeat(50), 15_000)),
       );
     }
+    await compactLogBeyond(leader, missed);
     cluster.startMember(slow, 'new');
     await cluster.healthy();
     await eventually('all keys', 20_000, async () => ((await slow.count('s/')) === 6000 ? true : undefined));
