@@ -38,3 +38,9 @@ test('a single member, or a cluster whose running members are all deleted, stops
 test('members that do not respond are not taken for a cluster that shuts down', () => {
   assert.deepEqual(leaving(['down', 'down', 'stopping']), []);
 });
+
+test('the reason names what the member waits for', () => {
+  const voter = (name: string, isReady: boolean) => ({ name, isReady, isStopping: false });
+  assert.match(decideStop('q-2', [voter('q-0', false), voter('q-1', true)]).reason, /until q-0 is ready$/);
+  assert.match(decideStop('q-2', [voter('q-1', true)]).reason, /until a third member votes$/);
+});

@@ -24,5 +24,6 @@ export function decideStop(self: string, others: readonly Voter[]): StopDecision
   if (ready.length + 1 >= quorum && ready.every(({ isStopping }) => isStopping))
     return { mayStop: true, reason: 'the whole cluster is shutting down' };
   const missing = others.filter((voter) => !staying.includes(voter)).map(({ name }) => name);
-  return { mayStop: false, reason: `the quorum needs this member until ${missing.join(' or ')} is ready` };
+  const awaited = others.length === 1 ? 'a third member votes' : `${missing.join(' or ')} is ready`;
+  return { mayStop: false, reason: `the quorum needs this member until ${awaited}` };
 }
