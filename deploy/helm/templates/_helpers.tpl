@@ -17,11 +17,22 @@ absent. Such a release is recognized by the missing value `enabled`.
 {{- end }}
 {{- end }}
 
+{{/* Takes `root` and `set`. Whether this chart, under this alias, created the StatefulSet. 0.3 set no chart label. */}}
+{{- define "quorate.isOwnStatefulSet" -}}
+{{- $chart := dig "metadata" "labels" "helm.sh/chart" (print .root.Chart.Name "-0.3") .set }}
+{{- if and (eq (first .set.spec.template.spec.containers).name "quorate") (regexMatch (printf "^%s-[0-9]+[.]" .root.Chart.Name) $chart) }}true{{ end }}
+{{- end }}
+
 {{/* Whether 0.3 installed this subchart under the release's name. Another name would start an empty cluster. */}}
 {{- define "quorate.isNamedAfterRelease" -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
-{{- $chart := dig "metadata" "labels" "helm.sh/chart" (print $.Chart.Name "-0") . }}
-{{- if and (eq (first .spec.template.spec.containers).name "quorate") (regexMatch (printf "^%s-[0-9]" $.Chart.Name) $chart) }}true{{ end }}
+{{- include "quorate.isOwnStatefulSet" (dict "root" $ "set" .) }}
+{{- else }}
+{{- /* After an uninstallation only the claims remain. Their labels are the StatefulSet's selector. */}}
+{{- $labels := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" .Release.Name) | dig "metadata" "labels" dict }}
+{{- if and (eq (get $labels "app.kubernetes.io/name") .Release.Name) (not (hasKey $labels "app.kubernetes.io/instance")) }}
+{{- if not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-%s-0" .Release.Name .Chart.Name)) }}true{{ end }}
+{{- end }}
 {{- end }}
 {{- end }}
 

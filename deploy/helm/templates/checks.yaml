@@ -62,4 +62,14 @@
 {{- if or (ne (include "quorate.bytes" $size) (include "quorate.bytes" $.Values.storage.size)) (ne $class ($.Values.storage.className | default "")) }}
 {{- fail (printf "storage cannot be changed: keep size %s and className %q. To enlarge a volume, edit its claim" $size $class) }}
 {{- end }}
+{{- else }}
+{{- /* Subcharts of subcharts are left out, because several of them can have the same chart label. */}}
+{{- if and .Release.IsUpgrade (le (len (splitList "/charts/" .Template.BasePath)) 2) }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $isOfRelease := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
+{{- if and $isOfRelease (include "quorate.isOwnStatefulSet" (dict "root" $ "set" .)) }}
+{{- fail (printf "this upgrade would replace the cluster %s with an empty one named %s: set fullnameOverride=%s" .metadata.name $name .metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}

@@ -12,6 +12,7 @@ import { etcd33 } from './etcd33.ts';
 import { chart } from './helm/chart.ts';
 import { conventions } from './helm/conventions.ts';
 import { helmLifecycle } from './helm/lifecycle.ts';
+import { names } from './helm/names.ts';
 import { standardTools } from './helm/standard-tools.ts';
 import { kubernetes } from './kubernetes.ts';
 import { patroni } from './patroni.ts';
@@ -21,7 +22,7 @@ const SCENARIO_TIMEOUT_MS = 900_000;
 const LOG_TAIL_CHARACTERS = 1500;
 
 export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
-  deploy: [compose, systemdUnit, monitoring, chart, conventions, ...standardTools, ...helmLifecycle],
+  deploy: [compose, systemdUnit, monitoring, chart, conventions, names, ...standardTools, ...helmLifecycle],
   kubernetes: [kubernetes],
   patroni: [patroni],
   etcd33: [etcd33],

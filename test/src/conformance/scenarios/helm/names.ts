@@ -1,0 +1,66 @@
+// A release must keep its name, because another name means other volumes and so an empty cluster. No pod runs here.
+import assert from 'node:assert/strict';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { kubectl, startControlPlane } from '../control-plane.ts';
+import { check, retry, type Scenario, start } from '../scenario.ts';
+import { api, NAMESPACE } from './api.ts';
+import { CHART, DEPLOYMENT_PROGRAMS, helm, released } from './deployment.ts';
+
+const RELEASED_CHART = join(released('0.3'), 'deploy/helm');
+
+/** Writes the chart `parent`, which depends on `chart` once under each alias. */
+function writeParent(chart: string, ...aliases: string[]): void {
+  rmSync('parent', { recursive: true, force: true });
+  cpSync(chart, 'parent/charts/quorate', { recursive: true });
+  const dependencies = aliases.map((alias) => ({ name: 'quorate', version: '*', alias }));
+  writeFileSync(
+    'parent/Chart.yaml',
+    JSON.stringify({ apiVersion: 'v2', name: 'parent', version: '1.0.0', dependencies }),
+  );
+}
+
+/** @returns the names of all StatefulSets afterwards */
+async function deploy(release: string, chart: string, ...flags: string[]): Promise<string[]> {
+  await helm('upgrade', '--install', '--no-hooks', release, chart, ...flags);
+  const { items } = await api<{ items: { metadata: { name: string } }[] }>('GET', 'statefulsets');
+  return items.map(({ metadata }) => metadata.name).sort();
+}
+
+export const names: Scenario = {
+  title: 'deploy/helm: names across upgrades',
+  programs: [...DEPLOYMENT_PROGRAMS, 'helm', join(released('0.3'), 'bin/etcd')],
+  async run() {
+    await startControlPlane();
+    const flags = ['--kubeconfig=super-admin.conf', '--leader-elect=false', '--secure-port=0'];
+    start('kube-controller-manager', ['kube-controller-manager', ...flags, '--controllers=statefulset']);
+    await kubectl('create', 'namespace', NAMESPACE);
+
+    check('a subchart that 0.3 installed keeps its name in every later upgrade');
+    writeParent(RELEASED_CHART, 'quorate');
+    assert.deepEqual(await deploy('shop', 'parent'), ['shop']);
+    writeParent(CHART, 'quorate');
+    assert.deepEqual(await deploy('shop', 'parent'), ['shop']);
+    writeParent(CHART, 'quorate', 'locks');
+    assert.deepEqual(await deploy('shop', 'parent'), ['shop', 'shop-locks']);
+
+    check('a reinstallation finds its volumes');
+    for (const name of ['shop', 'shop-locks'])
+      await retry(() => api('GET', `persistentvolumeclaims/data-${name}-0`));
+    await helm('uninstall', 'shop');
+    assert.deepEqual(await deploy('shop', 'parent'), ['shop', 'shop-locks']);
+
+    check('an upgrade that would rename a subchart is refused');
+    await assert.rejects(deploy('shop', 'parent', '--set=locks.nameOverride=db'), /Override=shop-locks\b/);
+    await helm('uninstall', 'shop');
+
+    check('an upgrade that would rename a release is refused, and the advice works');
+    assert.deepEqual(await deploy('db', RELEASED_CHART), ['db']);
+    await assert.rejects(deploy('db', CHART, '--set=nameOverride=etcd'), /fullnameOverride=db\b/);
+    assert.deepEqual(await deploy('db', CHART, '--set=nameOverride=etcd,fullnameOverride=db'), ['db']);
+
+    check('so is one that forgets the override, and other releases do not matter');
+    assert.deepEqual(await deploy('other', CHART, '--set=fullnameOverride=store'), ['db', 'store']);
+    await assert.rejects(deploy('other', CHART, '--reset-values'), /fullnameOverride=store\b/);
+  },
+};
