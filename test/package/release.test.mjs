@@ -82,6 +82,21 @@ test('the commands run through symlinks, from a read-only folder, unprivileged, 
   assert.match(printed, /greeting\nhello\n/);
 });
 
+test('a printed command names the launcher, and runs as printed with no Node.js on the PATH', async () => {
+  const data = join(scratch, 'advice');
+  mkdirSync(data);
+  const script = `etcd >/dev/null 2>&1 & member=$!
+    until etcdctl endpoint health >&2; do kill -0 $member; done
+    etcdctl member add new --learner --peer-urls http://127.0.0.1:12380 >&2
+    etcdctl doctor | /bin/sed -n 's/^ *[$] //p'
+    advice=$(PATH= "$1/etcdctl" doctor | /bin/sed -n 's/^ *[$] //p')
+    (PATH=; eval "$advice"); kill $member; wait $member || test $? = 143`;
+  const command = ['-i', `PATH=${join(folder, 'bin')}`, '/bin/sh', '-ec', script, '-', folder];
+  const printed = await run(...isolated('env', command), { cwd: data });
+  assert.match(printed, /^etcdctl .*member remove/m);
+  assert.match(printed, /^Member .* removed/m);
+});
+
 test('a command that was copied out of its folder says what to do', async () => {
   cpSync(join(folder, 'etcdctl'), join(scratch, 'etcdctl'));
   await assert.rejects(run(join(scratch, 'etcdctl'), ['version']), /link to its commands/);

@@ -41,7 +41,9 @@ function realPath(path: string): string | undefined {
 export function programOf(tool: Tool, env: NodeJS.ProcessEnv = process.env): string {
   const script = realPath(process.argv[1] ?? '');
   if (script === undefined || !/^etcd(ctl|utl)?$/.test(basename(script))) return tool;
-  const own = join(dirname(script), tool);
+  // In a release archive, the scripts in lib/bin need lib/node, which only the launchers above lib/ supply.
+  const isArchive = process.execPath === join(script, '../../node');
+  const own = join(isArchive ? join(script, '../../..') : dirname(script), tool);
   // npx and npm scripts add node_modules/.bin to the PATH of this process only.
   const directories = (env['PATH'] ?? '')
     .split(delimiter)
