@@ -1,6 +1,6 @@
 /** What `snapshot restore` reads: a snapshot file, or a store file copied from a member's data directory. */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { nodeDisk } from '@quorate/base';
 import {
   BboltError,
@@ -20,6 +20,7 @@ import {
   storeFilePath,
   termKey,
 } from '@quorate/storage';
+import { localAdvice } from '../cli/advice.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { loadStore } from './load.ts';
@@ -89,11 +90,22 @@ function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
   }
 }
 
+/** A command is printed only for a store file that lies beside its WAL: a separate --wal-dir is not known here. */
+function warnOfMissingWrites(path: string): void {
+  const problem = 'a store file lacks the v2 keys and the last writes before a crash';
+  const dataDir = resolve(path, '../../../..');
+  const isInPlace = storeFilePath(join(dataDir, 'member', 'snap', 'db.lmdb')) === resolve(path);
+  if (isInPlace && existsSync(join(dataDir, 'member', 'wal'))) {
+    const command = localAdvice('etcdutl', ['recover', '--data-dir', dataDir]);
+    logWarning(`${problem}; if the data directory is intact, the command keeps both`, { command });
+  } else {
+    logWarning(`${problem}; if the data directory and its WAL are intact, recover the member instead`);
+  }
+}
+
 function storeFileSource(path: string, flags: Flags): RestoreSource {
   if (!flags.bool('skip-hash-check')) throw new ExitError(ExitCode.Error, MISSING_HASH);
-  logWarning(
-    'a store file lacks the v2 keys and the last writes before a crash; if the whole data directory is intact, "etcdutl recover" or "etcd --force-new-cluster" keeps both',
-  );
+  warnOfMissingWrites(path);
   const onMismatch = flags.bool('skip-damaged-revisions')
     ? (damage: string) => logWarning('restoring despite damage', { damage })
     : undefined;

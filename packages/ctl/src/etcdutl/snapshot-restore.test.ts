@@ -14,7 +14,9 @@ import {
   writeEtcdSnapshot,
 } from '@quorate/storage';
 import { Flags } from '../cli/flag-set.ts';
+import { stderr } from '../cli/output.ts';
 import { restoreFlags } from './restore-flags.ts';
+import { openRestoreSource } from './restore-source.ts';
 import { snapshotRestore } from './snapshot-restore.ts';
 
 test('a restored cluster has the keys of the old one, not its members nor their alarms', async () => {
@@ -73,4 +75,23 @@ test('a restore fills the empty mount points inside the data directory, and a fa
     assert.equal(statSync(walDir).ino, before.inode);
     await assert.rejects(restore(source, ...place), /not empty/);
   }
+});
+
+test('the advice to recover instead names the data directory, and only if the WAL is in it', async (t) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'quorate restore-'));
+  t.after(() => rmSync(dataDir, { recursive: true }));
+  const store = join(dataDir, 'member', 'snap', 'db.lmdb');
+  mkdirSync(join(dataDir, 'member', 'snap'), { recursive: true });
+  await new StoreBuilder(store).finish();
+  const flags = new Flags(restoreFlags);
+  flags.parse(['--skip-hash-check']);
+  const write = t.mock.method(stderr, 'write', () => {});
+  const advice = (path: string): unknown => {
+    openRestoreSource(path, flags).close();
+    return JSON.parse(String(write.mock.calls.at(-1)?.arguments[0])).command;
+  };
+  assert.equal(advice(dataDir), undefined);
+  mkdirSync(join(dataDir, 'member', 'wal'));
+  for (const path of [dataDir, store, storeFilePath(store)])
+    assert.equal(advice(path), `etcdutl recover --data-dir '${dataDir}'`);
 });
