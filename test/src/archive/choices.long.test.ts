@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { EtcdClient } from '@quorate/client';
-import { eventually, TestCluster } from '../harness/cluster.ts';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { archived, identityOf, metric, run, scratch } from './tools.ts';
 
 test('undo and restore name the choices instead of guessing', async (t) => {
@@ -73,6 +73,10 @@ test('undo and restore name the choices instead of guessing', async (t) => {
     assert.deepEqual(await values(), ['old', 'old', 'new']);
   });
 
+  await t.test('undo names only the revisions that it reverts', async () => {
+    assert.match(await undo(['/app/', '--rev=4', '--match=/a$', '--dry-run']), /^Undoing revision 6\./);
+  });
+
   await t.test('--match narrows what goes back to the time', async () => {
     await member.put('/app/a', 'new');
     await undo(['/app/', time, '--match=/a$', '--overwrite', '--yes']);
@@ -125,4 +129,39 @@ test('undo and restore name the choices instead of guessing', async (t) => {
     assert.match(await member.v2('GET', '/later'), /Key not found/);
     assert.equal(readdirSync(join(root, 'heads')).length, 4);
   });
+});
+
+test('a member that is restored after a quorum has started is led to the same state', async (t) => {
+  const url = `file://${scratch(t)}/archive`;
+  const lost = await TestCluster.start({ kinds: ['ours'], args: ['--archive-url', url] });
+  t.after(() => lost.dispose());
+  await archived(url, lost.members[0]!);
+  await lost.members[0]!.end('SIGTERM');
+  const three = new TestCluster(['--archive-url', url]);
+  t.after(() => three.dispose());
+  const [first, second, late] = [
+    await three.make('ours'),
+    await three.make('ours'),
+    await three.make('ours'),
+  ];
+  const peers = [first, second, late].map(({ name, peerURL }) => `${name}=${peerURL}`);
+  const restoreMember = (one: TestMember, args: readonly string[], exitCode = 0): Promise<string> =>
+    run(
+      'etcdutl',
+      ['archive', 'restore', url, ...identityOf(one), `--initial-cluster=${peers}`, ...args],
+      exitCode,
+    );
+  const printed = await restoreMember(first, []);
+  await restoreMember(second, []);
+  for (const one of [first, second]) three.startMember(one, 'new');
+  await eventually('a quorum', 60_000, () => first.put('/app/a', 'later').then(() => true));
+  await archived(url, first);
+
+  assert.match(await restoreMember(late, [], 1), /this member has never started.*--span 1-/s);
+  assert.equal(existsSync(join(late.dataDir, 'member')), false);
+  const flags = /^Restore every other member with (.*)$/m.exec(printed)?.[1]?.split(' ') ?? [];
+  assert.match(await restoreMember(late, flags), /unless the other members already run/);
+  three.startMember(late, 'new');
+  await three.healthy();
+  assert.equal(await late.get('/app/a'), 'later');
 });

@@ -153,7 +153,10 @@ test('encrypted objects open with age, and only with their key', {
     await run('etcdutl', [...restore, `--identity=${keys[2]}`], 1),
     /manifest.* is not encrypted to any key/,
   );
-  assert.equal(await (await restored(t, [url, `--identity=${keys[1]}`])).get('b'), 'top secret');
+  assert.equal(
+    await (await restored(t, [url, `--identity=${keys[1]}`, `--identity=${keys[2]}`])).get('b'),
+    'top secret',
+  );
 });
 
 test('a learner archives a Go cluster, and Go etcd restores the result', {

@@ -19,6 +19,8 @@ export interface KeyEvent {
   readonly kind: 'create' | 'overwrite' | 'delete';
   /** Whether the key has a lease, or had one until it was deleted. */
   readonly isLeased: boolean;
+  /** When it happened. Only an archive records that. */
+  readonly wallMs?: number;
 }
 
 /** One write. It takes effect only if the key is still as in `before`. */

@@ -52,12 +52,19 @@ export class PastChanges {
   #changes: PastChange[] = [];
   /** The newest revision, to which more events may belong. */
   #open: PastChange | undefined;
-  /** Whether the last of `#changes` is a series of single deletes. A range delete is a change of its own. */
+  /** Whether the last of `#changes` is a series of single deletes that `#open` may continue. A range delete is a change of its own. */
   #isSeries = false;
   #dropped = 0;
+  readonly #maxPauseMs: number;
+  #lastWallMs: number | undefined;
+
+  /** @param maxPauseMs a longer pause ends a series of deletes, if the events have times */
+  constructor(maxPauseMs = Number.POSITIVE_INFINITY) {
+    this.#maxPauseMs = maxPauseMs;
+  }
 
   /** Takes events in order. Leased keys come and go by design, so they are ignored. */
-  add({ key, revision, kind, isLeased }: KeyEvent): void {
+  add({ key, revision, kind, isLeased, wallMs }: KeyEvent): void {
     if (isLeased) return;
     const change: PastChange = {
       firstRevision: revision,
@@ -72,7 +79,9 @@ export class PastChanges {
       return;
     }
     this.#appendOpen(this.#changes);
-    this.#isSeries = isSingleDelete(this.#open);
+    const pauseMs = wallMs === undefined ? 0 : wallMs - (this.#lastWallMs ?? wallMs);
+    this.#isSeries = isSingleDelete(this.#open) && pauseMs <= this.#maxPauseMs;
+    this.#lastWallMs = wallMs;
     this.#open = change;
     if (this.#changes.length > MAX_CHANGES) this.#dropSmallChanges();
   }

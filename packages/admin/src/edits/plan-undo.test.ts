@@ -22,7 +22,7 @@ test('a key that was written again and then deleted, after the archive ends, sta
   assert.deepEqual([edits.map(({ key }) => key), kept.map(({ key }) => key)], [['a'], ['b']]);
 });
 
-/** Plans the undo of steps such as `del a b` and `put c`, which follow revision 2. That holds the keys a, b and c. */
+/** Plans the undo of steps such as `del a b` and `put c`, a second apart, after revision 2. That holds the keys a, b and c. */
 function planAfter(steps: readonly string[], request: Partial<UndoRequest> = {}): Promise<UndoPlan> {
   const old = [...'abc'].map((key) => ({ key, value: 'old', modRevision: 2, isLeased: false }));
   const now = new Map(old.map((stored) => [stored.key, stored]));
@@ -32,7 +32,7 @@ function planAfter(steps: readonly string[], request: Partial<UndoRequest> = {})
       const kind = verb === 'del' ? 'delete' : now.has(key) ? 'overwrite' : 'create';
       if (verb === 'del') now.delete(key);
       else now.set(key, { key, value: 'new', modRevision: at + 3, isLeased: false });
-      return { key, revision: at + 3, kind, isLeased: false };
+      return { key, revision: at + 3, kind, isLeased: false, wallMs: at * 1000 };
     });
   });
   const history: KeyHistory = {
@@ -62,6 +62,14 @@ test('the first change counts as the mistake only if no later one could be', asy
   ];
   for (const steps of [...certain, ...uncertain])
     assert.equal((await planAfter(steps)).hasOtherCandidates, uncertain.includes(steps), String(steps));
+});
+
+test('deletes with a pause between them are separate candidates', async () => {
+  const steps = ['del a', 'del b'];
+  const apart = await planAfter(steps, { maxPauseMs: 999 });
+  assert.deepEqual([apart.changes.count, apart.hasOtherCandidates], [2, true]);
+  const together = await planAfter(steps, { maxPauseMs: 1000 });
+  assert.deepEqual([together.changes.count, together.hasOtherCandidates], [1, false]);
 });
 
 test('keys that do not match are neither reverted nor taken for the mistake', async () => {

@@ -17,6 +17,8 @@ export interface UndoRequest {
   readonly overwrite: boolean;
   /** Limits the undo to some of the prefix's keys. */
   readonly matches?: ((key: Bytes) => boolean) | undefined;
+  /** Single deletes that lie further apart are separate changes. By default they are one. */
+  readonly maxPauseMs?: number | undefined;
 }
 
 export interface UndoPlan {
@@ -39,7 +41,7 @@ export async function planUndo(live: KeyHistory, past: KeyHistory, request: Undo
   const { prefix, revision, matches = () => true } = request;
   const old = await readPrefix(past, prefix, revision);
   const current = await readPrefix(live, prefix);
-  const changes = new PastChanges();
+  const changes = new PastChanges(request.maxPauseMs);
   const deletions = new Map<Bytes, number>();
   const firstEvents = new Map<Bytes, KeyEvent>();
   const first = await past.events(prefixRange(prefix), revision + 1, current.revision, (event) => {

@@ -191,11 +191,15 @@ export class ArchiveHistory implements KeyHistory {
       ? open
       : await this.#open({ span, bases: bases.reverse(), isReached: () => true, isBeyond: () => false });
     let reached = after;
-    await replay(playback, { isReached: ({ index }) => index >= last.index, isBeyond: () => false }, () => {
-      if (playback.state.revision <= reached) return;
-      reached = playback.state.revision;
-      reportRevision(playback.state, range, report);
-    });
+    await replay(
+      playback,
+      { isReached: ({ index }) => index >= last.index, isBeyond: () => false },
+      (mark) => {
+        if (playback.state.revision <= reached) return;
+        reached = playback.state.revision;
+        reportRevision(playback.state, range, (event) => report({ ...event, wallMs: mark.wallMs }));
+      },
+    );
     return reached;
   }
 
@@ -213,7 +217,12 @@ export class ArchiveHistory implements KeyHistory {
   /** Of the spans of one history that hold the revision, the newest is the most likely to open with the current key. */
   #planFor(revision: number): RestorePlan {
     const target = { kind: 'revision', revision } as const;
-    const plan = planRestore(this.#archive.spans, target, Date.now());
+    // An undo is about the running cluster, so an earlier history that no longer holds the revision is no rival.
+    const holders = timelinesOf(this.#archive.spans).flatMap(({ spans }) =>
+      spansWithRevision(spans, revision).length > 0 ? spans : [],
+    );
+    const spans = this.#archive.spans.filter((span) => holders.length === 0 || holders.includes(span));
+    const plan = planRestore(spans, target, Date.now());
     const newest = spansWithRevision(this.#archive.spans, revision).at(-1) ?? plan.span;
     return newest === plan.span ? plan : planRestore([newest], target, Date.now());
   }

@@ -3,8 +3,8 @@ import { flag } from '../cli/flag-set.ts';
 
 export const identityFlag = flag(
   'identity',
-  'string',
-  'File with the age private keys of an encrypted archive.',
+  'repeated',
+  'File with the age private keys of an encrypted archive. May be given more than once.',
 );
 export const spanFlag = flag('span', 'string', "Use only this span of 'etcdutl archive list'.");
 export const timeFlag = flag(

@@ -40,8 +40,9 @@ export async function reportingErrors<Result>(work: () => Promise<Result>): Prom
 
 /** @param flags with --identity and --span, which the commands that replay the archive have */
 export async function openArchive(url: string, flags?: Flags): Promise<OpenArchive> {
-  const [identity, wanted] = [flags?.string('identity') ?? '', flags?.string('span') ?? ''];
-  const decrypt = identity === '' ? undefined : await decryptWith(readIdentity(identity));
+  const wanted = flags?.string('span') ?? '';
+  const identities = (flags?.list('identity') ?? []).map(readIdentity);
+  const decrypt = identities.length === 0 ? undefined : await decryptWith(identities.join('\n'));
   const reader = await ArchiveReader.open(
     flags === undefined ? openObjectStore(url) : patientStore(url),
     decrypt,

@@ -31,6 +31,7 @@ import { bumpOf, planSnapshotRestore, snapshotRestore } from '../etcdutl/snapsho
 import { BUMP_STEP, defaultBump } from './bump.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
 import { parseTime } from './parse-time.ts';
+import { checkIsNotLate, flagsForPeers } from './peers.ts';
 import { type Playback, replay, Workspace } from './workspace.ts';
 
 export function restoreArchive(invocation: Invocation): Promise<void> {
@@ -42,7 +43,9 @@ export function restoreArchive(invocation: Invocation): Promise<void> {
   const givenBump = bumpOf(givenFlags);
   if (output !== '') checkOutput(output, flags);
   // Wrong flags and a directory that is in use are reported before the download.
-  const destination = output || planSnapshotRestore(givenFlags).target.dataDir;
+  const member = output === '' ? planSnapshotRestore(givenFlags) : undefined;
+  const destination = member?.target.dataDir ?? output;
+  const hasPeers = member !== undefined && member.cluster.members.length > 1;
   return reportingErrors(async () => {
     const { reader, spans } = await openArchive(url, flags);
     const plan = planRestore(spans, target, Date.now());
@@ -57,12 +60,16 @@ export function restoreArchive(invocation: Invocation): Promise<void> {
           `revision ${target.revision} is not in the archive; the nearest is ${last}`,
         );
       }
+      if (hasPeers && target.kind !== 'revision') checkIsNotLate(playback, spans, member.cluster);
       describeChoice(playback, plan, target, spans);
-      const bump = givenBump === 0 ? 0 : chooseBump(playback.mark.revision, reader.spans, flags);
+      const bump =
+        givenBump === 0 ? 0 : chooseBump(playback.mark.revision, reader.spans, { flags, hasPeers });
       const snapshotFlags = snapshotFlagsOf(flags, String(bump));
       const file = output || workspace.path('snapshot.db');
       await saveSnapshot(playback, workspace, file, output === '' ? 0 : bump);
       if (output === '') await snapshotRestore({ ...invocation, args: [file], flags: snapshotFlags });
+      if (hasPeers)
+        stdout.write(`Restore every other member with ${flagsForPeers(playback.span, target, bump)}\n`);
     } finally {
       await workspace.remove();
     }
@@ -138,20 +145,18 @@ function describeChoice(
 }
 
 /** @param spans all of the archive, since clients may have been connected to any of its histories */
-function chooseBump(revision: number, spans: readonly ReadSpan[], flags: Flags): number {
+function chooseBump(
+  revision: number,
+  spans: readonly ReadSpan[],
+  { flags, hasPeers }: { readonly flags: Flags; readonly hasPeers: boolean },
+): number {
   const highest = spans
     .flatMap(({ end, bases, logs }) => [end, ...bases, ...logs])
     .reduce((most, mark) => Math.max(most, mark.revision), 0);
   if (!flags.changed('bump-revision')) {
     const bump = defaultBump(revision, highest);
     // The higher revisions may come from this very restore, if the other members have started already.
-    const names = new Set(
-      flags
-        .text('initial-cluster')
-        .split(',')
-        .map((peer) => peer.split('=')[0]),
-    );
-    if (bump > BUMP_STEP && names.size > 1) {
+    if (bump > BUMP_STEP && hasPeers) {
       throw new ExitError(
         ExitCode.Error,
         `every member needs the same bump, and the archive shows revisions up to ${highest}. For a new restore, pass --bump-revision ${bump} on every host. If other members of this cluster are already restored, pass the value that they got, by default ${BUMP_STEP}`,
@@ -163,8 +168,9 @@ function chooseBump(revision: number, spans: readonly ReadSpan[], flags: Flags):
   }
   const bump = flags.int('bump-revision');
   if (revision + bump <= highest) {
+    const exception = hasPeers ? ' on every host, unless the other members already run with this one' : '';
     logWarning(
-      'the bumped revision is not above all that clients may have seen; pass a larger --bump-revision',
+      `the bumped revision is not above all that clients may have seen; pass a larger --bump-revision${exception}`,
       {
         'bumped-revision': revision + bump,
         'highest-archived-revision': highest,

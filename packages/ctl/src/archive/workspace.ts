@@ -7,6 +7,7 @@ import {
   Playback as ArchivePlayback,
   type ArchiveReader,
   type BaseContents,
+  type Mark,
   openReplayState,
   type ReplayState,
   type RestorePlan,
@@ -107,13 +108,17 @@ async function download({ store, manifest }: BaseContents, path: string): Promis
 }
 
 /** `Playback.advance` with a progress line. */
-export async function replay(playback: Playback, until: Until, applied?: () => void): Promise<void> {
+export async function replay(
+  playback: Playback,
+  until: Until,
+  applied?: (mark: Mark) => void,
+): Promise<void> {
   const progress = new Progress('Replaying', (entries) => `${entries} entries`);
   const first = playback.mark.index;
   try {
-    await playback.advance(until, ({ index }) => {
-      applied?.();
-      progress.update(index - first, playback.span.end.index - first);
+    await playback.advance(until, (mark) => {
+      applied?.(mark);
+      progress.update(mark.index - first, playback.span.end.index - first);
     });
   } finally {
     progress.clear();

@@ -4,3 +4,6 @@
 export const HISTORY_POLL_MS = 150;
 /** How many past changes undo offers. */
 export const LISTED_PAST_CHANGES = 10;
+
+/** `undo --time` takes single deletes for one script's work unless a longer pause lies between them. */
+export const MAX_DELETE_PAUSE_MS = 10_000;

@@ -22,7 +22,7 @@ import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import type { Flags } from '../../cli/flag-set.ts';
 import { stdout } from '../../cli/output.ts';
-import { LISTED_PAST_CHANGES } from '../../edits/limits.ts';
+import { LISTED_PAST_CHANGES, MAX_DELETE_PAUSE_MS } from '../../edits/limits.ts';
 import { openKeySpace, prefixOf } from '../../edits/open-key-space.ts';
 import { reviewAndCommit } from '../../edits/review.ts';
 import { CommandContext } from '../context.ts';
@@ -130,7 +130,8 @@ function plan({ live, prefix, matches, flags }: Undo, past: KeyHistory, revision
   if (revision < 1) throw badArgs('--rev must be at least 1');
   if (until !== undefined && until <= revision)
     throw badArgs(`--until must be greater than --rev, which is ${revision}`);
-  const request = { prefix, revision, until, matches, overwrite: flags.bool('overwrite') };
+  const maxPauseMs = flags.changed('time') ? MAX_DELETE_PAUSE_MS : undefined;
+  const request = { prefix, revision, until, matches, maxPauseMs, overwrite: flags.bool('overwrite') };
   return planUndo(live, past, request).catch((error: unknown) => {
     if (!hasReason(error, 'compacted')) throw error;
     throw new ExitError(
@@ -157,13 +158,19 @@ async function planForTime(job: Undo, archive: ArchiveHistory, wallMs: number): 
     return describePlan(job, result, revision);
 
   const { changes } = result;
-  const listed = largestChanges(changes.all(), LISTED_PAST_CHANGES).reverse();
+  const all = changes.all();
+  const listed = largestChanges(all, LISTED_PAST_CHANGES).reverse();
   const selection = listed.length < changes.count ? ` These are the largest ${listed.length}.` : '';
   if (listed.length > 0) stdout.write(`${plural(changes.count, 'change')} followed.${selection}\n`);
   for (const change of listed) {
     const before = change.firstRevision - 1;
     stdout.write(`To undo only ${describeChange(change)}:\n`);
-    printCommand(job, before, spanId && archive.spanFor(before), []);
+    // --rev ignores pauses, so it would take the next deletes for part of this change.
+    const isRun = [change, all[all.indexOf(change) + 1]].every(
+      (one) => one && one.created + one.overwritten === 0,
+    );
+    const until = isRun ? ['--until', String(change.lastRevision)] : [];
+    printCommand(job, before, spanId && archive.spanFor(before), until);
   }
   stdout.write(
     `To take ${plural(differing, 'key')} back to revision ${revision}, and lose the good writes since then too:\n`,
@@ -180,16 +187,21 @@ function printCommand(
   spanId: string | undefined,
   more: readonly string[],
 ): void {
-  const same = ['archive-url', 'identity', 'match', 'batches', 'max-txn-ops']
+  const same = ['archive-url', 'match', 'batches', 'max-txn-ops']
     .filter((name) => flags.changed(name))
     .flatMap((name) =>
       name === 'batches' ? [`--${name}=${flags.text(name)}`] : [`--${name}`, flags.text(name)],
     );
+  const identities = (flags.changed('identity') ? flags.list('identity') : []).flatMap((path) => [
+    '--identity',
+    path,
+  ]);
   const span = spanId === undefined ? [] : ['--span', spanId];
   const prefix = context.args[0] as string;
   const words = [
     'undo',
     ...same,
+    ...identities,
     ...span,
     '--rev',
     String(revision),
@@ -202,8 +214,9 @@ function printCommand(
 
 function describePlan({ flags }: Undo, result: UndoPlan, revision: number): UndoPlan {
   const { kept, leased, until, changes } = result;
+  const first = Math.min(changes.all()[0]?.firstRevision ?? revision + 1, until);
   if (until > revision && !flags.bool('overwrite'))
-    stdout.write(`Undoing ${describeRevisions(revision + 1, until)}.\n`);
+    stdout.write(`Undoing ${describeRevisions(first, until)}.\n`);
   if (leased > 0) stdout.write(`Leaving ${plural(leased, 'leased key')} alone.\n`);
   if (kept.length === 0) return result;
   stdout.write(`Keeping ${plural(kept.length, 'key')} that changed after revision ${until}:\n`);

@@ -53,6 +53,23 @@ test('a cluster that was not restored from the one before it is not chosen over 
   }
 });
 
+test('a revision that an earlier cluster no longer holds is not taken from its successor unasked', async () => {
+  const cluster = new FakeCluster();
+  for (let count = 0; count < 5; count++) cluster.write();
+  for (const history of ['a', 'b']) {
+    cluster.histories.set(1n, history);
+    const member = cluster.start(1n);
+    await cluster.run(history === 'a' ? 1 : 6);
+    await cluster.settle();
+    cluster.kill(member);
+    cluster.texts = [];
+  }
+  await assert.rejects(cluster.restore({ kind: 'revision', revision: 4 }), BOTH);
+  await assert.rejects(cluster.restore({ kind: 'revision', revision: 4 }, 1), /not in the archive/);
+  assert.equal((await cluster.restore({ kind: 'revision', revision: 4 }, 2)).length, 4);
+  assert.equal((await cluster.restore({ kind: 'revision', revision: 12 })).length, 12);
+});
+
 test('a restored cluster replaces its source, an earlier restore and an empty cluster in between', async () => {
   const restored = { history: 'c', ancestors: ['a'] };
   const successions: Founding[][] = [

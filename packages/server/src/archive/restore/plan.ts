@@ -87,8 +87,15 @@ export const spansWithRevision = (spans: readonly ReadSpan[], revision: number):
  */
 function planRevision(spans: readonly ReadSpan[], revision: number): RestorePlan {
   const fitting = spansWithRevision(spans, revision);
-  const fits = timelinesOf(spans).filter((one) => one.spans.some((span) => fitting.includes(span)));
-  if (fits.length > 1) throw ambiguous(`revision ${revision}`, 'several clusters have reached it', fitting);
+  const timelines = timelinesOf(spans);
+  const fits = timelines.filter((one) => one.spans.some((span) => fitting.includes(span)));
+  // An earlier cluster's revision may be the one that is meant, even if it has expired or lies in a gap.
+  const passed = timelines
+    .slice(0, Math.max(0, timelines.indexOf(fits[0] as Timeline)))
+    .filter((one) => isRestorable(one) && one.newest.end.revision >= revision)
+    .map(({ newest }) => newest);
+  if (passed.length + fits.length > 1)
+    throw ambiguous(`revision ${revision}`, 'several clusters have reached it', [...passed, ...fitting]);
   const span =
     fitting.findLast((one) => uploadedBases(one).some((base) => base.revision < revision)) ?? fitting[0];
   if (span === undefined) throw refusal(`revision ${revision} is not in the archive`, spans);
