@@ -1,5 +1,7 @@
 // process_*, nodejs_* (from prom-client, which knows the event loop and the garbage collector) and etcd's os_fd_*.
 import { readdirSync } from 'node:fs';
+// Bun's global `performance` lacks `eventLoopUtilization`.
+import { performance } from 'node:perf_hooks';
 import type { Counter, Gauge, Registry } from 'prom-client';
 import { limitOf } from '../process-limits.ts';
 import type { Exposition } from './exposition.ts';
