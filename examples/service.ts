@@ -12,7 +12,8 @@ const ttlSeconds = Number(process.env['TTL_SECONDS'] ?? 10);
 const DRAIN_TIMEOUT_MS = 10_000;
 
 const shutdown = new AbortController();
-for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => shutdown.abort());
+// Not `once`: a signal can arrive twice, from a wrapper and through the process group, and would then end the drain.
+for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => shutdown.abort());
 const stopRequested = new Promise((resolve) => shutdown.signal.addEventListener('abort', resolve));
 
 await using member = await startMember({
