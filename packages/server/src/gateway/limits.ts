@@ -26,3 +26,6 @@ export const WEBSOCKET_CLOSE_TIMEOUT_MS = 1000;
 
 /** Memory that each read of an unfinished WebSocket message takes beyond its bytes. */
 export const WEBSOCKET_READ_BYTES = 512;
+
+/** A pause of this length restarts the count of a stream's pieces, so that a client may send white space as a heartbeat. */
+export const HEARTBEAT_GAP_MS = 100;

@@ -11,7 +11,7 @@ import {
 import type { SlicedTask, Slices } from '../api/v3/sliced-work.ts';
 import type { HttpServerStream } from './http-call.ts';
 import { JsonSplitter } from './json-splitter.ts';
-import { MAX_EMPTY_REQUESTS_PER_SECOND } from './limits.ts';
+import { HEARTBEAT_GAP_MS, MAX_EMPTY_REQUESTS_PER_SECOND } from './limits.ts';
 
 export interface FeedOptions {
   readonly clock: Clock;
@@ -31,9 +31,10 @@ export class RequestFeed implements SlicedTask {
   /** Complete values; those before `#next` have been delivered. */
   #values: string[] = [];
   #next = 0;
-  /** Pieces received since the last complete value, and their size. */
+  /** Pieces received since the last complete value or pause, and their size. */
   #pieces = 0;
   #piecesBytes = 0;
+  #lastPieceMs = Number.NEGATIVE_INFINITY;
   #emptyRequests = 0;
   #emptySinceMs = Number.NEGATIVE_INFINITY;
   #isScheduled = false;
@@ -77,6 +78,9 @@ export class RequestFeed implements SlicedTask {
   }
 
   #receive(chunk: Buffer): void {
+    const nowMs = this.#options.clock.nowMs();
+    if (nowMs - this.#lastPieceMs >= HEARTBEAT_GAP_MS) this.#pieces = this.#piecesBytes = 0;
+    this.#lastPieceMs = nowMs;
     this.#piecesBytes += chunk.length;
     if (isFragmented(++this.#pieces, this.#piecesBytes)) dropRequest(this.#request);
     if (this.#isOver) return;
