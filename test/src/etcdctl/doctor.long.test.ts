@@ -1,7 +1,9 @@
 // etcdctl doctor: each finding on a cluster that has the fault, and none on a healthy one.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
@@ -202,4 +204,66 @@ test('expiring certificates and an open port are reported', async (t) => {
   await expectFindings(url, expected, `--cacert=${file('ca.crt')}`);
   assert.doesNotMatch(await expectFindings(url, ['tls']), /login|is down/);
   assert.match(await expectFindings(url.replace('https', 'http'), ['tls']), /expects TLS/);
+});
+
+test('endpoints: members are examined directly behind a load balancer, and a peer URL is named as one', async (t) => {
+  const { members } = await start(t, { kinds: ['ours', 'ours', 'ours'], args: FAST });
+  let turn = 0;
+  const balancer = createServer((client) => {
+    const member = connect((members[turn++ % members.length] as TestMember).clientPort, '127.0.0.1');
+    client
+      .on('error', () => member.destroy())
+      .pipe(member.on('error', () => client.destroy()))
+      .pipe(client);
+  }).listen(0, '127.0.0.1');
+  t.after(() => balancer.close());
+  await once(balancer, 'listening');
+  const report = JSON.parse(
+    await expectFindings(`127.0.0.1:${(balancer.address() as AddressInfo).port}`, []),
+  );
+  assert.deepEqual(
+    report.members.map(({ url }: { url: string }) => url),
+    members.map(({ clientURL }) => clientURL),
+  );
+  const [{ clientURL, peerURL }] = members;
+  assert.match(
+    await expectFindings(`${clientURL},${peerURL}`, []),
+    /the endpoint \S+ at which no member responds/,
+  );
+  assert.match(await expectFindings(peerURL, ['member-unreachable']), /is the peer URL of a running member/);
+});
+
+test('endpoints: a member that waits alone gives its reason at its peer URL', async (t) => {
+  const cluster = new TestCluster(FAST);
+  t.after(() => cluster.dispose());
+  const [member, absent] = [await cluster.make('ours'), await cluster.make('ours')];
+  cluster.startMember(member, 'new', [member, absent], ['--self-heal']);
+  assert.match(await expectFindings(member.peerURL, ['member-waiting']), /whether a cluster exists/);
+  assert.match(await expectFindings(member.clientURL, ['member-down']), /pass its peer URL/);
+});
+
+test('endpoints: a client certificate of another CA is not taken for the connection limit', async (t) => {
+  const cluster = new TestCluster(FAST);
+  t.after(() => cluster.dispose());
+  const member = await cluster.make('ours');
+  const file = (...names: string[]) => join(dirname(member.dataDir), ...names);
+  for (const ca of ['own', 'other'])
+    await run('etcdutl', 'certs', `--dir=${file(ca)}`, '--member=m=127.0.0.1');
+  const url = `https://127.0.0.1:${member.clientPort}`;
+  cluster.startMember(
+    member,
+    'new',
+    [member],
+    [
+      ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`],
+      ...[`--cert-file=${file('own', 'm.crt')}`, `--key-file=${file('own', 'm.key')}`],
+      ...[`--trusted-ca-file=${file('own', 'ca.crt')}`, '--client-cert-auth'],
+    ],
+  );
+  const flags = (ca: string) => [
+    `--cacert=${file('own', 'ca.crt')}`,
+    ...[`--cert=${file(ca, 'm.crt')}`, `--key=${file(ca, 'm.key')}`],
+  ];
+  await expectFindings(url, [], ...flags('own'));
+  await expectFindings(url, ['tls'], ...flags('other'));
 });

@@ -39,12 +39,13 @@ function allHealThemselves(facts: ClusterFacts): boolean {
 /** Silence does not prove that a member is gone, so its removal is never the command to paste. */
 function downAdvice(facts: ClusterFacts, { id }: MemberFacts): string {
   const start = 'Start or restart it, and read its log.';
-  if (id === '') return `${start} If it is running, it may be waiting: add another member to --endpoints.`;
+  if (id === '')
+    return 'If it is running, it may be waiting with its client port closed: read its log, or pass its peer URL or another member in --endpoints. Otherwise start it.';
   // Without a quorum, it can be neither replaced nor removed.
   if (toleranceOf(facts).tone === 'bad') return start;
   const lostDisk = allHealThemselves(facts)
     ? ' If its disk is lost, start it with an empty one, and it rejoins by itself.'
-    : ' If its disk is lost, add --self-heal to its flags.';
+    : ' If it runs Quorate and its disk is lost, add --self-heal to its flags.';
   const removal = atCluster(facts, ['member', 'remove', id]);
   return `${start}${isAllQuorate(facts) ? lostDisk : ''} Only if it will not return, remove it with: ${removal}`;
 }
@@ -121,6 +122,14 @@ function describe(facts: ClusterFacts, member: MemberFacts): Description | undef
         ...(toleranceOf(facts).tone !== 'bad' && { command: atCluster(facts, ['member', 'remove', id]) }),
       };
     case 'down':
+      if (id === '' && member.peerPort === 'serving') {
+        const advice = "Pass the member's client URL in --endpoints.";
+        return {
+          check: 'member-unreachable',
+          problem: `${name} is the peer URL of a running member.`,
+          advice,
+        };
+      }
       return {
         check: 'member-down',
         problem: member.isUnlisted

@@ -2,9 +2,10 @@
 
 import { type MemberFacts, peerIdsOf } from '@quorate/admin';
 import type { EtcdClient } from '@quorate/client';
+import { printableEndpoints } from '../cli/advice.ts';
 import { type GetSettings, httpGet } from '../http-get.ts';
 import { isProxyList } from '../v3/proxy-list.ts';
-import { type Scrape, scrape } from './scrape.ts';
+import { isBalanced, type Scrape, scrape } from './scrape.ts';
 
 export interface FoundMember extends MemberFacts, Pick<Scrape, 'atMs'> {
   readonly clientURLs: readonly string[];
@@ -42,6 +43,11 @@ async function listMembers(
   }
 }
 
+function isSameAddress(a: string, b: string): boolean {
+  const addressOf = (url: string): string => url.replace(/^\w+:\/\/([^/]*@)?|\/$/g, '');
+  return addressOf(a) === addressOf(b);
+}
+
 /** Without a member list, the metrics still give the IDs of a member's peers. */
 function peersOf({ metrics }: Scrape): ListedMember[] {
   const ids = metrics === undefined ? [] : peerIdsOf(metrics);
@@ -75,6 +81,14 @@ export async function findMembers(
     if (known.get(id)?.isUnlisted ?? !known.has(id))
       known.set(id, { id, name: url, clientURLs: [], peerURLs: [], isForeign: listed !== undefined });
   }
+  // A probe or a suggested command that is meant for one member must not go through a load balancer.
+  const balanced: Scrape[] = [];
+  for (const one of known.size > 1 ? responded : []) {
+    const advertisers = listed?.filter(({ clientURLs }) =>
+      clientURLs.some((url) => isSameAddress(url, one.url)),
+    );
+    if (advertisers?.length !== 1 && (await isBalanced(one, settings))) balanced.push(one);
+  }
   const members = await Promise.all(
     [...known.values()].map(
       async ({
@@ -87,8 +101,11 @@ export async function findMembers(
         isForeign,
       }): Promise<FoundMember> => {
         const own = responded.filter((one) => one.id === id);
+        const direct = own.filter((one) => !balanced.includes(one));
         const tried =
-          own.length > 0 ? own : await Promise.all(clientURLs.map((url) => scrape(url, settings)));
+          direct.length > 0
+            ? direct
+            : [...(await Promise.all(clientURLs.map((url) => scrape(url, settings)))), ...own];
         const found = tried.find((one) => one.id === id);
         const base = { id, name: name || id, isLearner, isForeign, clientURLs, peerURLs };
         if (found !== undefined) return { ...found, ...base };
@@ -99,8 +116,13 @@ export async function findMembers(
       },
     ),
   );
-  if (members.length > 0)
+  if (members.length > 0) {
+    for (const { id, url, error } of given) {
+      if (id === undefined && !members.some((member) => member.url && isSameAddress(member.url, url)))
+        note(`the endpoint ${printableEndpoints([url])}, at which no member responds: ${error}`);
+    }
     return members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+  }
   return given.map((one) => ({
     ...one,
     id: '',

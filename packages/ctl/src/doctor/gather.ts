@@ -9,7 +9,7 @@ import { anonymousClient } from './anonymous.ts';
 import { type FoundMember, findMembers } from './find-members.ts';
 import { findOpenPorts } from './open-ports.ts';
 import { probePeerPort, probeRead, readCommandLine } from './probes.ts';
-import { scrape } from './scrape.ts';
+import { type Scrape, scrapeMember } from './scrape.ts';
 
 /** The time between the two scrapes, in which a healthy member applies what the leader had committed. */
 const SETTLE_MS = 500;
@@ -82,11 +82,13 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
     const [read] = await Promise.all([probeRead(await clientAt(url), url, readSettings), sleep(SETTLE_MS)]);
     if (read === undefined)
       unchecked.add(`whether ${member.name} serves linearizable reads, because it refused the request`);
-    let later = await scrape(url, settings);
+    const scrapeAgain = async (): Promise<Scrape> =>
+      (await scrapeMember(member.id, url, settings)) ?? { url, error: 'other members respond there instead' };
+    let later = await scrapeAgain();
     for (let count = 0; count < MAX_EXTRA_SCRAPES; count++) {
       if (later.metrics === undefined || !hasTooFewSlowSyncs([earlierMetrics, later.metrics])) break;
       await sleep(SETTLE_MS);
-      later = await scrape(url, settings);
+      later = await scrapeAgain();
     }
     const { metrics, error, clientPort, waiting, atMs = earlierMs } = later;
     const intervalSeconds = (atMs - earlierMs) / 1000;

@@ -7,7 +7,7 @@ import { responds } from './anonymous.ts';
 
 export type Scrape = Pick<
   MemberFacts,
-  'metrics' | 'error' | 'clientPort' | 'waiting' | 'clockOffsetMs' | 'certificateExpiryMs'
+  'metrics' | 'error' | 'clientPort' | 'peerPort' | 'waiting' | 'clockOffsetMs' | 'certificateExpiryMs'
 > & {
   readonly url: string;
   /** The ID of the member that responded, in hex. */
@@ -16,6 +16,9 @@ export type Scrape = Pick<
   readonly atMs?: number | undefined;
 };
 
+/** A balancer that picks one of three members at random goes unnoticed once in 729 times. */
+const BALANCER_PROBES = 6;
+const MAX_BALANCED_SCRAPES = 30;
 const CLOSED = /ECONNRESET|EPIPE|\bEOF\b|socket (disconnected|hang up)|closed|reset by peer/;
 
 /** Reads the lifecycle line of /readyz, on a client or peer port. Undefined if the member is too old to have one. */
@@ -36,12 +39,31 @@ async function waitingFor(
   return latest?.state === 'serving' ? undefined : (latest ?? { state, reason: 'see its log' });
 }
 
-/** A port closes a connection at once if it is at its limit, but also if only one side speaks TLS. */
+/**
+ * A port closes a connection at once if it is at its limit, but also if only one side speaks TLS, or, without an alert,
+ * if it does not trust the client's certificate.
+ */
 async function explainClosing(url: string, { tls, timeoutMs }: GetSettings): Promise<string | undefined> {
+  if (url.startsWith('unix')) return undefined;
   const { secure = tls !== undefined } = parseEndpoint(url);
-  const otherUrl = `${secure ? 'http' : 'https'}://${url.replace(/^\w+:\/\/([^/]*@)?/, '')}`;
-  if (url.startsWith('unix') || !(await responds(otherUrl, timeoutMs))) return undefined;
-  return secure ? 'tls: the port does not serve TLS; use http://' : 'tls: the port expects TLS; use https://';
+  const address = url.replace(/^\w+:\/\/([^/]*@)?/, '');
+  if (await responds(`${secure ? 'http' : 'https'}://${address}`, timeoutMs))
+    return secure
+      ? 'tls: the port does not serve TLS; use http://'
+      : 'tls: the port expects TLS; use https://';
+  return secure && (await responds(`https://${address}`, timeoutMs))
+    ? 'tls: the member closed the connection, so it probably does not accept the client certificate'
+    : undefined;
+}
+
+/** A peer port has no metrics, but gives the lifecycle state, also while the client port is closed. */
+async function explainStatus(url: string, status: number, settings: GetSettings): Promise<Scrape> {
+  const lifecycle = await readLifecycle(url, settings).catch(() => undefined);
+  const error = `/metrics returned HTTP ${status}`;
+  if (lifecycle === undefined) return { url, error };
+  return lifecycle.state === 'serving'
+    ? { url, error, peerPort: 'serving' }
+    : { url, error, waiting: lifecycle };
 }
 
 /** Never rejects. */
@@ -53,13 +75,12 @@ export async function scrape(url: string, settings: GetSettings): Promise<Scrape
   try {
     const { status, text, ...observed } = await httpGet(url, '/metrics', { ...settings, onConnect });
     const atMs = performance.now();
+    if (status !== 200) return await explainStatus(url, status, settings);
     const metrics = new Metrics(text);
     const id = metrics.label('etcd_server_id', 'server_id');
     const waiting = await waitingFor(url, metrics, settings);
     if (id !== undefined) return { url, id, metrics, waiting, atMs, ...observed };
-    const error =
-      status === 200 ? 'its /metrics are not those of a member' : `/metrics returned HTTP ${status}`;
-    return { url, waiting, error };
+    return { url, waiting, error: 'its /metrics are not those of a member' };
   } catch (error) {
     const { message } = error as Error;
     const mismatch = isAccepted && CLOSED.test(message) ? await explainClosing(url, settings) : undefined;
@@ -75,6 +96,28 @@ export async function scrape(url: string, settings: GetSettings): Promise<Scrape
       clientPort: isAccepted ? behaviour : undefined,
     };
   }
+}
+
+/** Behind a load balancer, each connection may reach another member. Undefined if none of them reached this one. */
+export async function scrapeMember(
+  id: string,
+  url: string,
+  settings: GetSettings,
+): Promise<Scrape | undefined> {
+  for (let count = 0; count < MAX_BALANCED_SCRAPES; count++) {
+    const result = await scrape(url, settings);
+    if (result.id === undefined || result.id === id) return result;
+  }
+  return undefined;
+}
+
+/** Whether further connections to the URL reach other members than the first did. */
+export async function isBalanced({ id, url }: Scrape, settings: GetSettings): Promise<boolean> {
+  for (let count = 0; count < BALANCER_PROBES; count++) {
+    const other = await scrape(url, settings);
+    if (other.id !== id) return other.id !== undefined;
+  }
+  return false;
 }
 
 function inPlainWords(error: Error, { timeoutMs }: GetSettings): string {
