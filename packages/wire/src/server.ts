@@ -171,6 +171,7 @@ class Server implements WireServer {
         this.#context.limits.maxConnections,
         this.#context.limits.maxConnectionsOfAll,
       ),
+      probeConnections: this.#context.probeRoom.size,
       connectionsRefused,
       callsStarted,
       grpcBytesReceived,

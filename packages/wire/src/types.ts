@@ -215,6 +215,8 @@ export interface ServerStats {
   readonly connectionsAccepted: number;
   /** The lower of `maxConnections` and `maxConnectionsOfAll`. */
   readonly connectionLimit: number;
+  /** Open connections that were accepted beyond the limit, for probes only. */
+  readonly probeConnections: number;
   /** Closed because of the connection limit. */
   readonly connectionsRefused: number;
   readonly callsStarted: number;

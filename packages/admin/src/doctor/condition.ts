@@ -55,6 +55,8 @@ function servesReads(facts: ClusterFacts): boolean {
 }
 
 function isOutOfConnections({ metrics, earlierMetrics = metrics }: RespondingMember): boolean {
+  // Peers take part of the limit, so clients alone may never reach it. A full member counts this very scrape here.
+  if (metrics.sum('quorate_client_probe_connections') > 0) return true;
   const refused = increase([[earlierMetrics, metrics]], (one) =>
     one.sum('quorate_client_connections_refused_total'),
   );

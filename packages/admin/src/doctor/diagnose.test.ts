@@ -116,6 +116,7 @@ test('a member counts only if it works, and its fault is told from the others', 
   assert.equal(judge(silent({ clientPort: 'silent', peerPort: 'responds' })), 'connection-limit 3');
   assert.equal(judge(silent({ clientPort: 'closes' })), 'connection-limit 3');
   assert.equal(judge(member('c', { process_max_fds: 1024, process_open_fds: 900 })), 'connection-limit 3');
+  assert.equal(judge(member('c', { quorate_client_probe_connections: 1 })), 'connection-limit 3');
   assert.equal(judge(member('c', {}, TIMED_OUT)), 'member-stalled 2');
   assert.equal(judge(member('c', {}, TIMED_OUT), lacks('c')), 'member-cut-off 2');
   assert.equal(judge(sick('disk-stalled')), 'member-stalled 2');

@@ -1,7 +1,8 @@
 // The incidents, each with the one finding that doctor must report for it.
 import { rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasReason } from '@quorate/client';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type EtcdClient, hasReason } from '@quorate/client';
 import { eventually, programOf, type TestMember } from '../../harness/cluster.ts';
 import { run } from '../../robustness/commands.ts';
 import { SyncTracer } from '../../robustness/sync-trouble.ts';
@@ -173,10 +174,18 @@ export const INCIDENTS: readonly Incident[] = [
       member.program = ['prlimit', '--nofile=300:300', ...programOf(stage.kind)];
       await restart(stage, member);
       member.program = undefined;
-      const clients = Array.from({ length: 170 }, () => stage.client(member));
-      await Promise.allSettled(clients.map(({ kv }) => kv.range({ key: 'k' }, { timeoutMs: 3000 })));
+      const clients: EtcdClient[] = [];
+      const leak = (): Promise<unknown> => {
+        const client = stage.client(member);
+        clients.push(client);
+        return client.kv.range({ key: 'k' }, { timeoutMs: 3000 });
+      };
+      await Promise.allSettled(Array.from({ length: 170 }, leak));
+      // The leak goes on, and takes any connection that a peer gives up.
+      const stop = keepBusy(1, () => sleep(200).then(leak));
       return {
         async repair() {
+          await stop();
           for (const client of clients) client.close();
         },
       };

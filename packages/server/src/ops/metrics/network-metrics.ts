@@ -41,6 +41,9 @@ export function addNetworkMetrics(page: Exposition, network: NetworkView): void 
         ? []
         : [[{}, Math.min(...network.servers().map((server) => server.stats().connectionLimit))]],
   );
+  page.gauge('quorate_client_probe_connections', 'Open client connections beyond the limit.', () =>
+    clients((stats) => stats.probeConnections),
+  );
   page.counter('quorate_client_connections_refused_total', 'Client connections refused at the limit.', () =>
     clients((stats) => stats.connectionsRefused),
   );
