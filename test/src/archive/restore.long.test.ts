@@ -82,8 +82,11 @@ test('a restore equals the original, and undo reads the archive after a compacti
     /needs a member's endpoint/,
   );
   assert.match(await run('etcdctl', undo), new RegExp(`--rev ${before.revision} .*10 keys`));
+  // The write after the delete may be the mistake too.
+  assert.match(await run('etcdctl', [...undo, '--time', time, '--yes'], 1), /cannot tell which change/);
+  assert.equal(await member.get('/app/2'), undefined);
   assert.match(
-    await run('etcdctl', [...undo, '--time', time, '--yes']),
+    await run('etcdctl', [...undo, '--time', time, `--until=${before.revision + 1}`, '--yes']),
     /Leaving 1 leased key.*Keeping 1 key/s,
   );
   assert.deepEqual(await Promise.all(['2', '3', 'lock'].map((key) => member.get(`/app/${key}`))), [

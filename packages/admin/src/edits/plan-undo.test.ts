@@ -50,9 +50,10 @@ function planAfter(steps: readonly string[], request: Partial<UndoRequest> = {})
 }
 
 test('the first change counts as the mistake only if no later one could be', async () => {
-  const certain = [['del a b'], ['del a', 'del b'], ['del a b', 'put a'], ['put a', 'put d', 'del d']];
+  const certain = [['del a b'], ['del a', 'del b'], ['put a', 'put d', 'del d']];
   const uncertain = [
     ['put a', 'del b c'],
+    ['del a b', 'put a'],
     ['del a b', 'put c'],
     ['del a b', 'put d'],
     ['put d', 'del a b'],
@@ -61,20 +62,20 @@ test('the first change counts as the mistake only if no later one could be', asy
     ['del a b', 'put a', 'del a'],
   ];
   for (const steps of [...certain, ...uncertain])
-    assert.equal((await planAfter(steps)).hasOtherCandidates, uncertain.includes(steps), String(steps));
+    assert.equal((await planAfter(steps)).kept.length > 0, uncertain.includes(steps), String(steps));
 });
 
 test('deletes with a pause between them are separate candidates', async () => {
   const steps = ['del a', 'del b'];
   const apart = await planAfter(steps, { maxPauseMs: 999 });
-  assert.deepEqual([apart.changes.count, apart.hasOtherCandidates], [2, true]);
+  assert.deepEqual([apart.changes.count, apart.kept.length], [2, 1]);
   const together = await planAfter(steps, { maxPauseMs: 1000 });
-  assert.deepEqual([together.changes.count, together.hasOtherCandidates], [1, false]);
+  assert.deepEqual([together.changes.count, together.kept.length], [1, 0]);
 });
 
 test('keys that do not match are neither reverted nor taken for the mistake', async () => {
   const plan = await planAfter(['put c', 'del a b', 'put d'], { matches: (key) => key < 'c' });
-  assert.deepEqual([plan.edits.map(({ key }) => key), plan.hasOtherCandidates], [['a', 'b'], false]);
+  assert.deepEqual([plan.edits.map(({ key }) => key), plan.kept], [['a', 'b'], []]);
 });
 
 test('a very long history keeps its first and its largest changes', () => {

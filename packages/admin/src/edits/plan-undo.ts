@@ -1,7 +1,7 @@
 // The edits that take a prefix back to a revision without destroying what was written since.
 import type { Bytes } from '../bytes.ts';
 import { prefixRange } from '../key-range.ts';
-import { byKey, type Edit, type KeyEvent, type KeyHistory, readPrefix } from './key-space.ts';
+import { byKey, type Edit, type KeyHistory, readPrefix } from './key-space.ts';
 import { PastChanges } from './past-changes.ts';
 
 /** How far back `recentChanges` looks. */
@@ -29,11 +29,6 @@ export interface UndoPlan {
   /** How many keys differ but are left alone because they have or had a lease. */
   readonly leased: number;
   readonly changes: PastChanges;
-  /**
-   * Whether the prefix also differs because of later changes, any of which may be the real mistake. Writing a key again
-   * that the first change deleted does not count: that is how applications react to the loss.
-   */
-  readonly hasOtherCandidates: boolean;
 }
 
 /** @param past where the state at `request.revision` and the events after it are read: the cluster or an archive */
@@ -43,10 +38,8 @@ export async function planUndo(live: KeyHistory, past: KeyHistory, request: Undo
   const current = await readPrefix(live, prefix);
   const changes = new PastChanges(request.maxPauseMs);
   const deletions = new Map<Bytes, number>();
-  const firstEvents = new Map<Bytes, KeyEvent>();
   const first = await past.events(prefixRange(prefix), revision + 1, current.revision, (event) => {
     if (!matches(event.key)) return;
-    if (old.keys.has(event.key) && !firstEvents.has(event.key)) firstEvents.set(event.key, event);
     changes.add(event);
     if (event.kind === 'delete' && old.keys.has(event.key)) deletions.set(event.key, event.revision);
     else deletions.delete(event.key);
@@ -69,12 +62,7 @@ export async function planUndo(live: KeyHistory, past: KeyHistory, request: Undo
     const isMistake = changedAt > revision && changedAt <= until;
     (isMistake || request.overwrite ? edits : kept).push({ key, before, after: wanted?.value });
   }
-  const isRewritten = ({ key, before }: Edit): boolean => {
-    const event = firstEvents.get(key);
-    return before !== undefined && event?.kind === 'delete' && event.revision <= until;
-  };
-  const hasOtherCandidates = kept.length > 0 && (edits.length === 0 || !kept.every(isRewritten));
-  return { until, edits: edits.sort(byKey), kept: kept.sort(byKey), leased, changes, hasOtherCandidates };
+  return { until, edits: edits.sort(byKey), kept: kept.sort(byKey), leased, changes };
 }
 
 /** The changes under a prefix in the newest revisions that can still be undone. */

@@ -154,7 +154,8 @@ async function planForTime(job: Undo, archive: ArchiveHistory, wallMs: number): 
   const result = await plan(job, archive, revision);
   const differing = result.edits.length + result.kept.length;
   const isUndated = endsEarly && differing > 0;
-  if (!isUndated && (!result.hasOtherCandidates || job.flags.changed('until')))
+  // A kept key differs because of a later change, which may be the real mistake.
+  if (!isUndated && (result.kept.length === 0 || job.flags.changed('until')))
     return describePlan(job, result, revision);
 
   const { changes } = result;
