@@ -317,6 +317,15 @@ for (const make of [memorySubject, lmdbSubject]) {
     await backend.close();
   });
 
+  withSubject('writes count toward the quota before they are committed', async (subject) => {
+    const backend = subject.open();
+    const before = backend.size().quotaBytes;
+    for (let main = 2; main < 12; main++) append(backend, main, 0, false, 'x'.repeat(10_000));
+    const counted = backend.size().quotaBytes - before;
+    await backend.close();
+    assert.ok(counted >= 100_000, `${counted}`);
+  });
+
   withSubject('large values take no more of the quota than in a bbolt file', async (subject) => {
     const backend = subject.open();
     let main = 2;

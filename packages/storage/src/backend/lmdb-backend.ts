@@ -245,7 +245,7 @@ export class LmdbBackend implements Backend {
   }
 
   size(): BackendSize {
-    return this.lastSize;
+    return { ...this.lastSize, quotaBytes: this.lastSize.quotaBytes + this.pendingBytes };
   }
 
   defragment(): Promise<void> {

@@ -40,7 +40,7 @@ export interface BackendSize {
   readonly bytes: number;
   /** Bytes of it that hold data: what the file could shrink to. */
   readonly bytesInUse: number;
-  /** The part of `bytesInUse` that counts toward the quota. */
+  /** The part of `bytesInUse` that counts toward the quota, and the writes that are not committed yet. */
   readonly quotaBytes: number;
 }
 
