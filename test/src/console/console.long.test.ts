@@ -332,7 +332,7 @@ describe('web console', { skip: withoutBrowser }, () => {
     });
     await ui.sees('The NOSPACE alarm is raised');
     await ui.page.getByRole('link', { name: 'Details' }).click();
-    await ui.sees('etcdctl defrag --cluster');
+    await ui.sees(/etcdctl --endpoints \S+ .*alarm disarm/);
     for (const [action, result] of [
       ['Defragment', 'Defragmented m1'],
       ['Compare data', '3 members hold the same data'],
