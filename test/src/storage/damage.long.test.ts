@@ -1,6 +1,14 @@
 // A damaged store is never served: a member of a cluster resyncs, a single member refuses.
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
@@ -106,7 +114,7 @@ test('a member whose store is gone resyncs', async (t) => {
   assert.equal(await member.get('account'), 'balance=1000');
 });
 
-test('starts without the WAL disk, or with a truncated WAL, leave the data directory as it was', async (t) => {
+test('a sole member refuses a start without its WAL disk, and continues from its store after a truncation', async (t) => {
   const cluster = await TestCluster.start({ kinds: ['ours'], args: ['--snapshot-count=5'] });
   t.after(() => cluster.dispose());
   const member = await cluster.leader();
@@ -122,6 +130,24 @@ test('starts without the WAL disk, or with a truncated WAL, leave the data direc
   renameSync(`${wal}-unmounted`, wal);
   const segment = readdirSync(wal).find((name) => name.endsWith('.wal')) as string;
   truncateSync(join(wal, segment), 300);
+  cluster.startMember(member, 'new');
+  await cluster.healthy();
+  assert.match(member.log, /the WAL has lost its last entries; starting from the store/);
+  assert.equal(await member.get('account'), 'balance=1000');
+  assert.deepEqual(snapFiles(member).slice(0, before.length), before);
+});
+
+test('a member with peers refuses a WAL that is behind its store, and keeps its snapshots', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours', 'ours'], args: ['--snapshot-count=5'] });
+  t.after(() => cluster.dispose());
+  const member = await cluster.leader();
+  const wal = join(member.dataDir, 'member', 'wal');
+  const segment = join(wal, readdirSync(wal).find((name) => name.endsWith('.wal')) as string);
+  const earlier = readFileSync(segment);
+  await snapshotted(member);
+  await member.end('SIGTERM');
+  const before = snapFiles(member);
+  writeFileSync(segment, earlier);
   await refusal(cluster, member, /the log has lost entries.*snapshot restore/);
   assert.deepEqual(snapFiles(member), before);
 });
