@@ -91,7 +91,12 @@ export class FitnessWatch implements Fitness {
     const { node, storage, settings } = this.#context;
     const { driver, loop } = this.#log;
     const isSlow = driver.stalledMs(nowMs) > settings.heartbeatIntervalMs;
-    const isOutrun = isSlow && node.committed > loop.appliedIndex && node.committed >= storage.lastIndex();
+    const coversSync = (index: number): boolean => index > loop.appliedIndex && index >= storage.lastIndex();
+    // A member that has not acknowledged its leader's first append is told no commit index, so the peers' reports count too.
+    const isOutrun =
+      isSlow &&
+      (coversSync(node.committed) ||
+        this.#othersAreQuorum((id) => coversSync(this.#reportOf(id)?.appliedIndex ?? 0)));
     this.#syncTicks = isSlow ? this.#syncTicks + 1 : 0;
     this.#outrunTicks = isOutrun ? this.#outrunTicks + 1 : 0;
     const isLeftBehind = this.#lasted(this.#outrunTicks, SICK_AFTER.outrun);

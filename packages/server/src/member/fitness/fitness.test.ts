@@ -55,8 +55,7 @@ function apiOf(member: Member, clock: TestClock) {
   return { router, send, watch, states, put: (headers = {}) => send(KV.Put, { key }, headers) };
 }
 
-async function startTrio(t: TestContext, options: Partial<MemberOptions> = {}) {
-  const trio = new Trio();
+async function startTrio(t: TestContext, options: Partial<MemberOptions> = {}, trio = new Trio()) {
   await trio.start({ boundsSyncs: true, ...options });
   t.after(() => trio.stop());
   const [leader] = trio.leaders() as [Member];
@@ -169,6 +168,22 @@ for (const role of ['leader', 'follower'] as const) {
     assert.equal(member.fitness.sickness, undefined);
   });
 }
+
+test('a member whose disk hangs during an election learns from its peers that they serve', async (t) => {
+  const polling = new Trio();
+  polling.capabilities.push('history');
+  const { trio, leader, follower, other, hang } = await startTrio(t, {}, polling);
+  const { put, states } = apiOf(follower, trio.clock);
+  // It cannot acknowledge the new leader's first append, so it is never told a later commit index.
+  const release = hang(follower);
+  const moved = leader.moveLeader(other.memberId);
+  await trio.clock.advance(500);
+  await moved;
+  assert.deepEqual(await states(4 * ELECTION_MS, apiOf(other, trio.clock).put()), ['ok']);
+  const outcome = await states(300, put(GO));
+  release();
+  assert.deepEqual(outcome, [tryElsewhere.message]);
+});
 
 test('when all disks are equally slow, no member blames its own', async (t) => {
   const { trio, leader, hang } = await startTrio(t);

@@ -24,7 +24,7 @@ export class Trio {
   readonly disconnected = new Set<bigint>();
   /** The version that peers report. */
   version: string | undefined;
-  /** The protocol extensions that peers announce. */
+  /** The protocol extensions that peers announce. With `history` from the start, they poll each other's reports. */
   capabilities = ['term-bound-proposals'];
   sent = 0;
   /** Sees every message that is sent, though it may go nowhere. Snapshots go no further: the store that belongs to them is not carried here. */
@@ -81,7 +81,10 @@ export class Trio {
   }
 
   #transport(from: bigint): PeerTransport {
+    const askReport: PeerTransport['askReport'] = (id, _timeoutMs, done) =>
+      void setImmediate(() => done(this.receivers.get(id)?.report?.()));
     return {
+      ...(this.capabilities.includes('history') && { askReport }),
       send: (messages) => {
         for (const message of messages) {
           this.onSend?.(message);
