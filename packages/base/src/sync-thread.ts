@@ -40,6 +40,8 @@ export class SyncThread {
 
   /** Starts the thread without waiting for it. Where threads are not available, it never becomes ready. */
   constructor() {
+    // Deno's threads do not share file descriptors.
+    if ('deno' in process.versions) return;
     try {
       this.#worker = new Worker(THREAD_SOURCE, {
         eval: true,
