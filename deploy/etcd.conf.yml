@@ -1,5 +1,5 @@
 # A single member on loopback: etcd --config-file deploy/etcd.conf.yml
-# docs/SETTINGS.md describes the format and lists every key.
+# docs/reference/SETTINGS.md describes the format and lists every key.
 name: m1
 data-dir: m1.etcd
 

@@ -1,4 +1,4 @@
-// Renders docs/API.md from the declarations in dist/types. TypeScript 7 has no compiler API for TypeDoc to use, but its
+// Renders docs/reference/API.md from the declarations in dist/types. TypeScript 7 has no compiler API for TypeDoc to use, but its
 // output is regular: every top-level statement starts in the first column.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -106,8 +106,8 @@ function entryPoint(name, isListed) {
 export function apiReference() {
   const parts = [
     '# API reference',
-    "`npm run generate` writes this page from the package's type declarations. The guides are [Client](CLIENT.md),\n" +
-      '[Recipes](RECIPES.md) and [Embedding and testing](EMBEDDING.md). Of `quorate/server`, it covers `startMember`.',
+    "`npm run generate` writes this page from the package's type declarations. The guides are [Client](../CLIENT.md),\n" +
+      '[Recipes](../RECIPES.md) and [Embedding and testing](../EMBEDDING.md). Of `quorate/server`, it covers `startMember`.',
     ...Object.entries(ENTRY_POINTS).flatMap(([name, isListed]) => entryPoint(name, isListed)),
   ];
   return `${parts.join('\n\n')}\n`;

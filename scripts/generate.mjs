@@ -1,4 +1,4 @@
-// Regenerates the committed generated files: the message codecs, the flag reference in docs/SETTINGS.md, and docs/API.md.
+// Regenerates the committed generated files: the message codecs, the flag reference in docs/reference/SETTINGS.md, and docs/reference/API.md.
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ setUp();
 const { flagsPage } = await import(
   pathToFileURL(join(root, 'packages', 'server', 'dist', 'internal.js')).href
 );
-const page = join(root, 'docs', 'SETTINGS.md');
+const page = join(root, 'docs', 'reference', 'SETTINGS.md');
 const [introduction] = readFileSync(page, 'utf8').split(/^## Flags$/m);
 writeFileSync(page, introduction + flagsPage());
-writeFileSync(join(root, 'docs', 'API.md'), apiReference());
+writeFileSync(join(root, 'docs', 'reference', 'API.md'), apiReference());

@@ -44,7 +44,9 @@ for (const file of ['.', ...list('packages')].map((directory) => join(directory,
 editJson('package-lock.json', (lock) => [lock, ...Object.values(lock.packages)].forEach(setInManifest));
 replaceAfter("QUORATE_VERSION = '", 'packages/base/src/version.ts');
 replaceAfter('^(version|appVersion): ', 'deploy/helm/Chart.yaml');
-const pages = list('docs').filter((file) => file.endsWith('.md'));
+const pages = readdirSync(join(root, 'docs'), { recursive: true })
+  .filter((file) => file.endsWith('.md'))
+  .map((file) => join('docs', file));
 replaceAfter(
   'quorate(:|-|-v|-chart-|-client-)',
   'README.md',

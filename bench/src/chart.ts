@@ -1,4 +1,4 @@
-// Draws the summary of docs/BENCHMARKS.md: how many times better or worse than Go etcd each headline figure is.
+// Draws the summary of docs/reference/BENCHMARKS.md: how many times better or worse than Go etcd each headline figure is.
 import { advantageOf, type Results } from './results.ts';
 
 /** Label, section, and a pattern for `row: figure`. Figures that are not measured are left out. */

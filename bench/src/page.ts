@@ -1,4 +1,4 @@
-// Generates docs/BENCHMARKS.md. Every measured figure on the page comes from the results.
+// Generates docs/reference/BENCHMARKS.md. Every measured figure on the page comes from the results.
 import type { Results, SectionResult } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { workloadTable } from './tables.ts';

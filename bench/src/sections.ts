@@ -1,4 +1,4 @@
-// The sections of docs/BENCHMARKS.md. Each can be measured separately.
+// The sections of docs/reference/BENCHMARKS.md. Each can be measured separately.
 import type { Contender } from './programs.ts';
 import type { AnyWorkload } from './workload.ts';
 import { archive } from './workloads/archive.ts';
@@ -57,7 +57,7 @@ export const sections: readonly Section[] = [
     note:
       'Nine Go clients with all three endpoints and default settings send 100 requests a second, half puts and half linearizable gets, with a 5 s deadline. ' +
       'Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is aborted if a read is stale, or a put is lost or applied twice. ' +
-      '[Availability](AVAILABILITY.md) describes what the members do.',
+      '[Availability](../AVAILABILITY.md) describes what the members do.',
     baseline,
     withoutRatios: true,
     needs: 'go',

@@ -5,12 +5,12 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { projectRoot } from '../harness/process.ts';
 
-const page = readFileSync(join(projectRoot, 'docs', 'API.md'), 'utf8');
+const page = readFileSync(join(projectRoot, 'docs', 'reference', 'API.md'), 'utf8');
 
 test('the API reference matches the type declarations', async () => {
   const script = pathToFileURL(join(projectRoot, 'scripts', 'api-reference.mjs')).href;
   const { apiReference } = (await import(script)) as { readonly apiReference: () => string };
-  assert.ok(page === apiReference(), 'docs/API.md is outdated; run npm run generate');
+  assert.ok(page === apiReference(), 'docs/reference/API.md is outdated; run npm run generate');
 });
 
 test('the API reference has the methods of classes, and none of their internals', () => {

@@ -7,7 +7,7 @@ import { readResults } from '../../../bench/dist/results.js';
 
 test('the benchmark page and its chart match the recorded results', () => {
   const read = (name: string): string =>
-    readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
+    readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8');
   assert.equal(read('BENCHMARKS.md'), renderPage(readResults()), 'run: npm run bench -- --render');
   assert.equal(read('benchmarks.svg'), renderChart(readResults()), 'run: npm run bench -- --render');
 });

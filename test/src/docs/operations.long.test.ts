@@ -73,7 +73,7 @@ function withoutArchiveDetails(text: string, directory: string): string {
 for (const [page, commands] of Object.entries({
   'OPERATIONS.md': 20,
   'BACKUP.md': 20,
-  'STORAGE.md': 8,
+  'reference/STORAGE.md': 8,
   'MIGRATION.md': 5,
 })) {
   test(`the commands of ${page} print what it shows`, { timeout: 180_000 }, (t) =>

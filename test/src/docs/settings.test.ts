@@ -1,4 +1,4 @@
-// Checks docs/SETTINGS.md: its example and its generated flag reference.
+// Checks docs/reference/SETTINGS.md: its example and its generated flag reference.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { loadCommand } from '@quorate/server';
 import { flagsPage } from '@quorate/server/internal';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
 
-const page = readFileSync(join(projectRoot, 'docs', 'SETTINGS.md'), 'utf8');
+const page = readFileSync(join(projectRoot, 'docs', 'reference', 'SETTINGS.md'), 'utf8');
 
 test('the flag reference matches the flag table', () => {
   assert.equal(page.slice(page.search(/^## Flags$/m)), flagsPage(), 'run: npm run generate');

@@ -59,7 +59,7 @@ export function helpText(): string {
   return parts.join('');
 }
 
-/** The reference of all flags in Markdown, which ends docs/SETTINGS.md. */
+/** The reference of all flags in Markdown, which ends docs/reference/SETTINGS.md. */
 export function flagsPage(): string {
   const cell = (text: string): string => text.replaceAll('|', '\\|');
   const lines = ['## Flags', '', '`npm run generate` writes this section from the flag table.'];
