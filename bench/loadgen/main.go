@@ -33,6 +33,8 @@ type job struct {
 	// Spread evenly over the keys.
 	Watchers  int
 	LeaderPid int
+	// The size of the Kubernetes cluster, for the operation kube.
+	Nodes int
 }
 
 // The generator shares its cores with the servers, so it trades memory for less garbage collection.
@@ -76,6 +78,10 @@ func main() {
 	debug.SetMemoryLimit(heapLimitBytes + int64(j.Watchers)*heapBytesPerWatcher)
 	if !j.Phased {
 		time.AfterFunc(seconds(j.Seconds)+gracePeriod, func() { log.Fatalf("%s timed out", j.Operation) })
+	}
+	if j.Operation == "kube" {
+		measureKube(j, connect(j))
+		return
 	}
 	prepare, ok := operations[j.Operation]
 	if !ok {

@@ -24,6 +24,8 @@ type result struct {
 	P99Ms     float64 `json:"p99Ms"`
 	P999Ms    float64 `json:"p999Ms"`
 	MaxMs     float64 `json:"maxMs"`
+	// From sending a write until its watch event arrives.
+	WatchP99Ms float64 `json:"watchP99Ms"`
 	// CPU time per request, in microseconds.
 	ServerCPU    float64 `json:"serverCpuUs"`
 	GeneratorCPU float64 `json:"generatorCpuUs"`

@@ -8,7 +8,7 @@ import { QUORATE_VERSION } from '@quorate/base';
 import { renderChart } from './chart.ts';
 import { incidents } from './incidents.ts';
 import { renderPage } from './page.ts';
-import { type Contender, goVersionOf, root } from './programs.ts';
+import { type Contender, goVersionOf, memberNode, nodeVersionOf, root } from './programs.ts';
 import { readResults, type SectionResult, type Series, saveResult } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { startCluster, startServer } from './servers.ts';
@@ -40,6 +40,8 @@ With these, or with a workload's name in place of a section, results are printed
                             ${Object.keys(incidents).join(', ')}
   BENCH_INCIDENT_LOAD       Path of bench/loadgen/incident built with another Go client
   BENCH_QUORATE             Path of another Quorate's bin/etcd
+  BENCH_STEADY_ONLY         If set, kube-nodes does not search for the highest rate
+  BENCH_NODE                Path of a Node.js for the members, in place of the release archives'
   BENCH_NODE_FLAGS          Node.js flags for the members, such as --cpu-prof
   BENCH_STALLS              A file to which the members append each stall of 10 ms, with its cause`;
 
@@ -65,6 +67,8 @@ const isExperiment =
     'BENCH_INCIDENT_SECONDS',
     'BENCH_INCIDENT_LOAD',
     'BENCH_QUORATE',
+    'BENCH_STEADY_ONLY',
+    'BENCH_NODE',
     'BENCH_NODE_FLAGS',
     'BENCH_STALLS',
   ].some((name) => name in process.env);
@@ -112,6 +116,7 @@ async function measure(workload: AnyWorkload, contenders: readonly Contender[]):
 
 function conditions(
   goVersion: string | undefined,
+  node: string,
 ): Pick<SectionResult, 'date' | 'commit' | 'software' | 'machine'> {
   const git = (...args: string[]): string | undefined =>
     spawnSync('git', [...args, '--', 'packages'], { cwd: root, encoding: 'utf8' }).stdout?.trim();
@@ -121,7 +126,7 @@ function conditions(
     date: new Date().toISOString().slice(0, 10),
     commit,
     software: `Quorate ${QUORATE_VERSION}${goVersion === undefined ? '' : `, Go etcd ${goVersion}`}`,
-    machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()}), ${memory}, Node.js ${process.versions.node}`,
+    machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()}), ${memory}, Node.js ${nodeVersionOf(node)}`,
   };
 }
 
@@ -137,6 +142,10 @@ async function runSection(section: Section): Promise<void> {
     console.error(`${id}: skipped, because ${needs} is not on the PATH`);
     return;
   }
+  if (section.nodeMajor !== undefined && section.nodeMajor !== Number.parseInt(process.versions.node, 10)) {
+    console.error(`${id}: skipped, because this is not Node.js ${section.nodeMajor}`);
+    return;
+  }
   const goVersion = baseline && goVersionOf(baseline);
   const lacksBaseline = baseline !== undefined && goVersion === undefined;
   if (lacksBaseline) console.error(`${id}: Go etcd is not installed; measuring Quorate without saving`);
@@ -147,7 +156,7 @@ async function runSection(section: Section): Promise<void> {
   console.log(`\n${title}\n${figureTable(series)}\n`);
   if (isExperiment || lacksBaseline || !sections.includes(section)) return;
   saveResult(id, {
-    ...conditions(goVersion),
+    ...conditions(goVersion, workloads[0]?.node ?? memberNode),
     command: `npm run bench -- ${id} --seconds ${seconds} --rounds ${rounds}`,
     workloads: workloads.map(({ name, what, once }) => `**${name}**${once ? ' (one round)' : ''}: ${what}`),
     series,

@@ -1,5 +1,5 @@
 // Finds or builds the programs that the benchmarks run.
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -7,6 +7,14 @@ export const root: string = fileURLToPath(new URL('../..', import.meta.url));
 
 /** `go-etcd` is the newest release; `go-etcd-v2` is one that still has the v2 API. */
 export type Contender = 'quorate' | 'go-etcd' | 'go-etcd-v2';
+
+/** The Node.js that runs Quorate. scripts/bench.mjs installs that of the release archives. */
+export const memberNode: string =
+  process.env['BENCH_NODE'] ?? process.env['BENCH_ARCHIVE_NODE'] ?? process.execPath;
+
+export function nodeVersionOf(node: string): string {
+  return execFileSync(node, ['--print', 'process.versions.node'], { encoding: 'utf8' }).trim();
+}
 
 const built = new Map<string, string>();
 

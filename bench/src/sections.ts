@@ -7,6 +7,7 @@ import { clusterIdle, failover } from './workloads/cluster.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
+import { kubeNodes, kubeNodes5k } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
 import { coldStart, mainThread, production, watchers } from './workloads/production.ts';
@@ -32,6 +33,8 @@ export interface Section {
   readonly withoutRatios?: boolean;
   /** A program on the PATH without which the section is skipped. */
   readonly needs?: string;
+  /** The section is skipped unless the benchmark itself runs on this version of Node.js. */
+  readonly nodeMajor?: number;
   /** Runs only when named. */
   readonly onDemand?: boolean;
   readonly workloads: readonly AnyWorkload[];
@@ -96,6 +99,18 @@ export const sections: readonly Section[] = [
     baseline,
     needs: 'go',
     workloads: [watchers],
+  },
+  {
+    id: 'kube-nodes',
+    title: 'The load of a large Kubernetes cluster',
+    note:
+      'A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes and 6250 for 50000: compare-and-swap updates ' +
+      'of node leases and of pods of 1 to 8 KiB, events with a TTL, paged lists, three prefix watches with `prev_kv`, and compactions. ' +
+      `The watch delay runs from sending a write until its event arrives. The highest rate is the last with a p99 under 100 ms.`,
+    baseline,
+    needs: 'go',
+    onDemand: true,
+    workloads: kubeNodes,
   },
   {
     id: 'kubernetes',
@@ -190,5 +205,15 @@ export const sections: readonly Section[] = [
     baseline,
     onDemand: true,
     workloads: [clusterIdle],
+  },
+  {
+    id: 'node-20',
+    title: 'On Node.js 20',
+    note: 'Some of the workloads above, on the oldest Node.js that the npm package supports.',
+    baseline,
+    nodeMajor: 20,
+    needs: 'go',
+    onDemand: true,
+    workloads: [put, get, coldStart, kubeNodes5k, start].map((one) => ({ ...one, node: process.execPath })),
   },
 ];

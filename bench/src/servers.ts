@@ -10,10 +10,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mutualTlsFlags, tlsPem } from './certificates.ts';
-import { buildGo, type Contender, programOf } from './programs.ts';
+import { buildGo, type Contender, memberNode, programOf } from './programs.ts';
 
 export interface Setup {
   readonly flags?: readonly string[];
+  /** The Node.js that runs Quorate, if not `memberNode`. */
+  readonly node?: string;
   /** Flags of Node.js, for Quorate. */
   readonly nodeFlags?: readonly string[];
   /** On the client and the peer ports. */
@@ -140,7 +142,7 @@ export async function startServer(
   const syncGate = join(dataDir, 'sync-gate');
   const scheme = setup.mutualTls === true ? 'https' : 'http';
   const url = `${scheme}://127.0.0.1:${port}`;
-  const node = [process.execPath, ...diagnosticFlags, ...(setup.nodeFlags ?? [])];
+  const node = [setup.node ?? memberNode, ...diagnosticFlags, ...(setup.nodeFlags ?? [])];
   const [command = '', ...args] = [
     ...(setup.syncDelayMs === undefined ? [] : slowDiskCommand(`${setup.syncDelayMs}ms`)),
     ...(setup.hangsSyncs === true ? slowDiskCommand(syncGate) : []),

@@ -13,7 +13,8 @@ import {
 import { join } from 'node:path';
 import { filesUnder, root } from '../setup.mjs';
 import { bundledLibraries, installedLibraries, notices } from './libraries.mjs';
-import { digest, run } from './tools.mjs';
+import { installRuntime } from './runtime.mjs';
+import { run } from './tools.mjs';
 
 /** Node.js's name for each of etcd's architectures. */
 export const CPUS = { amd64: 'x64', arm64: 'arm64' };
@@ -21,30 +22,6 @@ export const CPUS = { amd64: 'x64', arm64: 'arm64' };
 const COMMANDS = ['etcd', 'etcdctl', 'etcdutl'];
 /** Addons for musl or for older versions of Node.js. */
 const FOREIGN_ADDON = /(musl[^/]*(\/[^/]+)?|\.abi\d+\.[^/]+)\.node$/;
-
-/** Its packages are pinned in runtime.json, because in the lock file every `npm ci` would download one. */
-async function installRuntime(cpu, lib) {
-  const { version, integrity } = JSON.parse(readFileSync(new URL('runtime.json', import.meta.url), 'utf8'));
-  const name = `node-linux-${cpu}`;
-  const cache = join(root, '.cache');
-  const tarball = join(cache, `${name}-${version}.tgz`);
-  const isIntact = () =>
-    existsSync(tarball) && `sha512-${digest('sha512', tarball, 'base64')}` === integrity[cpu];
-  if (!isIntact()) {
-    await run(
-      'npm',
-      ['pack', `${name}@${version}`, '--prefer-offline', '--loglevel=error', `--pack-destination=${cache}`],
-      lib,
-    );
-    if (!isIntact())
-      throw new Error(`${name}@${version} does not have the checksum in scripts/release/runtime.json`);
-  }
-  await run('tar', ['-xf', tarball, 'package/bin/node', 'package/LICENSE'], lib);
-  renameSync(join(lib, 'package/bin/node'), join(lib, 'node'));
-  const text = readFileSync(join(lib, 'package/LICENSE'), 'utf8');
-  rmSync(join(lib, 'package'), { recursive: true });
-  return { name, version, license: 'MIT', integrity: integrity[cpu], text };
-}
 
 /** npm checks the lock file against every workspace's manifest, even if it installs none of them. */
 async function installLibraries(cpu, lib) {

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { programOf } from '../programs.ts';
+import { memberNode, programOf } from '../programs.ts';
 import { cpuSecondsOf, type RunningServer, startServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
 import { get, put } from './key-value.ts';
@@ -41,7 +41,8 @@ function through(name: string, args: ProxyArgs, workload: Workload): Workload {
   const run = async ({ contender, port: firstPort }: RunningServer, seconds: number): Promise<Figure[]> => {
     const backend = await startServer('quorate', firstPort + PORT_OFFSET);
     const port = backend.port + PORT_OFFSET;
-    const proxy = spawn(programOf(contender), args(backend, `127.0.0.1:${port}`), { stdio: 'ignore' });
+    const [command = '', ...start] = [...(contender === 'quorate' ? [memberNode] : []), programOf(contender)];
+    const proxy = spawn(command, [...start, ...args(backend, `127.0.0.1:${port}`)], { stdio: 'ignore' });
     const exited = once(proxy, 'exit');
     try {
       await waitUntilHealthy(port);

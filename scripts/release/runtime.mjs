@@ -1,0 +1,42 @@
+// The Node.js of the release archives. Its packages are pinned in runtime.json, because in the lock file every `npm ci`
+// would download one.
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../setup.mjs';
+import { digest, run } from './tools.mjs';
+
+const { version, integrity } = JSON.parse(readFileSync(new URL('runtime.json', import.meta.url), 'utf8'));
+const cache = join(root, '.cache');
+
+/** Writes the executable `node` into `folder`. @returns the runtime as a component of an archive */
+export async function installRuntime(cpu, folder) {
+  const name = `node-linux-${cpu}`;
+  const tarball = join(cache, `${name}-${version}.tgz`);
+  const isIntact = () =>
+    existsSync(tarball) && `sha512-${digest('sha512', tarball, 'base64')}` === integrity[cpu];
+  if (!isIntact()) {
+    await run(
+      'npm',
+      ['pack', `${name}@${version}`, '--prefer-offline', '--loglevel=error', `--pack-destination=${cache}`],
+      folder,
+    );
+    if (!isIntact())
+      throw new Error(`${name}@${version} does not have the checksum in scripts/release/runtime.json`);
+  }
+  await run('tar', ['-xf', tarball, 'package/bin/node', 'package/LICENSE'], folder);
+  renameSync(join(folder, 'package/bin/node'), join(folder, 'node'));
+  const text = readFileSync(join(folder, 'package/LICENSE'), 'utf8');
+  rmSync(join(folder, 'package'), { recursive: true });
+  return { name, version, license: 'MIT', integrity: integrity[cpu], text };
+}
+
+/** @returns the path of the runtime for this machine, which is installed on first use */
+export async function localRuntime() {
+  const folder = join(cache, `node-${version}`);
+  const path = join(folder, 'node');
+  if (!existsSync(path)) {
+    mkdirSync(folder, { recursive: true });
+    await installRuntime(process.arch, folder);
+  }
+  return path;
+}
