@@ -14,6 +14,7 @@ export * from './duration.ts';
 export * from './edit-distance.ts';
 export * from './errors.ts';
 export * from './go-bool.ts';
+export * from './host-port.ts';
 export * from './json-string.ts';
 export * from './queue.ts';
 export * from './random.ts';

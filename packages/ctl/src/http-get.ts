@@ -1,7 +1,8 @@
 /** One HTTP GET to a member, for pages that have no RPC, with what the exchange reveals about its clock and certificate. */
-import { isIPv6, type OnReadOpts, type Socket } from 'node:net';
+import type { OnReadOpts, Socket } from 'node:net';
 import { unescape as percentDecode } from 'node:querystring';
 import { TLSSocket } from 'node:tls';
+import { joinHostPort } from '@quorate/base';
 import { parseEndpoint } from '@quorate/client';
 import { type ClientTlsOptions, dialHttp1, fetchHttp1, Http1Pool } from '@quorate/wire';
 
@@ -40,20 +41,24 @@ export async function httpGet(
       if (socket instanceof TLSSocket) certificateExpiryMs = Date.parse(socket.getPeerCertificate().valid_to);
     });
   };
-  const authority = 'port' in target ? `${isIPv6(host) ? `[${host}]` : host}:${target.port}` : host;
+  const authority = 'port' in target ? joinHostPort(host, target.port) : host;
   const pool = new Http1Pool({ authority, dial, maxIdle: 0, idleTimeoutMs: 0 });
   const user = USER_INFO.exec(endpoint)?.[1];
   const Authorization = user ? `Basic ${Buffer.from(percentDecode(user)).toString('base64')}` : undefined;
   const sentAtMs = Date.now();
-  const { status, headers, text } = await fetchHttp1(
+  const { status, headers, body } = await fetchHttp1(
     pool,
     { method: 'GET', path, headers: { Authorization } },
-    { timeoutMs, timeoutMessage: `Get ${JSON.stringify(url + path)}: i/o timeout`, maxBytes: MAX_PAGE_BYTES },
+    {
+      timeoutMs: timeoutMs > 0 ? timeoutMs : undefined,
+      timeoutMessage: `Get ${JSON.stringify(url + path)}: i/o timeout`,
+      maxBytes: MAX_PAGE_BYTES,
+    },
   );
   // The Date header is rounded down to a second.
   const date = Date.parse(headers['date'] ?? '');
   const clockOffsetMs = Number.isNaN(date)
     ? undefined
     : ([date - Date.now(), date + 1000 - sentAtMs] as const);
-  return { status, text, clockOffsetMs, certificateExpiryMs };
+  return { status, text: body.toString(), clockOffsetMs, certificateExpiryMs };
 }

@@ -2,7 +2,7 @@
 
 import { connect as connectNet, isIP, type LookupFunction, type Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { type Clock, GrpcCode, systemClock, type Timer } from '@quorate/base';
+import { type Clock, GrpcCode, joinHostPort, systemClock, type Timer } from '@quorate/base';
 import { connectTls, describeTlsError } from '@quorate/tls';
 import { ClientCall } from './client/client-call.ts';
 import { ClientConnection } from './client/client-connection.ts';
@@ -77,7 +77,7 @@ class Channel implements GrpcChannel {
       Object.assign(overrides, { maxReceiveMessageBytes: options.maxReceiveBytes });
     }
     const limits = resolveLimits(DEFAULT_CLIENT_LIMITS, overrides);
-    const hostPort = 'path' in target ? 'localhost' : formatHostPort(target.host, target.port);
+    const hostPort = 'path' in target ? 'localhost' : joinHostPort(target.host, target.port);
     this.#target = 'path' in target ? `unix ${target.path}` : `tcp ${hostPort}`;
     this.#socket = dial(target, options);
     this.#connection = new ClientConnection(this.#socket, {
@@ -290,8 +290,4 @@ function serverName(target: Target, options: ConnectOptions): { servername?: str
   if (options.tls?.servername !== undefined || 'path' in target) return {};
   // RFC 6066 §3: no addresses as server names.
   return /^[0-9.]+$|:/.test(target.host) ? {} : { servername: target.host };
-}
-
-function formatHostPort(host: string, port: number): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

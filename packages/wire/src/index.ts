@@ -5,14 +5,20 @@ export { callBack } from './client/callbacks.ts';
 export { ADDRESS_ATTEMPT_MS, connectGrpc, type Target } from './client.ts';
 export { PREFIX_BYTES, packedMessages, writeMessagePrefix } from './grpc/packed-messages.ts';
 export { GrpcRouter, type Route, RouteCounters } from './grpc/router.ts';
-export { dialHttp1, fetchHttp1, type Http1Response } from './http1/client-fetch.ts';
+export {
+  type BufferedResponse,
+  callHttp1,
+  dialHttp1,
+  fetchHttp1,
+  type Http1Callback,
+} from './http1/client-fetch.ts';
 export {
   type Http1Call,
   type Http1CallEvents,
   type Http1ClientRequest,
   Http1Pool,
 } from './http1/client-pool.ts';
-export { type BufferedResponse, responseOf } from './http1/node-response.ts';
+export { exchange, openRequest } from './http1/node-client.ts';
 export { ResponseError, type ResponseEvents, ResponseReader } from './http1/response-reader.ts';
 export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, isFragmented, type WireLimits } from './limits.ts';
 export { peerCommonName } from './peer-common-name.ts';

@@ -122,6 +122,8 @@ export const DEFAULT_CLIENT_LIMITS: WireLimits = Object.freeze({
 export const MAX_RESPONSE_HEAD_BYTES = 64 * KIB;
 /** Read buffer of each pooled HTTP/1.1 client connection: one TLS record. */
 export const HTTP1_READ_BUFFER_BYTES = 16 * KIB;
+/** A request body is written in pieces of this size, each of which counts as progress. */
+export const HTTP1_WRITE_BYTES = 64 * 1024;
 /** The acknowledgement of a bandwidth probe waits at most this long for other output, */
 export const PROBE_ACK_DELAY_MS = 10;
 /** and only if less than this was sent since the previous ping. Bulk transfers need a true round-trip time. */

@@ -1,10 +1,8 @@
 /** Plain HTTP requests to any of the endpoints: failover, redirects, basic authentication, deadlines. */
 
-import { type ClientRequest, request as requestHttp } from 'node:http';
-import { request as requestHttps } from 'node:https';
 import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
 import { describeTlsError, TlsAgent } from '@quorate/tls';
-import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions, responseOf } from '@quorate/wire';
+import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions, exchange, openRequest } from '@quorate/wire';
 import { linkedController } from '../common/abort.ts';
 import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../common/limits.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
@@ -158,6 +156,7 @@ export class V2Http {
       headers['authorization'] = `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}`;
     }
     const settings = {
+      url,
       method: request.method,
       headers,
       signal: request.signal,
@@ -165,10 +164,10 @@ export class V2Http {
     };
     return new Promise((resolve, reject) => {
       const remaining = (request.deadlineMs ?? Number.POSITIVE_INFINITY) - performance.now();
-      const sent: ClientRequest =
+      const sent =
         url.protocol === 'https:'
-          ? requestHttps(url, { ...settings, ...tls, agent: this.#tlsAgent })
-          : requestHttp(url, settings);
+          ? openRequest({ ...settings, tls: tls ?? {}, agent: this.#tlsAgent })
+          : openRequest({ ...settings, agent: 'global' });
       const total = timer(remaining, () => sent.destroy(new V2DeadlineError()));
       const toHeaders = timer(headerTimeoutMs, () => sent.destroy(new Error('request timed out')));
       const settle = (): void => {
@@ -192,14 +191,16 @@ export class V2Http {
         if (incoming.statusCode === 200) request.onHeaders?.(incoming.headers);
       });
       const limit = { maxBytes: MAX_V2_BODY_BYTES, message: 'client: response is too large' };
-      void responseOf(sent, limit)
+      void exchange(sent, { body: request.body, limit })
         .finally(settle)
-        .then(resolve, (error: Error) => {
-          const description = describeTlsError(error);
-          if (description !== error.message) error.message = description;
-          reject(connected || error instanceof V2DeadlineError ? error : new NotSentError(error));
-        });
-      sent.end(request.body);
+        .then(
+          (response) => resolve({ ...response, body: response.body.toString() }),
+          (error: Error) => {
+            const description = describeTlsError(error);
+            if (description !== error.message) error.message = description;
+            reject(connected || error instanceof V2DeadlineError ? error : new NotSentError(error));
+          },
+        );
     });
   }
 }

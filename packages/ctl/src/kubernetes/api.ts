@@ -1,7 +1,6 @@
 // The few Kubernetes API calls that a pod makes for the chart, with the credentials of its service account.
 import { readFileSync } from 'node:fs';
-import { request } from 'node:https';
-import { responseOf } from '@quorate/wire';
+import { exchange, openRequest } from '@quorate/wire';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 
 const ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -98,12 +97,13 @@ export class KubernetesApi {
 
   async #call<T>(method: string, group: string, path: string, body?: object): Promise<T> {
     const payload = body === undefined ? '' : JSON.stringify(body);
-    const options = {
+    const request = openRequest({
       host: process.env['KUBERNETES_SERVICE_HOST'],
       port: process.env['KUBERNETES_SERVICE_PORT'],
       method,
       path: `/${group}/namespaces/${this.#namespace}/${path}`,
-      ca: accountFile('ca.crt'),
+      tls: { ca: accountFile('ca.crt') },
+      agent: 'global',
       headers: {
         // Read each time, because the kubelet rotates it.
         authorization: `Bearer ${accountFile('token').trim()}`,
@@ -111,8 +111,9 @@ export class KubernetesApi {
         'content-length': Buffer.byteLength(payload),
       },
       signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
-    };
-    const { status, headers, body: content } = await responseOf(request(options).end(payload));
+    });
+    const { status, headers, body: bytes } = await exchange(request, { body: payload });
+    const content = bytes.toString();
     if (status < 300) return JSON.parse(content);
     const message = headers['content-type'] === 'application/json' ? JSON.parse(content).message : content;
     throw new ApiError(status, message);

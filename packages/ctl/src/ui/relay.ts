@@ -1,7 +1,6 @@
 // Relays the page's requests. v3 calls are translated to gRPC, because a member's JSON gateway may be disabled and
 // does not accept a certificate's common name as the user. v2 and /metrics stay HTTP.
-import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream';
 import { GrpcCode } from '@quorate/base';
 import {
@@ -12,8 +11,7 @@ import {
   services,
   toJson,
 } from '@quorate/proto';
-import { TlsAgent } from '@quorate/tls';
-import { GrpcError, readBody } from '@quorate/wire';
+import { GrpcError, openRequest, readBody } from '@quorate/wire';
 import { HISTORY_POLL_MS } from '../edits/limits.ts';
 import type { UserAndPassword } from '../v3/client-factory.ts';
 import type { Upstream, Upstreams } from './upstreams.ts';
@@ -96,9 +94,9 @@ function relayHttp(
     tls,
   } = upstream;
   const { authorization, 'content-type': type } = request.headers;
-  const outgoing = (tls ? httpsRequest : httpRequest)({
+  const outgoing = openRequest({
     ...('path' in target ? { socketPath: target.path } : target),
-    agent: tls ? new TlsAgent(tls) : false,
+    tls,
     method: request.method,
     path,
     auth:

@@ -1,5 +1,6 @@
 // HTTP/1.1 requests to members over pooled connections.
-import { isIP, isIPv6, type OnReadOpts, type Socket } from 'node:net';
+import { isIP, type OnReadOpts, type Socket } from 'node:net';
+import { joinHostPort } from '@quorate/base';
 import type { Endpoint } from '@quorate/client';
 import {
   type ClientTlsOptions,
@@ -57,9 +58,10 @@ export class HttpTransport {
   }
 
   /** Returns the whole response. Rejects with the code ETIMEDOUT if it takes too long. */
-  fetchFrom(endpoint: Endpoint, request: MemberRequest, timeoutMs: number): Promise<MemberResponse> {
+  async fetchFrom(endpoint: Endpoint, request: MemberRequest, timeoutMs: number): Promise<MemberResponse> {
     const limits = { timeoutMs, timeoutMessage: 'request timed out', maxBytes: MAX_CONTROL_RESPONSE_BYTES };
-    return fetchHttp1(this.#poolOf(endpoint), request, limits);
+    const { status, body } = await fetchHttp1(this.#poolOf(endpoint), request, limits);
+    return { status, text: body.toString() };
   }
 
   #poolOf(endpoint: Endpoint): Http1Pool {
@@ -86,6 +88,5 @@ export class HttpTransport {
 }
 
 function authorityOf({ target, host }: Endpoint): string {
-  if ('path' in target) return 'localhost';
-  return `${isIPv6(host) ? `[${host}]` : host}:${target.port}`;
+  return 'path' in target ? 'localhost' : joinHostPort(host, target.port);
 }

@@ -57,7 +57,6 @@ export const S3_MAX_RETRY_MS = 10_000;
 export const RESTORE_RETRY_MS = 15 * 60_000;
 /** An attempt fails when nothing was sent or received for this long. */
 export const S3_STALL_MS = 30_000;
-export const S3_WRITE_BYTES = 64 * 1024;
 /** Temporary credentials are renewed this long before they expire. */
 export const CREDENTIAL_RENEWAL_MS = 300_000;
 export const LIST_PAGE_NAMES = 1000;

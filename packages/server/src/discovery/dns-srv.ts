@@ -1,5 +1,7 @@
 // `--discovery-srv`: the initial cluster out of DNS SRV records.
+
 import { lookup, Resolver } from 'node:dns/promises';
+import { joinHostPort } from '@quorate/base';
 import { resolveSrv } from '@quorate/wire';
 import type { Logger } from '../contracts/logger.ts';
 import { DiscoveryFailure } from './failures.ts';
@@ -90,14 +92,14 @@ export async function srvMembers(options: SrvOptions): Promise<SrvMembers> {
     const failures: string[] = [];
     for (const record of await records(options.resolver, service, domain, failures)) {
       const host = record.name.replace(/\.$/, '');
-      const url = `${scheme}://${withPort(host, record.port)}`;
+      const url = `${scheme}://${joinHostPort(host, record.port)}`;
       const address = await options.resolver.address(host).catch((error: Error) => {
         failures.push(reasonOf(error, host));
         unknownHosts.push(host);
         return undefined;
       });
       if (address === undefined) continue;
-      const ours = own.get(withPort(address, record.port));
+      const ours = own.get(joinHostPort(address, record.port));
       if (ours === undefined) members.push(`${unnamed++}=${url}`);
       else if (ours.scheme === scheme) members.push(`${name}=${url}`);
       else {
@@ -171,11 +173,7 @@ async function ownAddresses({
     } catch (error) {
       return { host: bare, reason: reasonOf(error as Error, bare) };
     }
-    own.set(withPort(address, Number(port)), { url, scheme });
+    own.set(joinHostPort(address, Number(port)), { url, scheme });
   }
   return own;
-}
-
-function withPort(host: string, port: number): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

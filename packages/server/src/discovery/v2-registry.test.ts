@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -6,6 +7,7 @@ import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { FakeClock } from '@quorate/base/testing';
 import { permanent } from '@quorate/v2store';
 import { DirectMember, listenDirect } from '../api/v2/testing/direct-member.ts';
 import { silentLogger } from '../contracts/logger.ts';
@@ -222,6 +224,27 @@ test('TLS services are checked against the system’s authorities, through a pro
     if (before === undefined) delete process.env['SSL_CERT_FILE'];
     else process.env['SSL_CERT_FILE'] = before;
     rmSync(directory, { recursive: true });
+  }
+});
+
+test('a timeout closes the connection of a request, of a CONNECT and of a TLS handshake', async () => {
+  const silent = createServer();
+  const origin = `127.0.0.1:${await listening(silent)}`;
+  for (const stage of ['request', 'connect', 'handshake']) {
+    const clock = new FakeClock();
+    const isDirect = stage === 'request';
+    const url = `${isDirect ? 'http' : 'https'}://${origin}/t`;
+    const size = new V2Registry({ url, proxy: isDirect ? '' : origin, clock }).size();
+    const [{ socket }] = (await once(silent, isDirect ? 'request' : 'connect')) as [IncomingMessage];
+    if (stage === 'handshake') {
+      socket.write('HTTP/1.1 200 OK\r\n\r\n');
+      await once(socket, 'data');
+    }
+    const ended = once(socket.resume(), 'end');
+    clock.advance(60_000);
+    await assert.rejects(size, { name: 'RegistryUnavailable', message: /did not respond within/ });
+    await ended;
+    socket.destroy();
   }
 });
 

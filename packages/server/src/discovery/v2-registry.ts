@@ -1,10 +1,11 @@
 // The registry behind `--discovery URL`: keys below the URL's path, spoken to in etcd's v2 API. The service is a
 // public discovery service, or the v2 API of any etcd.
 import type { Clock } from '@quorate/base';
+import type { BufferedResponse } from '@quorate/wire';
 import { DiscoveryFailure, RegistryUnavailable, reasons } from './failures.ts';
-import { ExchangeTimeout, HttpExchange, type HttpTold, parseProxyUrl } from './http-exchange.ts';
 import type { Registration, Registrations, Registry } from './join-registry.ts';
 import { V2_REQUEST_TIMEOUT_MS, V2_WATCH_TIMEOUT_MS } from './limits.ts';
+import { parseProxyUrl, RequestTimeout, V2Transport } from './v2-transport.ts';
 
 const KEY_NOT_FOUND = 100;
 const NODE_EXISTS = 105;
@@ -28,31 +29,31 @@ export interface V2RegistryOptions {
 export class V2Registry implements Registry {
   readonly address: string;
   readonly #base: URL;
-  readonly #exchange: HttpExchange;
+  readonly #transport: V2Transport;
 
   /** @throws DiscoveryFailure: no such URL or proxy */
   constructor({ url, proxy, clock }: V2RegistryOptions) {
     this.#base = parseDiscoveryUrl(url);
-    this.#exchange = new HttpExchange(parseProxyUrl(proxy), clock);
+    this.#transport = new V2Transport(parseProxyUrl(proxy), clock);
     this.address = `${this.#base.origin}${this.#base.pathname}`;
   }
 
   async size(): Promise<string> {
-    const told = await this.#get('/_config/size', 'quorum=false&recursive=false&sorted=false');
-    const error = errorOf(told);
+    const response = await this.#get('/_config/size', 'quorum=false&recursive=false&sorted=false');
+    const error = errorOf(response);
     if (error?.code === KEY_NOT_FOUND) throw new DiscoveryFailure(reasons.sizeNotFound);
     if (error !== undefined) throw new DiscoveryFailure(error.text);
-    return nodeOf(told).value;
+    return nodeOf(response).value;
   }
 
   async list(): Promise<Registrations> {
-    const told = await this.#get('', 'quorum=false&recursive=false&sorted=false');
-    const error = errorOf(told);
+    const response = await this.#get('', 'quorum=false&recursive=false&sorted=false');
+    const error = errorOf(response);
     if (error?.code === KEY_NOT_FOUND) throw new DiscoveryFailure(reasons.tokenNotFound);
     if (error !== undefined) throw new DiscoveryFailure(error.text);
-    const position = Number(told.headers['x-etcd-index']);
+    const position = Number(response.headers['x-etcd-index']);
     if (!Number.isSafeInteger(position)) throw new DiscoveryFailure(reasons.badEndpoint);
-    const members = nodeOf(told)
+    const members = nodeOf(response)
       .nodes.map((node) => ({ ...node, id: node.key.slice(node.key.lastIndexOf('/') + 1) }))
       .filter(({ id }) => id !== '_config')
       .sort((a, b) => a.createdIndex - b.createdIndex)
@@ -61,13 +62,13 @@ export class V2Registry implements Registry {
   }
 
   async register({ id, value }: Registration): Promise<'registered' | 'taken'> {
-    const told = await this.#exchange.ask({
+    const response = await this.#transport.send({
       method: 'PUT',
       url: this.#url(`/${id}`, 'prevExist=false'),
       form: `value=${encodeURIComponent(value)}`,
       timeoutMs: V2_REQUEST_TIMEOUT_MS,
     });
-    const error = errorOf(told);
+    const error = errorOf(response);
     if (error?.code === NODE_EXISTS) return 'taken';
     if (error !== undefined) throw new DiscoveryFailure(error.text);
     return 'registered';
@@ -76,13 +77,13 @@ export class V2Registry implements Registry {
   async changed(position: number): Promise<void> {
     try {
       // The answer says what has changed; whoever waits reads the list anew, which says it of every case.
-      await this.#exchange.ask({
+      await this.#transport.send({
         method: 'GET',
         url: this.#url('', `wait=true&recursive=true&waitIndex=${position + 1}`),
         timeoutMs: V2_WATCH_TIMEOUT_MS,
       });
     } catch (error) {
-      if (!(error instanceof ExchangeTimeout)) throw error;
+      if (!(error instanceof RequestTimeout)) throw error;
     }
   }
 
@@ -90,8 +91,8 @@ export class V2Registry implements Registry {
     // Every request has a connection of its own, which ends with it.
   }
 
-  #get(key: string, query: string): Promise<HttpTold> {
-    return this.#exchange.ask({
+  #get(key: string, query: string): Promise<BufferedResponse> {
+    return this.#transport.send({
       method: 'GET',
       url: this.#url(key, query),
       timeoutMs: V2_REQUEST_TIMEOUT_MS,
@@ -121,12 +122,12 @@ function parseUrl(text: string, base?: URL): URL {
   }
 }
 
-function parsed(told: HttpTold): Record<string, unknown> {
+function parsed(response: BufferedResponse): Record<string, unknown> {
   // A key's answer has nothing but a JSON object; a web page is no discovery service's.
-  if (told.body === '') throw new RegistryUnavailable('the response is empty');
+  if (response.body.length === 0) throw new RegistryUnavailable('the response is empty');
   let value: unknown;
   try {
-    value = JSON.parse(told.body);
+    value = JSON.parse(response.body.toString());
   } catch {
     throw new DiscoveryFailure(reasons.badEndpoint);
   }
@@ -135,16 +136,18 @@ function parsed(told: HttpTold): Record<string, unknown> {
 }
 
 /** The error that an answer carries; undefined when it is a success. @throws DiscoveryFailure, RegistryUnavailable */
-export function errorOf(told: HttpTold): { readonly code: number; readonly text: string } | undefined {
-  if (told.status === 200 || told.status === 201) return undefined;
-  const { errorCode, message, cause, index } = parsed(told);
+export function errorOf(
+  response: BufferedResponse,
+): { readonly code: number; readonly text: string } | undefined {
+  if (response.status === 200 || response.status === 201) return undefined;
+  const { errorCode, message, cause, index } = parsed(response);
   if (typeof errorCode !== 'number') throw new DiscoveryFailure(reasons.badEndpoint);
   return { code: errorCode, text: `${errorCode}: ${message} (${cause}) [${index}]` };
 }
 
 /** The node that an answer is about. @throws DiscoveryFailure, RegistryUnavailable */
-export function nodeOf(told: HttpTold): Node {
-  const { node } = parsed(told);
+export function nodeOf(response: BufferedResponse): Node {
+  const { node } = parsed(response);
   if (typeof node !== 'object' || node === null) throw new DiscoveryFailure(reasons.badEndpoint);
   const { nodes } = node as Record<string, unknown>;
   const children = Array.isArray(nodes) ? nodes : [];

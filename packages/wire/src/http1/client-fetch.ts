@@ -1,23 +1,30 @@
 // What the users of `Http1Pool` have in common: dialing a server, and buffering a whole response.
+import type { IncomingHttpHeaders } from 'node:http';
 import { connect, isIP, type NetConnectOpts, type OnReadOpts, type Socket } from 'node:net';
 import { ByteCollector } from '@quorate/base';
 import { type ClientTlsOptions, connectTls } from '@quorate/tls';
-import type { Http1ClientRequest, Http1Pool } from './client-pool.ts';
+import type { Http1Call, Http1ClientRequest, Http1Pool } from './client-pool.ts';
 
-export interface Http1FetchLimits {
-  /** For the whole exchange; 0 means no limit. */
-  readonly timeoutMs: number;
+export interface Http1FetchOptions {
+  /** For each attempt; undefined means no limit. */
+  readonly timeoutMs: number | undefined;
   /** The message of the error after `timeoutMs`. Its code is ETIMEDOUT. */
   readonly timeoutMessage: string;
   readonly maxBytes: number;
+  /** Makes the error for a larger body, in place of the default one. */
+  readonly tooLarge?: () => Error;
+  /** Sends the request once more if a reused connection is reset before the response. The server may then get it twice. */
+  readonly retryStale?: boolean;
 }
 
-export interface Http1Response {
+export interface BufferedResponse {
   readonly status: number;
   /** With lowercase names. */
-  readonly headers: Readonly<Record<string, string>>;
-  readonly text: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
 }
+
+export type Http1Callback = (error: Error | undefined, response: BufferedResponse | undefined) => void;
 
 /** Connects to a port or a Unix socket, with TLS unless `tls` is undefined. A host name is sent as the SNI. */
 export function dialHttp1(
@@ -32,32 +39,64 @@ export function dialHttp1(
   return socket.setNoDelay(true);
 }
 
-/** Sends a request and buffers its response. Rejects on a connection error or an exceeded limit. */
-export function fetchHttp1(
+/** Sends a request and buffers its response. `done` is called once, in a later turn, unless the call is canceled. */
+export function callHttp1(
   pool: Http1Pool,
   request: Http1ClientRequest,
-  limits: Http1FetchLimits,
-): Promise<Http1Response> {
+  options: Http1FetchOptions,
+  done: Http1Callback,
+): Pick<Http1Call, 'cancel'> {
+  const { timeoutMs, timeoutMessage, maxBytes } = options;
+  const body = new ByteCollector();
+  let head: Omit<BufferedResponse, 'body'> | undefined;
+  let call: Http1Call | undefined;
+  let retry: Pick<Http1Call, 'cancel'> | undefined;
   let timer: NodeJS.Timeout | undefined;
-  return new Promise<Http1Response>((resolve, reject) => {
-    const body = new ByteCollector();
-    let head = { status: 0, headers: {} };
-    const abort = (reason: string, code?: string): void => {
-      call.cancel();
-      reject(Object.assign(new Error(reason), { code }));
-    };
-    const call = pool.send(request, {
+  const cancel = (): void => {
+    clearTimeout(timer);
+    call?.cancel();
+    retry?.cancel();
+  };
+  const fail = (error: Error): void => {
+    cancel();
+    done(error, undefined);
+  };
+  try {
+    call = pool.send(request, {
       answered: (status, headers) => {
         head = { status, headers };
       },
       received: (bytes) => {
-        body.append(Buffer.from(bytes));
-        if (body.length > limits.maxBytes) abort(`response is larger than ${limits.maxBytes} bytes`);
+        if (body.length + bytes.length <= maxBytes) body.append(Buffer.from(bytes));
+        else fail(options.tooLarge?.() ?? new Error(`response is larger than ${maxBytes} bytes`));
       },
-      ended: () => resolve({ ...head, text: body.bytes.toString() }),
-      failed: reject,
+      ended: () => {
+        clearTimeout(timer);
+        done(undefined, head && { ...head, body: body.bytes });
+      },
+      failed: (error: NodeJS.ErrnoException) => {
+        clearTimeout(timer);
+        // The server probably closed the idle connection just as it was reused.
+        const isStale = call?.reused && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
+        if (!isStale || options.retryStale !== true || head !== undefined) fail(error);
+        else retry = callHttp1(pool, request, { ...options, retryStale: false }, done);
+      },
     });
-    if (limits.timeoutMs > 0)
-      timer = setTimeout(abort, Math.min(limits.timeoutMs, 2 ** 31 - 1), limits.timeoutMessage, 'ETIMEDOUT');
-  }).finally(() => clearTimeout(timer));
+    const expire = (): void => fail(Object.assign(new Error(timeoutMessage), { code: 'ETIMEDOUT' }));
+    if (timeoutMs !== undefined) timer = setTimeout(expire, Math.min(timeoutMs, 2 ** 31 - 1));
+  } catch (error) {
+    timer = setTimeout(fail, 0, error as Error);
+  }
+  return { cancel };
+}
+
+/** `callHttp1` as a promise. */
+export function fetchHttp1(
+  pool: Http1Pool,
+  request: Http1ClientRequest,
+  options: Http1FetchOptions,
+): Promise<BufferedResponse> {
+  return new Promise((resolve, reject) => {
+    callHttp1(pool, request, options, (error, response) => (response ? resolve(response) : reject(error)));
+  });
 }

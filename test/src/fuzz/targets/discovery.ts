@@ -4,25 +4,25 @@ import {
   DiscoveryFailure,
   RegistryUnavailable,
 } from '../../../../packages/server/dist/discovery/failures.js';
-import { basicAuth, parseProxyUrl } from '../../../../packages/server/dist/discovery/http-exchange.js';
 import {
   errorOf,
   nodeOf,
   parseDiscoveryUrl,
 } from '../../../../packages/server/dist/discovery/v2-registry.js';
+import { basicAuth, parseProxyUrl } from '../../../../packages/server/dist/discovery/v2-transport.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
 /** The first byte chooses the status. */
 function readAnswer(input: Buffer): void {
-  const told = {
+  const response = {
     status: [200, 201, 404, 412][(input[0] ?? 0) & 3] as number,
     headers: {},
-    body: input.toString('utf8', 1),
+    body: input.subarray(1),
   };
   accepts(
     () => {
-      if (errorOf(told) !== undefined) return;
-      for (const { key, value, createdIndex } of nodeOf(told).nodes) {
+      if (errorOf(response) !== undefined) return;
+      for (const { key, value, createdIndex } of nodeOf(response).nodes) {
         assert.ok(typeof key === 'string' && typeof value === 'string' && typeof createdIndex === 'number');
       }
     },

@@ -1,5 +1,6 @@
 // Reads the XML responses of S3 and STS, and sorts their errors into those to retry and those to report.
-import { type HttpResponse, PermanentError } from './http-exchange.ts';
+import type { BufferedResponse } from '@quorate/wire';
+import { PermanentError } from './aws-request.ts';
 
 /** Codes with a 4xx status that a second attempt can cure. Every attempt looks up the credentials again. */
 const TRANSIENT_CODES = new Set([
@@ -24,10 +25,11 @@ export function xmlTexts(xml: string, tag: string): string[] {
   );
 }
 
-export const errorCodeOf = ({ body }: HttpResponse): string | undefined => xmlTexts(String(body), 'Code')[0];
+export const errorCodeOf = ({ body }: BufferedResponse): string | undefined =>
+  xmlTexts(String(body), 'Code')[0];
 
 /** The error for a response that is not a success: a PermanentError unless a retry may help. */
-export function responseError(response: HttpResponse, advice?: string): Error {
+export function responseError(response: BufferedResponse, advice?: string): Error {
   const { status, body } = response;
   const code = errorCodeOf(response);
   const reason = [`status ${status}`, code, xmlTexts(String(body), 'Message')[0]].filter(Boolean).join(': ');

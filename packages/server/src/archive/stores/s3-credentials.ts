@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { type Environment, PermanentError } from './http-exchange.ts';
+import { type Environment, PermanentError } from './aws-request.ts';
 import type { WebIdentity } from './web-identity.ts';
 
 export interface S3Credentials {

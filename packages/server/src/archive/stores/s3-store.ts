@@ -1,19 +1,20 @@
 // An archive in an S3 bucket. It uses only PutObject, GetObject, DeleteObject and ListObjectsV2, which every S3 server has.
+
 import { createHash, subtle } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Backoff } from '@quorate/base';
+import type { BufferedResponse } from '@quorate/wire';
 import type { S3Location } from '../../config/archive-settings.ts';
 import { ArchiveError } from '../archive-error.ts';
 import { S3_ATTEMPTS, S3_MAX_RETRY_MS, S3_RETRY_MS } from '../limits.ts';
-import { awsEndpoint, errorCodeOf, responseError, xmlTexts } from './aws-response.ts';
 import {
+  awsRequest,
   type Environment,
-  exchange,
   type HttpOptions,
   type HttpRequest,
-  type HttpResponse,
   PermanentError,
-} from './http-exchange.ts';
+} from './aws-request.ts';
+import { awsEndpoint, errorCodeOf, responseError, xmlTexts } from './aws-response.ts';
 import type { ObjectStore } from './object-store.ts';
 import { findCredentials } from './s3-credentials.ts';
 import { WebIdentity } from './web-identity.ts';
@@ -107,7 +108,7 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  async #send(request: HttpRequest): Promise<HttpResponse> {
+  async #send(request: HttpRequest): Promise<BufferedResponse> {
     const credentials = await findCredentials(this.#options.environment, this.#webIdentity);
     const { AwsV4Signer } = await import('aws4fetch');
     const digest = await subtle.digest('SHA-256', request.body ?? new Uint8Array(0));
@@ -121,12 +122,12 @@ export class S3Store implements ObjectStore {
       cache: this.#signingKeys,
     }).sign();
     this.#options.signal?.throwIfAborted();
-    const response = await exchange({ ...request, headers: Object.fromEntries(headers) }, this.#options);
+    const response = await awsRequest({ ...request, headers: Object.fromEntries(headers) }, this.#options);
     this.#hasResponded = true;
     return response;
   }
 
-  #bodyOf({ method }: HttpRequest, response: HttpResponse, attempt: number): Buffer | undefined {
+  #bodyOf({ method }: HttpRequest, response: BufferedResponse, attempt: number): Buffer | undefined {
     if (response.status < 300) return response.body;
     const code = errorCodeOf(response);
     if (code === 'NoSuchKey' && method !== 'PUT') return undefined;
@@ -135,7 +136,7 @@ export class S3Store implements ObjectStore {
     throw responseError(response, this.#adviceFor(response));
   }
 
-  #adviceFor(response: HttpResponse): string | undefined {
+  #adviceFor(response: BufferedResponse): string | undefined {
     const { status, headers, body } = response;
     const region = headers['x-amz-bucket-region'] ?? xmlTexts(String(body), 'Region')[0];
     if (region && region !== this.#region)

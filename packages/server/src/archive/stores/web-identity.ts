@@ -1,8 +1,8 @@
 // Exchanges a web identity token for temporary credentials (STS AssumeRoleWithWebIdentity), as pods on EKS do.
 import { readFile } from 'node:fs/promises';
 import { CREDENTIAL_RENEWAL_MS } from '../limits.ts';
+import { awsRequest, type HttpOptions, PermanentError } from './aws-request.ts';
 import { awsEndpoint, responseError, xmlTexts } from './aws-response.ts';
-import { exchange, type HttpOptions, PermanentError } from './http-exchange.ts';
 import type { S3Credentials } from './s3-credentials.ts';
 
 interface Session {
@@ -63,7 +63,7 @@ export class WebIdentity {
     try {
       const headers = { 'content-type': 'application/x-www-form-urlencoded' };
       const body = Buffer.from(String(form));
-      const response = await exchange({ method: 'POST', url, headers, body }, this.#options);
+      const response = await awsRequest({ method: 'POST', url, headers, body }, this.#options);
       if (response.status >= 300) throw responseError(response);
       this.#session = parseSession(String(response.body));
       return this.#session;

@@ -1,10 +1,9 @@
 // HTTP/1.1 requests to peers, plain or over TLS. Nothing here throws: peer URLs come from the Raft log, and an unusable
 // URL must not crash the members that apply it.
-import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
-import { request as httpsRequest, type RequestOptions } from 'node:https';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { EtcdError, GrpcCode } from '@quorate/base';
-import { type ClientTlsOptions, TlsAgent } from '@quorate/tls';
-import { type Http1Call, Http1Pool } from '@quorate/wire';
+import type { ClientTlsOptions } from '@quorate/tls';
+import { type BufferedResponse, callHttp1, type Http1Callback, Http1Pool, openRequest } from '@quorate/wire';
 import { IDLE_CONNECTION_MS, MAX_ANSWER_BYTES, MAX_IDLE_CONNECTIONS } from '../limits.ts';
 import { StreamCall, type StreamCallEvents, type StreamRequest } from '../raft/stream-call.ts';
 import { addressOf, dial, tcpTarget } from './address.ts';
@@ -23,11 +22,7 @@ export interface PeerRequest {
   readonly atMostOnce?: boolean;
 }
 
-export interface PeerAnswer {
-  readonly status: number;
-  readonly headers: IncomingMessage['headers'];
-  readonly body: Buffer;
-}
+export type PeerAnswer = BufferedResponse;
 
 /** A request in flight. */
 export interface Call {
@@ -60,11 +55,16 @@ export class PeerHttpClient {
   }
 
   /** Sends a request and buffers the response. `done` is called once, in a later turn. */
-  ask(
-    request: PeerRequest,
-    done: (error: Error | undefined, response: PeerAnswer | undefined) => void,
-  ): Call {
-    return this.#send(request, done, request.atMostOnce !== true);
+  ask(request: PeerRequest, done: Http1Callback): Call {
+    const { url, timeoutMs, maxAnswerBytes = MAX_ANSWER_BYTES, atMostOnce } = request;
+    const options = {
+      timeoutMs,
+      timeoutMessage: `no response within ${timeoutMs} ms`,
+      maxBytes: maxAnswerBytes,
+      tooLarge,
+      retryStale: atMostOnce !== true,
+    };
+    return callHttp1(this.#pool(url), request, options, done);
   }
 
   /** `ask` as a promise. */
@@ -119,58 +119,6 @@ export class PeerHttpClient {
     for (const pool of this.#pools.values()) pool.close();
   }
 
-  #send(
-    request: PeerRequest,
-    done: (error: Error | undefined, response: PeerAnswer | undefined) => void,
-    mayRetry: boolean,
-  ): Call {
-    let call: Http1Call | undefined;
-    let retry: Call | undefined;
-    let head: Omit<PeerAnswer, 'body'> | undefined;
-    const chunks: Buffer[] = [];
-    let length = 0;
-    const cancel = (): void => {
-      clearTimeout(timer);
-      call?.cancel();
-      retry?.cancel();
-    };
-    const fail = (error: Error): void => {
-      cancel();
-      done(error, undefined);
-    };
-    let timer: NodeJS.Timeout;
-    try {
-      call = this.#pool(request.url).send(request, {
-        answered: (status, headers) => {
-          head = { status, headers };
-        },
-        received: (bytes) => {
-          length += bytes.length;
-          if (length <= (request.maxAnswerBytes ?? MAX_ANSWER_BYTES)) chunks.push(Buffer.from(bytes));
-          else fail(new EtcdError(GrpcCode.ResourceExhausted, 'peer response is too large'));
-        },
-        ended: () => {
-          clearTimeout(timer);
-          done(undefined, head && { ...head, body: Buffer.concat(chunks) });
-        },
-        failed: (error: NodeJS.ErrnoException) => {
-          clearTimeout(timer);
-          // The peer probably closed the idle connection just as it was reused, but it may have received the request.
-          const isStale = call?.reused && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
-          if (isStale && mayRetry && head === undefined) retry = this.#send(request, done, false);
-          else fail(error);
-        },
-      });
-      timer = setTimeout(
-        () => fail(new Error(`no response within ${request.timeoutMs} ms`)),
-        request.timeoutMs,
-      );
-    } catch (error) {
-      timer = setTimeout(fail, 0, error as Error);
-    }
-    return { cancel };
-  }
-
   #pool(advertisedUrl: string): Http1Pool {
     const url = this.#route(advertisedUrl);
     let pool = this.#pools.get(url);
@@ -189,25 +137,21 @@ export class PeerHttpClient {
 
   #createRequest({ method, url, path, headers }: Omit<PeerRequest, 'body' | 'timeoutMs'>): ClientRequest {
     const { secure, host, port, socketPath } = addressOf(this.#route(url));
-    const options: RequestOptions = {
-      method,
-      path,
-      headers,
-      ...(socketPath === undefined ? tcpTarget(host, port, this.#localAddress) : { host, socketPath }),
-      ...(secure ? { ...this.#tls, agent: new TlsAgent() } : {}),
-    };
+    const target =
+      socketPath === undefined ? tcpTarget(host, port, this.#localAddress) : { host, socketPath };
     try {
-      if (!secure) return httpRequest({ ...options, agent: false });
-      return httpsRequest(options);
+      return openRequest({ method, path, headers, ...target, tls: secure ? { ...this.#tls } : undefined });
     } catch (error) {
       return failedRequest(error);
     }
   }
 }
 
+const tooLarge = (): Error => new EtcdError(GrpcCode.ResourceExhausted, 'peer response is too large');
+
 /** Stands in for a request that cannot be created. It fails in a later turn, like a refused connection. */
 function failedRequest(error: unknown): ClientRequest {
-  return httpRequest({
+  return openRequest({
     createConnection: () => {
       throw error;
     },

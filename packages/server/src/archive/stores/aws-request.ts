@@ -1,0 +1,56 @@
+// One HTTP request to S3 or STS. Redirects are not followed: they would take data and credentials to a host that nobody
+// configured.
+import { readFile } from 'node:fs/promises';
+import { type BufferedResponse, exchange, openRequest } from '@quorate/wire';
+import { S3_STALL_MS } from '../limits.ts';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export interface HttpOptions {
+  readonly environment: Environment;
+  readonly signal?: AbortSignal | undefined;
+  /** A request fails when nothing was sent or received for this long. Its total time is not limited. */
+  readonly stallMs?: number | undefined;
+}
+
+export interface HttpRequest {
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly url: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+}
+
+/** A failure that repeating the request does not cure. Any other error of a request is worth a retry. */
+export class PermanentError extends Error {}
+
+/** @throws Error (rejects) unless a whole response arrives */
+export async function awsRequest(request: HttpRequest, options: HttpOptions): Promise<BufferedResponse> {
+  const { environment, signal, stallMs = S3_STALL_MS } = options;
+  const { method, url, body } = request;
+  if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
+    throw new PermanentError('the endpoint is not an http:// or https:// URL');
+  const tls = /^https:/i.test(url) ? { ca: await readCaBundle(environment) } : undefined;
+  const headers = { ...request.headers, ...(body && { 'content-length': body.length }) };
+  const outgoing = openRequest({ url, method, headers, signal, tls, agent: 'global' });
+  const truncatedMessage = 'the connection closed during the response';
+  return exchange(outgoing, { body, stallMs, truncatedMessage }).catch((error: Error) => {
+    throw explained(error);
+  });
+}
+
+/** As in the AWS CLI, the bundle replaces the default CAs. It is read for every request, so that it can be rotated. */
+async function readCaBundle(environment: Environment): Promise<string | undefined> {
+  const path = environment['AWS_CA_BUNDLE'];
+  if (!path) return undefined;
+  const pem = await readFile(path, 'utf8').catch(({ message }: Error) => {
+    throw new PermanentError(`cannot read AWS_CA_BUNDLE: ${message}`);
+  });
+  if (!pem.includes('CERTIFICATE-----'))
+    throw new PermanentError(`AWS_CA_BUNDLE ${path} holds no PEM certificate`);
+  return pem;
+}
+
+function explained({ message, code = '' }: NodeJS.ErrnoException): Error {
+  if (!/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(code)) return new Error(message || code);
+  return new PermanentError(`${message}; set AWS_CA_BUNDLE to a file with the server's CA certificate`);
+}
