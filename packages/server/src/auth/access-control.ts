@@ -5,7 +5,7 @@ import type { DeleteRangeRequest, PutRequest, TxnRequest } from '@quorate/proto'
 import type { Requester } from '../contracts/member-api.ts';
 import { type Access, type AuthStore, ROOT } from './auth-store.ts';
 import type { Authenticator, Identified, Identity } from './authenticator.ts';
-import type { Passwords } from './passwords.ts';
+import type { Cancellable, Passwords } from './passwords.ts';
 import { type Denial, type LeaseKeys, Rules } from './rules.ts';
 
 export type { Denial, Identified, Identity };
@@ -62,8 +62,12 @@ export class AccessControl {
   }
 
   /** Identifies the sender of a request that carries a password instead of a token. */
-  verifyPassword(name: string, password: string | Uint8Array): Promise<Identity | EtcdError> {
-    return this.authenticator.verifyPassword(name, password).catch((error: unknown) => {
+  verifyPassword(
+    name: string,
+    password: string | Uint8Array,
+    request?: Cancellable,
+  ): Promise<Identity | EtcdError> {
+    return this.authenticator.verifyPassword(name, password, request).catch((error: unknown) => {
       if (error instanceof EtcdError) return error;
       throw error;
     });

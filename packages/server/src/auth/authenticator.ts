@@ -22,6 +22,11 @@ export type Identified = Identity | EtcdError | undefined;
 
 export type AuthLog = Pick<MemberApi, 'propose' | 'readBarrier' | 'appliedIndex'>;
 
+export interface LoginRequest extends Cancellable {
+  /** Proposes the login in its caller's turn. */
+  readonly log?: Pick<AuthLog, 'propose'>;
+}
+
 /** The password fields of a UserAdd or UserChangePassword entry. */
 export interface PasswordFields {
   readonly password: string;
@@ -115,7 +120,7 @@ export class Authenticator {
   async login(
     username: string,
     password: string,
-    request?: Cancellable,
+    request?: LoginRequest,
     awaitLeader?: AwaitLeader,
   ): Promise<string> {
     const counted = username.length > USUAL_NAME_LENGTH ? username.length : 0;
@@ -209,11 +214,14 @@ export class Authenticator {
     return { username, authRevision, proof: 'password' };
   }
 
-  async #loginToCluster(username: string, password: string, request?: Cancellable): Promise<string> {
+  async #loginToCluster(username: string, password: string, request?: LoginRequest): Promise<string> {
     const { tokens } = this.#options;
     for (;;) {
       const { authRevision } = await this.verifyPassword(username, password, request);
-      const simpleToken = tokens instanceof JwtTokens ? '' : await this.#proposeLogin(username);
+      const simpleToken =
+        tokens instanceof JwtTokens
+          ? ''
+          : await this.#proposeLogin(username, request?.log ?? this.#options.log);
       // The password may have changed while it was being checked.
       if (!this.#store.hasSamePasswordSince(username, authRevision)) continue;
       return tokens instanceof JwtTokens
@@ -240,8 +248,8 @@ export class Authenticator {
     return tokens.sign({ ...login, passwordDigest: this.#passwordDigest(login.username) });
   }
 
-  async #proposeLogin(name: string): Promise<string> {
-    const { log, random } = this.#options;
+  async #proposeLogin(name: string, log: Pick<AuthLog, 'propose'>): Promise<string> {
+    const { random } = this.#options;
     const request = InternalAuthenticateRequest.create({ name, simpleToken: randomTokenPrefix(random) });
     const result = await new Promise<ApplyResult>((done, failed) =>
       log.propose(

@@ -21,7 +21,15 @@ const bcryptUnavailable = new EtcdError(
 /** The request on whose behalf work is queued. Work for a cancelled request is skipped. */
 export interface Cancellable {
   readonly cancelled: boolean;
+  /** Without it, checks wait in the order of their arrival. */
+  readonly inTurn?: InTurn | undefined;
 }
+
+/** Runs a password check when it is its caller's turn. @throws EtcdError (rejects) tooManyPasswordChecks */
+export type InTurn = (check: () => Promise<boolean>) => Promise<boolean>;
+
+/** One core is left to the event loop. */
+export const HASH_THREADS: number = Math.max(1, Math.min(MAX_RUNNING_HASHES, availableParallelism() - 1));
 
 let loaded: typeof Bcrypt | undefined;
 
@@ -38,8 +46,7 @@ function bcrypt(): typeof Bcrypt {
 export class Passwords {
   readonly #cost: number;
   readonly #waiting = new BoundedQueue<() => void>(MAX_WAITING_HASHES);
-  /** One core is left to the event loop. */
-  #freeThreads = Math.max(1, Math.min(MAX_RUNNING_HASHES, availableParallelism() - 1));
+  #freeThreads = HASH_THREADS;
 
   constructor(cost: number = DEFAULT_BCRYPT_COST) {
     this.#cost = cost;
@@ -58,11 +65,13 @@ export class Passwords {
    */
   verify(password: string | Uint8Array, hash: string, request?: Cancellable): Promise<boolean> {
     const bytes = significantBytes(password);
-    return this.#run(async () => {
-      if (isBcryptHash(hash)) return bcrypt().verify(bytes, hash);
-      await bcrypt().hash(bytes, this.#cost);
-      return false;
-    }, request);
+    const check = (): Promise<boolean> =>
+      this.#run(async () => {
+        if (isBcryptHash(hash)) return bcrypt().verify(bytes, hash);
+        await bcrypt().hash(bytes, this.#cost);
+        return false;
+      }, request);
+    return request?.inTurn === undefined ? check() : request.inTurn(check);
   }
 
   /** For a committed entry, which can neither be refused nor wait behind logins. One call at a time; `salt` has 16 bytes. */

@@ -16,10 +16,14 @@ import { ObservedCall } from './observed-call.ts';
 import { observedStream } from './observed-stream.ts';
 import { type Endpoint, type Handler, PendingCall } from './pending-call.ts';
 import { outcomeOf, Policy, type PolicyOptions } from './policy.ts';
+import { createQueues, type FairQueues } from './queue/queues.ts';
+import type { WritingMember } from './queue/write-queue.ts';
 import { failWith, undecodable } from './status.ts';
 import { StreamAccess } from './stream-access.ts';
 
-type DispatchingMember = AdmittingMember & Pick<MemberApi, 'kv' | 'readBarrier' | 'internalErrors'>;
+type DispatchingMember = AdmittingMember &
+  WritingMember &
+  Pick<MemberApi, 'kv' | 'readBarrier' | 'internalErrors'>;
 
 export interface DispatcherOptions extends AdmissionOptions, PolicyOptions, RecorderOptions {
   readonly maxTxnOps: number;
@@ -28,6 +32,7 @@ export interface DispatcherOptions extends AdmissionOptions, PolicyOptions, Reco
 export class Dispatcher {
   readonly admission: Admission;
   readonly activity: ActivityRecorder;
+  readonly queues: FairQueues;
   readonly #router: GrpcRouter;
   readonly #member: DispatchingMember;
   readonly #policy: Policy;
@@ -38,6 +43,7 @@ export class Dispatcher {
   constructor(router: GrpcRouter, member: DispatchingMember, options: DispatcherOptions) {
     this.admission = new Admission(member, options);
     this.activity = new ActivityRecorder(options);
+    this.queues = createQueues(member, options.clock);
     this.#router = router;
     this.#member = member;
     this.#policy = new Policy(options);
@@ -50,6 +56,7 @@ export class Dispatcher {
     const endpoint: Endpoint<UnaryCall, Request> = {
       method,
       policy,
+      reads: this.queues.reads,
       member: this.#member,
       keys: this.#member.kv,
       activity: this.activity,
@@ -143,13 +150,19 @@ export class Dispatcher {
         handle(stream, access);
         this.#guardMessages(stream);
       };
-      if (identifying === undefined) return open();
+      const { reads } = this.queues;
+      const mustWait = (): boolean => method.isQueuedRead === true && !reads.admits();
+      if (identifying === undefined && !mustWait()) return open();
       stream.pause();
-      void identifying.then(() => {
+      const takeTurn = (): void => {
         if (stream.cancelled) return;
         open();
         stream.resume();
-      });
+      };
+      const enqueue = (): void =>
+        reads.add(access.caller, { takeTurn, failed: (error) => endWith(stream, error) }, 0);
+      if (identifying === undefined) enqueue();
+      else void identifying.then(() => (mustWait() ? enqueue() : takeTurn()));
     });
   }
 
@@ -217,6 +230,7 @@ export class Dispatcher {
     const endpoint: Endpoint<ServerStream, Request> = {
       ...metered,
       policy: this.#policy,
+      reads: this.queues.reads,
       member: this.#member,
       handle: (...authorized) => {
         if (method.isOpenEnded) observed?.accept();

@@ -44,6 +44,8 @@ export interface Method<Request> {
   readonly onLearner: Column<Request, boolean>;
   /** Whether it responds from local keys or leases, which a quarantined member must not do. Default false. */
   readonly readsData: Column<Request, boolean>;
+  /** Whether it waits in the read queue when the member is saturated. Default false: it goes first, or is queued as a write. */
+  readonly isQueuedRead: Column<Request, boolean>;
   /** A health probe: admitted unless it asks for a missing leader, and not counted, audited or traced. */
   readonly isProbe: boolean;
   /** A server stream that may have no response for a long time, so observers are told when it is authorized. Default false. */
@@ -72,6 +74,7 @@ export function row<Request>(
     scans: columns.scans,
     onLearner: columns.onLearner ?? false,
     readsData: columns.readsData ?? false,
+    isQueuedRead: columns.isQueuedRead ?? false,
     isProbe: columns.isProbe ?? false,
     isOpenEnded: columns.isOpenEnded ?? false,
     mayWait: columns.mayWait ?? false,

@@ -58,7 +58,7 @@ const localReport = { permission: root, category: 'read', barrier: 'never', onLe
 const write = { category: 'write', barrier: 'if-denied' } as const;
 const userWrite = { permission: anyUser, category: 'write' } as const;
 const userRead = { permission: anyUser, category: 'read' } as const;
-const dataRead = { category: 'read', readsData: true } as const;
+const dataRead = { category: 'read', readsData: true, isQueuedRead: true } as const;
 const authRead = { category: 'read', barrier: 'always' } as const;
 const probe = { permission: 'public', category: 'read', barrier: 'never', isProbe: true } as const;
 
@@ -121,6 +121,7 @@ export const methods = {
       limit: checkScans,
       scans: scanned.byTxn,
       readsData: isReadOnlyTxn,
+      isQueuedRead: isReadOnlyTxn,
       subject: subjects.txn,
     }),
     Compact: row(KV.Compact, { ...admin, subject: ({ revision }) => ({ target: { revision } }) }),

@@ -1,4 +1,4 @@
-// One decoded request on its way to its handler: identify, wait for a read index if the row asks for it, authorize.
+// One decoded request on its way to its handler: identify, wait for a read index if the row asks for it, wait for its turn, authorize.
 import { type EtcdError, errors } from '@quorate/base';
 import type { CallContext, Postponed, UnaryCall } from '@quorate/wire';
 import type { Sickness } from '../contracts/fitness.ts';
@@ -7,7 +7,11 @@ import type { MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import type { Caller } from './caller.ts';
 import { type Barrier, decodeRequest } from './method.ts';
 import type { Policy, RequestSource } from './policy.ts';
+import type { ReadQueue, WaitingRead } from './queue/read-queue.ts';
 import { shedsWaiting, tryElsewhere } from './shedding.ts';
+
+/** Decoded, a request can take this many times its size on the heap. */
+const DECODED_BYTES_PER_BYTE = 30;
 
 /** `bytes` is the request as the client encoded it. If it throws or rejects, the call fails with INTERNAL. */
 export type Handler<Call, Request> = (
@@ -20,20 +24,21 @@ export type Handler<Call, Request> = (
 /** What all calls of a method share. */
 export interface Endpoint<Call, Request> extends MeteredMethod<Request> {
   readonly policy: Policy;
+  readonly reads: ReadQueue;
   readonly member: Pick<MemberApi, 'readBarrier' | 'internalErrors'>;
   readonly handle: Handler<Call, Request>;
   readonly refuse: (call: Call, error: EtcdError) => void;
 }
 
 export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>, Request>
-  implements ReadSink, Postponed, RequestSource<Request>
+  implements ReadSink, Postponed, WaitingRead, RequestSource<Request>
 {
   /** May be replaced by an observed call before `begin`. */
   call: Call;
   /** From admission or validation. It is sent after identification, so that the audit log names the user. */
   readonly #refusal: EtcdError | undefined;
   readonly #endpoint: Endpoint<Call, Request>;
-  /** Dropped while an unknown caller waits: decoded, a request can take thirty times its size on the heap. */
+  /** Dropped while an unknown caller waits, because of its size. */
   #request: Request | undefined;
   readonly #caller: Caller;
   readonly #meter: V3Meter<Request>;
@@ -41,6 +46,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   /** Becomes `never` once the call has waited. */
   #barrier: Barrier;
   #isInWaitingRoom = false;
+  #hasHadTurn = false;
 
   constructor(
     endpoint: Endpoint<Call, Request>,
@@ -90,6 +96,11 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     if (!this.call.cancelled && this.call.postpone?.(this) !== true) this.begin();
   }
 
+  takeTurn(): void {
+    this.#hasHadTurn = true;
+    if (!this.call.cancelled && this.call.postpone?.(this) !== true) this.begin();
+  }
+
   shed(sickness: Sickness): boolean {
     if (!shedsWaiting(this.call, sickness)) return false;
     this.failed(tryElsewhere);
@@ -111,6 +122,10 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
       return;
     }
     const { request } = this;
+    if (this.#mustWaitForTurn(request)) {
+      this.#endpoint.reads.add(this.#caller, this, this.#bytes.length * DECODED_BYTES_PER_BYTE);
+      return;
+    }
     const denial = this.#refusal ?? policy.authorize(method, this.#caller, request);
     if (denial !== undefined) {
       if (barrier === 'if-denied') this.#awaitReadIndex();
@@ -126,6 +141,15 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     this.#meter.authorized(request);
     const handling = handle(this.call, request, this.#caller, this.#bytes);
     if (handling instanceof Promise) handling.catch(this.#threw.bind(this));
+  }
+
+  /** A call that is about to be refused costs little, and an unknown caller must not make the member hold a request. */
+  #mustWaitForTurn(request: Request): boolean {
+    const { method, policy, reads } = this.#endpoint;
+    const { isQueuedRead } = method;
+    if (isQueuedRead === false || this.#hasHadTurn || this.#refusal !== undefined) return false;
+    if (policy.authEnabled && this.#caller.identity === undefined) return false;
+    return (isQueuedRead === true || isQueuedRead(request)) && !reads.admits();
   }
 
   #threw(thrown: unknown): void {

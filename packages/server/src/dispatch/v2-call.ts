@@ -24,6 +24,7 @@ export interface V2Observers {
 }
 
 export class V2Call implements Caller {
+  readonly api = 'v2';
   readonly route: V2Route;
   readonly request: HttpRequest;
   readonly response: V2Response;
@@ -119,9 +120,17 @@ export class V2Call implements Caller {
   }
 }
 
+/** One object for each connection, because the fair queues tell connections apart by it. */
+const peers = new WeakMap<HttpRequest['socket'], PeerInfo>();
+
 function peerOf(request: HttpRequest): PeerInfo {
-  const { remoteAddress = '', remotePort = 0, encrypted = false } = request.socket;
-  return { remoteAddress, remotePort, encrypted, tlsCommonName: peerCommonName(request) };
+  let peer = peers.get(request.socket);
+  if (peer === undefined) {
+    const { remoteAddress = '', remotePort = 0, encrypted = false } = request.socket;
+    peer = { remoteAddress, remotePort, encrypted, tlsCommonName: peerCommonName(request) };
+    peers.set(request.socket, peer);
+  }
+  return peer;
 }
 
 function observed(response: HttpResponse, complete: Complete): V2Response {

@@ -6,6 +6,7 @@ import { BasicAuth, parseBasic } from '../auth/v2/basic-auth.ts';
 import type { V2AuthState } from '../auth/v2/state.ts';
 import type { ReadSink } from '../contracts/member-api.ts';
 import type { Login } from './caller.ts';
+import type { FairQueues } from './queue/queues.ts';
 import type { V2Call } from './v2-call.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
@@ -33,6 +34,8 @@ export interface V2PolicyNeeds {
   readonly v3Auth: V3Auth | undefined;
   /** `--client-cert-auth`. */
   readonly clientCertAuth: boolean;
+  /** Without them, requests are served in the order of their arrival. */
+  readonly queues?: FairQueues | undefined;
   readBarrier(sink: ReadSink): void;
 }
 
@@ -121,7 +124,8 @@ export class V2Policy {
       conclude(call, this.check(call), decide);
       return;
     }
-    const found = this.#basic.identify(authorization);
+    const { queues } = this.#needs;
+    const found = this.#basic.identify(authorization, queues && ((name) => queues.logins.turnOf(call, name)));
     if (found instanceof Promise) this.#awaitPassword(call, found, decide);
     else this.#concludePassword(call, found, decide);
   }
@@ -159,7 +163,10 @@ export class V2Policy {
     call.login = login;
     const who = await (basic === undefined
       ? auth.identify(authorization, this.#commonName(call))
-      : auth.verifyPassword(basic.name, basic.password));
+      : auth.verifyPassword(basic.name, basic.password, {
+          cancelled: false,
+          inTurn: this.#needs.queues?.logins.turnOf(call, basic.name),
+        }));
     if (who instanceof EtcdError) return MEMBER_FAULTS.includes(who.code) ? who : needsV3Root;
     if (login !== undefined) login.isVerified = true;
     call.identity = who;

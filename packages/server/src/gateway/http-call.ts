@@ -28,6 +28,20 @@ function metadata(request: HttpRequest, name: string): string | undefined {
   return Array.isArray(value) ? value[0] : value;
 }
 
+/** One object for each connection, because the fair queues tell connections apart by it. */
+const peers = new WeakMap<HttpRequest['socket'], PeerInfo>();
+
+function peerOf({ socket }: HttpRequest): PeerInfo {
+  let peer = peers.get(socket);
+  if (peer === undefined) {
+    const { remoteAddress = '', remotePort = 0, encrypted = false } = socket;
+    // Certificates do not name users over the gateway.
+    peer = { remoteAddress, remotePort, encrypted, tlsCommonName: undefined };
+    peers.set(socket, peer);
+  }
+  return peer;
+}
+
 function oneBuffer(message: MessageBytes): Uint8Array {
   return message instanceof Uint8Array ? message : Buffer.concat(message);
 }
@@ -55,12 +69,7 @@ abstract class HttpCall {
     this.method = method;
     this.request = request;
     this.response = response;
-    this.peer = {
-      remoteAddress: request.socket.remoteAddress ?? '',
-      remotePort: request.socket.remotePort ?? 0,
-      encrypted: request.socket.encrypted === true,
-      tlsCommonName: undefined, // certificates do not name users over the gateway
-    };
+    this.peer = peerOf(request);
     response.on('close', () => this.#closed());
   }
 

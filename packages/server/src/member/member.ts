@@ -26,6 +26,7 @@ import type {
   TxnResult,
 } from '../contracts/member-api.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
+import type { WriteProgress } from '../contracts/write-progress.ts';
 import type { CheckpointRule, LeaseCheckpointRecord } from '../lease/lessor.ts';
 import { checkpointRule } from './features/checkpoint-rule.ts';
 import type { FeatureGate } from './features/feature-gate.ts';
@@ -51,6 +52,7 @@ export class Member implements MemberApi {
   readonly features: FeatureGate;
   readonly agreement: Agreement;
   readonly fitness: Fitness;
+  readonly writeProgress: WriteProgress;
 
   readonly #parts: MemberParts;
   readonly #replica: Replica;
@@ -74,6 +76,11 @@ export class Member implements MemberApi {
     this.receiver = replica.receiver;
     this.features = replica.context.features;
     this.fitness = replica.fitness;
+    this.writeProgress = {
+      requestTimeoutMs: parts.settings.requestTimeoutMs,
+      inFlight: () => replica.queues.proposals.inFlight,
+      onApplied: (listener) => replica.progressed.add(listener),
+    };
     const { digests } = replica.context;
     this.agreement = {
       history: () => parts.history.current,

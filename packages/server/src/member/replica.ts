@@ -13,6 +13,7 @@ import { Digests } from './history/digests.ts';
 import { HistoryWatch } from './history/history-watch.ts';
 import { assembleLeadership, type Leading } from './leadership/assemble.ts';
 import { Lifecycle } from './lifecycle.ts';
+import { Listeners } from './listeners.ts';
 import { assembleLog, type Log, type LogHooks } from './log/assemble.ts';
 import type { MemberContext, MemberParts } from './member-parts.ts';
 import { PeerInbox } from './peers/peer-inbox.ts';
@@ -24,6 +25,8 @@ import { assembleUpkeep, type Upkeep } from './upkeep/assemble.ts';
 
 export class Replica {
   readonly lifecycle = new Lifecycle();
+  /** Notified after each batch of applied entries. */
+  readonly progressed = new Listeners<[]>();
   readonly receiver: PeerReceiver;
   readonly context: MemberContext;
   readonly log: Log;
@@ -127,6 +130,7 @@ export class Replica {
     this.context.v2Memory.sweep();
     lease.retry();
     snapshots.maybeTake(loop.appliedIndex, loop.appliedTerm);
+    this.progressed.notify();
     if (proposals.queued > 0) requests.scheduleFlush();
   }
 

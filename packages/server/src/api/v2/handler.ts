@@ -2,6 +2,7 @@
 import type { EtcdError } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import { V2AuthState } from '../../auth/v2/state.ts';
+import type { WaitingRead } from '../../dispatch/queue/read-queue.ts';
 import { V2Call } from '../../dispatch/v2-call.ts';
 import { V2Policy } from '../../dispatch/v2-policy.ts';
 import { findV2Route } from '../../dispatch/v2-routes.ts';
@@ -55,10 +56,27 @@ export function createHandler(needs: V2Needs): V2Handler {
   const serveKeys = (call: V2Call, parsed: KeyRequest): void => {
     call.keyRequest = parsed.request;
     authorize(call, (refusal) => {
-      if (refusal === undefined) keys.serve(call, parsed);
-      else keys.sendFailure(call.response, refusal);
+      const reads = call.access === 'read' && !parsed.request.quorum ? needs.queues?.reads : undefined;
+      if (refusal !== undefined) keys.sendFailure(call.response, refusal);
+      else if (reads === undefined || reads.admits()) keys.serve(call, parsed);
+      else reads.add(call, waitingRead(call, parsed), call.rest.length);
     });
   };
+
+  const waitingRead = (call: V2Call, parsed: KeyRequest): WaitingRead => ({
+    failed: (error) => keys.sendFailure(call.response, error),
+    takeTurn: () => {
+      if (call.response.destroyed) return;
+      try {
+        // Permissions may have changed during the wait.
+        const denial = policy.check(call);
+        if (denial === undefined) keys.serve(call, parsed);
+        else keys.sendFailure(call.response, denial);
+      } catch (thrown) {
+        keys.threw(call.response, thrown);
+      }
+    },
+  });
 
   const serveJson = (call: V2Call, body: Buffer | undefined): void => {
     const { service } = call.route;

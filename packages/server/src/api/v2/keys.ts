@@ -1,6 +1,6 @@
 // /v2/keys: reads from the local store, writes and quorum reads through the log, watches as long polls and streams.
 
-import { type EtcdError, hex64 } from '@quorate/base';
+import { type EtcdError, errors, hex64 } from '@quorate/base';
 import {
   eventJson,
   inlineListingNodes,
@@ -133,7 +133,7 @@ export class KeysApi {
         );
       } else this.#sendError(response, watcher);
     } else {
-      this.#needs.propose(request, new KeySink(this, response, parsed, counters, startedMs));
+      this.#needs.propose(request, new KeySink(this, response, parsed, counters, startedMs), call);
     }
   }
 
@@ -236,10 +236,10 @@ function countBelow(directory: NodeView): number {
   return open.length - 1;
 }
 
-/** v2 clients report status 500 as "no leader", which would hide these two reasons. */
+/** v2 clients report status 500 as "no leader", which would hide these reasons. */
 function statusOf(error: EtcdError): number {
   if (error instanceof V2SpaceError) return 507;
-  return error === transfersFull ? 429 : keyErrorOf(error).status;
+  return error === transfersFull || error === errors.tooManyRequests ? 429 : keyErrorOf(error).status;
 }
 
 /** Waits for a write or a quorum read to be applied. */

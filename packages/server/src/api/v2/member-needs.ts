@@ -33,8 +33,12 @@ export function needsOfMember(member: MemberApi, clock: Clock, options: V2Option
     wallMs: () => clock.wallMs(),
     nowMs: () => clock.nowMs(),
     defer: (fn) => clock.defer(fn),
-    propose: (request, sink) =>
-      member.propose({ kind: 'v2', request, raw: undefined, requester: undefined }, sink),
+    queues: options.queues,
+    propose: (request, sink, caller) => {
+      const op: RaftOp = { kind: 'v2', request, raw: undefined, requester: undefined };
+      if (caller === undefined || options.queues === undefined) member.propose(op, sink);
+      else options.queues.writes.propose(caller, op, sink);
+    },
     proposeMembership: (change, sink) => member.propose(membershipOp(change), sink),
     members: () => member.membership.members(),
     member: (id) => member.membership.member(id),

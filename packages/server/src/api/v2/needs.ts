@@ -14,6 +14,8 @@ import type {
   ResultSink,
   SelfStats,
 } from '../../contracts/member-api.ts';
+import type { QueuedCaller } from '../../dispatch/queue/held-back.ts';
+import type { FairQueues } from '../../dispatch/queue/queues.ts';
 import type { V2Observers } from '../../dispatch/v2-call.ts';
 import type { V2PolicyNeeds } from '../../dispatch/v2-policy.ts';
 import type { KeyCounters } from './key-counters.ts';
@@ -40,8 +42,8 @@ export interface V2Needs extends V2PolicyNeeds, V2Observers {
   defer(fn: () => void): void;
   /** Local reads and watches. Never written through. */
   readonly store: V2Store;
-  /** Puts a write or a QGET into the log. The answer of the store comes as a result of kind 'v2'. */
-  propose(request: V2Request, sink: ResultSink): void;
+  /** Puts a write or a QGET into the log. The result has the kind 'v2'. With a caller, it waits its turn. */
+  propose(request: V2Request, sink: ResultSink, caller?: QueuedCaller): void;
 
   /** All members, ordered by id. */
   members(): readonly ClusterMember[];
@@ -70,6 +72,7 @@ export interface V2Needs extends V2PolicyNeeds, V2Observers {
 export interface V2Options extends V2Observers {
   readonly auth: AccessControl;
   readonly clientCertAuth: boolean;
+  readonly queues?: FairQueues;
   /** See V2Needs. */
   readonly commonHeaders?: Readonly<Record<string, string>>;
   readonly counters?: KeyCounters;

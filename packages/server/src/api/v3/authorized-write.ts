@@ -4,6 +4,7 @@ import { type EtcdError, errors } from '@quorate/base';
 import type { AccessControl, Denial, Identity } from '../../auth/access-control.ts';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { ApplyResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
+import type { Caller } from '../../dispatch/caller.ts';
 import type { V3Context } from './context.ts';
 
 export type UserWrite = Extract<
@@ -16,9 +17,18 @@ export type UserWrite = Extract<
 /** After this many, the client gets "revision of auth store is old". */
 const MAX_RETRIES = 8;
 
-/** Proposes a write that has been authorized. */
-export function proposeWrite(context: V3Context<'propose'>, op: UserWrite, sink: ResultSink): void {
-  context.member.propose(op, op.requester === undefined ? sink : new RetryingSink(context, op, sink));
+/** Proposes a write that has been authorized, in its caller's turn. */
+export function proposeWrite(
+  context: V3Context<'propose'>,
+  caller: Caller,
+  op: UserWrite,
+  sink: ResultSink,
+): void {
+  context.queues.writes.propose(
+    caller,
+    op,
+    op.requester === undefined ? sink : new RetryingSink(context, op, sink),
+  );
 }
 
 export function authorizeWrite(auth: AccessControl, op: UserWrite): Denial {

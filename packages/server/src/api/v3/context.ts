@@ -4,6 +4,7 @@ import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
 import type { Admission } from '../../dispatch/admission.ts';
+import type { FairQueues } from '../../dispatch/queue/queues.ts';
 import type { Lines } from './concurrency/predecessors.ts';
 import type { ResponseHeaders } from './encoding/response-header.ts';
 import type { EndlessWaits } from './open-waits.ts';
@@ -22,6 +23,7 @@ export interface V3Context<Needs extends keyof MemberApi = never> {
   readonly options: ResolvedOptions;
   readonly admission: Admission;
   readonly activity: ActivityRecorder;
+  readonly queues: FairQueues;
   /** Runs long reads in time slices. */
   readonly slices: Slices;
   readonly rangeLine: RangeLine;

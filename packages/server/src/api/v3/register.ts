@@ -5,6 +5,7 @@ import type { AccessControl } from '../../auth/access-control.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
 import { Dispatcher } from '../../dispatch/dispatcher.ts';
+import type { FairQueues } from '../../dispatch/queue/queues.ts';
 import { registerActivity } from './activity/activity.ts';
 import { registerAuth } from './auth/auth.ts';
 import { registerCluster } from './cluster/cluster.ts';
@@ -37,6 +38,8 @@ export interface V3Server {
   readonly answers: AnswerMemory;
   /** The v2 API reports to it too. */
   readonly activity: ActivityRecorder;
+  /** The v2 API shares them. */
+  readonly queues: FairQueues;
   /** The JSON gateway asks it before it parses a request. */
   readonly screen: Dispatcher['screen'];
   /** Ends all watches, lock waits and keep-alive streams. Also runs when the member stops. */
@@ -64,6 +67,7 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     options: resolved,
     admission: dispatcher.admission,
     activity: dispatcher.activity,
+    queues: dispatcher.queues,
     slices,
     rangeLine: new RangeLine(resolved.clock, slices),
     answers,
@@ -95,8 +99,15 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     context.waits.endAll();
     endHealth();
     context.admission.close();
+    context.queues.writes.close();
     context.chunks.close();
   };
   unsubscribe = member.onStopping(close);
-  return { answers, activity: dispatcher.activity, screen: dispatcher.screen.bind(dispatcher), close };
+  return {
+    answers,
+    activity: dispatcher.activity,
+    queues: dispatcher.queues,
+    screen: dispatcher.screen.bind(dispatcher),
+    close,
+  };
 }

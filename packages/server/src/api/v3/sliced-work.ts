@@ -1,20 +1,31 @@
 // Runs long work in time slices: tasks step until the budget is spent, then yield to the event loop. All tasks share
-// one budget per turn, round-robin, so many tasks do not block the loop longer than one.
+// one budget per turn, so many tasks do not block the loop longer than one. Slices go round by user, connection and task.
 import type { Clock } from '@quorate/base';
+import { FairQueue } from '../../dispatch/queue/fair-queue.ts';
+import type { QueuedCaller } from '../../dispatch/queue/held-back.ts';
+import { shareOf } from '../../dispatch/queue/request-queue.ts';
 import { rangeSliceBudgetMs } from './limits.ts';
 
 /** Work that is done in short steps. */
 export interface SlicedTask {
+  /** Tasks without a caller count as one connection. */
+  readonly caller?: QueuedCaller;
   /** Runs one step. Returns false if the task has finished, or is suspended and will be run again. */
   step(): boolean;
   /** Called if a step throws, which ends the task. Without it, the exception crashes the member. */
   threw?(thrown: unknown): void;
 }
 
+interface Runnable {
+  readonly task: SlicedTask;
+  readonly size: 1;
+}
+
 export class Slices {
   readonly #clock: Clock;
-  /** The runnable tasks, next first. */
-  #waiting: SlicedTask[] = [];
+  readonly #waiting = new FairQueue<Runnable>();
+  /** Whether a slice is running or scheduled. */
+  #isBusy = false;
   readonly #slice = (): void => this.#runNext();
 
   constructor(clock: Clock) {
@@ -23,14 +34,21 @@ export class Slices {
 
   /** Queues a task. If no other is queued, its first slice runs immediately. */
   run(task: SlicedTask): void {
-    this.#waiting.push(task);
-    if (this.#waiting.length === 1) this.#runNext();
+    this.#enqueue({ task, size: 1 });
+    if (!this.#isBusy) this.#runNext();
+  }
+
+  #enqueue(runnable: Runnable): void {
+    const { caller } = runnable.task;
+    this.#waiting.push(caller === undefined ? '' : shareOf(caller), caller?.peer ?? this, runnable);
   }
 
   #runNext(): void {
+    this.#isBusy = true;
     const until = this.#clock.nowMs() + rangeSliceBudgetMs;
     for (;;) {
-      const task = this.#waiting[0] as SlicedTask;
+      const runnable = this.#waiting.shift() as Runnable;
+      const { task } = runnable;
       let more = true;
       try {
         while (more && this.#clock.nowMs() < until) more = task.step();
@@ -39,9 +57,9 @@ export class Slices {
         task.threw(thrown);
         more = false;
       }
-      this.#waiting.shift();
-      if (more) this.#waiting.push(task);
-      if (this.#waiting.length === 0) return;
+      if (more) this.#enqueue(runnable);
+      this.#isBusy = this.#waiting.length > 0;
+      if (!this.#isBusy) return;
       if (more || this.#clock.nowMs() >= until) break;
     }
     this.#clock.defer(this.#slice);

@@ -1,7 +1,7 @@
 // HTTP Basic authentication of v2 users. Every request carries the password, so bcrypt's verdict is cached for as long as
 // the user has the same hash. The cache holds salted digests, not passwords.
 import { hash, randomUUID } from 'node:crypto';
-import type { Passwords } from '../passwords.ts';
+import type { InTurn, Passwords } from '../passwords.ts';
 import type { V2AuthState } from './state.ts';
 
 /** Verified credentials kept in memory. The oldest are verified again. */
@@ -40,21 +40,28 @@ export class BasicAuth {
   }
 
   /** The name of the user that an Authorization header proves. @throws EtcdError (rejects) if the bcrypt queue is full */
-  identify(authorization: string): string | undefined | Promise<string | undefined> {
+  identify(
+    authorization: string,
+    turnOf?: (name: string) => InTurn,
+  ): string | undefined | Promise<string | undefined> {
     const digest = hash('sha256', this.#salt + authorization, 'base64');
     const known = this.#logins.get(digest);
     if (known !== undefined && this.#isCurrent(known)) return known.pending ?? known.name;
     const credentials = parseBasic(authorization);
-    return credentials && this.#verify(digest, credentials);
+    return credentials && this.#verify(digest, credentials, turnOf?.(credentials.name));
   }
 
-  #verify(digest: string, { name, password }: Credentials): Promise<string | undefined> {
+  #verify(
+    digest: string,
+    { name, password }: Credentials,
+    inTurn: InTurn | undefined,
+  ): Promise<string | undefined> {
     const login: Login = { name, passwordHash: this.#hashOf(name), pending: undefined };
     if (this.#logins.size >= MAX_CACHED_LOGINS)
       this.#logins.delete(this.#logins.keys().next().value as string);
     this.#logins.set(digest, login);
     login.pending = this.#passwords
-      .verify(password, login.passwordHash)
+      .verify(password, login.passwordHash, { cancelled: false, inTurn })
       .then((matches) => {
         if (!matches || !this.#isCurrent(login)) return undefined;
         login.pending = undefined;

@@ -20,7 +20,7 @@ export function clientPages(
   member: Member,
   metrics: Metrics,
   router: GrpcRouter,
-  { answers, activity, screen }: V3Server,
+  { answers, activity, queues, screen }: V3Server,
   logger: Logger,
   requestObserver: RequestObserver | undefined,
 ): HttpHandler {
@@ -38,6 +38,7 @@ export function clientPages(
         clientCertAuth: config.clientTls.clientCertAuth,
         requestObserver,
         activity,
+        queues,
         counters: metrics.v2Keys,
         commonHeaders: openAccess ?? {},
       })

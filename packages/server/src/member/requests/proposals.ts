@@ -92,6 +92,8 @@ export class Proposals {
   readonly #forwarded = new Map<bigint, Proposal>();
   /** Lost in a leader change, in their original order. They return to the front of the queue. */
   readonly #retried: Proposal[] = [];
+  /** Forwarded proposals that had no response for an election timeout, as of the last tick. */
+  #overdue = 0;
   readonly #lostBound = (proposal: Proposal): void => this.#lost(proposal);
   readonly #replacedBound = (proposal: Proposal): void => this.#replaced(proposal);
 
@@ -110,6 +112,11 @@ export class Proposals {
   /** Proposed requests that have no response yet. */
   get pending(): number {
     return this.#pending.length + this.#forwarded.size;
+  }
+
+  /** Queued and pending requests. A forwarded one whose message was lost must not hold back others until it times out. */
+  get inFlight(): number {
+    return this.queued + this.pending - Math.min(this.#overdue, this.#forwarded.size);
   }
 
   /** Queues a client's request; false when too many wait. */
@@ -243,8 +250,12 @@ export class Proposals {
       this.#timedOut(proposal);
       return true;
     });
+    this.#overdue = 0;
     for (const [id, proposal] of this.#forwarded) {
-      if (proposal.deadlineMs > nowMs) continue;
+      if (proposal.deadlineMs > nowMs) {
+        if (nowMs - proposal.startedMs > this.#options.settings.electionTimeoutMs) this.#overdue++;
+        continue;
+      }
       this.#forwarded.delete(id);
       this.#timedOut(proposal);
     }

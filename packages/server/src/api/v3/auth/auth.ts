@@ -13,7 +13,9 @@ import {
 } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import { ROOT } from '../../../auth/auth-store.ts';
+import type { LoginRequest } from '../../../auth/authenticator.ts';
 import type { AuthResult, RaftOp } from '../../../contracts/member-api.ts';
+import type { Caller } from '../../../dispatch/caller.ts';
 import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import type { Method } from '../../../dispatch/method.ts';
 import { methods } from '../../../dispatch/methods.ts';
@@ -39,11 +41,15 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
   function query<Request, Response>(
     method: Method<Request>,
     codec: MessageType<Response>,
-    respond: (request: Request, call: UnaryCall) => NoInfer<Partial<Response> | Promise<Partial<Response>>>,
+    respond: (
+      request: Request,
+      call: UnaryCall,
+      caller: Caller,
+    ) => NoInfer<Partial<Response> | Promise<Partial<Response>>>,
   ): void {
-    dispatcher.unary(method, async (call, request) => {
+    dispatcher.unary(method, async (call, request, caller) => {
       try {
-        const response = codec.create(await respond(request, call));
+        const response = codec.create(await respond(request, call, caller));
         replyWith(context, call, member.revision(), codec.encode(response));
       } catch (thrown) {
         failWithThrown(call, thrown);
@@ -70,9 +76,19 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
     });
   }
 
-  query(Auth.Authenticate, AuthenticateResponse, async ({ name, password }, call) => ({
-    token: await authenticator.login(name, password, call, () => dispatcher.admission.awaitLeader()),
-  }));
+  query(Auth.Authenticate, AuthenticateResponse, async ({ name, password }, call, caller) => {
+    const { logins, writes } = context.queues;
+    const request: LoginRequest = {
+      get cancelled() {
+        return call.cancelled;
+      },
+      inTurn: logins.turnOf(caller, name),
+      log: { propose: (op, sink) => writes.propose(caller, op, sink) },
+    };
+    return {
+      token: await authenticator.login(name, password, request, () => dispatcher.admission.awaitLeader()),
+    };
+  });
   query(Auth.AuthStatus, AuthStatusResponse, () => ({ enabled: auth.enabled, authRevision: auth.revision }));
   query(Auth.UserGet, AuthUserGetResponse, ({ name }) => ({ roles: store.user(name).roles }));
   query(Auth.UserList, AuthUserListResponse, () => ({ users: store.userNames() }));

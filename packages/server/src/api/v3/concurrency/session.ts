@@ -249,7 +249,7 @@ export class Session {
 
   #submit(op: UserWrite, sink: ResultSink): void {
     const denial = authorizeWrite(this.#context.auth, op);
-    if (denial === undefined) proposeWrite(this.#context, op, sink);
+    if (denial === undefined) proposeWrite(this.#context, this.#caller, op, sink);
     else sink.failed(denial);
   }
 

@@ -6,6 +6,7 @@ import type { RangeScan } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../../apply/range.ts';
 import type { SlicedSort } from '../../../apply/sliced-sort.ts';
+import type { Caller } from '../../../dispatch/caller.ts';
 import { failWith } from '../../../dispatch/status.ts';
 import { isInKeyOrder, readLimit } from '../../../dispatch/validation/range-order.ts';
 import type { V3Context } from '../context.ts';
@@ -28,11 +29,17 @@ type LargeRangeContext = V3Context<'kv' | 'revision'>;
 type Phase = 'read' | 'sort' | 'layOut';
 
 /** Responds to `call`. For a linearizable read, the read index must already be applied. */
-export function answerLargeRange(context: LargeRangeContext, call: UnaryCall, request: RangeRequest): void {
-  context.rangeLine.enter(new LargeRange(context, call, request));
+export function answerLargeRange(
+  context: LargeRangeContext,
+  call: UnaryCall,
+  request: RangeRequest,
+  caller: Caller,
+): void {
+  context.rangeLine.enter(new LargeRange(context, call, request, caller));
 }
 
 class LargeRange implements SlicedTask {
+  readonly caller: Caller;
   readonly #context: LargeRangeContext;
   readonly #call: UnaryCall;
   readonly #request: RangeRequest;
@@ -53,7 +60,8 @@ class LargeRange implements SlicedTask {
   #fullSinceMs: number | undefined;
   #firstSinceMs: number | undefined;
 
-  constructor(context: LargeRangeContext, call: UnaryCall, request: RangeRequest) {
+  constructor(context: LargeRangeContext, call: UnaryCall, request: RangeRequest, caller: Caller) {
+    this.caller = caller;
     this.#context = context;
     this.#call = call;
     this.#request = request;

@@ -5,6 +5,7 @@ import type { RangeScan } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import { answerTooLarge } from '../../../apply/range.ts';
 import type { LeaderBound } from '../../../dispatch/admission.ts';
+import type { Caller } from '../../../dispatch/caller.ts';
 import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import { unsortableStream } from '../../../dispatch/validation/arguments.ts';
@@ -24,12 +25,13 @@ const noBytes = new Uint8Array(0);
 
 /** Registers KV.RangeStream. */
 export function registerRangeStream(dispatcher: Dispatcher, context: RangeStreamContext): void {
-  dispatcher.serverStream(methods.KV.RangeStream, (stream, request) => {
-    context.slices.run(new RangeStream(context, stream, request));
+  dispatcher.serverStream(methods.KV.RangeStream, (stream, request, caller) => {
+    context.slices.run(new RangeStream(context, stream, request, caller));
   });
 }
 
 class RangeStream implements SlicedTask, LeaderBound {
+  readonly caller: Caller;
   readonly #context: RangeStreamContext;
   readonly #stream: ServerStream;
   readonly #unbind: (() => void) | undefined;
@@ -42,7 +44,8 @@ class RangeStream implements SlicedTask, LeaderBound {
   #blocked = false;
   #ended = false;
 
-  constructor(context: RangeStreamContext, stream: ServerStream, request: RangeRequest) {
+  constructor(context: RangeStreamContext, stream: ServerStream, request: RangeRequest, caller: Caller) {
+    this.caller = caller;
     this.#context = context;
     this.#stream = stream;
     this.#request = request;

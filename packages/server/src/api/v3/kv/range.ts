@@ -4,6 +4,7 @@ import type { RangeRequest } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../../apply/range.ts';
 import type { RangeOutcome } from '../../../contracts/member-api.ts';
+import type { Caller } from '../../../dispatch/caller.ts';
 import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import { failWithThrown } from '../../../dispatch/status.ts';
@@ -25,7 +26,7 @@ export function registerKvRange(
   const { kv } = member;
   const one: Uint8Array[] = [new Uint8Array(0)];
 
-  const respond = (call: UnaryCall, request: RangeRequest): void => {
+  const respond = (call: UnaryCall, request: RangeRequest, caller: Caller): void => {
     if (isPlainGet(request)) {
       let found: Uint8Array | undefined;
       try {
@@ -44,14 +45,14 @@ export function registerKvRange(
       return;
     }
     if (mayBeLarge(request, kv)) {
-      answerLargeRange(context, call, request);
+      answerLargeRange(context, call, request, caller);
       return;
     }
     let outcome: RangeOutcome;
     try {
       outcome = member.range(request, rangeAtOnceBytes);
     } catch (thrown) {
-      if (thrown === answerTooLarge) answerLargeRange(context, call, request);
+      if (thrown === answerTooLarge) answerLargeRange(context, call, request, caller);
       else failWithThrown(call, thrown);
       return;
     }

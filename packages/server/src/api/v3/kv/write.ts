@@ -43,6 +43,7 @@ export function registerKvWrites(
   dispatcher.unary(methods.KV.Put, (call, request, caller, bytes) => {
     proposeWrite(
       context,
+      caller,
       { kind: 'put', request, raw: bytes, requester: caller.identity },
       new CallSink(context, call, respondToPut),
     );
@@ -61,6 +62,7 @@ export function registerKvWrites(
   dispatcher.unary(methods.KV.DeleteRange, (call, request, caller, bytes) => {
     proposeWrite(
       context,
+      caller,
       { kind: 'deleteRange', request, raw: bytes, requester: caller.identity },
       new CallSink(context, call, respondToDelete),
     );
@@ -96,6 +98,7 @@ export function registerKvWrites(
     }
     proposeWrite(
       context,
+      caller,
       { kind: 'txn', request, raw: bytes, requester: caller.identity },
       new CallSink(context, call, respondToTxn),
     );

@@ -39,7 +39,8 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
     replyWith(context, call, result.revision, LeaseGrantResponse.encode(body));
   };
   dispatcher.unary(methods.Lease.LeaseGrant, (call, request, caller, bytes) => {
-    member.propose(
+    context.queues.writes.propose(
+      caller,
       { kind: 'leaseGrant', request, raw: bytes, requester: caller.identity },
       new CallSink<LeaseGrantResult>(context, call, (_, result) =>
         respondToGrant(call, result, leaseOwnerOf(caller)),
@@ -53,6 +54,7 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
   dispatcher.unary(methods.Lease.LeaseRevoke, (call, request, caller, bytes) => {
     proposeWrite(
       context,
+      caller,
       { kind: 'leaseRevoke', request, raw: bytes, requester: caller.identity },
       new CallSink(context, call, respondToRevoke),
     );

@@ -17,6 +17,7 @@ import type { ServerStream } from '@quorate/wire';
 import type { OpenWatcher, WatcherSource } from '../../../dispatch/activity/recorder.ts';
 import type { LeaderBound } from '../../../dispatch/admission.ts';
 import type { Caller } from '../../../dispatch/caller.ts';
+import type { WaitingRead } from '../../../dispatch/queue/read-queue.ts';
 import { undecodable } from '../../../dispatch/status.ts';
 import type { StreamAccess } from '../../../dispatch/stream-access.ts';
 import type { V3Context } from '../context.ts';
@@ -49,7 +50,7 @@ const repeated = new RepeatedMessage();
 const fragmentTrue = Uint8Array.of(7 << 3, 1);
 const firstKey = Uint8Array.of(0);
 
-export class WatchStream implements WatchSink, LeaderBound, WatcherSource {
+export class WatchStream implements WatchSink, LeaderBound, WatcherSource, WaitingRead {
   readonly acceptsRuns = true;
   readonly #context: V3Context<'kv'>;
   readonly #stream: ServerStream;
@@ -66,6 +67,8 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource {
   /** Watchers that the hub was told to pause. */
   #paused: Watcher[] = [];
   #blocked = false;
+  /** Reading is paused until the stream's turn in the read queue. */
+  #isQueued = false;
   #ended = false;
   #progressTimer: Timer | undefined;
   #progressRequested = false;
@@ -151,6 +154,20 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource {
     else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) this.#respondToProgress();
     // A request without any of them is ignored, as etcd does.
+    const { reads } = this.#context.queues;
+    if (this.#ended || this.#isQueued || reads.admits()) return;
+    this.#isQueued = true;
+    this.#stream.pause();
+    reads.add(this.#caller, this, 0);
+  }
+
+  takeTurn(): void {
+    this.#isQueued = false;
+    if (!this.#ended) this.#resume();
+  }
+
+  failed(error: EtcdError): void {
+    this.abort(error);
   }
 
   #create(request: ExactWatchCreateRequest): void {
@@ -413,7 +430,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource {
   }
 
   #resume(): void {
-    if (!this.#blocked && !this.#access.isWaiting) this.#stream.resume();
+    if (!this.#blocked && !this.#isQueued && !this.#access.isWaiting) this.#stream.resume();
   }
 
   // ------------------------------------------------------------------------------------------------------ progress

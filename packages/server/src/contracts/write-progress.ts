@@ -1,0 +1,15 @@
+// What admission control needs from a member to bound the writes in flight.
+
+export interface WriteProgress {
+  /** A request fails after this time. */
+  readonly requestTimeoutMs: number;
+  /** Requests that `propose` has accepted and that are not applied yet, except forwarded ones that seem to be lost. */
+  inFlight(): number;
+  /** Called after each batch of applied entries. Returns the function that stops it. */
+  onApplied(listener: () => void): () => void;
+}
+
+export interface HasWriteProgress {
+  /** Without it, writes are not queued. */
+  readonly writeProgress?: WriteProgress | undefined;
+}

@@ -1,0 +1,206 @@
+// A queue that users share equally, as do the connections of each user: deficit round robin on two levels. A caller that had
+// nothing waiting gets its first turn ahead of those with a backlog, as in FQ-CoDel (RFC 8290). It has no clock and does no I/O.
+import { assert } from '@quorate/base';
+
+/** A double-ended queue whose `shift` takes constant time at any length. */
+class Deque<Item> {
+  #items: (Item | undefined)[] = [];
+  #head = 0;
+
+  get length(): number {
+    return this.#items.length - this.#head;
+  }
+
+  push(item: Item): void {
+    this.#items.push(item);
+  }
+
+  pop(): Item | undefined {
+    return this.length > 0 ? this.#items.pop() : undefined;
+  }
+
+  shift(): Item | undefined {
+    if (this.length === 0) return undefined;
+    const item = this.#items[this.#head];
+    this.#items[this.#head++] = undefined;
+    if (this.#head >= 1024 && 2 * this.#head >= this.#items.length) {
+      this.#items = this.#items.slice(this.#head);
+      this.#head = 0;
+    }
+    return item;
+  }
+}
+
+interface Share {
+  /** The total size of its waiting items; 0 exactly if there are none. */
+  size: number;
+  /** Turns that it still misses for what it has used. */
+  debt: number;
+}
+
+/** Gives turns to shares. An empty share stays until its debt is paid, so that pausing gains a caller nothing. */
+class Rotation<Member extends Share> {
+  readonly #fresh = new Deque<Member>();
+  readonly #backlogged = new Deque<Member>();
+  /** The lists alternate, so that a stream of new connections cannot starve the others. */
+  #wasFresh = false;
+
+  add(member: Member): void {
+    this.#fresh.push(member);
+  }
+
+  /** Some member must have an item. */
+  next(forget: (member: Member) => void): Member {
+    for (;;) {
+      this.#wasFresh = this.#fresh.length > 0 && (!this.#wasFresh || this.#backlogged.length === 0);
+      const member = (this.#wasFresh ? this.#fresh : this.#backlogged).shift();
+      assert(member !== undefined, 'a share with an item is in its rotation');
+      if (member.debt === 0 && member.size === 0) {
+        forget(member);
+        continue;
+      }
+      this.#backlogged.push(member);
+      if (member.debt === 0) return member;
+      member.debt--;
+    }
+  }
+}
+
+interface User<Item> extends Share {
+  readonly name: string;
+  readonly connections: Map<object, Connection<Item>>;
+  readonly rotation: Rotation<Connection<Item>>;
+  readonly forget: (connection: Connection<Item>) => void;
+}
+
+interface Connection<Item> extends Share {
+  readonly key: object;
+  readonly user: User<Item>;
+  readonly items: Deque<Item>;
+}
+
+export interface Sized {
+  /** Positive. The caller whose items add up to the most is the heaviest. */
+  readonly size: number;
+}
+
+export class FairQueue<Item extends Sized> {
+  #length = 0;
+  #size = 0;
+  readonly #users = new Map<string, User<Item>>();
+  #rotation = new Rotation<User<Item>>();
+  /** The connections that have items. */
+  readonly #waiting = new Map<object, Connection<Item>>();
+  #served: Connection<Item> | undefined;
+  readonly #forget = (user: User<Item>): void => void this.#users.delete(user.name);
+
+  get length(): number {
+    return this.#length;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  has(connection: object): boolean {
+    return this.#waiting.has(connection);
+  }
+
+  /** A connection's items leave in order. While it has some, further ones therefore count for the user of the first. */
+  push(user: string, key: object, item: Item): void {
+    let connection = this.#waiting.get(key);
+    if (connection === undefined) {
+      connection = this.#connectionOf(this.#userNamed(user), key);
+      this.#waiting.set(key, connection);
+    }
+    connection.items.push(item);
+    this.#length++;
+    this.#resize(connection, item.size);
+  }
+
+  /** Removes the item whose turn it is, at a cost of one unit. */
+  shift(): Item | undefined {
+    if (this.#length === 0) return undefined;
+    const user = this.#rotation.next(this.#forget);
+    const connection = user.rotation.next(user.forget);
+    this.#served = connection;
+    return this.#removed(connection, connection.items.shift());
+  }
+
+  /** Sets the cost of the item that `shift` returned last. */
+  charge(units: number): void {
+    const connection = this.#served;
+    if (connection === undefined || units <= 1) return;
+    const debt = Math.ceil(units) - 1;
+    // Without a rival, there is nobody to give the missed turns to.
+    if (this.#users.size > 1) connection.user.debt += debt;
+    if (connection.user.connections.size > 1) connection.debt += debt;
+  }
+
+  /** Removes the newest item of the heaviest user's heaviest connection. */
+  evict(): Item | undefined {
+    const user = heaviest(this.#users.values());
+    const connection = user && heaviest(user.connections.values());
+    return connection && this.#removed(connection, connection.items.pop());
+  }
+
+  /** Removes and returns the matching items. The predicate must not change the queue. */
+  extract(matches: (item: Item) => boolean): Item[] {
+    const extracted: Item[] = [];
+    for (const connection of [...this.#waiting.values()]) {
+      const { items } = connection;
+      for (let left = items.length; left > 0; left--) {
+        const item = items.shift() as Item;
+        if (matches(item)) extracted.push(this.#removed(connection, item));
+        else items.push(item);
+      }
+    }
+    return extracted;
+  }
+
+  #userNamed(name: string): User<Item> {
+    let user = this.#users.get(name);
+    if (user === undefined) {
+      const connections = new Map<object, Connection<Item>>();
+      const forget = ({ key }: Connection<Item>): void => void connections.delete(key);
+      user = { name, size: 0, debt: 0, connections, rotation: new Rotation(), forget };
+      this.#users.set(name, user);
+      this.#rotation.add(user);
+    }
+    return user;
+  }
+
+  #connectionOf(user: User<Item>, key: object): Connection<Item> {
+    let connection = user.connections.get(key);
+    if (connection === undefined) {
+      connection = { key, user, size: 0, debt: 0, items: new Deque() };
+      user.connections.set(key, connection);
+      user.rotation.add(connection);
+    }
+    return connection;
+  }
+
+  #removed(connection: Connection<Item>, item: Item | undefined): Item {
+    assert(item !== undefined, 'a connection with a size has an item');
+    this.#resize(connection, -item.size);
+    if (connection.size === 0) this.#waiting.delete(connection.key);
+    if (--this.#length === 0) {
+      this.#users.clear();
+      this.#rotation = new Rotation();
+      this.#served = undefined;
+    }
+    return item;
+  }
+
+  #resize(connection: Connection<Item>, change: number): void {
+    connection.size += change;
+    connection.user.size += change;
+    this.#size += change;
+  }
+}
+
+function heaviest<Member extends Share>(members: Iterable<Member>): Member | undefined {
+  let found: Member | undefined;
+  for (const member of members) if (member.size > (found?.size ?? 0)) found = member;
+  return found;
+}

@@ -1,0 +1,121 @@
+// Counts who waits in the fair queues and who is refused: by connection for `etcdctl top`, and by user and host for the metrics.
+import type { Clock } from '@quorate/base';
+import type { PeerInfo } from '@quorate/wire';
+import { shortName } from '../activity/prefix.ts';
+import { userOf } from '../activity/recorder.ts';
+import { addressOf, hostOf } from '../audit-record.ts';
+import type { Caller } from '../caller.ts';
+import { heldBackMemoryMs, maxHeldBackConnections, maxHeldBackSeries } from './limits.ts';
+
+export type QueueName = 'writes' | 'reads' | 'logins';
+
+export interface QueuedCaller extends Pick<Caller, 'identity' | 'peer'> {
+  /** Default v3. */
+  readonly api?: 'v2' | 'v3';
+}
+
+export interface HeldBackCounts {
+  readonly queue: QueueName;
+  /** A truncated latin-1 string; empty without a login or a certificate. */
+  readonly user: string;
+  /** `other` stands for all callers beyond the limit. */
+  readonly client: string;
+  /** Requests that wait now. */
+  waiting: number;
+  /** Requests that have had to wait, and their total wait. */
+  queued: number;
+  waitedMs: number;
+  refused: number;
+}
+
+export interface HeldBackConnection extends HeldBackCounts {
+  readonly isV2: boolean;
+  readonly series: HeldBackCounts;
+  lastMs: number;
+}
+
+const NO_COUNTS = { waiting: 0, queued: 0, waitedMs: 0, refused: 0 };
+
+export class HeldBack {
+  readonly #clock: Clock;
+  readonly #connections = new Set<HeldBackConnection>();
+  readonly #series = new Map<string, HeldBackCounts>();
+  /** The latest row of each connection, with the name that it was made for. */
+  readonly #latest: Record<QueueName, WeakMap<PeerInfo, readonly [string, HeldBackConnection]>> = {
+    writes: new WeakMap(),
+    reads: new WeakMap(),
+    logins: new WeakMap(),
+  };
+  #prunedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** A request starts to wait. Pass the result to `left`. */
+  entered(queue: QueueName, caller: QueuedCaller, nowMs: number): HeldBackConnection {
+    const row = this.#rowOf(queue, caller, nowMs);
+    row.lastMs = nowMs;
+    row.waiting++;
+    row.queued++;
+    row.series.waiting++;
+    row.series.queued++;
+    return row;
+  }
+
+  left(row: HeldBackConnection, waitedMs: number): void {
+    row.waiting--;
+    row.waitedMs += waitedMs;
+    row.series.waiting--;
+    row.series.waitedMs += waitedMs;
+  }
+
+  refused(row: HeldBackConnection): void {
+    row.refused++;
+    row.series.refused++;
+  }
+
+  /** The connections that were held back in the last minute, with their counts since they first were. */
+  connections(): HeldBackConnection[] {
+    this.#prune(this.#clock.nowMs());
+    return [...this.#connections];
+  }
+
+  /** The counts since the start. */
+  series(): Iterable<HeldBackCounts> {
+    return this.#series.values();
+  }
+
+  #rowOf(queue: QueueName, caller: QueuedCaller, nowMs: number): HeldBackConnection {
+    const name = userOf(caller);
+    const latest = this.#latest[queue].get(caller.peer);
+    if (latest?.[0] === name && this.#connections.has(latest[1])) return latest[1];
+    const isV2 = caller.api === 'v2';
+    const user = shortName(name);
+    // The names of v2 users need v2 credentials, which a scrape does not have.
+    const series = this.#seriesOf(queue, isV2 ? '' : user, hostOf(caller.peer));
+    const row = { queue, user, client: addressOf(caller.peer), ...NO_COUNTS, isV2, series, lastMs: nowMs };
+    if (this.#connections.size >= maxHeldBackConnections && nowMs - this.#prunedMs > 1000) this.#prune(nowMs);
+    if (this.#connections.size < maxHeldBackConnections) this.#connections.add(row);
+    this.#latest[queue].set(caller.peer, [name, row]);
+    return row;
+  }
+
+  #seriesOf(queue: QueueName, user: string, client: string): HeldBackCounts {
+    const key = `${queue} ${client} ${user}`;
+    let series = this.#series.get(key);
+    if (series !== undefined) return series;
+    if (this.#series.size >= maxHeldBackSeries && client !== 'other')
+      return this.#seriesOf(queue, '', 'other');
+    series = { queue, user, client, ...NO_COUNTS };
+    this.#series.set(key, series);
+    return series;
+  }
+
+  #prune(nowMs: number): void {
+    this.#prunedMs = nowMs;
+    for (const row of this.#connections) {
+      if (row.waiting === 0 && nowMs - row.lastMs > heldBackMemoryMs) this.#connections.delete(row);
+    }
+  }
+}

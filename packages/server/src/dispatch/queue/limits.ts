@@ -1,0 +1,51 @@
+// Limits of fair queuing. None of them is a setting; DESIGN.md gives the reasons.
+import { assert } from '@quorate/base';
+import { memoryShare } from '../../contracts/memory.ts';
+
+/** Requests that may wait in the write queue, and in the read queue, and the memory that they may take in each. */
+export const maxQueuedRequests = 65_536;
+export const maxQueuedBytes = memoryShare(1 / 8);
+/** Memory of a waiting request, without its content. */
+export const queuedRequestOverheadBytes = 1024;
+/** How often the write queue looks for requests that are cancelled, have expired or can be shed. */
+export const sweepIntervalMs = 100;
+/** How often it looks for room that was freed without an entry being applied. */
+export const pollIntervalMs = 5;
+
+/** Write costs are in units of one small put. These many bytes, operations of a txn or scanned keys cost one more unit. */
+export const bytesPerUnit = 8 * 1024;
+export const operationsPerUnit = 4;
+export const keysPerUnit = 32;
+/** No write costs more. */
+export const maxWriteUnits = 4096;
+
+/** The units that may be in flight. */
+export const minWindowUnits = 256;
+export const initialWindowUnits = 1024;
+export const maxWindowUnits = 16_384;
+/** The window is sized so that a write takes this multiple of the lowest recent latency, plus the slack. */
+export const targetLatencyFactor = 3;
+export const targetLatencySlackMs = 15;
+/** The lowest latency is measured anew in each such period. */
+export const latencyPeriodMs = 10_000;
+/** Units beyond the window for connections that have nothing waiting, and for lease revocations. */
+export const spareUnits = 32;
+export const revocationUnits = 256;
+
+/** Reads may take this long in one turn of the event loop. The first few never wait. */
+export const readTurnMs = 4;
+export const freeReadsPerTurn = 8;
+/** Read costs are in units of this time. The limit keeps a pause of the process from being charged to one caller. */
+export const readUnitMs = 0.02;
+export const maxReadUnits = 256;
+
+/** Connections that `top` tells apart, and how long it shows one after its last request was held back. */
+export const maxHeldBackConnections = 1024;
+export const heldBackMemoryMs = 60_000;
+/** Callers that the metrics tell apart. */
+export const maxHeldBackSeries = 100;
+
+assert(
+  minWindowUnits <= initialWindowUnits && initialWindowUnits <= maxWindowUnits,
+  'the window starts in range',
+);

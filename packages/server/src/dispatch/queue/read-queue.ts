@@ -1,0 +1,73 @@
+// Shares the event loop among reads. Each turn of the loop has a budget for them; when it is spent, further reads wait and are
+// served fairly in later turns, so that sockets, Raft and the disk get their turn in between. Nothing here depends on a leader.
+import { type Clock, type EtcdError, errors } from '@quorate/base';
+import type { HeldBack, QueuedCaller } from './held-back.ts';
+import { freeReadsPerTurn, maxQueuedRequests, maxReadUnits, readTurnMs, readUnitMs } from './limits.ts';
+import { RequestQueue } from './request-queue.ts';
+
+/** One of its methods is called, once. Neither may throw. */
+export interface WaitingRead {
+  takeTurn(): void;
+  failed(error: EtcdError): void;
+}
+
+export class ReadQueue {
+  readonly #clock: Clock;
+  readonly #waiting: RequestQueue<WaitingRead>;
+  /** Reads of this turn, and when the first began. */
+  #reads = 0;
+  #startedMs = 0;
+  #isScheduled = false;
+
+  constructor(clock: Clock, heldBack: HeldBack) {
+    this.#clock = clock;
+    this.#waiting = new RequestQueue({
+      name: 'reads',
+      clock,
+      heldBack,
+      capacity: maxQueuedRequests,
+      refuse: (read) => read.failed(errors.tooManyRequests),
+    });
+  }
+
+  /** Whether a read may run now. If not, pass it to `add`. */
+  admits(): boolean {
+    if (this.#waiting.length > 0) return false;
+    if (this.#reads++ === 0) {
+      this.#startedMs = this.#clock.nowMs();
+      this.#schedule();
+    }
+    return this.#reads <= freeReadsPerTurn || this.#clock.nowMs() - this.#startedMs < readTurnMs;
+  }
+
+  add(caller: QueuedCaller, read: WaitingRead, bytes: number): void {
+    this.#waiting.add(caller, read, bytes);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#clock.defer(this.#endTurn);
+  }
+
+  readonly #endTurn = (): void => {
+    this.#isScheduled = false;
+    if (this.#waiting.length > 0) this.#serve();
+    this.#reads = 0;
+    if (this.#waiting.length > 0) this.#schedule();
+  };
+
+  #serve(): void {
+    let nowMs = this.#clock.nowMs();
+    this.#startedMs = nowMs;
+    do {
+      const read = this.#waiting.next(nowMs);
+      if (read === undefined) return;
+      const beganMs = nowMs;
+      read.takeTurn();
+      nowMs = this.#clock.nowMs();
+      this.#waiting.charge(Math.min((nowMs - beganMs) / readUnitMs, maxReadUnits));
+    } while (nowMs - this.#startedMs < readTurnMs);
+  }
+}

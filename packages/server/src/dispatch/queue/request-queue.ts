@@ -1,0 +1,88 @@
+// A fair queue of requests with a capacity. It refuses the heaviest caller when it is full, and reports who waits.
+import type { Clock } from '@quorate/base';
+import { userOf } from '../activity/recorder.ts';
+import { FairQueue } from './fair-queue.ts';
+import type { HeldBack, HeldBackConnection, QueuedCaller, QueueName } from './held-back.ts';
+import { maxQueuedBytes, queuedRequestOverheadBytes } from './limits.ts';
+
+/** Whose share a request counts for. Callers without a login or a certificate are told apart by their host. */
+export function shareOf(caller: QueuedCaller): string {
+  return userOf(caller) || caller.peer.remoteAddress;
+}
+
+interface Entry<Request> {
+  readonly request: Request;
+  readonly size: number;
+  readonly sinceMs: number;
+  readonly counts: HeldBackConnection;
+}
+
+export interface RequestQueueOptions<Request> {
+  readonly name: QueueName;
+  readonly clock: Clock;
+  readonly heldBack: HeldBack;
+  readonly capacity: number;
+  /** Tells a request's caller that the queue is full. */
+  readonly refuse: (request: Request) => void;
+}
+
+export class RequestQueue<Request> {
+  readonly #options: RequestQueueOptions<Request>;
+  readonly #entries = new FairQueue<Entry<Request>>();
+
+  constructor(options: RequestQueueOptions<Request>) {
+    this.#options = options;
+  }
+
+  get length(): number {
+    return this.#entries.length;
+  }
+
+  hasRequestsOf({ peer }: QueuedCaller): boolean {
+    return this.#entries.has(peer);
+  }
+
+  /** May refuse this request or others before it returns. */
+  add(caller: QueuedCaller, request: Request, bytes: number, share = shareOf(caller)): void {
+    const { name, clock, heldBack, capacity } = this.#options;
+    const entries = this.#entries;
+    const sinceMs = clock.nowMs();
+    const counts = heldBack.entered(name, caller, sinceMs);
+    entries.push(share, caller.peer, { request, size: bytes + queuedRequestOverheadBytes, sinceMs, counts });
+    while (entries.length > capacity || (entries.size > maxQueuedBytes && entries.length > 1)) {
+      const evicted = entries.evict() as Entry<Request>;
+      heldBack.refused(evicted.counts);
+      this.#options.refuse(this.#leave(evicted, sinceMs));
+    }
+  }
+
+  /** The request whose turn it is. Report its cost with `charge`. */
+  next(nowMs: number): Request | undefined {
+    const entry = this.#entries.shift();
+    return entry && this.#leave(entry, nowMs);
+  }
+
+  charge(units: number): void {
+    this.#entries.charge(units);
+  }
+
+  /** Removes the matching requests. The predicate must not change the queue. */
+  extract(matches: (request: Request) => boolean): Request[] {
+    const nowMs = this.#options.clock.nowMs();
+    return this.#entries.extract(({ request }) => matches(request)).map((entry) => this.#leave(entry, nowMs));
+  }
+
+  /** Removes the requests that have waited for longer, and counts them as refused. */
+  expire(maxWaitMs: number): Request[] {
+    const { clock, heldBack } = this.#options;
+    const nowMs = clock.nowMs();
+    const expired = this.#entries.extract(({ sinceMs }) => nowMs - sinceMs >= maxWaitMs);
+    for (const { counts } of expired) heldBack.refused(counts);
+    return expired.map((entry) => this.#leave(entry, nowMs));
+  }
+
+  #leave({ request, sinceMs, counts }: Entry<Request>, nowMs: number): Request {
+    this.#options.heldBack.left(counts, Math.max(0, nowMs - sinceMs));
+    return request;
+  }
+}

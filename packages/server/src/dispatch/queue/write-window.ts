@@ -1,0 +1,121 @@
+// How much may be proposed and not yet applied. The window follows the latency of writes: it is as large as the disks and the
+// network need to stay busy, and no larger, because whatever is in flight delays every later write of every client.
+import type { Clock } from '@quorate/base';
+import {
+  initialWindowUnits,
+  latencyPeriodMs,
+  maxWindowUnits,
+  minWindowUnits,
+  revocationUnits,
+  spareUnits,
+  targetLatencyFactor,
+  targetLatencySlackMs,
+} from './limits.ts';
+
+/** What a write in flight counts against: the window, or one of the fixed allowances beyond it. */
+export const Pool = { window: 0, spare: 1, revocations: 2 } as const;
+export type Pool = (typeof Pool)[keyof typeof Pool];
+
+/** Each write costs at least one unit, so no more than this can be in flight. */
+const LEDGER_LENGTH = maxWindowUnits + spareUnits + revocationUnits;
+
+/** One write at a time is timed. */
+interface Sample {
+  readonly number: number;
+  readonly startedMs: number;
+  readonly unitsAhead: number;
+}
+
+export class WriteWindow {
+  readonly #clock: Clock;
+  /** A ring with the cost and the pool of each write in flight, by its number. */
+  readonly #costs = new Uint16Array(LEDGER_LENGTH);
+  readonly #pools = new Uint8Array(LEDGER_LENGTH);
+  #admitted = 0;
+  #completed = 0;
+  /** Units in flight, by pool. */
+  readonly #used = [0, 0, 0];
+  #limit = initialWindowUnits;
+  #sample: Sample | undefined;
+  /** Whether the window has been full during the current sample. */
+  #wasFull = false;
+  #period = 0;
+  #lowestMs = Number.POSITIVE_INFINITY;
+  #previousLowestMs = Number.POSITIVE_INFINITY;
+  /** The window is at its minimum until a write has been timed with so little ahead of it. */
+  #isProbing = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get limit(): number {
+    return this.#isProbing ? minWindowUnits : this.#limit;
+  }
+
+  /** The window takes a write of any cost while it is not full, so that large ones are not starved. */
+  hasRoom(): boolean {
+    if (this.#used[Pool.window]! < this.limit) return true;
+    this.#wasFull = true;
+    return false;
+  }
+
+  fitsBeyond(pool: Pool, units: number): boolean {
+    return this.#used[pool]! + units <= (pool === Pool.spare ? spareUnits : revocationUnits);
+  }
+
+  admit(pool: Pool, units: number): void {
+    const at = this.#admitted++ % LEDGER_LENGTH;
+    this.#costs[at] = units;
+    this.#pools[at] = pool;
+    if (this.#sample === undefined) {
+      const unitsAhead = this.#used[Pool.window]!;
+      this.#sample = { number: this.#admitted, startedMs: this.#clock.nowMs(), unitsAhead };
+    }
+    this.#used[pool]! += units;
+  }
+
+  /**
+   * Takes the member's count of proposals in flight. The log is applied in order, so these are the newest writes and all
+   * older ones are over, however they ended. No write has to report back, and so none can leak its room.
+   */
+  settle(inFlight: number): void {
+    for (const end = this.#admitted - inFlight; this.#completed < end; this.#completed++) {
+      const at = this.#completed % LEDGER_LENGTH;
+      this.#used[this.#pools[at]!]! -= this.#costs[at]!;
+    }
+  }
+
+  /** Call it after `settle` when entries have been applied. */
+  applied(): void {
+    const sample = this.#sample;
+    if (sample === undefined || sample.number > this.#completed) return;
+    this.#sample = undefined;
+    this.#adapt(this.#clock.nowMs() - sample.startedMs, sample.unitsAhead);
+    this.#wasFull = false;
+  }
+
+  /** The timed write was rejected or lost, so its duration says nothing about the log. */
+  discardSettledSample(): void {
+    if (this.#sample !== undefined && this.#sample.number <= this.#completed) this.#sample = undefined;
+  }
+
+  #adapt(latencyMs: number, unitsAhead: number): void {
+    const wasProbing = this.#isProbing;
+    if (unitsAhead <= minWindowUnits) this.#isProbing = false;
+    this.#lowestMs = Math.min(this.#lowestMs, latencyMs);
+    const lowestMs = Math.min(this.#lowestMs, this.#previousLowestMs);
+    const ratio = (targetLatencyFactor * lowestMs + targetLatencySlackMs) / Math.max(latencyMs, 1);
+    if (this.#wasFull && !wasProbing) {
+      const limit = Math.round(this.#limit * Math.max(0.5, Math.min(Math.sqrt(ratio), 2)));
+      this.#limit = Math.max(minWindowUnits, Math.min(limit, maxWindowUnits));
+    }
+    // By the wall clock, so that all members probe together: each would otherwise take the others' backlog for the disk's latency.
+    const period = Math.floor(this.#clock.wallMs() / latencyPeriodMs);
+    if (period === this.#period) return;
+    this.#period = period;
+    this.#previousLowestMs = this.#lowestMs;
+    this.#lowestMs = Number.POSITIVE_INFINITY;
+    this.#isProbing = this.#wasFull;
+  }
+}
