@@ -9,12 +9,21 @@ import {
   type UnaryCall,
 } from '@quorate/wire';
 
-const peer: PeerInfo = {
-  remoteAddress: '127.0.0.1',
-  remotePort: 1,
-  encrypted: false,
-  tlsCommonName: undefined,
-};
+const peers = new Map<string, PeerInfo>();
+
+/** The pseudo-headers `:port` and `:certificate` choose a call's connection and the common name of its client. */
+function peerOf(headers: Readonly<Record<string, string>>): PeerInfo {
+  const { ':port': port = '1', ':certificate': tlsCommonName } = headers;
+  const key = `${port} ${tlsCommonName}`;
+  const peer = peers.get(key) ?? {
+    remoteAddress: '127.0.0.1',
+    remotePort: Number(port),
+    encrypted: false,
+    tlsCommonName,
+  };
+  peers.set(key, peer);
+  return peer;
+}
 
 /** How a call ended. */
 export interface FakeStatus {
@@ -34,7 +43,7 @@ function join(message: MessageBytes): Buffer {
 
 class FakeContext {
   readonly path: string;
-  readonly peer = peer;
+  readonly peer: PeerInfo;
   readonly deadlineMs = Number.POSITIVE_INFINITY;
   cancelled = false;
   state: unknown;
@@ -43,6 +52,7 @@ class FakeContext {
 
   constructor(path: string, headers: Readonly<Record<string, string>>) {
     this.path = path;
+    this.peer = peerOf(headers);
     this.#headers = headers;
   }
   header(name: string): string | undefined {

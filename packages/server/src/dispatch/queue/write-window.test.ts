@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Clock, systemClock } from '@quorate/base';
+import { Pool, WriteWindow } from './write-window.ts';
+
+/** Members that keep their windows full. A round takes a fixed time, plus a time for each write of any member. */
+function flooded(members: number) {
+  let nowMs = 0;
+  const clock: Clock = { ...systemClock, nowMs: () => nowMs, wallMs: () => nowMs };
+  const windows = Array.from({ length: members }, () => new WriteWindow(clock));
+  return (seconds: number, fixedMs: number, msPerWrite: number): { latencyMs: number; perSecond: number } => {
+    const startedMs = nowMs;
+    let [rounds, total] = [0, 0];
+    for (; nowMs < startedMs + seconds * 1000; rounds++) {
+      let writes = 0;
+      for (const window of windows) for (; window.hasRoom(); writes++) window.admit(Pool.window, 1);
+      nowMs += fixedMs + writes * msPerWrite;
+      total += writes;
+      for (const window of windows) {
+        window.settle(0);
+        window.applied();
+      }
+    }
+    return { latencyMs: (nowMs - startedMs) / rounds, perSecond: (total * 1000) / (nowMs - startedMs) };
+  };
+}
+
+test('latency does not creep up during a long flood, at one member or at all', () => {
+  for (const members of [1, 3]) {
+    const run = flooded(members);
+    run(300, 1, 0.05);
+    const smallestMs = 1 + members * 256 * 0.05;
+    assert.ok(run(20, 1, 0.05).latencyMs < 3 * smallestMs + 20);
+  }
+});
+
+test('the window grows for a distant or slow disk, and shrinks again afterwards', () => {
+  const run = flooded(1);
+  run(20, 1, 0.02);
+  run(30, 100, 0.02);
+  // Without a limit, 50 000 a second would be approached only with an endless backlog.
+  assert.ok(run(20, 100, 0.02).perSecond > 33_000);
+  run(30, 1, 0.02);
+  assert.ok(run(20, 1, 0.02).latencyMs < 40);
+});
