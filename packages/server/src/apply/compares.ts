@@ -3,7 +3,7 @@ import { compareBytes, emptyBytes } from '@quorate/base';
 import { type Compare, CompareResult, CompareTarget, KeyValue } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
 import type { Steps } from './large-deletes.ts';
-import { COMPARE_SCAN_BYTES, COMPARE_SCAN_KEYS } from './limits.ts';
+import { COMPARE_SCAN_BYTES, COMPARE_SCAN_KEYS, COUNT_STEP_KEYS } from './limits.ts';
 
 const NO_KEY_VALUE: KeyValue = KeyValue.create();
 
@@ -15,16 +15,20 @@ export function comparesHold(store: MvccStore, compares: readonly Compare[]): bo
   return true;
 }
 
-/** Like `comparesHold`, looking at `stepKeys` keys of a range in each step. */
+/**
+ * Like `comparesHold`, looking at `stepKeys` keys of a range in each step. Unless the store cannot change between the steps,
+ * pass the revision to compare at. @throws MvccError compacted, if that revision is compacted meanwhile
+ */
 export function* comparesHoldInSteps(
   store: MvccStore,
   compares: readonly Compare[],
   stepKeys: number,
+  revision = 0,
 ): Steps<boolean> {
   for (const compare of compares) {
     const holds =
-      compare.rangeEnd.length > 0
-        ? yield* rangeCompareSteps(store, compare, stepKeys)
+      compare.rangeEnd.length > 0 || revision !== 0
+        ? yield* rangeCompareSteps(store, compare, stepKeys, revision)
         : compareHolds(store, compare);
     if (!holds) return false;
   }
@@ -43,17 +47,23 @@ function missingHolds(compare: Compare): boolean {
 }
 
 function rangeCompareHolds(store: MvccStore, compare: Compare): boolean {
-  const steps = rangeCompareSteps(store, compare, COMPARE_SCAN_KEYS);
+  const steps = rangeCompareSteps(store, compare, COMPARE_SCAN_KEYS, 0);
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   return step.value;
 }
 
-function* rangeCompareSteps(store: MvccStore, compare: Compare, stepKeys: number): Steps<boolean> {
+function* rangeCompareSteps(
+  store: MvccStore,
+  compare: Compare,
+  stepKeys: number,
+  revision: number,
+): Steps<boolean> {
   // Records of keys alone hold neither the value nor the lease.
   const keysOnly = compare.target !== CompareTarget.VALUE && compare.target !== CompareTarget.LEASE;
-  const scan = store.openScan(compare.key, compare.rangeEnd, 0, 0, keysOnly);
+  const scan = store.openScan(compare.key, compare.rangeEnd, revision, 0, keysOnly);
   try {
+    while (scan.countSome(COUNT_STEP_KEYS)) yield;
     if (scan.count === 0) return missingHolds(compare);
     while (!scan.done) {
       for (const kv of scan.next(stepKeys, COMPARE_SCAN_BYTES)) {

@@ -5,8 +5,9 @@ import { type DeleteRangeRequest, DeleteRangeResponse, KeyValue, type TxnRequest
 import { type MvccStore, repeatedField, type SlicedWriteTxn } from '@quorate/storage';
 import type { DeleteRangeResult } from '../contracts/member-api.ts';
 import type { Lease } from '../lease/lease.ts';
+import { DELETE_STEP_KEYS } from './limits.ts';
+import { rangeWork } from './ranges/range-work.ts';
 import { SlicedSort } from './sliced-sort.ts';
-import { isSteppedRange } from './txn-range-steps.ts';
 
 /** Work that yields wherever the event loop may turn. */
 export type Steps<Result = void> = Generator<void, Result>;
@@ -123,9 +124,8 @@ export class LargeDeletes {
     for (const { requestDeleteRange, requestRange, requestTxn } of ops) {
       if (requestDeleteRange !== undefined) keys += this.#keysInRange(requestDeleteRange);
       else if (requestTxn !== undefined) keys += this.#keysInTxn(requestTxn);
-      else if (requestRange !== undefined && isSteppedRange(requestRange, this.stepKeys)) {
-        keys += this.#keysInRange(requestRange);
-      }
+      else if (requestRange !== undefined)
+        keys += rangeWork(requestRange, this.#kv, Math.min(this.stepKeys, DELETE_STEP_KEYS));
     }
     return keys;
   }

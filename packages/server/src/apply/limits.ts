@@ -14,6 +14,16 @@ export const DELETE_STEP_KEYS = 128;
 /** Items sorted or merged in one step. */
 export const SORT_STEP_ITEMS = 256;
 
+/** A step of a large range reads this many bytes at most, or counts this many keys at an older revision. */
+export const RANGE_STEP_BYTES = 1024 * 1024;
+export const COUNT_STEP_KEYS = 2048;
+/** Counting this many keys takes about as long as reading one. */
+export const COUNTED_KEYS_PER_KEY = 16;
+/** A sorted or filtered range with a limit up to this reads only the values that it returns. */
+export const LOOKED_UP_KEYS = 1024;
+/** A large range in a txn of the log is encoded into chunks of this size. */
+export const TXN_CHUNK_BYTES = 64 * 1024;
+
 /** Keys looked at in one step while a compare walks a range. */
 export const COMPARE_SCAN_KEYS = 1000;
 export const COMPARE_SCAN_BYTES = 4 * 1024 * 1024;

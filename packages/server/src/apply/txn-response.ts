@@ -1,7 +1,14 @@
 // Encodes what the operations of a txn answered as `repeated ResponseOp responses = 3` of TxnResponse, byte for byte as
 // etcd does, around the stored KeyValue bytes.
 import { assert } from '@quorate/base';
-import { int64Size, varintSize, writeInt64, writeVarint } from '@quorate/proto';
+import {
+  int64Size,
+  RangeResponse,
+  ResponseHeader,
+  varintSize,
+  writeInt64,
+  writeVarint,
+} from '@quorate/proto';
 
 export interface RangeOpResult {
   readonly kind: 'range';
@@ -77,6 +84,24 @@ function headerSize(revision: number): number {
 export function encodeResponses(results: readonly OpResult[], maxBytes: number): Uint8Array | undefined {
   const encoder = new ResponseEncoder();
   return encoder.encode(results, maxBytes);
+}
+
+/** One entry of `responses` for a range, around its `kvFields`, which are not copied. */
+export function rangeResponseParts(
+  range: Required<Pick<RangeOpResult, 'revision' | 'kvFields' | 'more' | 'count'>>,
+): Uint8Array[] {
+  const header = RangeResponse.encode(
+    RangeResponse.create({ header: ResponseHeader.create({ revision: range.revision }) }),
+  );
+  const tail = RangeResponse.encode(RangeResponse.create({ more: range.more, count: range.count }));
+  const inner = header.length + totalLength(range.kvFields) + tail.length;
+  const size = delimited(inner);
+  const prefix = Buffer.allocUnsafe(delimited(size) - inner);
+  prefix[0] = TAG_RESPONSES;
+  const at = writeVarint(prefix, 1, size);
+  prefix[at] = TAG_RANGE;
+  writeVarint(prefix, at + 1, inner);
+  return [prefix, header, ...range.kvFields, tail];
 }
 
 /** Sizes are found in a first pass and kept in the order in which the second pass needs them. */

@@ -23,7 +23,7 @@ import { comparesHold, comparesHoldInSteps } from './compares.ts';
 import { coversKey } from './key-range.ts';
 import type { LargeDeletes, Steps } from './large-deletes.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';
-import { isSteppedRange, readRangeInSteps } from './txn-range-steps.ts';
+import { readRangeInSteps } from './txn-range-steps.ts';
 import { EMPTY_OP_RESULT, encodeResponses, type OpResult } from './txn-response.ts';
 
 /** What checks need beside the store. */
@@ -100,7 +100,7 @@ class TxnChecker {
     for (let at = 0; at < ops.length; at++) {
       const op = ops[at] as RequestOp;
       if (op.requestTxn !== undefined) this.check(op.requestTxn, path);
-      else if (op.requestRange !== undefined) this.#checkRange(op.requestRange);
+      else if (op.requestRange !== undefined) checkRevisionOf(op.requestRange, this.#store);
       else this.#checkWrite(op);
     }
   }
@@ -125,12 +125,16 @@ class TxnChecker {
     }
     return true;
   }
+}
 
-  #checkRange(range: RangeRequest): void {
-    if (range.revision === 0) return;
-    if (range.revision > this.#store.revision) throw errors.futureRevision;
-    if (range.revision < this.#store.compactRevision) throw errors.compacted;
-  }
+/** For a range inside a txn. @throws EtcdError futureRevision, compacted */
+export function checkRevisionOf(
+  range: RangeRequest,
+  store: Pick<MvccStore, 'revision' | 'compactRevision'>,
+): void {
+  if (range.revision === 0) return;
+  if (range.revision > store.revision) throw errors.futureRevision;
+  if (range.revision < store.compactRevision) throw errors.compacted;
 }
 
 // etcd counts what a txn reads at one go as a txn, apart from its writes.
@@ -314,7 +318,11 @@ class TxnRunner<Write extends WriteTxn> {
             ? { kind: 'delete', revision: this.#revision(), deleted, prevKvs: [], prevKvFields }
             : EMPTY_OP_RESULT,
         );
-      } else if (op.requestRange !== undefined && isSteppedRange(op.requestRange, deletes.stepKeys)) {
+      } else if (
+        op.requestRange !== undefined &&
+        op.requestRange.rangeEnd.length > 0 &&
+        this.#answer.isWanted
+      ) {
         const { kvFields, count, more } = yield* readRangeInSteps(
           this.#write,
           op.requestRange,

@@ -410,8 +410,8 @@ export interface MemberApi {
    * were read)
    */
   range(request: RangeRequest, maxBytes?: number): RangeOutcome;
-  /** Answers a txn that holds only ranges, from the local store now. @throws EtcdError */
-  readTxn(request: TxnRequest): TxnResult;
+  /** Answers a txn that holds only ranges, from the local store now. Beyond `maxBytes` it has no `responses`. @throws EtcdError */
+  readTxn(request: TxnRequest, maxBytes?: number): TxnResult;
   /** Whether a txn that writes could be applied now. Call after `readBarrier`. @throws EtcdError what it would fail with */
   checkTxn(request: TxnRequest): void;
 

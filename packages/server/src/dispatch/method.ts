@@ -23,7 +23,7 @@ export interface ValidationContext {
   readonly maxTxnOps: number;
 }
 
-export type StoredKeys = Pick<MvccStore, 'count' | 'keyCount'>;
+export type StoredKeys = Pick<MvccStore, 'estimateCount' | 'keyCount'>;
 
 export interface Method<Request> {
   readonly codec: Omit<MethodInfo<Request, unknown>, 'response'>;

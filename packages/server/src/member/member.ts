@@ -232,9 +232,9 @@ export class Member implements MemberApi {
     return runRange(this.kv, request, maxBytes);
   }
 
-  readTxn(request: TxnRequest): TxnResult {
+  readTxn(request: TxnRequest, maxBytes?: number): TxnResult {
     try {
-      return runReadTxn(this.kv, this.#parts.lessor, request);
+      return runReadTxn(this.kv, this.#parts.lessor, request, maxBytes);
     } catch (error) {
       throw error instanceof EtcdError ? error : toEtcdError(error);
     }

@@ -1,8 +1,9 @@
 // A large range in portions, all of one revision. While a scan is open compactions wait for it, within reason.
+import { assert, emptyBytes } from '@quorate/base';
 import { keyOf } from './key-value.ts';
 import type { RangeReader } from './range.ts';
 import { rangeBound } from './range.ts';
-import { MvccError, MvccErrorKind, type RangeScan } from './types.ts';
+import { MvccError, MvccErrorKind, type RangeScan, SortOrder, SortTarget } from './types.ts';
 
 /** What a scan needs of its store. */
 export interface ScanSource {
@@ -16,16 +17,33 @@ export interface ScanSource {
 
 /** Keys looked at by one step of `next` before the bytes are counted. */
 const STEP_KEYS = 64;
+const COUNT_STEP_KEYS = 65_536;
+
+const ONE_KEY = {
+  rangeEnd: emptyBytes,
+  limit: 0,
+  countOnly: false,
+  keysOnly: false,
+  sortOrder: SortOrder.none,
+  sortTarget: SortTarget.key,
+  minModRevision: 0,
+  maxModRevision: 0,
+  minCreateRevision: 0,
+  maxCreateRevision: 0,
+};
 
 export class StoreRangeScan implements RangeScan {
   readonly revision: number;
-  readonly count: number;
   private readonly source: ScanSource;
   private readonly rangeEnd: Uint8Array;
   private readonly keysOnly: boolean;
   private nextKey: Uint8Array;
-  private left: number;
-  private ended: boolean;
+  private readonly limit: number;
+  private counted = 0;
+  /** Where counting continues; undefined once it is complete. */
+  private uncountedKey: Uint8Array | undefined;
+  private left = 0;
+  private ended = false;
   private closed = false;
   private readonly held: Uint8Array[] = [];
   /** Set by a compaction that waits no longer: the revision may be gone. */
@@ -44,19 +62,51 @@ export class StoreRangeScan implements RangeScan {
     this.rangeEnd = rangeEnd;
     this.keysOnly = keysOnly;
     this.nextKey = key;
-    this.count =
-      this.revision === source.indexRevision
-        ? source.ranges.countLive(key, rangeEnd)
-        : source.ranges.countAt(key, rangeEnd, this.revision);
-    this.left = limit > 0 ? Math.min(limit, this.count) : this.count;
-    this.ended = this.left === 0;
+    this.limit = limit;
+    if (this.revision === source.indexRevision)
+      this.addCount(source.ranges.countLive(key, rangeEnd), undefined);
+    else this.uncountedKey = key;
   }
 
-  get done(): boolean {
+  /** Whether it is known to have nothing to read. */
+  get isEmpty(): boolean {
     return this.ended;
   }
 
+  get count(): number {
+    this.finishCount();
+    return this.counted;
+  }
+
+  get done(): boolean {
+    this.finishCount();
+    return this.ended;
+  }
+
+  countSome(maxKeys: number): boolean {
+    if (this.uncountedKey === undefined || this.closed) return false;
+    this.checkOutrun();
+    const { count, nextKey } = this.source.ranges.countFirst(
+      this.uncountedKey,
+      this.rangeEnd,
+      this.revision,
+      maxKeys,
+    );
+    this.addCount(count, nextKey);
+    return nextKey !== undefined;
+  }
+
+  lookUp(key: Uint8Array): Uint8Array {
+    const { revision, source } = this;
+    if (revision < source.compactRevision)
+      throw new MvccError(MvccErrorKind.compacted, source.compactRevision);
+    const { kvs } = source.ranges.range({ ...ONE_KEY, key, revision }, source.indexRevision);
+    assert(kvs[0] !== undefined, 'a key that a scan has returned exists at its revision');
+    return kvs[0];
+  }
+
   next(maxKeys: number, maxBytes: number): Uint8Array[] {
+    this.finishCount();
     const out: Uint8Array[] = [];
     let bytes = 0;
     while (!this.ended && out.length < maxKeys && (out.length === 0 || bytes < maxBytes)) {
@@ -79,12 +129,27 @@ export class StoreRangeScan implements RangeScan {
     this.source.unpin(this);
   }
 
+  private finishCount(): void {
+    while (this.countSome(COUNT_STEP_KEYS));
+  }
+
+  private addCount(count: number, nextKey: Uint8Array | undefined): void {
+    this.counted += count;
+    this.uncountedKey = nextKey;
+    if (nextKey !== undefined) return;
+    this.left = this.limit > 0 ? Math.min(this.limit, this.counted) : this.counted;
+    if (this.left === 0) this.close();
+  }
+
+  private checkOutrun(): void {
+    if (!this.outrun) return;
+    this.close();
+    throw new MvccError(MvccErrorKind.compacted, this.source.compactRevision);
+  }
+
   /** Reads ahead a little; what was read is held in reverse. */
   private fetch(keys: number): void {
-    if (this.outrun) {
-      this.close();
-      throw new MvccError(MvccErrorKind.compacted, this.source.compactRevision);
-    }
+    this.checkOutrun();
     const { revision, source } = this;
     const live = revision === source.indexRevision;
     const found = source.ranges.page(this.nextKey, this.rangeEnd, live ? 0 : revision, keys, this.keysOnly);

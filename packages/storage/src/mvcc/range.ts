@@ -110,6 +110,33 @@ export class RangeReader {
     return count;
   }
 
+  /** As `countAt`, for the first `limit` keys of the index. `nextKey` is where to continue; undefined at the end. */
+  countFirst(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    revision: number,
+    limit: number,
+  ): { readonly count: number; readonly nextKey: Uint8Array | undefined } {
+    const { index, slots } = this;
+    const end = rangeBound(rangeEnd);
+    if (end === null) return { count: this.countAt(key, rangeEnd, revision), nextKey: undefined };
+    index.rangeAll(key, end, limit + 1, slots);
+    let count = 0;
+    for (let at = 0; at < Math.min(slots.length, limit); at++) {
+      if (index.locate(slots.values[at] as number, revision)) count++;
+    }
+    if (slots.length <= limit) return { count, nextKey: undefined };
+    return { count, nextKey: Uint8Array.from(index.keyOf(slots.values[limit] as number)) };
+  }
+
+  /** Number of keys in the index, deleted ones included, up to `atMost`. */
+  span(key: Uint8Array, rangeEnd: Uint8Array, atMost: number): number {
+    const end = rangeBound(rangeEnd);
+    if (end === null) return 1;
+    this.index.rangeAll(key, end, atMost, this.slots);
+    return this.slots.length;
+  }
+
   /** The first `limit` key-values of a range at a revision (0: the current one), without counting the rest. */
   page(
     key: Uint8Array,

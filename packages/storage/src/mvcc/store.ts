@@ -105,6 +105,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
       leases: options.leases,
       counters: this.counters,
       previous: this.previous,
+      scanSource: this,
       compactRevision: () => this.compactedRevision,
       watched: () => this.hub.active,
       ended: (txn) => this.txnEnded(txn),
@@ -210,6 +211,15 @@ class Store implements MvccStore, ScanSource, WatchSource {
     return this.ranges.countLive(key, rangeEnd);
   }
 
+  estimateCount(key: Uint8Array, rangeEnd: Uint8Array): number {
+    return this.ranges.countLive(key, rangeEnd);
+  }
+
+  countingWork(key: Uint8Array, rangeEnd: Uint8Array, revision: number, atMost: number): number {
+    const isLive = (revision > 0 ? revision : this.currentRevision) === this.indexRevision;
+    return isLive ? 0 : this.ranges.span(key, rangeEnd, atMost);
+  }
+
   openScan(
     key: Uint8Array,
     rangeEnd: Uint8Array,
@@ -220,7 +230,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
     this.counters.ranges++;
     this.checkRevision(revision);
     const scan = new StoreRangeScan(this, key, rangeEnd, revision, limit, keysOnly);
-    if (!scan.done) this.scans.add(scan);
+    if (!scan.isEmpty) this.scans.add(scan);
     return scan;
   }
 

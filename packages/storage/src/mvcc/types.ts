@@ -98,9 +98,16 @@ export interface RangeResult {
 export interface RangeScan {
   /** The revision read. */
   readonly revision: number;
-  /** Keys in the whole range at that revision. */
+  /** Keys in the whole range at that revision. Like `done` and `next`, it first does at once what `countSome` has left. */
   readonly count: number;
   readonly done: boolean;
+  /**
+   * A range is counted by walking over its keys, unless it is read at the newest revision. This visits up to `maxKeys` of them.
+   * @returns whether more are left @throws MvccError compacted, as `next` does
+   */
+  countSome(maxKeys: number): boolean;
+  /** The whole key-value of a key that the scan has returned. Works after the end too. @throws MvccError compacted */
+  lookUp(key: Uint8Array): Uint8Array;
   /**
    * The next key-values in key order: at most `maxKeys`, and no more once `maxBytes` are reached (at least one).
    * @throws MvccError compacted, when the scan was so slow that a compaction no longer waited for it
@@ -152,13 +159,8 @@ export interface SlicedWriteTxn extends WriteTxn {
     limit: number,
     options: { readonly wantPrev: boolean },
   ): DeleteResult & { readonly nextKey: Uint8Array | undefined };
-  /** The first `limit` key-values of a range as this txn has left it. Does not count as an operation. */
-  readFirst(
-    key: Uint8Array,
-    rangeEnd: Uint8Array,
-    limit: number,
-    options: { readonly keysOnly: boolean },
-  ): Uint8Array[];
+  /** As MvccStore.openScan, seeing this txn's own writes. The revision must be readable, and the txn must not write meanwhile. */
+  openScan: MvccStore['openScan'];
 }
 
 /** What the store needs of the lessor. */
@@ -334,8 +336,12 @@ export interface MvccStore {
     limit: number,
     keysOnly: boolean,
   ): RangeScan;
-  /** Number of keys in a range at the current revision, in logarithmic time. */
+  /** Number of keys in a range at the current revision, in logarithmic time unless a sliced txn is open. */
   count(key: Uint8Array, rangeEnd: Uint8Array): number;
+  /** As `count`, always in logarithmic time: the writes of an open sliced txn are included. */
+  estimateCount(key: Uint8Array, rangeEnd: Uint8Array): number;
+  /** How many keys, deleted ones included, must be visited to count a range at a revision (0: the current one), up to `atMost`. */
+  countingWork(key: Uint8Array, rangeEnd: Uint8Array, revision: number, atMost: number): number;
 
   /** All revisions up to the current one. Each portion is read when it is asked for. @throws MvccError closed */
   storedRecords(): Iterable<readonly StoredRecord[]>;

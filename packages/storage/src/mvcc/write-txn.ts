@@ -10,6 +10,7 @@ import { keyValueSizeBound, writeKeyValue } from './key-value.ts';
 import { eventStepCount } from './limits.ts';
 import type { RangeReader } from './range.ts';
 import { rangeBound } from './range.ts';
+import { type ScanSource, StoreRangeScan } from './range-scan.ts';
 import type { RecordArena } from './record-arena.ts';
 import { recordDigest } from './record-digest.ts';
 import type { RecordReader } from './record-reader.ts';
@@ -23,6 +24,7 @@ import {
   MvccErrorKind,
   type RangeQuery,
   type RangeResult,
+  type RangeScan,
   type SlicedWriteTxn,
 } from './types.ts';
 
@@ -39,6 +41,7 @@ export interface TxnParts {
   readonly leases: LeaseAttacher;
   readonly counters: MvccCounters;
   readonly previous: PreviousReader;
+  readonly scanSource: ScanSource;
   readonly compactRevision: () => number;
   /** Whether anybody watches. */
   readonly watched: () => boolean;
@@ -155,14 +158,18 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     return { ...result, nextKey: undefined };
   }
 
-  readFirst(
+  openScan(
     key: Uint8Array,
     rangeEnd: Uint8Array,
+    revision: number,
     limit: number,
-    { keysOnly }: { readonly keysOnly: boolean },
-  ): Uint8Array[] {
-    assert(this.open, 'the txn is open');
-    return this.parts.ranges.page(key, rangeEnd, 0, limit, keysOnly);
+    keysOnly: boolean,
+  ): RangeScan {
+    assert(this.open && this.sliced, 'a sliced txn is open');
+    this.countRange();
+    // It needs no pin: no compaction is applied before the txn ends.
+    const at = revision > 0 ? revision : this.writeRevision;
+    return new StoreRangeScan(this.parts.scanSource, key, rangeEnd, at, limit, keysOnly);
   }
 
   private deleteKeys(

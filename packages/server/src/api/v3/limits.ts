@@ -22,9 +22,8 @@ export const rangeAtOnceKeys = 256;
 /** A range with more bytes than this is also read in time slices. */
 export const rangeAtOnceBytes = 4 * 1024 * 1024;
 
-/** How much a large range reads between checks of its time budget. */
+/** How many keys a large range reads between checks of its time budget. */
 export const rangeStepKeys = 64;
-export const rangeStepBytes = 1024 * 1024;
 
 /** How long all large ranges together may block the event loop in one turn. */
 export const rangeSliceBudgetMs = 0.5;

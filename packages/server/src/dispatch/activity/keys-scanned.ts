@@ -1,7 +1,7 @@
 // How many keys a request reads or deletes, judged by the keys that exist now.
 import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
+import { readLimit } from '../../apply/ranges/range-order.ts';
 import type { StoredKeys } from '../method.ts';
-import { readLimit } from '../validation/range-order.ts';
 
 /** A count is taken from the index and reads no key. */
 export function byRange(request: RangeRequest, keys: StoredKeys): number {
@@ -14,7 +14,7 @@ export function byDelete(
   { key, rangeEnd }: Pick<DeleteRangeRequest, 'key' | 'rangeEnd'>,
   keys: StoredKeys,
 ): number {
-  return rangeEnd.length === 0 ? 1 : keys.count(key, rangeEnd);
+  return rangeEnd.length === 0 ? 1 : keys.estimateCount(key, rangeEnd);
 }
 
 /** The comparisons and the larger branch. */

@@ -11,10 +11,10 @@ import {
   SortOrder,
   SortTarget,
 } from '@quorate/proto';
+import { hasFilter } from '../../apply/ranges/range-order.ts';
 import { maxSpaceNameBytes } from '../activity/limits.ts';
 import { maxLeaseTtlSeconds } from '../limits.ts';
 import { parsePeerUrls } from './peer-urls.ts';
-import { hasFilter } from './range-order.ts';
 import { checkRange } from './request-shape.ts';
 
 export const unsortableStream = new EtcdError(

@@ -15,7 +15,7 @@ import { checkScans, txnScansTooMuch } from './txn-scan.ts';
 
 const all = { key: Buffer.from('\0'), rangeEnd: Buffer.from('\0') };
 const someKeys = maxTxnScanKeys / 10;
-const store = { keyCount: someKeys, count: () => someKeys };
+const store = { keyCount: someKeys, estimateCount: () => someKeys };
 
 const compared = (count: number, init: Partial<Compare> = {}): Compare[] =>
   Array.from({ length: count }, () =>
@@ -50,7 +50,7 @@ test('what ends at the first keys costs nothing, and the whole store may be look
   assert.equal(refused({ success: read(128, { countOnly: true }) }), false);
   assert.equal(refused({ success: read(128, { limit: 100 }) }), false);
   assert.equal(refused({ success: read(128, { countOnly: true, revision: 5 }) }), true);
-  const large = { keyCount: 2 * maxTxnScanKeys, count: () => 2 * maxTxnScanKeys };
+  const large = { keyCount: 2 * maxTxnScanKeys, estimateCount: () => 2 * maxTxnScanKeys };
   assert.equal(checkScans(TxnRequest.create({ compare: compared(1) }), large), undefined);
   assert.equal(checkScans(TxnRequest.create({ compare: compared(2) }), large), txnScansTooMuch);
 });

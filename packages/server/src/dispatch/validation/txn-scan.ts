@@ -10,13 +10,13 @@ import {
   type TxnRequest,
 } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
+import { readLimit } from '../../apply/ranges/range-order.ts';
 import { maxTxnScanKeys } from '../limits.ts';
-import { readLimit } from './range-order.ts';
 
 /** What it costs to count a key, beside reading it. */
 const countedKeyCost = 0.2;
 
-type Keys = Pick<MvccStore, 'count' | 'keyCount'>;
+type Keys = Pick<MvccStore, 'estimateCount' | 'keyCount'>;
 
 export const txnScansTooMuch = new EtcdError(
   GrpcCode.InvalidArgument,
@@ -47,7 +47,7 @@ function scannedByOps(ops: readonly RequestOp[], store: Keys): number {
 
 function scannedByRange(request: RangeRequest, store: Keys): number {
   if (request.rangeEnd.length === 0) return 0;
-  const keys = store.count(request.key, request.rangeEnd);
+  const keys = store.estimateCount(request.key, request.rangeEnd);
   // How many there were at another revision is found by walking over all of them.
   const counted = request.revision === 0 ? 0 : keys * countedKeyCost;
   return Math.max(counted, request.countOnly ? 0 : Math.min(keys, readLimit(request) || keys));
@@ -55,7 +55,7 @@ function scannedByRange(request: RangeRequest, store: Keys): number {
 
 function scannedByCompare(compare: Compare, store: Keys): number {
   if (compare.rangeEnd.length === 0 || asksWhetherEmpty(compare)) return 0;
-  return store.count(compare.key, compare.rangeEnd);
+  return store.estimateCount(compare.key, compare.rangeEnd);
 }
 
 /** Whether the range is compared with the numbers of a missing key: the first key settles it. */

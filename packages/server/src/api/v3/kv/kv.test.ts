@@ -168,7 +168,7 @@ test('a response over the size limit or the memory budget fails while it is buil
   write.end();
   const all = { key: bytes('much/'), rangeEnd: bytes('much0') };
   const sorted = { ...all, sortTarget: SortTarget.VERSION, sortOrder: SortOrder.DESCEND };
-  // To be sorted, all key-values are held at once.
+  // To be sorted by value, all key-values are held at once.
   const [enough, tooLittle] = [limitedTo(11_000_000), limitedTo(7_000_000)];
   for (let round = 0; round < 3; round++) {
     for (const request of [all, sorted]) {
@@ -178,9 +178,10 @@ test('a response over the size limit or the memory budget fails while it is buil
       assert.equal((await call(enough, KV.Range, { ...request, limit: 90 })).kvs.length, 90);
     }
     assert.equal(
-      (await failure(tooLittle, KV.Range, { ...sorted, limit: 90 })).message,
+      (await failure(tooLittle, KV.Range, { ...sorted, sortTarget: SortTarget.VALUE, limit: 90 })).message,
       answerTooLarge.message,
     );
+    assert.equal((await call(tooLittle, KV.Range, { ...sorted, limit: 90 })).kvs.length, 90);
     assert.equal((await call(tooLittle, KV.Range, { ...all, limit: 90 })).kvs.length, 90);
   }
 });

@@ -1,21 +1,27 @@
 // KV: RangeStream (etcd 3.7): a range in chunks at one revision. Header, `more` and `count` come with the last chunk.
 import type { EtcdError } from '@quorate/base';
 import type { RangeRequest } from '@quorate/proto';
-import type { RangeScan } from '@quorate/storage';
+import type { MvccStore, RangeScan } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
+import { COUNT_STEP_KEYS } from '../../../apply/limits.ts';
 import { answerTooLarge } from '../../../apply/range.ts';
+import { isInKeyOrder } from '../../../apply/ranges/range-order.ts';
 import type { LeaderBound } from '../../../dispatch/admission.ts';
 import type { Caller } from '../../../dispatch/caller.ts';
 import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import { unsortableStream } from '../../../dispatch/validation/arguments.ts';
-import { isInKeyOrder } from '../../../dispatch/validation/range-order.ts';
 import type { V3Context } from '../context.ts';
 import { bytesTag, fieldPrefix } from '../encoding/protobuf-bytes.ts';
-import { rangeAtOnceBytes, rangeStreamFirstKeys, rangeStreamMaxKeys } from '../limits.ts';
+import {
+  rangeAtOnceBytes,
+  rangeAtOnceKeys,
+  rangeStepKeys,
+  rangeStreamFirstKeys,
+  rangeStreamMaxKeys,
+} from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
 import type { SlicedTask } from '../sliced-work.ts';
-import { mayBeLarge } from './range-plan.ts';
 import { layOutKvs, rangeTail } from './range-response.ts';
 
 type RangeStreamContext = V3Context<'kv' | 'range' | 'revision'>;
@@ -30,6 +36,12 @@ export function registerRangeStream(dispatcher: Dispatcher, context: RangeStream
   });
 }
 
+/** Only the current revision can be counted without reading it, so any other may be large. */
+function isTooLargeToSort({ key, rangeEnd, revision }: RangeRequest, store: MvccStore): boolean {
+  if (rangeEnd.length === 0) return false;
+  return (revision !== 0 && revision !== store.revision) || store.count(key, rangeEnd) > rangeAtOnceKeys;
+}
+
 class RangeStream implements SlicedTask, LeaderBound {
   readonly caller: Caller;
   readonly #context: RangeStreamContext;
@@ -38,6 +50,9 @@ class RangeStream implements SlicedTask, LeaderBound {
   readonly #request: RangeRequest;
   #scan: RangeScan | undefined;
   #chunkKeys = rangeStreamFirstKeys;
+  /** The key-values of the next message. */
+  readonly #chunk: Uint8Array[] = [];
+  #chunkBytes = 0;
   #sentKeys = 0;
   /** The store's revision when the scan was opened: a client may watch from the next one without a gap. */
   #revision = 0;
@@ -63,15 +78,21 @@ class RangeStream implements SlicedTask, LeaderBound {
   step(): boolean {
     if (this.#ended || this.#blocked) return false;
     const request = this.#request;
-    if (request.countOnly || !isInKeyOrder(request)) return this.#sendWhole(request);
-    let kvs: Uint8Array[];
+    if (!request.countOnly && !isInKeyOrder(request)) return this.#sendWhole(request);
     try {
       this.#scan ??= this.#open(request);
-      kvs = this.#scan.done ? [] : this.#scan.next(this.#chunkKeys, this.#context.options.maxRequestBytes);
+      if (this.#scan.countSome(COUNT_STEP_KEYS)) return true;
+      if (!request.countOnly && this.#fillChunk(this.#scan)) return true;
     } catch (thrown) {
       this.abort(refusalOf(thrown));
       return false;
     }
+    if (request.countOnly) {
+      this.#finish(noBytes, false, this.#scan.count);
+      return false;
+    }
+    const kvs = this.#chunk.splice(0);
+    this.#chunkBytes = 0;
     this.#sentKeys += kvs.length;
     const body = layOutKvs(kvs);
     this.#adapt(kvs.length, body.length);
@@ -91,15 +112,25 @@ class RangeStream implements SlicedTask, LeaderBound {
     return this.#context.member.kv.openScan(key, rangeEnd, revision, Math.max(limit, 0), keysOnly);
   }
 
-  /** A count, or a sort target without an order. Sorting chunk by chunk would be wrong, so a large range is refused. */
+  /** Reads one step. Returns whether the message has room for more. */
+  #fillChunk(scan: RangeScan): boolean {
+    const maxBytes = this.#context.options.maxRequestBytes;
+    const keys = Math.min(rangeStepKeys, this.#chunkKeys - this.#chunk.length);
+    for (const kv of scan.next(keys, maxBytes - this.#chunkBytes)) {
+      this.#chunk.push(kv);
+      this.#chunkBytes += kv.length;
+    }
+    return !scan.done && this.#chunk.length < this.#chunkKeys && this.#chunkBytes < maxBytes;
+  }
+
+  /** A sort target without an order. Sorting chunk by chunk would be wrong, so a large range is refused. */
   #sendWhole(request: RangeRequest): boolean {
     const { member } = this.#context;
     try {
-      if (!request.countOnly && mayBeLarge(request, member.kv)) throw answerTooLarge;
+      if (isTooLargeToSort(request, member.kv)) throw answerTooLarge;
       this.#revision = member.revision();
       const { kvs, more, count } = member.range(request, rangeAtOnceBytes);
-      if (request.countOnly) this.#finish(noBytes, false, count);
-      else this.#finish(layOutKvs(kvs), more, count);
+      this.#finish(layOutKvs(kvs), more, count);
     } catch (thrown) {
       this.abort(thrown === answerTooLarge ? unsortableStream : refusalOf(thrown));
     }

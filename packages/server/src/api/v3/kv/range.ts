@@ -3,6 +3,7 @@
 import type { RangeRequest } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../../apply/range.ts';
+import { RangeBody } from '../../../apply/ranges/range-body.ts';
 import type { RangeOutcome } from '../../../contracts/member-api.ts';
 import type { Caller } from '../../../dispatch/caller.ts';
 import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
@@ -11,7 +12,6 @@ import { failWithThrown } from '../../../dispatch/status.ts';
 import type { V3Context } from '../context.ts';
 import { rangeAtOnceBytes, responseChunkBytes } from '../limits.ts';
 import { answerLargeRange } from './large-range.ts';
-import { RangeBody } from './range-body.ts';
 import { isPlainGet, mayBeLarge } from './range-plan.ts';
 import { rangeBodySize, rangeResponse, rangeTail } from './range-response.ts';
 

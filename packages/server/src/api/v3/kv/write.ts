@@ -1,7 +1,6 @@
 // KV.Put, DeleteRange, Txn and Compact. A request is decoded once, validated, and proposed with its original bytes. The
 // response is assembled from encoded parts.
 
-import type { TxnRequest } from '@quorate/proto';
 import { varintSize, writeVarint } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../../apply/range.ts';
@@ -18,19 +17,17 @@ import { isReadOnlyTxn, readsRevision } from '../../../dispatch/validation/reque
 import { proposeWrite } from '../authorized-write.ts';
 import type { V3Context } from '../context.ts';
 import { bytesTag, fieldPrefix, varintTag } from '../encoding/protobuf-bytes.ts';
-import { answersFull } from '../response-memory/response-memory.ts';
 import { CallSink } from '../result-sinks.ts';
+import { respondToTxn, serveReadTxn } from './read-txn.ts';
 
 const prevKvField = bytesTag(2);
 const deletedField = varintTag(2);
 const prevKvsField = bytesTag(3);
-/** `succeeded = 2: true` of a TxnResponse. */
-const succeededTrue = Uint8Array.of(varintTag(2), 1);
 
 /** Registers the writing methods of the KV service. */
 export function registerKvWrites(
   dispatcher: Dispatcher,
-  context: V3Context<'propose' | 'readTxn' | 'checkTxn'>,
+  context: V3Context<'kv' | 'propose' | 'readTxn' | 'checkTxn'>,
 ): void {
   const { member, headers, answers } = context;
 
@@ -68,28 +65,9 @@ export function registerKvWrites(
     );
   });
 
-  const respondToTxn = (call: UnaryCall, result: TxnResult): void => {
-    const { revision, succeeded, responses } = result;
-    if (responses === undefined) {
-      failWith(call, answerTooLarge);
-      return;
-    }
-    const header = headers.field(revision);
-    answers.reply(call, succeeded ? [header, succeededTrue, responses] : [header, responses]);
-  };
-  const serveReadTxn = (call: UnaryCall, request: TxnRequest): void => {
-    let result: TxnResult;
-    try {
-      result = member.readTxn(request);
-    } catch (thrown) {
-      failWithThrown(call, thrown);
-      return;
-    }
-    if (answers.hasRoomFor(result.responses?.length ?? 0)) respondToTxn(call, result);
-    else failWith(call, answersFull);
-  };
+  const respondToWriteTxn = (call: UnaryCall, result: TxnResult): void => respondToTxn(context, call, result);
   dispatcher.unary(methods.KV.Txn, (call, request, caller, bytes) => {
-    if (isReadOnlyTxn(request)) return serveReadTxn(call, request);
+    if (isReadOnlyTxn(request)) return serveReadTxn(context, call, request, caller);
     try {
       // Go etcd 3.4 members without a waiting client skip the revision checks, and would write where all others refuse.
       if (readsRevision(request)) member.checkTxn(request);
@@ -100,7 +78,7 @@ export function registerKvWrites(
       context,
       caller,
       { kind: 'txn', request, raw: bytes, requester: caller.identity },
-      new CallSink(context, call, respondToTxn),
+      new CallSink(context, call, respondToWriteTxn),
     );
   });
 

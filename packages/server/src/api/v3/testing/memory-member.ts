@@ -207,7 +207,7 @@ export async function createMemoryMember(): Promise<MemoryMember> {
       });
     },
     range: (request) => runRange(kv, request),
-    readTxn: (request) => runReadTxn(kv, leaseLookup, request),
+    readTxn: (request, maxBytes) => runReadTxn(kv, leaseLookup, request, maxBytes),
     checkTxn: (request) => checkWriteTxn(kv, leaseLookup, request),
     kv,
     backend,

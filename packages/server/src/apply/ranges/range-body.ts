@@ -1,9 +1,15 @@
 // The `kvs` fields of a large RangeResponse, stored consecutively in pooled chunks.
 import { varintSize, writeVarint } from '@quorate/proto';
-import { bytesTag } from '../encoding/protobuf-bytes.ts';
-import type { ChunkPool } from '../response-memory/chunk-pool.ts';
 
-const kvsTag = bytesTag(2);
+/** RangeResponse.kvs = 2 */
+const kvsTag = 0x12;
+
+export interface ChunkSource {
+  /** An uninitialized chunk of at least `bytes`. */
+  take(bytes: number): Buffer;
+  /** Returns chunks that are no longer referenced. */
+  give(chunks: readonly Buffer[]): void;
+}
 
 export class RangeBody {
   /** The location of the last field: its chunk, its start and end there, and the start of its key-value. */
@@ -13,18 +19,15 @@ export class RangeBody {
   fieldEnd = 0;
   /** Bytes of all fields. */
   size = 0;
-  readonly #pool: ChunkPool;
+  /** The total size of the chunks. */
+  heldBytes = 0;
+  readonly #pool: ChunkSource;
   readonly #chunks: Buffer[] = [];
   /** The used length of each chunk. For the last chunk it is `fieldEnd`. */
   readonly #lengths: number[] = [];
 
-  constructor(pool: ChunkPool) {
+  constructor(pool: ChunkSource) {
     this.#pool = pool;
-  }
-
-  /** The total size of the chunks. */
-  get heldBytes(): number {
-    return this.#chunks.reduce((sum, { length }) => sum + length, 0);
   }
 
   /** The bytes of a chunk. */
@@ -63,6 +66,7 @@ export class RangeBody {
     this.#lengths.length = 0;
     this.chunkNumber = -1;
     this.size = 0;
+    this.heldBytes = 0;
   }
 
   /** Reserves contiguous space for a field, starting at `fieldStart`. */
@@ -76,6 +80,7 @@ export class RangeBody {
     this.#closeChunk();
     const chunk = this.#pool.take(bytes);
     this.#chunks.push(chunk);
+    this.heldBytes += chunk.length;
     this.chunkNumber++;
     this.fieldStart = 0;
     return chunk;

@@ -2,9 +2,8 @@
 // row, because the garbage collector would have to copy hundreds of thousands of them.
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
 import { KeyValueReader } from '@quorate/storage';
-import { SlicedSort } from '../../../apply/sliced-sort.ts';
-import type { ChunkPool } from '../response-memory/chunk-pool.ts';
-import { RangeBody } from './range-body.ts';
+import { SlicedSort } from '../sliced-sort.ts';
+import { type ChunkSource, RangeBody } from './range-body.ts';
 
 const reader = new KeyValueReader();
 const other = new KeyValueReader();
@@ -25,7 +24,7 @@ export class RangeRows {
   readonly #weights: Float64Array;
 
   /** @param capacity the maximum number of rows */
-  constructor(request: RangeRequest, capacity: number, pool: ChunkPool) {
+  constructor(request: RangeRequest, capacity: number, pool: ChunkSource) {
     this.#request = request;
     this.#body = new RangeBody(pool);
     this.#chunks = new Uint32Array(capacity);
@@ -92,6 +91,12 @@ export class RangeRows {
     } else {
       response.appendField(chunk, this.#starts[row] as number, this.#ends[row] as number);
     }
+  }
+
+  keyOf(row: number): Uint8Array {
+    const chunk = this.#body.chunk(this.#chunks[row] as number);
+    reader.parse(chunk, this.#kvStarts[row], this.#ends[row]);
+    return chunk.subarray(reader.keyStart, reader.keyEnd);
   }
 
   /** Returns the chunks to the pool. */

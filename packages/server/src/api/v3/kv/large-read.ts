@@ -1,0 +1,133 @@
+// Runs a large range or txn in time slices, within the response memory, so that the event loop keeps running.
+import { type EtcdError, errors } from '@quorate/base';
+import type { UnaryCall } from '@quorate/wire';
+import { answerTooLarge } from '../../../apply/range.ts';
+import type { Caller } from '../../../dispatch/caller.ts';
+import { failWith } from '../../../dispatch/status.ts';
+import type { V3Context } from '../context.ts';
+import { answerRoomGraceMs, answerRoomTimeoutMs, maxRangeRestarts } from '../limits.ts';
+import { refusalOf } from '../mvcc-errors.ts';
+import { answersFull } from '../response-memory/response-memory.ts';
+import type { SlicedTask } from '../sliced-work.ts';
+
+/** One attempt at a response, all of it from one revision. */
+export interface ReadAttempt {
+  readonly heldBytes: number;
+  /** The size of the response so far. */
+  readonly size: number;
+  /** @returns false when the response is complete @throws EtcdError, MvccError */
+  step(): boolean;
+  /** The response, valid until `release`. */
+  parts(): Uint8Array[];
+  release(): void;
+}
+
+export interface LargeReadPlan {
+  /** @throws EtcdError, MvccError */
+  begin(): ReadAttempt;
+  /** Whether a new attempt can succeed after a compaction has overtaken this one. */
+  readonly mayRestart: boolean;
+  /** Responds when compactions have overtaken every attempt. Without it, the call fails. */
+  readonly lastResort?: () => void;
+}
+
+/** Responds to `call`. For a linearizable read, the read index must already be applied. */
+export function runLargeRead(context: V3Context, call: UnaryCall, caller: Caller, plan: LargeReadPlan): void {
+  context.rangeLine.enter(new LargeRead(context, call, caller, plan));
+}
+
+class LargeRead implements SlicedTask {
+  readonly caller: Caller;
+  readonly #context: V3Context;
+  readonly #call: UnaryCall;
+  readonly #plan: LargeReadPlan;
+  #attempt: ReadAttempt | undefined;
+  #restarts = 0;
+  /** When the read first lacked memory, and when it first did so at the head of the queue. */
+  #fullSinceMs: number | undefined;
+  #firstSinceMs: number | undefined;
+
+  constructor(context: V3Context, call: UnaryCall, caller: Caller, plan: LargeReadPlan) {
+    this.caller = caller;
+    this.#context = context;
+    this.#call = call;
+    this.#plan = plan;
+    // A read that waits for memory is not stepped, so it would not notice the cancellation.
+    call.onCancel = () => this.#close();
+  }
+
+  step(): boolean {
+    if (this.#call.cancelled) {
+      this.#close();
+      return false;
+    }
+    const { answers, options, rangeLine } = this.#context;
+    if (answers.isFull && answers.isFullFor(this.#heldBytes)) return this.#waitForMemory();
+    let hasMore: boolean;
+    try {
+      this.#attempt ??= this.#plan.begin();
+      hasMore = this.#attempt.step();
+    } catch (thrown) {
+      return this.#readFailed(refusalOf(thrown));
+    }
+    const attempt = this.#attempt;
+    if (attempt.size > options.maxAnswerBytes) return this.#fail(answerTooLarge);
+    if (hasMore) return true;
+    rangeLine.leave(this);
+    this.#call.reply(attempt.parts(), () => attempt.release());
+    return false;
+  }
+
+  threw(thrown: unknown): void {
+    this.#fail(this.#context.internalErrors.ofHandler(this.#call.path, thrown));
+  }
+
+  get #heldBytes(): number {
+    return this.#attempt?.heldBytes ?? 0;
+  }
+
+  #waitForMemory(): false {
+    const { answers, rangeLine, options } = this.#context;
+    if (!answers.mayHold(this.#heldBytes)) return this.#fail(answerTooLarge);
+    const nowMs = options.clock.nowMs();
+    this.#fullSinceMs ??= nowMs;
+    if (rangeLine.isFirst(this)) {
+      this.#firstSinceMs ??= nowMs;
+      const isFinal =
+        nowMs - this.#fullSinceMs > answerRoomTimeoutMs && nowMs - this.#firstSinceMs > answerRoomGraceMs;
+      if (isFinal) return this.#fail(answersFull);
+    } else {
+      this.#abandonAttempt();
+    }
+    rangeLine.wait(this);
+    return false;
+  }
+
+  /** If a compaction overtakes a read of the current revision, the read restarts at the newer revision. */
+  #readFailed(error: EtcdError): boolean {
+    const { mayRestart, lastResort } = this.#plan;
+    if (error !== errors.compacted || this.#attempt === undefined || !mayRestart) return this.#fail(error);
+    this.#abandonAttempt();
+    if (this.#restarts++ < maxRangeRestarts) return true;
+    if (lastResort === undefined) return this.#fail(error);
+    this.#close();
+    lastResort();
+    return false;
+  }
+
+  #fail(error: EtcdError): false {
+    this.#close();
+    failWith(this.#call, error);
+    return false;
+  }
+
+  #close(): void {
+    this.#abandonAttempt();
+    this.#context.rangeLine.leave(this);
+  }
+
+  #abandonAttempt(): void {
+    this.#attempt?.release();
+    this.#attempt = undefined;
+  }
+}

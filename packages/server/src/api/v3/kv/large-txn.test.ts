@@ -1,0 +1,166 @@
+// Large ranges inside txns, and at older revisions: they give the results of a read in one step, in many steps.
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { type Clock, errors, seededRandom, systemClock } from '@quorate/base';
+import {
+  Compare,
+  CompareResult,
+  CompareTarget,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  SortOrder,
+  SortTarget,
+  services,
+  TxnRequest,
+  TxnResponse,
+} from '@quorate/proto';
+import { GrpcRouter } from '@quorate/wire';
+import { LargeDeletes } from '../../../apply/large-deletes.ts';
+import { runLargeTxn, runReadTxn } from '../../../apply/txn.ts';
+import { registerV3 } from '../register.ts';
+import { call, failure, start } from '../testing/fake-calls.ts';
+import { createMemoryMember, testWorld } from '../testing/memory-member.ts';
+
+const { KV } = services;
+const bytes = (text: string): Uint8Array => Buffer.from(text);
+const all = { key: bytes('k'), rangeEnd: bytes('l') };
+const noLeases = { has: () => false };
+const rangeOp = (init: Partial<RangeRequest>): RequestOp =>
+  RequestOp.create({ requestRange: RangeRequest.create({ ...all, serializable: true, ...init }) });
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+/** Each slice has time for a few steps. */
+async function memberWithKeys(t: TestContext, keys: number) {
+  const member = await createMemoryMember();
+  t.after(() => member.stop());
+  const { kv } = member.api;
+  const random = seededRandom(5);
+  const change = (count: number): void => {
+    const write = kv.beginWrite();
+    const first = random.nextBelow(keys);
+    for (let i = 0; i < count; i++) {
+      const key = bytes(`k${(first + i) % keys}`);
+      if (random.nextBelow(10) === 0) write.deleteRange(key, bytes(''), false);
+      else write.put(key, bytes(`${random.nextBelow(300)}`), 0n, false);
+    }
+    write.end();
+  };
+  change(keys);
+  for (let i = 0; i < 20; i++) change(50);
+  let nowMs = 0;
+  const clock: Clock = { ...systemClock, nowMs: () => (nowMs += 0.1) };
+  const router = new GrpcRouter();
+  const { answers } = registerV3(router, member.api, { ...testWorld, clock });
+  const pick = <T>(...choices: T[]): T => choices[random.nextBelow(choices.length)] as T;
+  const anyRange = (): RequestOp =>
+    rangeOp({
+      ...pick(
+        all,
+        all,
+        { key: bytes('k7'), rangeEnd: bytes('') },
+        { key: bytes('k11'), rangeEnd: bytes('k12') },
+      ),
+      limit: pick(0, 0, 1, 300, 2000),
+      revision: pick(0, 0, 10),
+      sortOrder: random.nextBelow(3),
+      sortTarget: pick(0, random.nextBelow(5)),
+      countOnly: random.nextBelow(8) === 0,
+      keysOnly: random.nextBelow(4) === 0,
+      minModRevision: pick(0, 0, 0, 5),
+      maxCreateRevision: pick(0, 0, 0, 8),
+    });
+  return { kv, router, answers, change, pick, anyRange };
+}
+
+test('a large txn that only reads sees one revision while writes go on', async (t) => {
+  const { kv, router, answers, change, pick, anyRange } = await memberWithKeys(t, 600);
+  for (let round = 0; round < 60; round++) {
+    const compare = [
+      Compare.create({
+        ...all,
+        target: CompareTarget.MOD,
+        result: CompareResult.LESS,
+        modRevision: kv.revision + pick(0, 1),
+      }),
+      Compare.create({
+        key: bytes('k5'),
+        target: CompareTarget.MOD,
+        result: CompareResult.LESS,
+        modRevision: kv.revision + 1,
+      }),
+    ];
+    const request = TxnRequest.create({
+      compare,
+      success: [rangeOp({}), anyRange(), anyRange()],
+      failure: [anyRange(), rangeOp({})],
+    });
+    const expected = runReadTxn(kv, noLeases, request);
+    let [isDone, turns] = [false, 0];
+    const reading = call(router, KV.Txn, request).finally(() => (isDone = true));
+    for (await turn(); !isDone; await turn(), turns++) change(20);
+    const { header, succeeded, responses } = await reading;
+    assert.ok(turns > 0, 'it yields to the event loop');
+    assert.deepEqual([header?.revision, succeeded], [expected.revision, expected.succeeded]);
+    const encoded = TxnResponse.encode(TxnResponse.create({ responses }));
+    assert.equal(Buffer.compare(encoded, expected.responses as Uint8Array), 0, `round ${round}`);
+  }
+  assert.equal(answers.heldBytes, 0);
+});
+
+test('compactions do not fail a large txn at the current revision, and a cancelled one frees its memory', async (t) => {
+  const { kv, router, answers, change } = await memberWithKeys(t, 1000);
+  const request = { success: [rangeOp({}), rangeOp({ sortOrder: SortOrder.DESCEND })] };
+  let isDone = false;
+  const reading = call(router, KV.Txn, request).finally(() => (isDone = true));
+  const compactions: Promise<void>[] = [];
+  for (; !isDone; await turn()) {
+    change(20);
+    compactions.push(kv.compact(kv.revision));
+  }
+  const [first, second] = (await reading).responses.map(({ responseRange }) => responseRange?.kvs);
+  assert.deepEqual(first, second?.reverse());
+  await Promise.all(compactions);
+  const refused = await failure(router, KV.Txn, { success: [rangeOp({}), rangeOp({ revision: 3 })] });
+  assert.equal(refused.message, errors.compacted.message);
+  const cancelled = start(router, KV.Txn, request);
+  await turn();
+  cancelled.cancel();
+  await turn();
+  assert.equal(answers.heldBytes, 0);
+});
+
+test('an older revision is counted in steps, even for one key of it', async (t) => {
+  const { kv, router } = await memberWithKeys(t, 30_000);
+  for (const init of [{ countOnly: true }, { limit: 1 }]) {
+    const request = RangeRequest.create({ ...all, ...init, revision: 10, serializable: true });
+    let isDone = false;
+    const reading = call(router, KV.Range, request).finally(() => (isDone = true));
+    await turn();
+    assert.equal(isDone, false);
+    assert.equal((await reading).count, kv.range(request).count);
+  }
+});
+
+test('a txn of the log reads sorted, filtered and older ranges in steps, and sees its own writes', async (t) => {
+  const { kv, anyRange } = await memberWithKeys(t, 600);
+  const deletes = new LargeDeletes(kv, 128);
+  const sorted = rangeOp({ sortTarget: SortTarget.MOD, sortOrder: SortOrder.DESCEND, limit: 1 });
+  for (let round = 0; round < 60; round++) {
+    const ranges = [sorted, anyRange(), anyRange()];
+    const put = RequestOp.create({
+      requestPut: PutRequest.create({ key: bytes(`k${round}`), value: bytes('new') }),
+    });
+    const request = TxnRequest.create({ success: [put, ...ranges] });
+    assert.ok(deletes.isLargeTxn(request));
+    const steps = runLargeTxn(kv, noLeases, request, deletes, 1 << 30);
+    let [step, count] = [steps.next(), 0];
+    for (; step.done !== true; count++) step = steps.next();
+    assert.ok(count > 4);
+    const expected = runReadTxn(kv, noLeases, TxnRequest.create({ success: ranges }));
+    assert.deepEqual(
+      TxnResponse.decode(step.value.responses as Uint8Array).responses.slice(1),
+      TxnResponse.decode(expected.responses as Uint8Array).responses,
+    );
+  }
+});
