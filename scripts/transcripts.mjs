@@ -1,29 +1,8 @@
-// Runs raft transcripts (datadriven files): npm run transcripts -- [--rewrite] [--verbose] [DIR or FILE …]
-// Prints passed/failed for each file and a total; the exit code is 1 if any failed or none was found.
-import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join, relative, resolve } from 'node:path';
+import { root, setUp } from './setup.mjs';
 
-const root = resolve(dirname(fileURLToPath(import.meta.url)), '..');
-const published = resolve(root, '../shared/conformance/raft');
 const own = join(root, 'packages/raft/test');
-
-/** Builds raft and what it imports; on a fresh clone installs first. */
-function build() {
-  const tsc = join(root, 'node_modules/typescript/bin/tsc');
-  if (!existsSync(tsc)) {
-    const install = spawnSync('npm', ['ci', '--no-audit', '--no-fund'], {
-      cwd: root,
-      stdio: ['ignore', 2, 2],
-    });
-    if (install.status !== 0) process.exit(2);
-  }
-  const result = spawnSync(process.execPath, [tsc, '-b', join(root, 'packages/raft')], {
-    stdio: ['ignore', 2, 2],
-  });
-  if (result.status !== 0) process.exit(2);
-}
 
 function transcriptsIn(path) {
   if (statSync(path).isFile()) return [path];
@@ -44,8 +23,7 @@ function indent(text) {
 const flags = new Set(process.argv.slice(2).filter((argument) => argument.startsWith('--')));
 const paths = process.argv.slice(2).filter((argument) => !argument.startsWith('--'));
 const base = process.env.INIT_CWD ?? process.cwd();
-const targets =
-  paths.length > 0 ? paths.map((path) => resolve(base, path)) : [existsSync(published) ? published : own];
+const targets = paths.length > 0 ? paths.map((path) => resolve(base, path)) : [own];
 for (const target of targets) {
   if (!existsSync(target)) {
     console.error(`no such file or folder: ${target}`);
@@ -53,7 +31,7 @@ for (const target of targets) {
   }
 }
 
-build();
+setUp();
 const { runTranscript } = await import(join(root, 'packages/raft/dist/testing/transcripts/run.js'));
 
 let passed = 0;

@@ -6,12 +6,12 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
+import { Relay, until as waitUntil } from '@quorate/base/testing';
 import { connectGrpc, type ServerStream } from '@quorate/wire';
 import { hasOrderedProgress } from './connection/watch-progress.ts';
 import { type ClientOptions, type ConnectionEvent, EtcdClient, type RequestTrace, Session } from './index.ts';
 import { waitForEvent } from './keyspace/watcher.ts';
 import { FakeMember, type FakeStore } from './testing/fake-member.ts';
-import { Relay } from './testing/relay.ts';
 
 async function start(t: TestContext, store?: FakeStore): Promise<FakeMember> {
   const member = await new FakeMember(store).start();
@@ -25,10 +25,7 @@ function connect(t: TestContext, endpoints: string[], options: Partial<ClientOpt
   return client;
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  const signal = AbortSignal.timeout(30_000);
-  while (!condition()) await delay(5, undefined, { signal });
-}
+const until = (condition: () => boolean): Promise<void> => waitUntil(condition, 30_000);
 
 const put = (store: FakeStore, key: string, value: string): void =>
   store.put(Buffer.from(key), Buffer.from(value));

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
+import { Relay, until } from '@quorate/base/testing';
 import { Event, KeyValue, ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
 import { type CallStatus, type ConnectOptions, connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { Election, EtcdClient, hasMessage, Mutex, prefixRange, Session, type WatchOptions } from './index.ts';
 import { FakeMember } from './testing/fake-member.ts';
-import { Relay } from './testing/relay.ts';
 
 const running: { stop(): void }[] = [];
 after(() => {
@@ -23,27 +23,14 @@ async function setUp(): Promise<{ server: FakeMember; client: EtcdClient }> {
 class Collector implements WatchOptions {
   readonly responses: WatchResponse[] = [];
   created = 0;
-  #wake: () => void = () => undefined;
   readonly onCreated = (): void => {
     this.created++;
-    this.#wake();
   };
   readonly onResponse = (response: WatchResponse): void => {
     this.responses.push(response);
-    this.#wake();
   };
   get values(): string[] {
     return this.responses.flatMap((response) => response.events.map((event) => `${event.kv?.value}`));
-  }
-  async until(condition: () => boolean): Promise<void> {
-    const deadline = performance.now() + 5000;
-    while (!condition()) {
-      assert.ok(performance.now() < deadline, 'the watch did not deliver in time');
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-        setTimeout(resolve, 20);
-      });
-    }
   }
 }
 
@@ -54,11 +41,11 @@ test('a watch delivers what happens to its keys, from now or from a revision on'
   const past = new Collector();
   client.watch({ key: Buffer.from('a') }, now);
   client.watch({ ...prefixRange('a'), startRevision: 2 }, past);
-  await now.until(() => now.created === 1 && past.values.length === 1);
+  await until(() => now.created === 1 && past.values.length === 1);
   await client.kv.put('a', '2');
   await client.kv.put('ab', '3');
   await client.kv.put('b', '4');
-  await past.until(() => past.values.length === 3 && now.values.length === 1);
+  await until(() => past.values.length === 3 && now.values.length === 1);
   assert.deepEqual(past.values, ['1', '2', '3']);
   assert.deepEqual(now.values, ['2']);
   assert.equal(server.store.streams.size, 1, 'all watches share a stream');
@@ -68,7 +55,7 @@ test('no event is lost or repeated over broken streams and restarts', async () =
   const { server, client } = await setUp();
   const watch = new Collector();
   client.watch({ ...prefixRange('k') }, watch);
-  await watch.until(() => watch.created === 1);
+  await until(() => watch.created === 1);
   const expected: string[] = [];
   const put = (count: number): void => {
     for (let i = 0; i < count; i++) {
@@ -81,7 +68,7 @@ test('no event is lost or repeated over broken streams and restarts', async () =
   for (let round = 0; round < 4; round++) {
     server.breakStreams();
     put(5);
-    await watch.until(() => watch.values.length === expected.length);
+    await until(() => watch.values.length === expected.length);
   }
   const { port } = server;
   server.stop();
@@ -89,7 +76,7 @@ test('no event is lost or repeated over broken streams and restarts', async () =
   await new Promise((resolve) => setTimeout(resolve, 100));
   await server.start(port);
   put(5);
-  await watch.until(() => watch.values.length >= expected.length);
+  await until(() => watch.values.length >= expected.length);
   assert.deepEqual(watch.values, expected);
   assert.equal(watch.created, 1, 'the watch was created once as its owner sees it');
 });
@@ -99,7 +86,7 @@ test('a watch that begins before the compaction ends with the revision of it', a
   server.store.compacted = 10;
   const watch = new Collector();
   const handle = client.watch({ key: Buffer.from('a'), startRevision: 5 }, watch);
-  await watch.until(() => watch.responses.length === 1);
+  await until(() => watch.responses.length === 1);
   assert.equal(watch.responses[0]?.canceled, true);
   assert.equal(watch.responses[0]?.compactRevision, 10);
   assert.ok(hasMessage(handle.error, errors.compacted));
@@ -110,13 +97,13 @@ test('a cancelled watch delivers nothing more, and the last one ends the stream'
   const { server, client } = await setUp();
   const [first, second] = [new Collector(), new Collector()];
   const handles = [first, second].map((options) => client.watch({ key: Buffer.from('a') }, options));
-  await first.until(() => first.created + second.created === 2);
+  await until(() => first.created + second.created === 2);
   handles[0]?.cancel();
   await client.kv.put('a', '1');
-  await second.until(() => second.values.length === 1);
+  await until(() => second.values.length === 1);
   assert.deepEqual(first.values, []);
   handles[1]?.cancel();
-  await second.until(() => server.store.streams.size === 0);
+  await until(() => server.store.streams.size === 0);
 });
 
 test('a handler that throws keeps nothing from the other watches, nor from its own', async () => {
@@ -133,15 +120,15 @@ test('a handler that throws keeps nothing from the other watches, nor from its o
     },
   );
   client.watch({ key: Buffer.from('a') }, good);
-  await good.until(() => good.created + bad.created === 2);
+  await until(() => good.created + bad.created === 2);
   const thrown: string[] = [];
   process.setUncaughtExceptionCaptureCallback((error) => thrown.push(error.message));
   try {
     await Promise.all(['1', '2', '3'].map((value) => client.kv.put('a', value)));
-    await good.until(() => good.values.length === 3 && bad.values.length === 3);
+    await until(() => good.values.length === 3 && bad.values.length === 3);
     server.streamFailure = errors.permissionDenied;
     server.breakStreams();
-    await good.until(() => good.responses.at(-1)?.canceled === true && thrown.length === 4);
+    await until(() => good.responses.at(-1)?.canceled === true && thrown.length === 4);
   } finally {
     process.setUncaughtExceptionCaptureCallback(null);
   }
@@ -153,10 +140,10 @@ test('progress is asked for on the stream and told to every watch', async () => 
   const watches = [new Collector(), new Collector()];
   for (const options of watches) client.watch({ key: Buffer.from('a') }, options);
   const [first, second] = watches as [Collector, Collector];
-  await first.until(() => first.created + second.created === 2);
+  await until(() => first.created + second.created === 2);
   server.store.put(Buffer.from('z'), Buffer.from('1'));
   client.requestProgress();
-  await first.until(() => first.responses.length + second.responses.length === 2);
+  await until(() => first.responses.length + second.responses.length === 2);
   assert.equal(first.responses[0]?.header?.revision, server.store.revision);
   assert.equal(first.responses[0]?.events.length, 0);
 });
@@ -167,15 +154,15 @@ test('a watch that needs a leader goes on elsewhere when its member loses it, wh
   running.push(second);
   const [any, led] = [new Collector(), new Collector()];
   client.watch({ key: Buffer.from('a') }, any);
-  await any.until(() => any.created === 1);
+  await until(() => any.created === 1);
   client.watch({ key: Buffer.from('a') }, { ...led, requireLeader: true });
-  await led.until(() => led.created === 1);
+  await until(() => led.created === 1);
   assert.equal(first.store.streams.size, 2);
   client.setEndpoints([first.endpoint, second.endpoint]);
   first.loseLeader();
   assert.equal(first.store.streams.size, 1, 'who does not mind stays');
   await client.kv.put('a', '1');
-  await led.until(() => led.values.length === 1 && any.values.length === 1);
+  await until(() => led.values.length === 1 && any.values.length === 1);
 });
 
 /** A client whose watch streams are written by the test. */
@@ -273,7 +260,7 @@ test('a refusal that would be met again ends the watches and what waits for them
   const refused = (error: unknown): boolean => hasMessage(error, errors.permissionDenied);
   const seen = new Collector();
   const watch = client.watch({ key: Buffer.from('a') }, seen);
-  await seen.until(() => watch.done);
+  await until(() => watch.done);
   assert.equal(seen.responses[0]?.canceled, true);
   assert.ok(refused(watch.error));
   await assert.rejects(new Mutex(session, 'name').lock(), refused);
@@ -283,7 +270,7 @@ test('a refusal that would be met again ends the watches and what waits for them
   );
   server.streamFailure = undefined;
   client.watch({ key: Buffer.from('a') }, seen);
-  await seen.until(() => seen.created === 1);
+  await until(() => seen.created === 1);
 
   server.tokens = new Set();
   server.failures.push(errors.authFailed);
@@ -291,7 +278,7 @@ test('a refusal that would be met again ends the watches and what waits for them
   running.push({ stop: () => stranger.close() });
   const unseen = new Collector();
   const refusedWatch = stranger.watch({ key: Buffer.from('a') }, unseen);
-  await unseen.until(() => refusedWatch.done);
+  await until(() => refusedWatch.done);
   assert.ok(hasMessage(refusedWatch.error, errors.authFailed));
 });
 
@@ -299,13 +286,13 @@ test('a watch ends with the reason when a change is too large for a message', as
   const { server, client } = await setUp();
   const seen = new Collector();
   const watch = client.watch({ key: Buffer.from('a') }, seen);
-  await seen.until(() => seen.created === 1);
+  await until(() => seen.created === 1);
   const tooLarge = new EtcdError(
     GrpcCode.ResourceExhausted,
     'grpc: trying to send message larger than max (9)',
   );
   for (const stream of server.store.streams.keys()) stream.end(tooLarge.code, tooLarge.message);
-  await seen.until(() => watch.done);
+  await until(() => watch.done);
   assert.ok(hasMessage(watch.error, tooLarge));
 });
 
@@ -330,10 +317,10 @@ test('a watch goes on at another member when its own falls silent', async () => 
   running.push(first, second, relay, { stop: () => client.close() });
   const seen = new Collector();
   client.watch({ key: Buffer.from('a') }, seen);
-  await seen.until(() => seen.created === 1);
+  await until(() => seen.created === 1);
   assert.deepEqual(asked, { keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 6000 });
   relay.die();
   second.store.put(Buffer.from('a'), Buffer.from('elsewhere'));
-  await seen.until(() => seen.values.length === 1);
+  await until(() => seen.values.length === 1);
   assert.deepEqual(seen.values, ['elsewhere']);
 });

@@ -9,7 +9,7 @@ import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { FakeClock } from '@quorate/base/testing';
+import { FakeClock, until } from '@quorate/base/testing';
 import { connectGrpc } from './client.ts';
 import { GrpcRouter } from './grpc/router.ts';
 import { PREFACE } from './h2/frame.ts';
@@ -175,9 +175,7 @@ test('a client that goes away closes the response', async () => {
   plain.end();
   await new Promise((resolve) => plain.once('response', resolve));
   plain.destroy();
-  const deadline = performance.now() + 3_000;
-  while (aborted.length < 2 && performance.now() < deadline)
-    await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => aborted.length >= 2, 3000);
   assert.deepEqual([...aborted].sort(), ['1.1', '2.0']);
   session.close();
 });
@@ -188,9 +186,7 @@ test('an answer that waits for another one hears, too, that its client has gone'
   socket.write('GET /hang HTTP/1.1\r\nHost: h\r\nTE: trailers\r\n\r\n'.repeat(20));
   await new Promise((resolve) => socket.once('data', resolve));
   socket.destroy();
-  const deadline = performance.now() + 3_000;
-  while (aborted.length < before + 20 && performance.now() < deadline)
-    await new Promise((resolve) => setTimeout(resolve, 5));
+  await until(() => aborted.length >= before + 20, 3000);
   assert.equal(aborted.length, before + 20);
 });
 

@@ -1,10 +1,10 @@
 // SeaweedFS or MinIO as an S3 server on loopback, behind a proxy that injects faults.
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { openObjectStore } from '@quorate/server/internal';
+import { Child } from '../harness/child.ts';
 import { eventually, sleep } from '../harness/cluster.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
 
@@ -30,7 +30,7 @@ export interface S3Server {
 }
 
 /** SeaweedFS creates a bucket at an administrator's first put. */
-async function spawnWeed(directory: string, port: number): Promise<ChildProcess> {
+async function spawnWeed(directory: string, port: number): Promise<Child> {
   const config = join(directory, 's3.json');
   const credentials = [
     { accessKey: CREDENTIALS.AWS_ACCESS_KEY_ID, secretKey: CREDENTIALS.AWS_SECRET_ACCESS_KEY },
@@ -51,10 +51,10 @@ async function spawnWeed(directory: string, port: number): Promise<ChildProcess>
   for (const part of ['master', 'volume', 'filer']) {
     args.push(`-${part}.port=${await freePort()}`, `-${part}.port.grpc=${await freePort()}`);
   }
-  return spawn(WEED, args, { cwd: directory, stdio: 'ignore' });
+  return new Child([WEED, ...args], { cwd: directory });
 }
 
-function spawnMinio(directory: string, port: number): ChildProcess {
+function spawnMinio(directory: string, port: number): Child {
   const env = {
     HOME: directory,
     MINIO_ROOT_USER: CREDENTIALS.AWS_ACCESS_KEY_ID,
@@ -65,7 +65,8 @@ function spawnMinio(directory: string, port: number): ChildProcess {
     PATH: process.env['PATH'],
   };
   const args = ['server', '--quiet', `--address=127.0.0.1:${port}`, join(directory, 'data')];
-  return spawn(MINIO, args, { env, stdio: 'ignore' });
+  const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+  return new Child(['env', '-i', ...variables, MINIO, ...args]);
 }
 
 /** A versioned bucket whose objects are locked for a day. */
@@ -100,7 +101,6 @@ export async function startS3(kind: 'SeaweedFS' | 'MinIO'): Promise<S3Server> {
   const directory = temporaryDirectory();
   const [port, proxyPort] = [await freePort(), await freePort()];
   const child = await (kind === 'MinIO' ? spawnMinio : spawnWeed)(directory.path, port);
-  const exited = once(child, 'exit');
   const proxy = createServer(async (incoming, response) => {
     const { method = '', url: path = '', headers } = incoming;
     const fault = server.fault(method, path);
@@ -120,8 +120,7 @@ export async function startS3(kind: 'SeaweedFS' | 'MinIO'): Promise<S3Server> {
     fault: () => undefined,
     async stop() {
       proxy.close().closeAllConnections();
-      child.kill('SIGKILL');
-      await exited;
+      await child.end('SIGKILL');
       directory.dispose();
     },
   };

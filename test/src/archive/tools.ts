@@ -1,25 +1,21 @@
 // What the archive's process tests share.
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import type { TestContext } from 'node:test';
 import { ArchiveReader, openObjectStore, restorableRanges } from '@quorate/server/internal';
+import { runCommand } from '../conformance/run-command.ts';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
 
 /** Runs one of Quorate's commands. @returns both output streams */
-export function run(
+export async function run(
   name: 'etcd' | 'etcdctl' | 'etcdutl',
   args: readonly string[],
   exitCode = 0,
 ): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const child = execFile(process.execPath, [command(name), ...args], (_, stdout, stderr) => {
-      if (child.exitCode === exitCode) resolve(stdout + stderr);
-      else reject(new Error(`${args.join(' ')}: exit code ${child.exitCode}: ${stdout}${stderr}`));
-    });
-    child.stdin?.end();
-  });
+  const { code, stdout, stderr } = await runCommand(process.execPath, [command(name), ...args]);
+  assert.equal(code, exitCode, `${args.join(' ')}: exit code ${code}: ${stdout}${stderr}`);
+  return stdout + stderr;
 }
 
 export function scratch(t: TestContext): string {

@@ -1,9 +1,9 @@
 // Setting a password invalidates the user's tokens, which stands in for their expiry.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { it } from 'node:test';
 import { PermissionType } from '@quorate/client';
-import { eventually, type TestMember } from '../harness/cluster.ts';
+import type { TestMember } from '../harness/cluster.ts';
+import { launch } from '../harness/launch.ts';
 import { command } from '../harness/process.ts';
 import { Network, onEveryServer, take } from './servers.ts';
 
@@ -80,7 +80,7 @@ onEveryServer({ size: 3, args: ['--bcrypt-cost=4', '--election-timeout=2000'] },
     const writer = server.connect(t, { ...root, endpoints: others });
     const startRevision = await writer.put('f', 'before');
     const watcher = server.connect(t, { ...root, endpoints }).watchKey('f', { startRevision });
-    const etcdctl = spawn(process.execPath, [
+    const etcdctl = launch(t, process.execPath, [
       command('etcdctl'),
       `--endpoints=${endpoints}`,
       '--user=root:secret',
@@ -89,14 +89,7 @@ onEveryServer({ size: 3, args: ['--bcrypt-cost=4', '--election-timeout=2000'] },
       'f',
       `--rev=${startRevision}`,
     ]);
-    t.after(() => etcdctl.kill('SIGKILL'));
-    let output = '';
-    etcdctl.stdout.on('data', (chunk) => {
-      output += chunk;
-    });
-    const printed = (text: string) =>
-      eventually(text, 30_000, async () => output.includes(text) || undefined);
-    await Promise.all([watcher.ready, printed('before')]);
+    await Promise.all([watcher.ready, etcdctl.prints('before', 30_000)]);
     await writer.auth.userChangePassword('root', root.password);
     await follower.end('SIGKILL');
     await writer.put('f', 'after');
@@ -104,7 +97,7 @@ onEveryServer({ size: 3, args: ['--bcrypt-cost=4', '--election-timeout=2000'] },
       (await take(watcher, 2)).map(({ value }) => value),
       ['before', 'after'],
     );
-    await printed('after\n');
-    assert.equal(output, 'PUT\nf\nbefore\nPUT\nf\nafter\n');
+    await etcdctl.prints('after\n', 30_000);
+    assert.equal(etcdctl.stdout, 'PUT\nf\nbefore\nPUT\nf\nafter\n');
   });
 });

@@ -1,10 +1,7 @@
-// An installed Chromium, and the steps that the console's tests share.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
+import { Child } from '../harness/child.ts';
 import { command } from '../harness/process.ts';
 
 const executablePath =
@@ -96,12 +93,10 @@ export class ConsolePage {
 export async function startEtcdctlUi(
   args: readonly string[],
 ): Promise<{ url: URL; stop(): Promise<unknown> }> {
-  const child = spawn(process.execPath, [command('etcdctl'), 'ui', '--dial-timeout=20s', ...args]);
-  const exited = once(child, 'exit');
-  const stop = (): Promise<unknown> => {
-    child.kill();
-    return exited;
+  const child = new Child([process.execPath, command('etcdctl'), 'ui', '--dial-timeout=20s', ...args]);
+  await child.waitFor('the URL', () => child.stdout.includes('\n'));
+  return {
+    url: new URL(child.stdout.slice(0, child.stdout.indexOf('\n'))),
+    stop: () => child.end('SIGTERM'),
   };
-  for await (const line of createInterface(child.stdout)) return { url: new URL(line), stop };
-  throw new Error(`etcdctl ui exited: ${await child.stderr.toArray()}`);
 }

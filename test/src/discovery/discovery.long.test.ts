@@ -1,11 +1,12 @@
 // Clusters that find themselves: through our own v2 and v3 APIs, through Go etcd with Debian's discovery service in
 // front of it, and through DNS; Go members among ours.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { Resolver } from 'node:dns/promises';
 import { existsSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { Child } from '../harness/child.ts';
 import { eventually } from '../harness/cluster.ts';
 import { type GoMember, startGoMember } from '../harness/go-member.ts';
 import { freePort, type MemberProcess, startMember, temporaryDirectory } from '../harness/process.ts';
@@ -57,14 +58,13 @@ async function checkCluster(members: readonly DiscoveredMember[]): Promise<void>
   const names = members.map(({ name }) => name).sort();
   const ids = new Set<string>();
   for (const { clientPort } of members) {
-    const deadline = performance.now() + 20_000;
-    let found = await cluster(clientPort);
     // The last one publishes its name a moment after it is ready.
-    while (found.names.join() !== names.join() && performance.now() < deadline) {
-      await new Promise((resolve) => setTimeout(resolve, 100));
+    let found = await cluster(clientPort);
+    await eventually('all names', 20_000, async () => {
       found = await cluster(clientPort);
-    }
-    assert.deepEqual(found.names, names);
+      assert.deepEqual(found.names, names);
+      return true;
+    });
     ids.add(found.id);
   }
   assert.equal(ids.size, 1);
@@ -162,11 +162,15 @@ test('Debian’s etcd-discovery, on Go etcd and on ours, brings Go and our membe
   const behind = async (etcdPort: number, kinds: readonly ('ours' | 'go')[]): Promise<void> => {
     const port = await freePort();
     const address = `http://127.0.0.1:${port}`;
-    const service = spawn(
+    const service = new Child([
       discoveryService,
-      ['--etcd', `http://127.0.0.1:${etcdPort}`, '--host', address, '--addr', `127.0.0.1:${port}`],
-      { stdio: 'ignore' },
-    );
+      '--etcd',
+      `http://127.0.0.1:${etcdPort}`,
+      '--host',
+      address,
+      '--addr',
+      `127.0.0.1:${port}`,
+    ]);
     try {
       const url = await newToken(address, 3);
       await withMembers(three(['--discovery', url], kinds), async (members) => {
@@ -191,7 +195,7 @@ test('Debian’s etcd-discovery, on Go etcd and on ours, brings Go and our membe
       assert.match(lost.output(), /discovery: size key not found/);
       await lost.dispose();
     } finally {
-      service.kill();
+      await service.kill();
     }
   };
   await withGo(({ clientPort }) => behind(clientPort, ['ours', 'ours', 'go']));
@@ -199,19 +203,13 @@ test('Debian’s etcd-discovery, on Go etcd and on ours, brings Go and our membe
 });
 
 /** Asks the discovery service for a cluster, as soon as it is there. */
-async function newToken(address: string, size: number): Promise<string> {
-  const deadline = performance.now() + 10_000;
-  for (;;) {
-    try {
-      const answer = await fetch(`${address}/new?size=${size}`);
-      const text = await answer.text();
-      if (!answer.ok) throw new Error(text);
-      return text.trim();
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-  }
+function newToken(address: string, size: number): Promise<string> {
+  return eventually('a discovery token', 10_000, async () => {
+    const response = await fetch(`${address}/new?size=${size}`);
+    const text = await response.text();
+    assert.ok(response.ok, text);
+    return text.trim();
+  });
 }
 
 // ------------------------------------------------------------------------------------------------------------ DNS
@@ -230,16 +228,7 @@ function skipDns(): string | false {
 async function answering(service: string): Promise<void> {
   const resolver = new Resolver();
   resolver.setServers([nameServer]);
-  const deadline = performance.now() + 10_000;
-  for (;;) {
-    try {
-      await resolver.resolveSrv(service);
-      return;
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  }
+  await eventually('dnsmasq to start', 10_000, () => resolver.resolveSrv(service));
 }
 
 test('three members find each other by SRV records', { skip: skipDns() }, async () => {
@@ -247,22 +236,19 @@ test('three members find each other by SRV records', { skip: skipDns() }, async 
   const resolvConf = `${directory.path}/resolv.conf`;
   writeFileSync(resolvConf, `nameserver ${nameServer}\n`);
   const ports = [await freePort(), await freePort(), await freePort()];
-  const dns = spawn(
+  const dns = new Child([
     'dnsmasq',
-    [
-      ...[
-        '--keep-in-foreground',
-        '--conf-file=/dev/null',
-        '--no-resolv',
-        '--no-hosts',
-        '--pid-file',
-        '--user=',
-      ],
-      ...[`--listen-address=${nameServer}`, '--bind-interfaces', '--local=/test/'],
-      ...ports.map((port) => `--srv-host=_etcd-server-blue._tcp.cluster.test,localhost,${port}`),
+    ...[
+      '--keep-in-foreground',
+      '--conf-file=/dev/null',
+      '--no-resolv',
+      '--no-hosts',
+      '--pid-file',
+      '--user=',
     ],
-    { stdio: 'ignore' },
-  );
+    ...[`--listen-address=${nameServer}`, '--bind-interfaces', '--local=/test/'],
+    ...ports.map((port) => `--srv-host=_etcd-server-blue._tcp.cluster.test,localhost,${port}`),
+  ]);
   const wrapper = [
     'unshare',
     '--mount',
@@ -290,7 +276,7 @@ test('three members find each other by SRV records', { skip: skipDns() }, async 
     assert.match(stranger.output(), /cannot find local etcd member \\?"x\\?" in SRV records/);
     await stranger.dispose();
   } finally {
-    dns.kill();
+    await dns.kill();
     directory.dispose();
   }
 });

@@ -1,11 +1,11 @@
 // etcdctl as scripts use it, against a member of ours.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type CommandResult, runCommand } from '../conformance/run-command.ts';
+import { Child } from '../harness/child.ts';
 import {
   command,
   freePort,
@@ -154,9 +154,10 @@ test('a mirror waits for a destination that is started again', async () => {
   let copy = await startMember({ dataDir, clientPort, peerPort });
   const arrives = async (key: string): Promise<void> => {
     await etcdctl(url(), ['put', key, 'v']);
-    while ((await etcdctl(destination, ['get', key])).stdout === '') assert.equal(mirror.exitCode, null);
+    while ((await etcdctl(destination, ['get', key])).stdout === '') assert.ok(mirror.running, mirror.output);
   };
-  const mirror = spawn(process.execPath, [
+  const mirror = new Child([
+    process.execPath,
     command('etcdctl'),
     '--endpoints',
     url(),
@@ -173,7 +174,7 @@ test('a mirror waits for a destination that is started again', async () => {
     await arrives('after');
     assert.equal((await etcdctl(destination, ['get', 'meanwhile'])).stdout, 'meanwhile\nv\n');
   } finally {
-    mirror.kill();
+    await mirror.kill();
     await copy.end('SIGKILL');
   }
 });

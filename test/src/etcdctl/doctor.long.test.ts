@@ -1,12 +1,11 @@
 // etcdctl doctor: each finding on a cluster that has the fault, and none on a healthy one.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { once } from 'node:events';
 import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { Relay } from '@quorate/base/testing';
 import { EtcdClient } from '@quorate/client';
+import { runCommand } from '../conformance/run-command.ts';
 import { falsifyHistory } from '../faults/falsify.ts';
 import { FaultyCluster } from '../faults/faulty-cluster.ts';
 import {
@@ -23,13 +22,8 @@ import { run as runProgram } from '../robustness/commands.ts';
 /** The test machine's own disk must not be a finding. */
 const FAST = ['--unsafe-no-fsync'];
 
-function run(name: 'etcdctl' | 'etcdutl', ...args: string[]) {
-  return new Promise<{ code: number | null; stdout: string; stderr: string }>((resolve) => {
-    const child = execFile(process.execPath, [command(name), ...args], (_, stdout, stderr) =>
-      resolve({ code: child.exitCode, stdout, stderr }),
-    );
-  });
-}
+const run = (name: 'etcdctl' | 'etcdutl', ...args: string[]) =>
+  runCommand(process.execPath, [command(name), ...args]);
 
 /** Waits until doctor reports exactly these findings, each given as `check` or `check:member,member`. */
 function expectFindings(url: string, expected: string[], ...args: string[]) {
@@ -209,18 +203,9 @@ test('expiring certificates and an open port are reported', async (t) => {
 test('endpoints: members are examined directly behind a load balancer, and a peer URL is named as one', async (t) => {
   const { members } = await start(t, { kinds: ['ours', 'ours', 'ours'], args: FAST });
   let turn = 0;
-  const balancer = createServer((client) => {
-    const member = connect((members[turn++ % members.length] as TestMember).clientPort, '127.0.0.1');
-    client
-      .on('error', () => member.destroy())
-      .pipe(member.on('error', () => client.destroy()))
-      .pipe(client);
-  }).listen(0, '127.0.0.1');
-  t.after(() => balancer.close());
-  await once(balancer, 'listening');
-  const report = JSON.parse(
-    await expectFindings(`127.0.0.1:${(balancer.address() as AddressInfo).port}`, []),
-  );
+  const balancer = await Relay.start(() => (members[turn++ % members.length] as TestMember).clientPort);
+  t.after(() => balancer.stop());
+  const report = JSON.parse(await expectFindings(balancer.endpoint, []));
   assert.deepEqual(
     report.members.map(({ url }: { url: string }) => url),
     members.map(({ clientURL }) => clientURL),

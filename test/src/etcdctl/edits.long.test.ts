@@ -1,10 +1,10 @@
 // etcdctl export, apply and undo, on Quorate and on Go etcd.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';
 import { commitTxns, planApply, readPrefix, splitIntoTxns } from '@quorate/admin';
 import { EtcdClient } from '@quorate/client';
 import { GrpcKeySpace } from '@quorate/ctl';
+import { runCommand } from '../conformance/run-command.ts';
 import { hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
 
@@ -23,20 +23,16 @@ for (const kind of ['ours', 'go', 'newer-go'] as const) {
       return cluster?.dispose();
     });
 
-    const etcdctl = (exitCode: number, args: string[], input = '') =>
-      new Promise<{ stdout: string; all: string }>((resolve, reject) => {
-        const all = [
-          command('etcdctl'),
-          `--endpoints=${client.endpoints[0]}`,
-          '--command-timeout=30s',
-          ...args,
-        ];
-        const child = execFile(process.execPath, all, (_, stdout, stderr) => {
-          if (child.exitCode === exitCode) resolve({ stdout, all: stdout + stderr });
-          else reject(new Error(`exit code ${child.exitCode}: ${stdout}${stderr}`));
-        });
-        child.stdin!.end(input);
-      });
+    const etcdctl = async (exitCode: number, args: string[], input = '') => {
+      const flags = [`--endpoints=${client.endpoints[0]}`, '--command-timeout=30s'];
+      const { code, stdout, stderr } = await runCommand(
+        process.execPath,
+        [command('etcdctl'), ...flags, ...args],
+        { input },
+      );
+      assert.equal(code, exitCode, stdout + stderr);
+      return { stdout, all: stdout + stderr };
+    };
     const put = async (key: string, value: string, lease = 0n) =>
       (await client.kv.put(key, value, { lease })).header!.revision;
     const revision = async () => (await client.kv.range({ key: 'x' })).header!.revision;

@@ -1,11 +1,12 @@
 // etcdctl top on one cluster: what it counts, who may see it, and members that cannot respond.
 import assert from 'node:assert/strict';
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { after, test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
 import { services, WatchCreateRequest, WatchRequest } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
+import { runCommand } from '../conformance/run-command.ts';
 import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
@@ -23,14 +24,8 @@ after(() => {
   return cluster.dispose();
 });
 
-function etcdctl(...args: string[]) {
-  return new Promise<{ code: number | null; stdout: string; stderr: string }>((resolve) => {
-    const all = [command('etcdctl'), `--endpoints=${m1.clientURL}`, ...args];
-    const child = execFile(process.execPath, all, (_, stdout, stderr) =>
-      resolve({ code: child.exitCode, stdout, stderr }),
-    );
-  });
-}
+const etcdctl = (...args: string[]) =>
+  runCommand(process.execPath, [command('etcdctl'), `--endpoints=${m1.clientURL}`, ...args]);
 
 async function top(...args: string[]) {
   const { stdout, stderr } = await etcdctl('top', '--once', '-w', 'json', ...args);

@@ -1,6 +1,5 @@
-// Three members whose peer traffic passes through relays, so that one can be partitioned while its clients still reach it.
-import { once } from 'node:events';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
+import { Relay } from '@quorate/base/testing';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { freePort } from '../harness/process.ts';
 import { utl } from '../snapshot/tools.ts';
@@ -17,7 +16,7 @@ interface PeerConnection {
 export class FaultyCluster {
   readonly cluster: TestCluster;
   readonly #listenPorts = new Map<TestMember, number>();
-  readonly #relays: Server[] = [];
+  readonly #relays: Relay[] = [];
   readonly #connections = new Set<PeerConnection>();
   #isolated: { readonly member: TestMember; readonly id: string } | undefined;
 
@@ -33,10 +32,9 @@ export class FaultyCluster {
     while (this.members.length < 3) {
       const member = await this.cluster.make('ours');
       const port = await freePort();
-      const relay = createServer({ noDelay: true }, (socket) => this.#relay(socket, member, port));
+      const onConnection = (socket: Socket): void => this.#track(socket, member);
       this.#listenPorts.set(member, port);
-      this.#relays.push(relay);
-      await once(relay.listen(member.peerPort, '127.0.0.1'), 'listening');
+      this.#relays.push(await Relay.start(port, { port: member.peerPort, onConnection }));
     }
     await this.start(this.members, 'new');
   }
@@ -101,23 +99,17 @@ export class FaultyCluster {
 
   async dispose(): Promise<void> {
     await this.cluster.dispose();
-    for (const relay of this.#relays) relay.close();
-    for (const { socket } of this.#connections) socket.destroy();
+    for (const relay of this.#relays) relay.stop();
   }
 
-  #relay(socket: Socket, to: TestMember, port: number): void {
+  #track(socket: Socket, to: TestMember): void {
     const connection: PeerConnection = { socket, to, from: undefined };
-    const onward = connect({ host: '127.0.0.1', port, noDelay: true });
     this.#connections.add(connection);
     socket.on('close', () => this.#connections.delete(connection));
     socket.on('data', (bytes: Buffer) => {
       connection.from ??= /x-server-from: *(\w+)/i.exec(bytes.toString('latin1'))?.[1];
       this.#enforce(connection);
-      if (!socket.destroyed) onward.write(bytes);
     });
-    onward.pipe(socket);
-    socket.on('error', () => {}).on('close', () => onward.destroy());
-    onward.on('error', () => socket.destroy());
   }
 
   #enforce({ socket, to, from }: PeerConnection): void {

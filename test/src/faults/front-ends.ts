@@ -1,11 +1,12 @@
 // Every way for an application to reach a cluster, behind one interface. None of them retries on its own account, except
 // that the v2 client polls again, as every v2 client must.
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { describeError, type EtcdClient } from '@quorate/client';
 import { RangeRequest, RangeResponse, services } from '@quorate/proto';
 import { sleep } from '../harness/cluster.ts';
+import { launch } from '../harness/launch.ts';
 import { command } from '../harness/process.ts';
 import { channelTo, RawWatch, text } from '../proxy/fixtures.ts';
 
@@ -59,21 +60,13 @@ export function library(name: string, client: EtcdClient): FrontEnd {
 
 export function etcdctl(t: TestContext, endpoints: string): FrontEnd {
   const argsOf = (args: string[]): string[] => [command('etcdctl'), `--endpoints=${endpoints}`, ...args];
-  const start = (...args: string[]): { stdout: string; error: string | undefined } => {
-    const child = spawn(process.execPath, argsOf(args));
-    const state = { stdout: '', error: undefined as string | undefined };
-    let stderr = '';
-    t.after(() => child.kill('SIGKILL'));
-    child.stdout.on('data', (chunk: Buffer) => {
-      state.stdout += chunk;
+  const start = (...args: string[]) => {
+    const child = launch(t, process.execPath, argsOf(args));
+    let error: string | undefined;
+    void child.exited.then(async () => {
+      error = `exit ${await child.ended}: ${child.stderr}`;
     });
-    child.stderr.on('data', (chunk: Buffer) => {
-      stderr += chunk;
-    });
-    child.on('close', (code) => {
-      state.error = `exit ${code}: ${stderr}`;
-    });
-    return state;
+    return { child, error: () => error };
   };
   return {
     name: 'etcdctl',
@@ -83,24 +76,24 @@ export function etcdctl(t: TestContext, endpoints: string): FrontEnd {
       return stdout.split('\n')[1];
     },
     watch: (key, from) => {
-      const state = start('watch', key, `--rev=${from}`);
+      const { child, error } = start('watch', key, `--rev=${from}`);
       return {
         get values() {
-          return [...state.stdout.matchAll(/^PUT\n.*\n(.*)\n/gm)].map(([, value = '']) => value);
+          return [...child.stdout.matchAll(/^PUT\n.*\n(.*)\n/gm)].map(([, value = '']) => value);
         },
         get error() {
-          return state.error;
+          return error();
         },
       };
     },
     lock: (name) => {
-      const state = start('lock', name, `--ttl=${LOCK_TTL_SECONDS}`);
+      const { child, error } = start('lock', name, `--ttl=${LOCK_TTL_SECONDS}`);
       return {
         get acquired() {
-          return state.stdout !== '';
+          return child.stdout !== '';
         },
         get error() {
-          return state.error;
+          return error();
         },
       };
     },

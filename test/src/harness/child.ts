@@ -32,6 +32,8 @@ export class Child {
   readonly commandLine: string;
   /** Standard output and standard error so far. */
   output = '';
+  stdout = '';
+  stderr = '';
   /** Resolves with the exit code, or the signal that ended the program. */
   readonly ended: Promise<number | NodeJS.Signals>;
   /** Resolves with the whole output. */
@@ -45,9 +47,10 @@ export class Child {
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => {
+    for (const stream of ['stdout', 'stderr'] as const) {
+      child[stream].setEncoding('utf8').on('data', (text: string) => {
         this.output += text;
+        this[stream] += text;
         onOutput?.(text);
       });
     }

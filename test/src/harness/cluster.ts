@@ -2,10 +2,14 @@
 
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '@quorate/base/testing';
 import { HashKVRequest, HashKVResponse, services } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
 import { Child } from './child.ts';
 import { addressFlags, command, freePort, temporaryDirectory } from './process.ts';
+
+export { eventually, sleep };
 
 export const GO_ETCD = '/usr/bin/etcd';
 export const hasGoEtcd = existsSync(GO_ETCD);
@@ -37,30 +41,6 @@ export interface MemberInfo {
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
-
-export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
-}
-
-/** Tries until `check` gives something. @throws Error with the last reason after the time */
-export async function eventually<T>(
-  what: string,
-  timeoutMs: number,
-  check: () => Promise<T | undefined>,
-): Promise<T> {
-  const deadline = performance.now() + timeoutMs;
-  let reason: unknown = 'it never came true';
-  for (;;) {
-    try {
-      const value = await check();
-      if (value !== undefined) return value;
-    } catch (error) {
-      reason = error;
-    }
-    if (performance.now() > deadline) throw new Error(`${what}: ${String(reason)}`, { cause: reason });
-    await sleep(20);
-  }
-}
 
 export class TestMember {
   readonly name: string;

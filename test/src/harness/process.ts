@@ -1,13 +1,12 @@
 // Starts the real commands as processes of their own, on loopback ports that nobody uses.
 
-import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Child } from './child.ts';
+
+export { freePort } from '@quorate/base/testing';
 
 /** The project's folder. */
 export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url));
@@ -15,45 +14,6 @@ export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url));
 /** Path of one of our commands. */
 export function command(name: 'etcd' | 'etcdctl' | 'etcdutl'): string {
   return join(projectRoot, 'bin', name);
-}
-
-/** Below the ports that outgoing connections are given, any of which may take one between the look and its use. */
-const FIRST_PORT = 11_000;
-const PORT_BLOCKS = 420;
-const PORTS_PER_BLOCK = 50;
-const ports = freePorts();
-
-/** A TCP port of 127.0.0.1 that was free a moment ago. No test process that runs meanwhile gets the same one. */
-export async function freePort(): Promise<number> {
-  return (await ports.next()).value;
-}
-
-/** A process reserves a block of ports by listening on the first, so a member's ports stay free while it is stopped. */
-async function* freePorts(): AsyncGenerator<number, never> {
-  for (;;) {
-    const first = FIRST_PORT + PORTS_PER_BLOCK * randomInt(PORT_BLOCKS);
-    const reservation = await tryListen(first);
-    if (reservation === undefined) continue;
-    reservation.unref();
-    for (let port = first + 1; port < first + PORTS_PER_BLOCK; port++) {
-      const probe = await tryListen(port);
-      if (probe === undefined) continue;
-      await once(probe.close(), 'close');
-      yield port;
-    }
-  }
-}
-
-/** @returns undefined if the port is in use */
-function tryListen(port: number): Promise<Server | undefined> {
-  return new Promise((resolve, reject) => {
-    const server = createServer((socket) => socket.destroy());
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') resolve(undefined);
-      else reject(error);
-    });
-    server.listen(port, '127.0.0.1', () => resolve(server));
-  });
 }
 
 /** A temporary directory, removed by `dispose`. */

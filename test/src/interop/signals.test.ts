@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '@quorate/base/testing';
 import { runCommand } from '../conformance/run-command.ts';
 import { command, freePort, isHealthy, startMember, temporaryDirectory } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
@@ -14,9 +15,7 @@ test('a member goes on after signals that mean nothing to etcd, and opens no deb
   try {
     for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) {
       process.kill(member.pid, signal);
-      const until = performance.now() + 10_000;
-      while (!member.output().includes(signal) && performance.now() < until)
-        await new Promise((resolve) => setTimeout(resolve, 10));
+      await until(() => member.output().includes(signal), 10_000);
       assert.ok(await isHealthy(member.clientPort), signal);
     }
     assert.doesNotMatch(member.output(), /Debugger listening/);

@@ -1,7 +1,6 @@
 // What init systems and containers expect of the commands.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -54,9 +53,7 @@ describe('on Linux', { skip: process.platform !== 'linux' }, async () => {
     for (const socket of [join(directory.path, 'notify'), `@${directory.path}`]) {
       const manager = launch(t, 'python3', ['-c', SERVICE_MANAGER, socket]);
       await manager.prints('bound');
-      const env = { ...process.env, NOTIFY_SOCKET: socket };
-      const service = spawn(command('etcd'), await gateway(), { env, stdio: 'ignore' });
-      t.after(() => service.kill('SIGKILL'));
+      const service = launch(t, command('etcd'), await gateway(), { NOTIFY_SOCKET: socket });
       await manager.prints(`READY=1 ${service.pid}\n`);
     }
     assert.match(member.output(), /failed to notify systemd.*ENOENT/);
@@ -87,13 +84,12 @@ describe('on Linux', { skip: process.platform !== 'linux' }, async () => {
       ['etcdctl', [endpoints, 'lock', 'l'], 0],
       ['etcd', await gateway(), 0],
     ] as const) {
-      const parent = spawn('unshare', [...UNSHARE, '--mount-proc', command(name), ...args]);
-      t.after(() => parent.kill('SIGKILL'));
-      await once(name === 'etcd' ? parent.stderr : parent.stdout, 'data');
+      const parent = launch(t, 'unshare', [...UNSHARE, '--mount-proc', command(name), ...args]);
+      await parent.waitFor('output', () => (name === 'etcd' ? parent.stderr : parent.stdout) !== '');
       const pid = Number(readFileSync(`/proc/${parent.pid}/task/${parent.pid}/children`, 'utf8'));
       assert.equal(readFileSync(`/proc/${pid}/comm`, 'utf8'), `${name}\n`);
       process.kill(pid, 'SIGTERM');
-      assert.equal((await once(parent, 'exit'))[0], code, args.join(' '));
+      assert.equal(await parent.ended, code, args.join(' '));
     }
   });
 

@@ -1,8 +1,7 @@
-// One member of a run: a process, ours or Go's, in its place and on its volume.
-import { type ChildProcess, spawn } from 'node:child_process';
 import { createWriteStream, readFileSync, type WriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
+import { Child } from '../harness/child.ts';
 import { type MemberKind, programOf } from '../harness/cluster.ts';
 import type { Network, Place } from './network.ts';
 import type { SyncTracer } from './sync-trouble.ts';
@@ -39,7 +38,7 @@ export class RobustMember {
   #tail = '';
   readonly #parts: MemberParts;
   readonly #log: WriteStream;
-  #child: ChildProcess | undefined;
+  #child: Child | undefined;
   #ended: Promise<void> = Promise.resolve();
 
   constructor(parts: MemberParts) {
@@ -57,7 +56,7 @@ export class RobustMember {
   }
 
   get isRunning(): boolean {
-    return this.#child !== undefined && this.#child.exitCode === null && this.#child.signalCode === null;
+    return this.#child?.running === true;
   }
 
   get url(): string {
@@ -77,47 +76,35 @@ export class RobustMember {
       ...['--listen-peer-urls', place.peerListenURL, '--initial-advertise-peer-urls', place.peerURL],
       ...(this.kind === 'go' ? ['--logger', 'zap', '--log-outputs', 'stderr', '--enable-v2'] : []),
     ];
-    const [first, ...rest] = [...place.inside, ...programOf(this.kind), ...own, ...args] as [
-      string,
-      ...string[],
-    ];
-    const child = spawn(first, rest, {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...environment },
+    const child = new Child([...place.inside, ...programOf(this.kind), ...own, ...args], {
+      env: environment,
+      onOutput: (text) => {
+        this.#log.write(text);
+        this.#tail = (this.#tail + text).slice(-LOG_TAIL_BYTES);
+      },
     });
-    const keep = (chunk: Buffer): void => {
-      this.#log.write(chunk);
-      this.#tail = (this.#tail + chunk.toString()).slice(-LOG_TAIL_BYTES);
-    };
-    child.stdout.on('data', keep);
-    child.stderr.on('data', keep);
     this.#child = child;
     this.life++;
     this.mayEnd = false;
     this.isPaused = false;
-    this.#ended = new Promise((resolve) =>
-      child.once('exit', (code, signal) => {
-        this.onExit(String(signal ?? code));
-        resolve();
-      }),
-    );
+    this.#ended = child.ended.then((reason) => this.onExit(String(reason)));
     if (child.pid !== undefined) network.started(this.name, child.pid);
   }
 
   async end(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     this.mayEnd = true;
-    if (this.isRunning) this.#child?.kill(signal);
+    if (this.isRunning) this.#child?.signal(signal);
     await this.#ended;
   }
 
   pause(): void {
     this.isPaused = true;
-    this.#child?.kill('SIGSTOP');
+    this.#child?.signal('SIGSTOP');
   }
 
   resume(): void {
     this.isPaused = false;
-    this.#child?.kill('SIGCONT');
+    this.#child?.signal('SIGCONT');
   }
 
   /** How often its log has said this. */

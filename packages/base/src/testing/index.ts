@@ -1,3 +1,5 @@
 // `@quorate/base/testing`: what the tests of all packages share.
 export { FakeClock } from './fake-clock.ts';
-export { until } from './until.ts';
+export { freePort } from './free-port.ts';
+export { Relay } from './relay.ts';
+export { eventually, until } from './until.ts';

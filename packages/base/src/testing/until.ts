@@ -9,3 +9,23 @@ export async function until(condition: () => boolean, timeoutMs = 5000): Promise
     await sleep(2);
   }
 }
+
+/** Repeats `check` until it returns a value, ignoring its errors. @throws Error with the last of them after the timeout */
+export async function eventually<T>(
+  what: string,
+  timeoutMs: number,
+  check: () => Promise<T | undefined>,
+): Promise<T> {
+  const deadline = performance.now() + timeoutMs;
+  let reason: unknown = 'it never came true';
+  for (;;) {
+    try {
+      const value = await check();
+      if (value !== undefined) return value;
+    } catch (error) {
+      reason = error;
+    }
+    if (performance.now() > deadline) throw new Error(`${what}: ${String(reason)}`, { cause: reason });
+    await sleep(20);
+  }
+}

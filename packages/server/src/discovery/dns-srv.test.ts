@@ -3,6 +3,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
+import { eventually } from '@quorate/base/testing';
 import { silentLogger } from '../contracts/logger.ts';
 import {
   type DnsResolver,
@@ -150,16 +151,7 @@ test('records of a DNS server', {
     { stdio: 'ignore' },
   );
   const resolver = dnsResolver([`127.0.0.1:${port}`]);
-  const deadline = performance.now() + 5000;
-  for (;;) {
-    try {
-      await resolver.srv('_etcd-server._tcp.cluster.test');
-      break;
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  }
+  await eventually('dnsmasq to start', 5000, () => resolver.srv('_etcd-server._tcp.cluster.test'));
   const options = { domain: 'cluster.test', name: 'me', resolver, logger: silentLogger };
   const found = await srvCluster({ ...options, serviceName: '', peerURLs: ['http://127.0.0.1:32002'] });
   const pairs = found.split(',');

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { freePort } from '@quorate/base/testing';
 import { DeleteRangeRequest, type MessageType, PutRequest, RangeRequest, services } from '@quorate/proto';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { loadCommand } from '../config/index.ts';
@@ -45,15 +45,6 @@ let directory = '';
 let server: EmbeddedServer;
 let channel: GrpcChannel;
 let clientPort = 0;
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const probe = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = probe.address() as { port: number };
-      probe.close(() => resolve(port));
-    });
-  });
-}
 
 before(async () => {
   directory = mkdtempSync(join(tmpdir(), 'quorate-metrics-'));

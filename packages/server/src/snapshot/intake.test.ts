@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { systemRandom } from '@quorate/base';
+import { until } from '@quorate/base/testing';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
 import { silentLogger } from '../contracts/logger.ts';
@@ -23,6 +24,7 @@ const directory = scratch();
 after(() => directory.dispose());
 stayAwake();
 
+const CLEAN_UP_TIMEOUT_MS = 60_000;
 const SENT = { index: 9_000, revisions: 8_000, value: 'new' };
 
 function snapshotAt(index: number, term = 4): Message {
@@ -72,10 +74,6 @@ async function scene(name: string) {
     }
   };
   return { snap, store, intake, write, failures };
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
 }
 
 test('a store that comes in is the one that was sent, and its index comes with it', async () => {
@@ -137,7 +135,7 @@ test('an intake that is given up leaves nothing, whenever that is', async () => 
     const { snap, intake, write } = await scene(name);
     await write(bytes.subarray(0, part), 65_536);
     intake.abandon();
-    await until(() => readdirSync(snap).length === 1);
+    await until(() => readdirSync(snap).length === 1, CLEAN_UP_TIMEOUT_MS);
   }
   const { snap, intake, write } = await scene('while-it-finishes');
   await write(bytes, 65_536);
@@ -146,7 +144,7 @@ test('an intake that is given up leaves nothing, whenever that is', async () => 
   });
   intake.abandon();
   await finished;
-  await until(() => readdirSync(snap).length === 1);
+  await until(() => readdirSync(snap).length === 1, CLEAN_UP_TIMEOUT_MS);
   const late = await scene('afterwards');
   await late.write(bytes, 65_536);
   const taken = await late.intake.finish(snapshotAt(SENT.index));
@@ -158,7 +156,10 @@ test('what a process that ended has left of an intake is removed by the next sta
   const bytes = await sentPages('left');
   const { snap, store, intake, write } = await scene('ended');
   await write(bytes.subarray(0, bytes.length >> 1), 65_536);
-  await until(() => readdirSync(snap).some((name) => name.startsWith('db.lmdb.coming.')));
+  await until(
+    () => readdirSync(snap).some((name) => name.startsWith('db.lmdb.coming.')),
+    CLEAN_UP_TIMEOUT_MS,
+  );
   await recoverStore(store, { index: 3, term: 1 }, silentLogger);
   assert.deepEqual(readdirSync(snap), ['db.lmdb']);
   intake.abandon();

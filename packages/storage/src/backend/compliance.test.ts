@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { crc32c, latin1Key, systemClock } from '@quorate/base';
+import { until } from '@quorate/base/testing';
 import { encodeKeyValue } from '../mvcc/key-value.ts';
 import { ManualClock } from '../mvcc/testing/fixtures.ts';
 import { pageBytes } from '../testing/page-size.ts';
@@ -248,16 +249,13 @@ for (const make of [memorySubject, lmdbSubject]) {
   withSubject('commits come by themselves, after a while or when many records wait', async (subject) => {
     const backend = subject.open({ commitIntervalMs: 10, commitRecords: 100 });
     backend.put('auth', bytes('a'), bytes('b'));
-    const until = Date.now() + 60_000;
-    while (backend.counters.commits === 0 && Date.now() < until)
-      await new Promise((resolve) => setTimeout(resolve, 5));
+    await until(() => backend.counters.commits > 0, 30_000);
     assert.equal(backend.counters.commits, 1);
     assert.equal(backend.pendingBytes, 0);
     await backend.close();
     const eager = subject.open({ commitIntervalMs: 1_000_000, commitRecords: 100 });
     for (let main = 2; main < 300; main++) append(eager, main, 0, false, 'x');
-    while (eager.counters.commits === 0 && Date.now() < until)
-      await new Promise((resolve) => setTimeout(resolve, 5));
+    await until(() => eager.counters.commits > 0, 30_000);
     assert.equal(eager.counters.commits, 1);
     assert.equal(eager.counters.recordsCommitted, 298);
     await eager.close();

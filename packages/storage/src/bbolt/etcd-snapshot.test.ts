@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
-import * as net from 'node:net';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
 import { nodeDisk } from '@quorate/base';
+import { eventually, freePort } from '@quorate/base/testing';
 import {
   type EtcdBucketReader,
   type EtcdSnapshot,
@@ -51,14 +51,6 @@ function statusOf(snapshot: EtcdSnapshot): EtcdSnapshotStatus {
   }
 }
 
-async function freePort(): Promise<number> {
-  const server = net.createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as net.AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 /** Starts a member of Go etcd and waits until it answers. */
 async function startEtcd(dataDirectory: string): Promise<{ endpoint: string; stop(): Promise<void> }> {
   const endpoint = `http://127.0.0.1:${await freePort()}`;
@@ -75,16 +67,9 @@ async function startEtcd(dataDirectory: string): Promise<{ endpoint: string; sto
     { stdio: 'ignore' },
   );
   const ended = new Promise<void>((resolve) => child.on('exit', () => resolve()));
-  const deadline = Date.now() + START_TIMEOUT_MS;
-  for (;;) {
-    try {
-      await etcdctl(`--endpoints=${endpoint}`, 'get', 'x');
-      break;
-    } catch (error) {
-      if (Date.now() > deadline || child.exitCode !== null) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
-  }
+  await eventually('Go etcd to start', START_TIMEOUT_MS, () =>
+    etcdctl(`--endpoints=${endpoint}`, 'get', 'x'),
+  );
   return {
     endpoint,
     stop: async () => {

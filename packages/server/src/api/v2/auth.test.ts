@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@quorate/base/testing';
 import { Passwords } from '../../auth/passwords.ts';
 import { basic, startHttpMember } from '../../embed/testing/http-member.ts';
 
@@ -9,13 +9,8 @@ const rootUser = { user: 'root', password: 'v2-secret' };
 const app = basic('app:pw');
 const both = (...patterns: string[]) => ({ kv: { read: patterns, write: patterns } });
 
-async function waitForWarning(warnings: readonly string[], text: string): Promise<void> {
-  const deadline = performance.now() + 30_000;
-  while (!warnings.some((warning) => warning.includes(text))) {
-    assert.ok(performance.now() < deadline, `no warning with: ${text}`);
-    await sleep(20);
-  }
-}
+const waitForWarning = (warnings: readonly string[], text: string): Promise<void> =>
+  until(() => warnings.some((warning) => warning.includes(text)), 30_000);
 
 test('v2 auth', async (t) => {
   const { send, expect, warnings } = await startHttpMember(t);
