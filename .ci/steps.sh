@@ -50,6 +50,8 @@ s3_server() {
 
 build() { npm run --silent prepare; }
 
+lint() { npm run --silent check; }
+
 quick_tests() { npm test; }
 
 api_report() { node scripts/api-report.mjs --check; }
@@ -70,7 +72,9 @@ previous_release() {
 }
 
 # Other steps run the excepted files, or more of the same.
-long_tests() { npm test -- .long.test --except=kill-cycles --except=robustness.long --except=test/src/cluster/ --except=storage/upgrade; }
+long_tests() {
+  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade}
+}
 
 # Writes release/, and unpacks the archive whose Node.js the steps below use.
 release_files() {
@@ -87,8 +91,10 @@ cluster_tests() {
   npm test -- test/src/cluster/ storage/upgrade
 }
 
-# One cluster, one series of kills and the simulator's regressions.
-quick_long_tests() { npm test -- cluster/three-members kill-cycles simulation/regressions; }
+# One cluster, kills and power loss, etcdctl's commands and the simulator's regressions.
+quick_long_tests() {
+  npm test -- cluster/three-members kill-cycles mvcc/crash etcdctl/commands.long simulation/{member-crash,regressions}
+}
 
 kills() { KILL_CYCLES=100 TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
 

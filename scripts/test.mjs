@@ -1,4 +1,4 @@
-// `npm test`: installs and builds where needed, checks format, lint, imports and unused code, then runs the quick tests.
+// `npm test`: installs and builds where needed, then runs the quick tests.
 // `npm run test:full` adds the files named *.long.test.ts.
 // `npm test -- PATTERN …` runs only the test files, quick or long, that a pattern selects: the path of a test's source or
 // of a folder, or any part of either. The path of another source file selects the test beside it.
@@ -29,23 +29,6 @@ function selects(pattern, file) {
   );
 }
 
-/** Runs one check; a failed one makes the whole run fail, and the others still run. */
-function step(name, args) {
-  const result = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
-  if (result.status === 0) return;
-  process.exitCode = result.status ?? 1;
-  if (name !== undefined) console.log(`FAILED: ${name}`);
-}
-
-if (patterns.length === 0) {
-  step('format and lint', [join('node_modules', '@biomejs', 'biome', 'bin', 'biome'), 'check', '.']);
-  step('imports', [join('scripts', 'check-imports.mjs')]);
-  step('unused files, exports or dependencies', [
-    join('node_modules', 'knip', 'bin', 'knip.js'),
-    '--no-config-hints',
-  ]);
-}
-
 const projects = [...readdirSync(join(root, 'packages')).map((name) => join('packages', name)), 'test'];
 const files = projects
   .flatMap((project) => filesUnder(join(root, project, 'dist')))
@@ -72,15 +55,9 @@ const reporters = [
 
 function runTests(some, jobs) {
   if (some.length === 0) return;
-  // The reporter names the tests that fail.
-  step(undefined, [
-    guard,
-    '--test',
-    ...reporters,
-    `--test-concurrency=${jobs}`,
-    `--test-timeout=${timeoutMs}`,
-    ...some,
-  ]);
+  const args = [guard, '--test', ...reporters, `--test-concurrency=${jobs}`, `--test-timeout=${timeoutMs}`];
+  const { status } = spawnSync(process.execPath, [...args, ...some], { cwd: root, stdio: 'inherit' });
+  if (status !== 0) process.exitCode = status ?? 1;
 }
 
 const isTimed = (file) => file.endsWith('.timed.long.test.js');

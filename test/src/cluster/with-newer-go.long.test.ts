@@ -1,53 +1,11 @@
 // Clusters of ours and of a Go etcd that has no API 2 any more (3.6 and later).
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import {
-  eventually,
-  type MemberKind,
-  NEWER_GO_ETCD,
-  TestCluster,
-  type TestMember,
-} from '../harness/cluster.ts';
+import { type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { startMember } from '../harness/process.ts';
-
-const skip = NEWER_GO_ETCD === undefined ? 'QUORATE_NEWER_GO_ETCD does not name a Go etcd' : false;
-/** A cluster beyond its own version takes no Go etcd in. */
-const ourArgs = ['--cluster-version-limit', versionOf(NEWER_GO_ETCD)];
-
-function versionOf(program: string | undefined): string {
-  const text = program === undefined ? '' : execFileSync(program, ['--version']).toString();
-  return /etcd Version: (\d+\.\d+)/.exec(text)?.[1] ?? '';
-}
-
-/** Writes through all members are read at all of them, and all name the same members with the same URLs. */
-async function exercise(cluster: TestCluster, round: string): Promise<void> {
-  const live = cluster.live();
-  for (const member of live) await member.put(`${round}/${member.name}`, member.name);
-  for (const member of live) {
-    for (const other of live) assert.equal(await member.get(`${round}/${other.name}`), other.name);
-  }
-  await cluster.equalHashes();
-  await eventually('equal lists of members', 10_000, async () => {
-    const lists = await Promise.all(
-      live.map(async (member) => JSON.stringify((await member.call('cluster/member/list', {}))['members'])),
-    );
-    if (new Set(lists).size !== 1) throw new Error(lists.join('\n'));
-    for (const { clientURL } of live) assert.ok(lists[0]?.includes(clientURL), `${clientURL} is missing`);
-    return true;
-  });
-}
-
-const SMALL_LOG = ['--snapshot-count', '50', '--snapshot-catchup-entries', '10'];
-
-/** Has the leader cut its log off, so that who comes needs a snapshot. */
-async function compactLog(member: TestMember): Promise<void> {
-  for (let batch = 0; batch < 4; batch++) {
-    await Promise.all(Array.from({ length: 100 }, (_, at) => member.put(`log/${at}`, String(batch), 15_000)));
-  }
-}
+import { compactLog, exercise, ourArgs, SMALL_LOG, skip } from './newer-go.ts';
 
 for (const kinds of [
   ['newer-go', 'ours', 'ours'],
@@ -137,24 +95,6 @@ for (const way of ['log', 'snapshot'] as const) {
     await exercise(cluster, 'joined');
     await cluster.moveLeader(go);
     await exercise(cluster, 'leads');
-  });
-
-  test(`keys of API 2 keep a newer Go etcd out that would join by ${way}`, { skip }, async (t) => {
-    const cluster = await TestCluster.start({ kinds: ['ours', 'ours'], args, ourArgs });
-    t.after(() => cluster.dispose());
-    const [first, second] = cluster.members as [TestMember, TestMember];
-    await first.v2('PUT', '/a?value=1');
-    if (way === 'snapshot') await compactLog(first);
-    await assert.rejects(cluster.add('newer-go'), /to be healthy/);
-    for (const member of [first, second]) {
-      assert.match(await member.v2('PUT', `/${member.name}?value=2`), /"value":"2"/);
-    }
-    await cluster.equalV2([first, second]);
-    // It has not crashed, and catches up once the keys are gone.
-    for (const key of ['a', first.name, second.name]) await first.v2('DELETE', `/${key}`);
-    await cluster.healthy();
-    assert.equal(cluster.live().length, 3);
-    await exercise(cluster, 'let-in');
   });
 }
 

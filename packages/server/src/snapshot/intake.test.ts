@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync } from 'node:fs';
-import { after, test } from 'node:test';
+import { cpSync, mkdirSync, readdirSync } from 'node:fs';
+import { after, before, test } from 'node:test';
 import { systemRandom } from '@quorate/base';
 import { until } from '@quorate/base/testing';
 import { RaftMessage } from '@quorate/proto';
@@ -12,6 +12,7 @@ import { SUM_BYTES } from './limits.ts';
 import { storeSource } from './store-source.ts';
 import {
   describeStore,
+  makeStore,
   openBackend,
   readAll,
   scratch,
@@ -34,8 +35,8 @@ function snapshotAt(index: number, term = 4): Message {
 }
 
 /** A store as it is sent: its pages and their checksum. */
-async function sentPages(name: string): Promise<Buffer> {
-  const backend = openBackend(directory.path(name));
+async function sentPages(): Promise<Buffer> {
+  const backend = openBackend(directory.path('sender'));
   writeRevisions(backend, 2, 2 + SENT.revisions, SENT.value);
   writePosition(backend, SENT.index, 4);
   const source = storeSource(backend);
@@ -50,15 +51,19 @@ async function sentPages(name: string): Promise<Buffer> {
   return bytes;
 }
 
+const oldStore = directory.path('old');
+let bytes: Buffer;
+before(async () => {
+  bytes = await sentPages();
+  await makeStore(oldStore, 3, 8, 'old');
+});
+
 /** A member's snap directory with an old store, and an intake beside that. */
 async function scene(name: string) {
   const snap = directory.path(name);
   mkdirSync(snap);
   const store = `${snap}/db.lmdb`;
-  const backend = openBackend(store);
-  writeRevisions(backend, 2, 10, 'old');
-  writePosition(backend, 3, 1);
-  await backend.close();
+  cpSync(oldStore, store, { recursive: true });
   const failures: string[] = [];
   let drained = (): void => {};
   const intake = new StoreIntake(store, systemRandom, {
@@ -77,7 +82,6 @@ async function scene(name: string) {
 }
 
 test('a store that comes in is the one that was sent, and its index comes with it', async () => {
-  const bytes = await sentPages('sent');
   for (const chunk of [bytes.length, 65_536, 4_001]) {
     const { snap, store, intake, write, failures } = await scene(`whole-${chunk}`);
     await write(bytes, chunk);
@@ -94,7 +98,6 @@ test('a store that comes in is the one that was sent, and its index comes with i
 });
 
 test('a store that is damaged, cut off, or not the one of the message is refused and removed', async () => {
-  const bytes = await sentPages('refused');
   const damaged = Buffer.from(bytes);
   // In values, where only the checksum can tell. Every one, because a page's unused space may hold stale copies.
   for (let at = damaged.indexOf('new'); at !== -1; at = damaged.indexOf('new', at)) damaged[at] = 0x78;
@@ -127,7 +130,6 @@ test('a store that is damaged, cut off, or not the one of the message is refused
 });
 
 test('an intake that is given up leaves nothing, whenever that is', async () => {
-  const bytes = await sentPages('given-up');
   for (const [name, part] of [
     ['at-once', 0],
     ['half-way', bytes.length >> 1],
@@ -153,7 +155,6 @@ test('an intake that is given up leaves nothing, whenever that is', async () => 
 });
 
 test('what a process that ended has left of an intake is removed by the next start', async () => {
-  const bytes = await sentPages('left');
   const { snap, store, intake, write } = await scene('ended');
   await write(bytes.subarray(0, bytes.length >> 1), 65_536);
   await until(
@@ -166,7 +167,6 @@ test('what a process that ended has left of an intake is removed by the next sta
 });
 
 test('a store taken in counts once the log names its snapshot, and not before', async () => {
-  const bytes = await sentPages('counts');
   for (const [named, expected] of [
     [3, { index: 3, revisions: 8, value: 'old' }],
     [SENT.index, SENT],
