@@ -6,8 +6,8 @@ import { indexPortionKeyBytes } from './limits.ts';
 
 /** Numbers of a record in `numbers`: main, create revision, version. */
 export const portionNumbers = 3;
-/** Numbers of a record in `marks`: subMark (sub times two, plus one for a tombstone), end of the key, lease halves, digest. */
-export const portionMarks = 5;
+/** Numbers of a record in `marks`: subMark (sub times two, plus one for a tombstone), end of the key, lease halves, digest, value length. */
+export const portionMarks = 6;
 
 /** A run of revisions, ascending. */
 export interface IndexPortion {
@@ -61,6 +61,7 @@ export class IndexPortionWriter {
     marks[mark + 2] = reader.leaseLow | 0;
     marks[mark + 3] = reader.leaseHigh | 0;
     marks[mark + 4] = tombstone ? 0 : recordDigest(value, start, end);
+    marks[mark + 5] = reader.valueEnd - reader.valueStart;
     this.count++;
   }
 

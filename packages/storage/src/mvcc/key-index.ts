@@ -314,6 +314,7 @@ export class KeyIndex {
     slots.setLease(earlier, slots.lease(slot));
     slots.setLease(slot, 0n);
     slots.setChecksum(earlier, slots.checksum(slot));
+    slots.setValueLength(earlier, slots.valueLength(slot));
     this.merged.push(slot);
   };
 

@@ -34,6 +34,8 @@ export class SlotTable {
   private readonly longs: BigInt64Array[] = [];
   /** Beside the records, which are full. */
   private readonly checksums: Int32Array[] = [];
+  /** Filled while the index is rebuilt. An open store keeps them only if it counts prefixes, and current only for those. */
+  private valueLengths: Int32Array[] | undefined = [];
   /** The sum of all checksums, modulo 2^32. */
   digest = 0;
   private used = 0;
@@ -48,7 +50,8 @@ export class SlotTable {
     return this.used - this.freeCount;
   }
   get bytes(): number {
-    return this.doubles.length * PAGE_SLOTS * (RECORD_BYTES + Int32Array.BYTES_PER_ELEMENT);
+    const sidePages = this.checksums.length + (this.valueLengths?.length ?? 0);
+    return PAGE_SLOTS * (this.doubles.length * RECORD_BYTES + sidePages * Int32Array.BYTES_PER_ELEMENT);
   }
 
   /** A new slot for a key; everything else in it is zero or none. */
@@ -68,6 +71,7 @@ export class SlotTable {
         this.ints.push(new Int32Array(memory));
         this.longs.push(new BigInt64Array(memory));
         this.checksums.push(new Int32Array(PAGE_SLOTS));
+        this.valueLengths?.push(new Int32Array(PAGE_SLOTS));
       }
     }
     const ints = this.ints[slot >>> PAGE_BITS] as Int32Array;
@@ -131,6 +135,20 @@ export class SlotTable {
   setChecksum(slot: number, checksum: number): void {
     this.digest = (this.digest + checksum - this.checksum(slot)) | 0;
     (this.checksums[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] = checksum;
+  }
+
+  valueLength(slot: number): number {
+    return this.valueLengthPage(slot)[slot & PAGE_MASK] as number;
+  }
+  setValueLength(slot: number, length: number): void {
+    this.valueLengthPage(slot)[slot & PAGE_MASK] = length;
+  }
+  dropValueLengths(): void {
+    this.valueLengths = undefined;
+  }
+  private valueLengthPage(slot: number): Int32Array {
+    assert(this.valueLengths !== undefined, 'value lengths are kept');
+    return this.valueLengths[slot >>> PAGE_BITS] as Int32Array;
   }
 
   hasLease(slot: number): boolean {

@@ -15,6 +15,7 @@ import {
   releaseMemoryRevisions,
 } from './limits.ts';
 import { readMeta, writeConsistentIndex, writeScheduledCompact } from './meta.ts';
+import { StorePrefixUsage } from './prefix-usage.ts';
 import { RangeReader } from './range.ts';
 import { type ScanSource, StoreRangeScan } from './range-scan.ts';
 import { RecordArena } from './record-arena.ts';
@@ -29,6 +30,7 @@ import {
   type MvccObserver,
   type MvccOptions,
   type MvccStore,
+  type PrefixUsage,
   type RangeQuery,
   type RangeResult,
   type RangeScan,
@@ -119,6 +121,9 @@ class Store implements MvccStore, ScanSource, WatchSource {
     this.appliedTerm = meta.term;
     this.compactedRevision = Math.max(meta.finishedCompact, meta.scheduledCompact);
     await this.finishIndex(options);
+    const { countedPrefixes = [] } = options;
+    if (countedPrefixes.length > 0) this.txn.prefixUsage = new StorePrefixUsage(this.index, countedPrefixes);
+    else this.index.slots.dropValueLengths();
     this.backend.setBeforeCommit(() => this.writeMeta());
     if (meta.scheduledCompact > meta.finishedCompact) {
       // A crash came between: what is left to remove is found by walking the index once more.
@@ -156,6 +161,9 @@ class Store implements MvccStore, ScanSource, WatchSource {
   }
   get keyCount(): number {
     return this.txn.sliced ? this.keysBeforeSlicedTxn : this.index.tree.live;
+  }
+  get prefixUsage(): PrefixUsage | undefined {
+    return this.txn.prefixUsage;
   }
   get digest(): number {
     return this.index.slots.digest;

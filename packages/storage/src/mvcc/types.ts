@@ -194,6 +194,23 @@ export interface StoredRecord {
   readonly isLive: boolean;
 }
 
+/** The live keys under a prefix, and the bytes of their keys and values. The store updates it with every write. */
+export interface CountedPrefix {
+  readonly prefix: Uint8Array;
+  readonly keys: number;
+  readonly bytes: number;
+}
+
+/** Sizes are key bytes plus value bytes, and are known only under the counted prefixes. They include an open txn's writes. */
+export interface PrefixUsage {
+  /** The counted prefix that a key has. */
+  find(key: Uint8Array): CountedPrefix | undefined;
+  /** 0 if the key does not exist. */
+  sizeOf(key: Uint8Array): number;
+  /** The live keys from `key` up to `end` with their sizes. Do not write while iterating. */
+  sizes(key: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [key: Uint8Array, size: number]>;
+}
+
 /** What happened to a key. */
 export const EventType = { put: 0, delete: 1 } as const;
 export type EventType = (typeof EventType)[keyof typeof EventType];
@@ -290,6 +307,8 @@ export interface MvccOptions {
   readonly leases: LeaseAttacher;
   /** Made of this very store while it came in. Default: the store is read to make one. */
   readonly index?: IndexBuilder;
+  /** The prefixes for `prefixUsage`. They must not overlap. */
+  readonly countedPrefixes?: readonly Uint8Array[];
   /** Told while the index is rebuilt: revisions read so far. */
   readonly onRestoreProgress?: (revisions: number) => void;
   /** Told about a compaction, sliced work and so on that failed; the store is unusable afterwards. */
@@ -314,6 +333,8 @@ export interface MvccStore {
   readonly compactRevision: number;
   /** Live keys. */
   readonly keyCount: number;
+  /** Undefined unless the store was opened with `countedPrefixes`. */
+  readonly prefixUsage?: PrefixUsage | undefined;
   /** 32 bits that depend on the live KeyValues alone, not on history or compaction. Meaningless during a txn. */
   readonly digest: number;
   readonly watchHub: WatchHub;

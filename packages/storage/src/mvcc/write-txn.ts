@@ -8,6 +8,7 @@ import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts'
 import { IntList, type KeyIndex } from './key-index.ts';
 import { keyValueSizeBound, writeKeyValue } from './key-value.ts';
 import { eventStepCount } from './limits.ts';
+import type { StorePrefixUsage } from './prefix-usage.ts';
 import type { RangeReader } from './range.ts';
 import { rangeBound } from './range.ts';
 import { type ScanSource, StoreRangeScan } from './range-scan.ts';
@@ -53,6 +54,8 @@ export interface TxnParts {
 export class StoreWriteTxn implements SlicedWriteTxn {
   writeRevision = 0;
   open = false;
+  /** Set once the store is open, if it counts prefixes. */
+  prefixUsage: StorePrefixUsage | undefined;
   /** What the watchers are told. */
   events: StoredEvent[] = [];
   private watched = false;
@@ -110,6 +113,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
       if (before !== none && !slots.isDead(before)) previous = this.parts.records.current(before, false);
     }
     const slot = index.put(key, main, sub);
+    this.prefixUsage?.put(slot, key, value.length);
     const version = slots.version(slot);
     const start = arena.begin(keyValueSizeBound(key.length, value.length));
     const bytes = arena.buffer;
@@ -265,6 +269,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     const sub = this.sub++;
     const key = index.keyOf(slot);
     index.tombstone(slot, main, sub);
+    this.prefixUsage?.deleted(slot, key);
     index.slots.setRecord(slot, none, 0);
     index.slots.setChecksum(slot, 0);
     const start = arena.begin(keyValueSizeBound(key.length, 0));
