@@ -70,6 +70,8 @@ export const errors = {
   leaseTtlTooLarge: server(OutOfRange, 'too large lease TTL'),
 
   noSpace: server(ResourceExhausted, 'mvcc: database space exceeded'),
+  // Quorate's own. On the wire, a colon, the prefix and the limit follow.
+  prefixQuotaExceeded: server(ResourceExhausted, 'prefix quota exceeded'),
   // On the wire etcd sends the next one, and notEnoughStarted, without their code (see v3rpc's error mapping).
   tooManyRequests: server(Unknown, 'too many requests'),
 

@@ -35,8 +35,10 @@ export function withNoSpaceAdvice(error: unknown, advice: string | undefined): u
   return new GrpcError(error.code, `${error.message} (${advice})`, error.metadata);
 }
 
-/** The message as the server sent it. */
+/** The fixed text by which an error is known, without the client's advice or the details of a prefix quota. */
 export function withoutAdvice(message: string): string {
+  if (message.startsWith(`${errors.prefixQuotaExceeded.message}: `))
+    return errors.prefixQuotaExceeded.message;
   return message.startsWith(`${errors.noSpace.message} (`) ? errors.noSpace.message : message;
 }
 

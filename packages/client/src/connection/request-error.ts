@@ -68,6 +68,7 @@ const REJECTION_CODES: ReadonlySet<number> = new Set([
 const REJECTION_REASONS: ReadonlySet<ErrorReason> = new Set([
   'noLeader',
   'tooManyRequests',
+  'prefixQuotaExceeded',
   'unhealthy',
   'memberNotEnoughStarted',
   // etcd 3.4 sends it as UNAVAILABLE.

@@ -989,6 +989,218 @@ export const ActivityLeases: MessageType<ActivityLeases> = /*#__PURE__*/ new Mes
   ],
 });
 
+export interface ActivityQuota {
+  prefix: Uint8Array;
+  keys: number;
+  bytes: number;
+  maxKeys: number;
+  maxBytes: number;
+  exceededWrites: number;
+  warnOnly: boolean;
+}
+
+export function emptyActivityQuota(): ActivityQuota {
+  return {
+    prefix: EMPTY_BYTES,
+    keys: 0,
+    bytes: 0,
+    maxKeys: 0,
+    maxBytes: 0,
+    exceededWrites: 0,
+    warnOnly: false,
+  };
+}
+
+function assignActivityQuota(m: ActivityQuota, init: Partial<ActivityQuota>): void {
+  if (init.prefix !== undefined) m.prefix = init.prefix;
+  if (init.keys !== undefined) m.keys = init.keys;
+  if (init.bytes !== undefined) m.bytes = init.bytes;
+  if (init.maxKeys !== undefined) m.maxKeys = init.maxKeys;
+  if (init.maxBytes !== undefined) m.maxBytes = init.maxBytes;
+  if (init.exceededWrites !== undefined) m.exceededWrites = init.exceededWrites;
+  if (init.warnOnly !== undefined) m.warnOnly = init.warnOnly;
+}
+
+export function sizeActivityQuota(m: ActivityQuota): number {
+  let n = 0;
+  if (!isBytes(m.prefix)) throw wrongType('ActivityQuota.prefix', 'a string or Uint8Array', m.prefix);
+  if (m.prefix.length !== 0) {
+    const length = bytesSize(m.prefix);
+    n += 1 + varintSize(length) + length;
+  }
+  if (typeof m.keys !== 'number') throw wrongType('ActivityQuota.keys', 'a number', m.keys);
+  if (m.keys !== 0) {
+    n += 1 + int64Size(m.keys);
+  }
+  if (typeof m.bytes !== 'number') throw wrongType('ActivityQuota.bytes', 'a number', m.bytes);
+  if (m.bytes !== 0) {
+    n += 1 + int64Size(m.bytes);
+  }
+  if (typeof m.maxKeys !== 'number') throw wrongType('ActivityQuota.maxKeys', 'a number', m.maxKeys);
+  if (m.maxKeys !== 0) {
+    n += 1 + int64Size(m.maxKeys);
+  }
+  if (typeof m.maxBytes !== 'number') throw wrongType('ActivityQuota.maxBytes', 'a number', m.maxBytes);
+  if (m.maxBytes !== 0) {
+    n += 1 + int64Size(m.maxBytes);
+  }
+  if (typeof m.exceededWrites !== 'number') throw wrongType('ActivityQuota.exceededWrites', 'a number', m.exceededWrites);
+  if (m.exceededWrites !== 0) {
+    n += 1 + int64Size(m.exceededWrites);
+  }
+  if (m.warnOnly !== undefined && typeof m.warnOnly !== 'boolean') throw wrongType('ActivityQuota.warnOnly', 'a boolean', m.warnOnly);
+  if (m.warnOnly) {
+    n += 1 + 1;
+  }
+  return n;
+}
+
+export function writeActivityQuota(m: ActivityQuota, b: Buffer, start: number): number {
+  let p = start;
+  if (m.prefix.length !== 0) {
+    b[p++] = 10;
+    p = writeBytes(b, p, m.prefix);
+  }
+  if (m.keys !== 0) {
+    b[p++] = 16;
+    p = writeInt64(b, p, m.keys);
+  }
+  if (m.bytes !== 0) {
+    b[p++] = 24;
+    p = writeInt64(b, p, m.bytes);
+  }
+  if (m.maxKeys !== 0) {
+    b[p++] = 32;
+    p = writeInt64(b, p, m.maxKeys);
+  }
+  if (m.maxBytes !== 0) {
+    b[p++] = 40;
+    p = writeInt64(b, p, m.maxBytes);
+  }
+  if (m.exceededWrites !== 0) {
+    b[p++] = 48;
+    p = writeInt64(b, p, m.exceededWrites);
+  }
+  if (m.warnOnly) {
+    b[p++] = 56;
+    b[p++] = m.warnOnly ? 1 : 0;
+  }
+  return p;
+}
+
+export function readActivityQuota(m: ActivityQuota, b: Uint8Array, start: number, end: number, _depth: number): void {
+  let p = start;
+  while (p < end) {
+    let tag = b[p] as number;
+    if (tag < 128) p++;
+    else {
+      tag = readTag(b, p, end);
+      p = cursor.pos;
+    }
+    switch (tag) {
+      case 10: {
+        let l = b[p] as number;
+        if (l < 128 && l < end - p) p++;
+        else {
+          l = readLength(b, p, end);
+          p = cursor.pos;
+        }
+        m.prefix = viewBytes(b, p, l);
+        p += l;
+        break;
+      }
+      case 16: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.keys = v;
+          p++;
+        } else {
+          m.keys = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      case 24: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.bytes = v;
+          p++;
+        } else {
+          m.bytes = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      case 32: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.maxKeys = v;
+          p++;
+        } else {
+          m.maxKeys = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      case 40: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.maxBytes = v;
+          p++;
+        } else {
+          m.maxBytes = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      case 48: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.exceededWrites = v;
+          p++;
+        } else {
+          m.exceededWrites = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      case 56: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.warnOnly = v !== 0;
+          p++;
+        } else {
+          m.warnOnly = readBool(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      default: {
+        if (tag >>> 3 !== 0 && tag >>> 3 <= 7) throw wrongWireType(tag, 'quoratepb.ActivityQuota');
+        p = skipField(b, p, end, tag);
+      }
+    }
+  }
+  if (p !== end) throw misplacedEnd('quoratepb.ActivityQuota');
+}
+
+export const ActivityQuota: MessageType<ActivityQuota> = /*#__PURE__*/ new MessageType<ActivityQuota>('quoratepb.ActivityQuota', {
+  empty: emptyActivityQuota,
+  assign: assignActivityQuota,
+  size: sizeActivityQuota,
+  write: writeActivityQuota,
+  read: readActivityQuota,
+  fields: () => [
+    fieldInfo('prefix', 'prefix', 1, 'bytes'),
+    fieldInfo('keys', 'keys', 2, 'int64'),
+    fieldInfo('bytes', 'bytes', 3, 'int64'),
+    fieldInfo('max_keys', 'maxKeys', 4, 'int64'),
+    fieldInfo('max_bytes', 'maxBytes', 5, 'int64'),
+    fieldInfo('exceeded_writes', 'exceededWrites', 6, 'int64'),
+    fieldInfo('warn_only', 'warnOnly', 7, 'bool'),
+  ],
+});
+
 export interface TopRequest {
 }
 
@@ -1044,6 +1256,7 @@ export interface TopResponse {
   watcherCount: number;
   leases: ActivityLeases[];
   leaseCount: number;
+  quotas: ActivityQuota[];
 }
 
 export function emptyTopResponse(): TopResponse {
@@ -1061,6 +1274,7 @@ export function emptyTopResponse(): TopResponse {
     watcherCount: 0,
     leases: [],
     leaseCount: 0,
+    quotas: [],
   };
 }
 
@@ -1078,6 +1292,7 @@ function assignTopResponse(m: TopResponse, init: Partial<TopResponse>): void {
   if (init.watcherCount !== undefined) m.watcherCount = init.watcherCount;
   if (init.leases !== undefined) m.leases = init.leases;
   if (init.leaseCount !== undefined) m.leaseCount = init.leaseCount;
+  if (init.quotas !== undefined) m.quotas = init.quotas;
 }
 
 export function sizeTopResponse(m: TopResponse): number {
@@ -1165,6 +1380,14 @@ export function sizeTopResponse(m: TopResponse): number {
   if (m.leaseCount !== 0) {
     n += 1 + int64Size(m.leaseCount);
   }
+  if (!Array.isArray(m.quotas)) throw wrongType('TopResponse.quotas', 'an array', m.quotas);
+  for (const item of m.quotas) if (!isMessage(item)) throw wrongType('TopResponse.quotas[]', 'an object', item);
+  for (const item of m.quotas) {
+    const slot = reserveLength();
+    const length = sizeActivityQuota(item);
+    lengths.slots[slot] = length;
+    n += 1 + varintSize(length) + length;
+  }
   return n;
 }
 
@@ -1229,6 +1452,11 @@ export function writeTopResponse(m: TopResponse, b: Buffer, start: number): numb
   if (m.leaseCount !== 0) {
     b[p++] = 104;
     p = writeInt64(b, p, m.leaseCount);
+  }
+  for (const item of m.quotas) {
+    b[p++] = 114;
+    p = writeVarint(b, p, lengths.slots[lengths.next++] as number);
+    p = writeActivityQuota(item, b, p);
   }
   return p;
 }
@@ -1402,8 +1630,21 @@ export function readTopResponse(m: TopResponse, b: Uint8Array, start: number, en
         }
         break;
       }
+      case 114: {
+        let l = b[p] as number;
+        if (l < 128 && l < end - p) p++;
+        else {
+          l = readLength(b, p, end);
+          p = cursor.pos;
+        }
+        const item = emptyActivityQuota();
+        readActivityQuota(item, b, p, p + l, depth + 1);
+        m.quotas.push(item);
+        p += l;
+        break;
+      }
       default: {
-        if (tag >>> 3 !== 0 && tag >>> 3 <= 13) throw wrongWireType(tag, 'quoratepb.TopResponse');
+        if (tag >>> 3 !== 0 && tag >>> 3 <= 14) throw wrongWireType(tag, 'quoratepb.TopResponse');
         p = skipField(b, p, end, tag);
       }
     }
@@ -1431,6 +1672,7 @@ export const TopResponse: MessageType<TopResponse> = /*#__PURE__*/ new MessageTy
     fieldInfo('watcher_count', 'watcherCount', 11, 'int64'),
     fieldInfo('leases', 'leases', 12, 'message', 1, () => ActivityLeases),
     fieldInfo('lease_count', 'leaseCount', 13, 'int64'),
+    fieldInfo('quotas', 'quotas', 14, 'message', 1, () => ActivityQuota),
   ],
 });
 
@@ -1723,18 +1965,21 @@ export const SpaceRequest: MessageType<SpaceRequest> = /*#__PURE__*/ new Message
 export interface SpaceResponse {
   header: ResponseHeader | undefined;
   prefixes: ActivitySpace[];
+  quotas: ActivityQuota[];
 }
 
 export function emptySpaceResponse(): SpaceResponse {
   return {
     header: undefined,
     prefixes: [],
+    quotas: [],
   };
 }
 
 function assignSpaceResponse(m: SpaceResponse, init: Partial<SpaceResponse>): void {
   if (init.header !== undefined) m.header = init.header;
   if (init.prefixes !== undefined) m.prefixes = init.prefixes;
+  if (init.quotas !== undefined) m.quotas = init.quotas;
 }
 
 export function sizeSpaceResponse(m: SpaceResponse): number {
@@ -1754,6 +1999,14 @@ export function sizeSpaceResponse(m: SpaceResponse): number {
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.quotas)) throw wrongType('SpaceResponse.quotas', 'an array', m.quotas);
+  for (const item of m.quotas) if (!isMessage(item)) throw wrongType('SpaceResponse.quotas[]', 'an object', item);
+  for (const item of m.quotas) {
+    const slot = reserveLength();
+    const length = sizeActivityQuota(item);
+    lengths.slots[slot] = length;
+    n += 1 + varintSize(length) + length;
+  }
   return n;
 }
 
@@ -1768,6 +2021,11 @@ export function writeSpaceResponse(m: SpaceResponse, b: Buffer, start: number): 
     b[p++] = 18;
     p = writeVarint(b, p, lengths.slots[lengths.next++] as number);
     p = writeActivitySpace(item, b, p);
+  }
+  for (const item of m.quotas) {
+    b[p++] = 26;
+    p = writeVarint(b, p, lengths.slots[lengths.next++] as number);
+    p = writeActivityQuota(item, b, p);
   }
   return p;
 }
@@ -1808,8 +2066,21 @@ export function readSpaceResponse(m: SpaceResponse, b: Uint8Array, start: number
         p += l;
         break;
       }
+      case 26: {
+        let l = b[p] as number;
+        if (l < 128 && l < end - p) p++;
+        else {
+          l = readLength(b, p, end);
+          p = cursor.pos;
+        }
+        const item = emptyActivityQuota();
+        readActivityQuota(item, b, p, p + l, depth + 1);
+        m.quotas.push(item);
+        p += l;
+        break;
+      }
       default: {
-        if (tag >>> 3 !== 0 && tag >>> 3 <= 2) throw wrongWireType(tag, 'quoratepb.SpaceResponse');
+        if (tag >>> 3 !== 0 && tag >>> 3 <= 3) throw wrongWireType(tag, 'quoratepb.SpaceResponse');
         p = skipField(b, p, end, tag);
       }
     }
@@ -1826,6 +2097,7 @@ export const SpaceResponse: MessageType<SpaceResponse> = /*#__PURE__*/ new Messa
   fields: () => [
     fieldInfo('header', 'header', 1, 'message', 0, () => ResponseHeader),
     fieldInfo('prefixes', 'prefixes', 2, 'message', 1, () => ActivitySpace),
+    fieldInfo('quotas', 'quotas', 3, 'message', 1, () => ActivityQuota),
   ],
 });
 

@@ -9,6 +9,7 @@ import {
   openMvccStore,
   readPosition,
 } from '@quorate/storage';
+import { parsePrefixQuotas } from '../config/prefix-quota.ts';
 import { UnusableData } from '../contracts/healing.ts';
 import { LOST_WAL_ADVICE } from '../datadir/check-store-position.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
@@ -66,6 +67,7 @@ export async function openKv(
     clock,
     random,
     leases: lessor,
+    countedPrefixes: parsePrefixQuotas(settings.prefixQuota).map(({ prefix }) => prefix),
     hashCompactions: options.hashCompactions ?? false,
     onError,
     ...(isOfThisStore ? { index: stagedIndex.index } : {}),

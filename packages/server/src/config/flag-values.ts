@@ -2,6 +2,7 @@
 import { HIDDEN, withoutUserInfo } from '@quorate/base';
 import type { FlagSpec } from './flag-spec.ts';
 import { parseGoBool, parseGoDuration, parseGoInt } from './go-values.ts';
+import { parsePrefixQuotas } from './prefix-quota.ts';
 
 /** Flags that Go declares as free text, where an empty value selects the default. */
 const MAY_BE_EMPTY: ReadonlySet<string> = new Set([
@@ -40,6 +41,7 @@ export function expectedChoices({ kind }: FlagSpec): string {
 export function checkedValue(spec: FlagSpec, value: string): string {
   const { name, kind, fallback } = spec;
   if (value === '' && MAY_BE_EMPTY.has(name)) return fallback;
+  if (name === 'prefix-quota') parsePrefixQuotas(splitList(value));
   switch (kind.type) {
     case 'bool':
       return String(parseGoBool(value) ?? fail('parse error: expected true or false'));

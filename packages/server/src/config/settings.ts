@@ -76,7 +76,10 @@ export class Settings {
       this.#values.set(spec.name, spec.fallback);
       return;
     }
-    this.#values.set(spec.name, checkedValue(spec, value));
+    // If only the last of several --prefix-quota flags counted, the others' prefixes would silently have no limit.
+    const isRepeated = spec.name === 'prefix-quota' && this.isChanged(spec.name);
+    const text = isRepeated ? [...this.list(spec.name), ...splitList(value)].join(',') : value;
+    this.#values.set(spec.name, checkedValue(spec, text));
     this.#lists.set(spec.name, items);
   }
 
@@ -133,11 +136,12 @@ export function readArguments(settings: Settings, args: readonly string[]): void
 
 /**
  * A command line as anybody may see it. Only flags of the table and their non-secret values remain, because a member
- * may be embedded in a program that has secrets of its own.
+ * may be embedded in a program that has secrets of its own. The prefixes of quotas are parts of keys, so they are hidden too.
  */
 export function publicArguments(args: readonly string[]): string[] {
   let awaitingValue: FlagSpec | undefined;
-  const shown = (spec: FlagSpec, value: string): string => (spec.secret ? HIDDEN : withoutUserInfo(value));
+  const shown = (spec: FlagSpec, value: string): string =>
+    spec.secret || spec.name === 'prefix-quota' ? HIDDEN : withoutUserInfo(value);
   return args.map((word) => {
     const owner = awaitingValue;
     awaitingValue = undefined;

@@ -40,6 +40,7 @@ import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from './cluster-member.ts';
 import type { Sickness } from './fitness.ts';
 import type { InternalErrors } from './internal-errors.ts';
+import type { HasPrefixQuotas } from './prefix-quota.ts';
 import type { V2Applied } from './v2-applied.ts';
 
 // ---------------------------------------------------------------------------------------------------- writes
@@ -56,7 +57,7 @@ export interface Requester {
  * `request` must not be changed after `propose`. `requester` is undefined while auth is off.
  *
  * Checked by the caller: shape of the request (empty key, txn limits, duplicate keys, sort options, known alarm action).
- * Checked by the member before proposing: request size, quota and alarms, overload, leader, stopping.
+ * Checked by the member before proposing: request size, quotas and alarms, overload, leader, stopping.
  */
 export type RaftOp =
   | Op<'put', PutRequest>
@@ -383,7 +384,7 @@ export interface FollowerStats {
 // --------------------------------------------------------------------------------------------------- the api
 
 /** Everything a server needs of its member. All methods are called on the member's thread and never throw unless said. */
-export interface MemberApi {
+export interface MemberApi extends HasPrefixQuotas {
   readonly name: string;
   readonly memberId: bigint;
   readonly clusterId: bigint;

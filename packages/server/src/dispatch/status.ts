@@ -7,6 +7,7 @@
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import { StoreDamageError } from '@quorate/storage';
+import { PrefixQuotaError } from '../contracts/prefix-quota.ts';
 
 /** The part of a call that can be ended with a failure; unary calls and streams differ in the method's name only. */
 export interface Failable {
@@ -49,8 +50,9 @@ export function undecodable(thrown: unknown, place: 'unary' | 'stream'): EtcdErr
 /**
  * Errors inside Lock and Election reach etcd's clients without their code, since etcd runs these services through a
  * client of its own: same text, code Unknown. But for a member that stops: the client is to turn to another one.
+ * etcd has no prefix quotas, so that error keeps its code too.
  */
 export function asClientSide(error: EtcdError): EtcdError {
-  if (error === errors.stopped) return error;
+  if (error === errors.stopped || error instanceof PrefixQuotaError) return error;
   return new EtcdError(GrpcCode.Unknown, error.message);
 }

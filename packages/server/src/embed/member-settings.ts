@@ -3,7 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import type { ClientOptions } from '@quorate/client';
 import { defaultHost } from '../config/default-host.ts';
+import { splitList } from '../config/flag-values.ts';
 import { loadCommand, type ServerConfig, SettingsError } from '../config/index.ts';
+import { parsePrefixQuotas } from '../config/prefix-quota.ts';
 import type { Logger } from '../contracts/logger.ts';
 
 /** Paths of PEM files. */
@@ -39,6 +41,10 @@ export interface StartOptions {
   readonly heartbeatIntervalMs?: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
   readonly quotaBackendBytes?: number | undefined;
+  /** Limits on prefixes, written as in `--prefix-quota`: `['/events/=512MiB', '/jobs/=100000keys']`. */
+  readonly prefixQuota?: string | readonly string[] | undefined;
+  /** `'warn'` only logs and counts the writes that exceed a prefix quota. Default: `'enforce'`. */
+  readonly prefixQuotaMode?: 'enforce' | 'warn' | undefined;
   /** Default: none, so that the history grows until writes fail with `database space exceeded`. */
   readonly compaction?: Compaction | undefined;
   readonly enableV2?: boolean | undefined;
@@ -107,6 +113,8 @@ function toFlags(options: StartOptions): Map<string, string> {
     heartbeatIntervalMs,
     electionTimeoutMs,
     quotaBackendBytes,
+    prefixQuota,
+    prefixQuotaMode,
     compaction,
     enableV2,
     clientTls,
@@ -119,6 +127,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     throw new SettingsError(`unknown option "${unknown}"; flags of the etcd command go in "flags"`);
   if (typeof dataDir !== 'string' || dataDir === '')
     throw new SettingsError('option "dataDir" must be the path of the data directory');
+  if (prefixQuota !== undefined) checkPrefixQuota([prefixQuota].flat());
   const unsupported = Object.keys(flags).find((flag) => COMMAND_FLAG.test(flag));
   if (unsupported !== undefined)
     throw new SettingsError(
@@ -140,6 +149,8 @@ function toFlags(options: StartOptions): Map<string, string> {
     'heartbeat-interval': heartbeatIntervalMs,
     'election-timeout': electionTimeoutMs,
     'quota-backend-bytes': quotaBackendBytes,
+    'prefix-quota': prefixQuota,
+    'prefix-quota-mode': prefixQuotaMode,
     'enable-v2': enableV2,
     ...compactionFlags(compaction, flags),
     ...(clientTls && tlsFlags('', clientTls)),
@@ -149,6 +160,16 @@ function toFlags(options: StartOptions): Map<string, string> {
     ([, value]) => value !== undefined,
   );
   return new Map(given.map(([flag, value]) => [flag, String(value)]));
+}
+
+function checkPrefixQuota(items: readonly unknown[]): void {
+  if (items.some((item) => typeof item !== 'string'))
+    throw new SettingsError(`option "prefixQuota" must be a list of strings such as '/jobs/=100000keys'`);
+  try {
+    parsePrefixQuotas(splitList(items.join(',')));
+  } catch (error) {
+    throw new SettingsError(`invalid option "prefixQuota": ${(error as Error).message}`);
+  }
 }
 
 function listedPeerUrl({ name = 'default', initialCluster, flags = {} }: StartOptions): string | undefined {

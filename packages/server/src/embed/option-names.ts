@@ -17,6 +17,8 @@ const OPTION_BY_FLAG: Readonly<Record<string, string>> = {
   'heartbeat-interval': '"heartbeatIntervalMs"',
   'election-timeout': '"electionTimeoutMs"',
   'quota-backend-bytes': '"quotaBackendBytes"',
+  'prefix-quota': '"prefixQuota"',
+  'prefix-quota-mode': '"prefixQuotaMode"',
   'auto-compaction-mode': '"compaction"',
   'auto-compaction-retention': '"compaction"',
   'enable-v2': '"enableV2"',

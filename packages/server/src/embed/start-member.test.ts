@@ -118,6 +118,18 @@ test('a member warns about its quota only above 20 GiB', async () => {
   assert.equal(await warnsAbout(20 * 2 ** 30 + 1), true);
 });
 
+test('prefix quotas are options, and a mistake in them names the option', async () => {
+  const options = { dataDir: join(directory, 'prefix-quota'), clientPort: 0 };
+  await assert.rejects(
+    startMember({ ...options, prefixQuota: ['/a/=1B', '/a/b=1B'] }),
+    /prefixQuota.*overlap/,
+  );
+  await assert.rejects(startMember({ ...options, prefixQuota: { '/a/': 5 } as never }), /list of strings/);
+  await using member = await startMember({ ...options, prefixQuota: ['/a/=1keys'] });
+  await member.client.kv.put('/a/1', '');
+  await assert.rejects(member.client.kv.put('/a/2', ''), { reason: 'prefixQuotaExceeded' });
+});
+
 test('a member that listens on every address advertises its URL in initialCluster', async () => {
   const initialCluster = { a: 'http://a.internal:7001', b: 'http://b.internal:7002' };
   for (const host of ['0.0.0.0', '::']) {

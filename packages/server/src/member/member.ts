@@ -25,6 +25,7 @@ import type {
   SelfStats,
   TxnResult,
 } from '../contracts/member-api.ts';
+import type { HasPrefixQuotas } from '../contracts/prefix-quota.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import type { WriteProgress } from '../contracts/write-progress.ts';
 import type { CheckpointRule, LeaseCheckpointRecord } from '../lease/lessor.ts';
@@ -53,6 +54,7 @@ export class Member implements MemberApi {
   readonly agreement: Agreement;
   readonly fitness: Fitness;
   readonly writeProgress: WriteProgress;
+  readonly prefixQuotas?: HasPrefixQuotas['prefixQuotas'];
 
   readonly #parts: MemberParts;
   readonly #replica: Replica;
@@ -81,6 +83,7 @@ export class Member implements MemberApi {
       inFlight: () => replica.queues.proposals.inFlight,
       onApplied: (listener) => replica.progressed.add(listener),
     };
+    this.prefixQuotas = replica.queues.prefixQuotas;
     const { digests } = replica.context;
     this.agreement = {
       history: () => parts.history.current,

@@ -21,6 +21,7 @@ import { addGrpcMetrics } from './metrics/grpc-metrics.ts';
 import { HealthCounters } from './metrics/health-counters.ts';
 import { addMemberMetrics, type Feature, MemberTimes } from './metrics/member-metrics.ts';
 import { addNetworkMetrics, type NetworkView } from './metrics/network-metrics.ts';
+import { addPrefixQuotaMetrics } from './metrics/prefix-quota-metrics.ts';
 import { addProcessMetrics } from './metrics/process-metrics.ts';
 import { addSettingsMetrics } from './metrics/settings-metrics.ts';
 import { addStoreMetrics, StoreTimes, type WatchNumbers } from './metrics/store-metrics.ts';
@@ -156,6 +157,7 @@ export function createMetrics(
       if (member.agreement !== undefined)
         addAgreementMetrics(memberPart, member.agreement, member.membership);
       if (member.fitness !== undefined) addFitnessMetrics(memberPart, member.fitness);
+      addPrefixQuotaMetrics(memberPart, member);
       member.onStopping(() => memberPart.clear());
     },
     bindBackups: (intervalMs) => {

@@ -47,6 +47,19 @@ export const memberFlags = [
     'Size of the v2 tree above which writes are refused; 0 means an eighth of the memory budget up to 1.5 GiB, and a negative value disables the quota.',
     { memberField: 'quotaV2Bytes' },
   ),
+  flag.list(
+    'prefix-quota',
+    '',
+    "Limits on the live v3 keys under prefixes, such as '/registry/events/=512MiB,/jobs/=100000keys'. The flag may be repeated.",
+    { memberField: 'prefixQuota' },
+  ),
+  flag.choice(
+    'prefix-quota-mode',
+    ['enforce', 'warn'],
+    'enforce',
+    "What happens to a write that exceeds a prefix quota: 'enforce' refuses it, and 'warn' only logs and counts it.",
+    { memberField: 'prefixQuotaMode' },
+  ),
   flag.duration('backend-batch-interval', '100ms', 'Maximum time between database commits; 0 means 100ms.', {
     memberField: 'backendBatchIntervalMs',
     zeroIsDefault: true,

@@ -5,6 +5,7 @@ import type { FitnessWatch } from '../fitness/fitness-watch.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { PrefixQuotas } from '../prefix-quota/prefix-quotas.ts';
 import { LeaseService } from './lease-service.ts';
 import { MembershipChanges } from './membership-changes.ts';
 import { type ProposalHooks, Proposals } from './proposals.ts';
@@ -16,6 +17,8 @@ export interface Queues {
   readonly proposals: Proposals;
   readonly reads: ReadBarriers;
   readonly lease: LeaseService;
+  /** Undefined if no prefix has a quota. */
+  readonly prefixQuotas: PrefixQuotas | undefined;
   start(): void;
   /** Expires and retries what is waiting. */
   tick(nowMs: number): void;
@@ -57,7 +60,11 @@ export function assembleRequests(
     appliedIndex: () => loop.appliedIndex,
     settled: () => lease.leadershipSettled(),
   });
-  const requests = new Requests({ ...context, leadership, driver, proposals, reads });
+  const prefixQuotas =
+    settings.prefixQuota.length === 0
+      ? undefined
+      : new PrefixQuotas({ ...context, proposals, isMidEntry: () => loop.isMidEntry });
+  const requests = new Requests({ ...context, leadership, driver, proposals, reads, prefixQuotas });
   const lease = new LeaseService({
     lessor,
     transport,
@@ -82,6 +89,7 @@ export function assembleRequests(
     proposals,
     reads,
     lease,
+    prefixQuotas,
     start() {
       nextLeaseTickMs = clock.nowMs() + LEASE_TICK_MS;
     },

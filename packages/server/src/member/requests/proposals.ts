@@ -119,6 +119,13 @@ export class Proposals {
     return this.queued + this.pending - Math.min(this.#overdue, this.#forwarded.size);
   }
 
+  /** The requests that may still be applied, as far as this member tracks them. */
+  unappliedOps(): (RaftOp | InternalOp)[] {
+    const proposals = [...this.#forwarded.values()];
+    this.#pending.visitOldest((proposal) => proposals.push(proposal) > 0);
+    return proposals.concat(this.#retried, this.#postponed, this.#queue).map(({ op }) => op);
+  }
+
   /** Queues a client's request; false when too many wait. */
   add(op: RaftOp, sink: ResultSink, nowMs: number): boolean {
     if (this.#queue.length + this.#postponed.length >= MAX_QUEUED_PROPOSALS) return false;

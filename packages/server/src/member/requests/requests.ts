@@ -16,6 +16,9 @@ import type { DiskRoom } from '../fitness/disk-room.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { LogDriver } from '../log/log-driver.ts';
+import { isKeyWrite } from '../prefix-quota/effects.ts';
+import type { PrefixQuotas } from '../prefix-quota/prefix-quotas.ts';
+import { QuotaGate } from '../prefix-quota/quota-gate.ts';
 import type { V2Memory } from '../upkeep/v2-memory.ts';
 import type { Proposals } from './proposals.ts';
 import type { ReadBarriers } from './read-barriers.ts';
@@ -32,6 +35,7 @@ export interface RequestsOptions {
   readonly room: DiskRoom;
   readonly kv: MvccStore;
   readonly v2Memory: V2Memory;
+  readonly prefixQuotas: PrefixQuotas | undefined;
 }
 
 export class Requests {
@@ -41,6 +45,7 @@ export class Requests {
   readonly #proposals: Proposals;
   readonly #reads: ReadBarriers;
   readonly #driver: LogDriver;
+  readonly #quotaGate: QuotaGate | undefined;
   /** Requests rejected on arrival; their sinks are called in the flush. */
   #rejected: { readonly sink: ResultSink | ReadSink; readonly error: EtcdError }[] = [];
   #flushScheduled = false;
@@ -55,6 +60,12 @@ export class Requests {
     this.#proposals = options.proposals;
     this.#reads = options.reads;
     this.#driver = options.driver;
+    this.#quotaGate =
+      options.prefixQuotas &&
+      new QuotaGate(options.prefixQuotas, {
+        propose: (op, sink) => this.#propose(op, sink),
+        readBarrier: (sink) => this.readBarrier(sink),
+      });
   }
 
   /** A client's write. */
@@ -67,6 +78,7 @@ export class Requests {
       return;
     if (op.kind === 'memberUpdate') this.#proposeUpToDate(op, sink);
     else if (op.kind === 'v2') this.#proposeV2(op, sink);
+    else if (this.#quotaGate !== undefined && isKeyWrite(op)) this.#quotaGate.propose(op, sink);
     else this.#propose(op, sink);
   }
 

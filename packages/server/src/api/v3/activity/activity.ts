@@ -10,11 +10,12 @@ import { replyWith, type V3Context } from '../context.ts';
 import { maxActivityReports, maxSpaceScans } from '../limits.ts';
 import { failureOf } from '../mvcc-errors.ts';
 import { reportLeases } from './leases.ts';
+import { reportQuotas } from './quotas.ts';
 import { reportRequests } from './requests.ts';
 import { reportSpace } from './space.ts';
 import { reportWatchers } from './watchers.ts';
 
-type ActivityContext = V3Context<'kv' | 'lease' | 'revision' | 'v2'>;
+type ActivityContext = V3Context<'kv' | 'lease' | 'revision' | 'v2' | 'prefixQuotas'>;
 
 const scanRunning = new EtcdError(
   GrpcCode.ResourceExhausted,
@@ -30,6 +31,7 @@ export function registerActivity(dispatcher: Dispatcher, context: ActivityContex
       ...(yield* reportRequests(activity, { showsV2 })),
       ...(yield* reportWatchers(activity.watcherSources, { showsV2 })),
       ...(yield* reportLeases(member.lease.owned())),
+      quotas: reportQuotas(member),
     });
     return TopResponse.encode(report);
   }
@@ -43,7 +45,8 @@ export function registerActivity(dispatcher: Dispatcher, context: ActivityContex
   });
 
   function* space(request: SpaceRequest): Generator<void, Uint8Array> {
-    return SpaceResponse.encode(SpaceResponse.create({ prefixes: yield* reportSpace(member.kv, request) }));
+    const prefixes = yield* reportSpace(member.kv, request);
+    return SpaceResponse.encode(SpaceResponse.create({ prefixes, quotas: reportQuotas(member) }));
   }
   const scans = new SlicedCalls(context, maxSpaceScans, scanRunning);
   dispatcher.unary(methods.Activity.Space, (call, request) => scans.run(call, space(request)));

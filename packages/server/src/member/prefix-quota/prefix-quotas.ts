@@ -1,0 +1,267 @@
+// Decides whether a write fits the prefix quotas. See DESIGN.md beside this file.
+import { assert, type Clock, prefixRangeEnd } from '@quorate/base';
+import type { Compare } from '@quorate/proto';
+import type { CountedPrefix, MvccStore, PrefixUsage } from '@quorate/storage';
+import { comparesHold } from '../../apply/compares.ts';
+import { describeLimit, type PrefixLimits, parsePrefixQuotas } from '../../config/prefix-quota.ts';
+import type { Logger } from '../../contracts/logger.ts';
+import { PrefixQuotaError, type PrefixQuotaState } from '../../contracts/prefix-quota.ts';
+import type { Proposals } from '../requests/proposals.ts';
+import type { MemberSettings } from '../settings.ts';
+import { type Effect, effectsOf, isKeyWrite, type KeyWrite, unpredictable, visitWrites } from './effects.ts';
+import { intersection, KeySet, type Span, spanOf } from './key-set.ts';
+import { Projection } from './projection.ts';
+
+/** The least time between two warnings about one prefix. */
+const WARNING_INTERVAL_MS = 60_000;
+/** A compare over more keys is not predicted, because it would hold up the member. */
+const MAX_PREDICTED_KEYS = 1000;
+const RESOURCES = ['keys', 'bytes'] as const;
+
+export interface PrefixQuotasOptions {
+  readonly settings: Pick<MemberSettings, 'prefixQuota' | 'prefixQuotaMode'>;
+  readonly kv: MvccStore;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly proposals: Pick<Proposals, 'unappliedOps'>;
+  /** Whether an entry is partly applied. It is then neither in flight nor counted. */
+  readonly isMidEntry: () => boolean;
+}
+
+export interface Quota {
+  readonly limit: PrefixLimits;
+  readonly used: CountedPrefix;
+  readonly span: Span;
+  /** All puts since the last projection and those in flight then, each taken for a new key. It errs high. */
+  readonly estimate: { keys: number; bytes: number };
+  exceededWrites: number;
+  nextWarningMs: number;
+}
+
+interface Excess {
+  readonly quota: Quota;
+  readonly resource: (typeof RESOURCES)[number];
+}
+
+export class PrefixQuotas {
+  readonly isEnforced: boolean;
+  readonly #options: PrefixQuotasOptions;
+  readonly #usage: PrefixUsage;
+  readonly #quotas: ReadonlyMap<CountedPrefix, Quota>;
+  /** The effects of txns in flight that were admitted on a prediction. */
+  readonly #predicted = new WeakMap<object, Effect[]>();
+  /** Made from the writes in flight when they are needed, and kept for at most one turn. */
+  readonly #projections = new Map<Quota, Projection>();
+  #writtenKeys: KeySet | undefined;
+  /** The store's revision when the first of those was made; 0 if there are none. */
+  #cachedRevision = 0;
+
+  constructor(options: PrefixQuotasOptions) {
+    const { settings, kv } = options;
+    const usage = kv.prefixUsage;
+    assert(usage !== undefined, 'the store counts the prefixes that have quotas');
+    this.isEnforced = settings.prefixQuotaMode !== 'warn';
+    this.#options = options;
+    this.#usage = usage;
+    this.#quotas = new Map(
+      parsePrefixQuotas(settings.prefixQuota).map((limit) => {
+        const used = usage.find(limit.prefix) as CountedPrefix;
+        const span = spanOf(limit.prefix, prefixRangeEnd(limit.prefix));
+        const estimate = { keys: 0, bytes: 0 };
+        return [used, { limit, used, span, estimate, exceededWrites: 0, nextWarningMs: -Infinity }];
+      }),
+    );
+  }
+
+  /** False while an entry is partly applied, when a write cannot be judged exactly. */
+  get isSettled(): boolean {
+    return !this.#options.isMidEntry();
+  }
+
+  states(): PrefixQuotaState[] {
+    return Array.from(this.#quotas.values(), ({ limit, used, exceededWrites }) => ({
+      prefix: limit.prefix,
+      name: limit.name,
+      used: { keys: used.keys, bytes: used.bytes },
+      limit: { keys: limit.keys, bytes: limit.bytes },
+      exceededWrites,
+    }));
+  }
+
+  /** The quotas of the keys that a write may put or delete. */
+  touchedBy(op: KeyWrite): Set<Quota> {
+    const touched = new Set<Quota>();
+    visitWrites(
+      op,
+      ({ key }) => {
+        const quota = this.#quotaOf(key);
+        if (quota !== undefined) touched.add(quota);
+      },
+      ({ key, rangeEnd }) => {
+        const span = spanOf(key, rangeEnd);
+        for (const quota of this.#quotas.values()) if (intersection(span, quota.span)) touched.add(quota);
+      },
+    );
+    return touched;
+  }
+
+  /** Admits a write that fits whichever branches it takes. The caller proposes an admitted write at once. */
+  admitIfSafe(op: KeyWrite): boolean {
+    const tight = this.#addToEstimates(op);
+    if (tight !== undefined && !this.isSettled) return false;
+    const effects = tight === undefined ? [] : effectsOf(op, unpredictable);
+    if (tight !== undefined && this.#excessOf(effects, tight) !== undefined) return false;
+    // A txn is proposed again if permissions changed on its way.
+    if (op.kind === 'txn') this.#predicted.delete(op.request);
+    this.#admit(op, effects, tight);
+    return true;
+  }
+
+  /** Judges a write by the branches that it takes in the current state. @returns undefined if it is admitted */
+  decide(op: KeyWrite): PrefixQuotaError | undefined {
+    if (this.#cachedRevision !== this.#options.kv.revision && this.isEnforced) this.#dropCaches();
+    const quotas = this.touchedBy(op);
+    const effects = effectsOf(op, (compares) => this.#predict(compares));
+    const excess = this.#excessOf(effects, quotas);
+    if (excess !== undefined) {
+      const error = this.#report(excess);
+      if (this.isEnforced) return error;
+    }
+    if (op.kind === 'txn') this.#predicted.set(op.request, effects);
+    this.#admit(op, effects, quotas);
+    return undefined;
+  }
+
+  #quotaOf(key: Uint8Array): Quota | undefined {
+    const counted = this.#usage.find(key);
+    return counted && this.#quotas.get(counted);
+  }
+
+  /** @returns the quotas for which the estimate does not show that the write fits, or that have a projection to keep up */
+  #addToEstimates(op: KeyWrite): Set<Quota> | undefined {
+    let tight: Set<Quota> | undefined;
+    visitWrites(
+      op,
+      ({ key, value }) => {
+        const quota = this.#quotaOf(key);
+        if (quota === undefined) return;
+        const { estimate, used, limit } = quota;
+        estimate.keys++;
+        estimate.bytes += key.length + value.length;
+        const fits = used.keys + estimate.keys <= limit.keys && used.bytes + estimate.bytes <= limit.bytes;
+        if (fits && !this.#projections.has(quota)) return;
+        tight ??= new Set();
+        tight.add(quota);
+      },
+      ignore,
+    );
+    return tight;
+  }
+
+  #admit(op: KeyWrite, effects: readonly Effect[], projected: Iterable<Quota> = []): void {
+    for (const quota of projected) {
+      const projection = this.#projectionOf(quota);
+      for (const effect of effects) projection.add(effect);
+      // Making the projection reset the estimate to the writes before this one.
+      this.#estimate(quota, effects);
+    }
+    if (this.#writtenKeys !== undefined) addWrittenKeys(this.#writtenKeys, op);
+  }
+
+  #estimate({ estimate, used }: Quota, effects: readonly Effect[]): void {
+    for (const { key, value } of effects.flatMap(({ puts }) => puts)) {
+      if (this.#usage.find(key) !== used) continue;
+      estimate.keys++;
+      estimate.bytes += key.length + value.length;
+    }
+  }
+
+  #excessOf(effects: readonly Effect[], quotas: Iterable<Quota>): Excess | undefined {
+    for (const quota of quotas) {
+      const projection = this.#projectionOf(quota);
+      for (const effect of effects) {
+        const growth = projection.growthOf(effect);
+        const resource = RESOURCES.find(
+          (name) => growth[name] > 0 && projection.total[name] + growth[name] > quota.limit[name],
+        );
+        if (resource !== undefined) return { quota, resource };
+      }
+    }
+    return undefined;
+  }
+
+  #projectionOf(quota: Quota): Projection {
+    const cached = this.#projections.get(quota);
+    if (cached !== undefined) return cached;
+    const projection = new Projection(this.#usage, quota.used, quota.span);
+    quota.estimate.keys = 0;
+    quota.estimate.bytes = 0;
+    for (const op of this.#options.proposals.unappliedOps()) {
+      if (!isKeyWrite(op)) continue;
+      const effects = this.#predicted.get(op.request) ?? effectsOf(op, unpredictable);
+      for (const effect of effects) projection.add(effect);
+      this.#estimate(quota, effects);
+    }
+    this.#cacheForTurn();
+    this.#projections.set(quota, projection);
+    return projection;
+  }
+
+  /** A compare of a key that a write in flight may change could go either way. */
+  #predict(compares: readonly Compare[]): boolean | undefined {
+    const { kv, proposals } = this.#options;
+    if (this.#writtenKeys === undefined) {
+      this.#cacheForTurn();
+      this.#writtenKeys = new KeySet();
+      for (const op of proposals.unappliedOps()) if (isKeyWrite(op)) addWrittenKeys(this.#writtenKeys, op);
+    }
+    const written = this.#writtenKeys;
+    const settled = compares.filter(
+      ({ key, rangeEnd }) =>
+        !written.overlaps(spanOf(key, rangeEnd)) &&
+        (rangeEnd.length === 0 || kv.count(key, rangeEnd) <= MAX_PREDICTED_KEYS),
+    );
+    if (!comparesHold(kv, settled)) return false;
+    return settled.length === compares.length ? true : undefined;
+  }
+
+  #cacheForTurn(): void {
+    if (this.#cachedRevision !== 0) return;
+    this.#cachedRevision = this.#options.kv.revision;
+    this.#options.clock.defer(() => this.#dropCaches());
+  }
+
+  #dropCaches(): void {
+    this.#cachedRevision = 0;
+    this.#projections.clear();
+    this.#writtenKeys = undefined;
+  }
+
+  #report({ quota, resource }: Excess): PrefixQuotaError {
+    const { clock, logger } = this.#options;
+    const limit = describeLimit(quota.limit, resource);
+    quota.exceededWrites++;
+    if (clock.nowMs() >= quota.nextWarningMs) {
+      quota.nextWarningMs = clock.nowMs() + WARNING_INTERVAL_MS;
+      const outcome = this.isEnforced ? 'refusing writes that grow it' : 'accepting writes in warn mode';
+      logger.warn(`prefix quota exceeded; ${outcome}`, {
+        prefix: quota.limit.name,
+        limit,
+        'used-keys': quota.used.keys,
+        'used-bytes': quota.used.bytes,
+        'exceeded-writes': quota.exceededWrites,
+      });
+    }
+    return new PrefixQuotaError(quota.limit.name, limit);
+  }
+}
+
+function addWrittenKeys(written: KeySet, op: KeyWrite): void {
+  visitWrites(
+    op,
+    ({ key }) => written.add(spanOf(key)),
+    ({ key, rangeEnd }) => written.add(spanOf(key, rangeEnd)),
+  );
+}
+
+function ignore(): void {}
