@@ -2,6 +2,7 @@
 export * from './activity/activity.ts';
 export * from './activity/describe.ts';
 export * from './activity/merge.ts';
+export * from './activity/quotas.ts';
 export * from './bytes.ts';
 export { restorePointAgeSeconds } from './doctor/backups.ts';
 export { checkAgain } from './doctor/commands.ts';
@@ -10,6 +11,7 @@ export { diagnose } from './doctor/diagnose.ts';
 export { hasTooFewSlowSyncs } from './doctor/disks.ts';
 export * from './doctor/facts.ts';
 export { settingsOf } from './doctor/settings.ts';
+export { isFillingUp } from './doctor/space.ts';
 export * from './edits/commit-edits.ts';
 export * from './edits/describe-edits.ts';
 export { KeyFileError } from './edits/key-file-source.ts';

@@ -25,7 +25,7 @@ describe('web console', { skip: withoutBrowser }, () => {
   before(async () => {
     cluster = await TestCluster.start({
       kinds: ['ours', 'ours', 'ours'],
-      args: [...CHEAP_BCRYPT, '--election-timeout=2500'],
+      args: [...CHEAP_BCRYPT, '--election-timeout=2500', '--prefix-quota=/<b>/=4keys'],
     });
     const leader = await cluster.leader();
     home = cluster.members.find((member) => member !== leader)!;
@@ -219,6 +219,13 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.click('Measure space');
     await ui.page.getByRole('row', { name: /^\/<i>\/ .* 391 KiB/ }).waitFor();
     await ui.capture('activity');
+  });
+
+  test('activity shows the usage of a prefix quota', async () => {
+    await client.kv.put('/<b>/k', 'v');
+    await ui.page.getByRole('row', { name: /^\/<b>\/ .*7 B .*1 of 4 .*25%/ }).waitFor();
+    await ui.capture('quotas');
+    await client.kv.delete('/<b>/k');
   });
 
   test('a v2 edit detects a conflict and keeps the TTL', async () => {

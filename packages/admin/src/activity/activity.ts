@@ -53,6 +53,18 @@ export interface LeaseOwner {
   readonly keys: number;
 }
 
+/** Bytes are those of the live keys and their values. */
+export interface PrefixQuota {
+  readonly name: string;
+  readonly keys: number;
+  readonly bytes: number;
+  /** 0 if there is no such limit. */
+  readonly maxKeys: number;
+  readonly maxBytes: number;
+  readonly exceededWrites: number;
+  readonly isEnforced: boolean;
+}
+
 export interface Activity {
   readonly windowSeconds: number;
   readonly isSampled: boolean;
@@ -68,6 +80,7 @@ export interface Activity {
   /** Only leases whose owner is known. */
   readonly leases: readonly LeaseOwner[];
   readonly leaseCount: number;
+  readonly quotas: readonly PrefixQuota[];
 }
 
 export interface PrefixSpace {
@@ -83,6 +96,7 @@ export interface Space {
   readonly total: PrefixSpace;
   /** Largest first. */
   readonly prefixes: readonly PrefixSpace[];
+  readonly quotas: readonly PrefixQuota[];
 }
 
 /** A message in the gateway's form: zero fields are absent, integers are strings, and bytes are in base64. */
@@ -175,6 +189,18 @@ function readSource(source: Message, member: string): Source {
   };
 }
 
+function readQuotas(response: Message): PrefixQuota[] {
+  return response.list('quotas').map((quota) => ({
+    name: quota.bytes('prefix'),
+    keys: quota.number('keys'),
+    bytes: quota.number('bytes'),
+    maxKeys: quota.number('max_keys'),
+    maxBytes: quota.number('max_bytes'),
+    exceededWrites: quota.number('exceeded_writes'),
+    isEnforced: !quota.has('warn_only'),
+  }));
+}
+
 /** @param json the response at `TOP_PATH` */
 export function readActivity(json: unknown, memberName: string): Activity {
   const top = new Message(json);
@@ -213,6 +239,7 @@ export function readActivity(json: unknown, memberName: string): Activity {
       keys: owner.number('keys'),
     })),
     leaseCount: top.number('lease_count'),
+    quotas: readQuotas(top),
   });
 }
 
@@ -230,5 +257,6 @@ export function readSpace(json: unknown): Space {
     revision: space.message('header').number('revision'),
     total: { name: 'total', ...sum(prefixes, ['keys', 'revisions', 'liveBytes', 'historyBytes']) },
     prefixes: prefixes.sort((a, b) => b.liveBytes + b.historyBytes - (a.liveBytes + a.historyBytes)),
+    quotas: readQuotas(space),
   };
 }

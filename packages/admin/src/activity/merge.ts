@@ -40,6 +40,12 @@ export function mergeActivity(members: readonly Activity[]): Activity {
     ),
     // Every member has all leases.
     leaseCount: largest(({ leaseCount }) => leaseCount),
+    // Members with different settings get a row each.
+    quotas: combine(
+      members.flatMap(({ quotas }) => quotas),
+      ({ name, maxKeys, maxBytes, isEnforced }) => `${maxKeys} ${maxBytes} ${isEnforced} ${name}`,
+      ['exceededWrites'],
+    ),
   });
   return { ...merged, slowest: merged.slowest.slice(0, MAX_SLOWEST) };
 }

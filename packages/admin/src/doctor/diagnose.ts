@@ -5,6 +5,7 @@ import { checkClusters, checkData } from './data.ts';
 import { checkDisks } from './disks.ts';
 import { type ClusterFacts, type Finding, leaderOf, responding } from './facts.ts';
 import { checkPeerLinks } from './peer-links.ts';
+import { checkPrefixQuotas } from './prefixes.ts';
 import { checkSetup } from './setup.ts';
 import { checkSpace } from './space.ts';
 
@@ -21,6 +22,7 @@ const WORST_FIRST = [
   'disk-space',
   'connection-limit',
   'quota',
+  'prefix-quota',
 ];
 
 /** A finding of the first check is left out if one of the others reports all of its members. */
@@ -70,6 +72,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...checkPeerLinks(facts),
     ...checkData(facts),
     ...(witness === undefined ? [] : checkSpace(facts, witness)),
+    ...checkPrefixQuotas(facts),
     ...checkDisks(facts),
     ...checkBackups(facts),
     ...checkSetup(facts),

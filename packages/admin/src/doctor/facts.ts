@@ -1,5 +1,6 @@
 // What `etcdctl doctor` and the console learn about a cluster, and what they conclude. Most facts come from /metrics,
 // which needs neither a quorum nor a login, and which Go etcd serves under the same names.
+import type { Space } from '../activity/activity.ts';
 import type { Metrics } from '../metrics.ts';
 import { type CommandOptions, type Connection, etcdctlCommand } from '../printed-command.ts';
 
@@ -53,6 +54,8 @@ export interface OpenPort {
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[];
   readonly nowMs: number;
+  /** A scan of the store. It is made only if the store is filling up, and needs the root role. */
+  readonly space?: Space | undefined;
   /** How the observer reached the cluster. The findings' commands reach it in the same way. */
   readonly connection: Connection;
 }

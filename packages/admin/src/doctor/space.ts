@@ -12,6 +12,7 @@ import {
   type RespondingMember,
   responding,
 } from './facts.ts';
+import { describeDominantPrefix } from './prefixes.ts';
 import { settingsOf } from './settings.ts';
 
 /** The share of the quota from which members log a warning too. */
@@ -34,6 +35,11 @@ function usageOf(member: RespondingMember): { quota: number; counted: number; in
 function isNearQuota(member: RespondingMember): boolean {
   const { quota, counted } = usageOf(member);
   return quota > 0 && counted >= QUOTA_WARNING_SHARE * quota;
+}
+
+/** Whether a scan of the store would add to the findings. */
+export function isFillingUp(facts: ClusterFacts): boolean {
+  return responding(facts).some(isNearQuota);
 }
 
 /** It discards at least half of the history. Undefined if there is none, because the command would then fail. */
@@ -82,10 +88,11 @@ function remedy(
   }
   const compact = compaction(facts, witness, isAlarmed ? 0 : KEPT_REVISIONS);
   const grow = 'delete keys that are not needed and run doctor again, or raise --quota-backend-bytes.';
+  const cap = describeDominantPrefix(facts).advice;
   if (compact === undefined)
-    return { advice: `There is no history to discard, so ${grow}`, command: top ?? statusTable(facts) };
+    return { advice: `There is no history to discard, so ${grow}${cap}`, command: top ?? statusTable(facts) };
   return {
-    advice: `This command discards ${isAlarmed ? 'the' : 'old'} history for good, and frees its space. If that is not enough, ${grow}${preventionAdvice(facts)}${top ? ` To see what fills the store, run: ${top}` : ''}`,
+    advice: `This command discards ${isAlarmed ? 'the' : 'old'} history for good, and frees its space. If that is not enough, ${grow}${cap}${preventionAdvice(facts)}${top ? ` To see what fills the store, run: ${top}` : ''}`,
     command: [compact, defragment, ...disarm].join(' && '),
   };
 }
@@ -110,12 +117,13 @@ export function* checkSpace(facts: ClusterFacts, witness: RespondingMember): Gen
   const full = responding(facts).filter(isNearQuota);
   const members = alarmed(facts, 'NOSPACE');
   const hasFullDisk = responding(facts).some((member) => conditionOf(facts, member) === 'disk-full');
+  const culprit = describeDominantPrefix(facts).problem;
   if (members !== undefined && (full.length > 0 || !hasFullDisk)) {
     yield {
       check: 'alarm',
       severity: 'critical',
       members,
-      problem: `The NOSPACE alarm is raised for ${members.join(', ') || 'a member'}, so the cluster rejects writes.`,
+      problem: `The NOSPACE alarm is raised for ${members.join(', ') || 'a member'}, so the cluster rejects writes.${culprit}`,
       ...remedy(facts, witness, true),
     };
   } else if (full.length > 0) {
@@ -127,7 +135,7 @@ export function* checkSpace(facts: ClusterFacts, witness: RespondingMember): Gen
       check: 'quota',
       severity: 'warning',
       members: namesOf(full),
-      problem: `${uses.join(' ')} Writes fail when it is full.`,
+      problem: `${uses.join(' ')} Writes fail when it is full.${culprit}`,
       ...remedy(facts, witness, false),
     };
   } else {

@@ -1,7 +1,18 @@
 /** Collects the facts that `doctor` judges. What cannot be learned is noted, and the rest goes on. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ClusterFacts, hasTooFewSlowSyncs, type MemberFacts, namesOf } from '@quorate/admin';
+import {
+  type ClusterFacts,
+  hasTooFewSlowSyncs,
+  isFillingUp,
+  isQuorate,
+  type MemberFacts,
+  namesOf,
+  readSpace,
+  responding,
+  type Space,
+} from '@quorate/admin';
 import { describeError, type EtcdClient, parseEndpoint } from '@quorate/client';
+import { SpaceResponse, toJson } from '@quorate/proto';
 import { connectionOf } from '../cli/advice.ts';
 import { openClient } from '../v3/client-factory.ts';
 import type { CommandContext } from '../v3/context.ts';
@@ -15,6 +26,8 @@ import { type Scrape, scrapeMember } from './scrape.ts';
 const SETTLE_MS = 500;
 /** A disk that looks slow is watched for up to this many further intervals. */
 const MAX_EXTRA_SCRAPES = 8;
+/** For the scan of a store that is filling up, unless --command-timeout is given. */
+const SCAN_TIMEOUT_MS = 30_000;
 
 export interface Examination {
   readonly facts: ClusterFacts;
@@ -67,6 +80,19 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
       return compactRevision >= revision ? undefined : { scope: `${compactRevision}`, value: hash };
     } catch (error) {
       unchecked.add(`whether the members hold the same data: ${describeError(error)}`);
+      return undefined;
+    }
+  };
+
+  const scanSpace = async (facts: ClusterFacts): Promise<Space | undefined> => {
+    const url = responding(facts).find((one) => isQuorate(one) && !(one.read && 'error' in one.read))?.url;
+    if (url === undefined || !isFillingUp(facts)) return undefined;
+    const limit = flags.changed('command-timeout') ? context.limited : { timeoutMs: SCAN_TIMEOUT_MS };
+    try {
+      const response = await (await clientAt(url)).maintenance.space(url, {}, limit);
+      return readSpace(JSON.parse(toJson(SpaceResponse, response)));
+    } catch (error) {
+      unchecked.add(`which prefix fills the store: ${describeError(error)}`);
       return undefined;
     }
   };
@@ -127,10 +153,9 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
     );
     if (members.some(({ metrics }) => metrics !== undefined) && !hasBackups)
       unchecked.add('backups: no member has --archive-url or --backup-dir');
-    return {
-      facts: { members, nowMs: Date.now(), connection: connectionOf(context) },
-      unchecked: [...unchecked],
-    };
+    const facts = { members, nowMs: Date.now(), connection: connectionOf(context) };
+    const space = await scanSpace(facts);
+    return { facts: { ...facts, space }, unchecked: [...unchecked] };
   } finally {
     for (const client of clients.values()) (await client).close();
   }

@@ -1,6 +1,7 @@
 /** The tables of `etcdctl top` as lines of text. Numbers come first, so that a long key runs off the screen alone. */
 import {
   type Activity,
+  describeQuota,
   formatCount,
   formatPerSecond,
   formatSize,
@@ -96,6 +97,17 @@ export function spaceTable({ total, prefixes }: Space): Table {
         ...[formatCount(keys), formatCount(revisions), name],
       ],
     ),
+  };
+}
+
+export function quotaTable({ quotas }: Space): Table {
+  return {
+    header: ['USED', 'SIZE', 'KEYS', 'EXCEEDED', 'MODE', 'QUOTA'],
+    numberColumns: 4,
+    rows: quotas.map((quota) => {
+      const { used, size, keys, exceeded, mode } = describeQuota(quota);
+      return [used, size, keys, exceeded, mode, quota.name];
+    }),
   };
 }
 

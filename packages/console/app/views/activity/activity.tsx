@@ -20,6 +20,7 @@ import { Button, Picker } from '../../ui/controls.tsx';
 import { Badge, Card, Empty, Fact, Notice, Page } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
 import { type Ranking, SpaceTable } from '../../ui/space-table.tsx';
+import { Quotas } from './quotas.tsx';
 import { formatRate, MEASURE_NAMES, Requests } from './requests.tsx';
 import { TopRows } from './top-rows.tsx';
 
@@ -151,6 +152,7 @@ function Tables({ activity }: ActivityProps): VNode {
       <Slowest activity={activity} />
       <Watchers activity={activity} />
       <Leases activity={activity} />
+      <Quotas quotas={activity.quotas} />
       <Space />
       {notesOn(activity).map((note) => (
         <p key={note} class="muted">

@@ -10,7 +10,7 @@ import { printable, stdout } from '../../cli/output.ts';
 import { MAX_TOP_INTERVAL_MS, MIN_TOP_INTERVAL_MS } from '../../limits.ts';
 import { failureOf, findTargets, MemberPoll, type Report } from '../../top/members.ts';
 import { Screen, SORT_NAMES } from '../../top/screen.ts';
-import { activityTables, linesOf, spaceTable, summaryOf } from '../../top/tables.ts';
+import { activityTables, linesOf, quotaTable, spaceTable, summaryOf } from '../../top/tables.ts';
 import { v2Credentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
 
@@ -122,9 +122,9 @@ async function printSpace(context: CommandContext, { isJson, maxRows }: TopOptio
         .catch((error: unknown) => void failures.push(failureOf(name, error)));
       if (response === undefined) continue;
       const space = readSpace(JSON.parse(toJson(SpaceResponse, response)));
-      stdout.write(
-        `${isJson ? JSON.stringify(space) : linesOf(spaceTable(space), maxRows + 1).join('\n')}\n`,
-      );
+      const lines = linesOf(spaceTable(space), maxRows + 1);
+      if (space.quotas.length > 0) lines.push('', ...linesOf(quotaTable(space), space.quotas.length));
+      stdout.write(`${isJson ? JSON.stringify(space) : lines.join('\n')}\n`);
       return;
     }
   }

@@ -1,0 +1,92 @@
+// Findings about prefixes: the one that fills the store, and those that are at their quotas.
+import { OTHER, type PrefixSpace, type Space, sum } from '../activity/activity.ts';
+import { formatPercent, NEARLY_FULL_SHARE } from '../activity/quotas.ts';
+import { unescapeBytes } from '../bytes.ts';
+import { shellCommand } from '../printed-command.ts';
+import { topAt } from './commands.ts';
+import { type ClusterFacts, type Finding, responding } from './facts.ts';
+
+/** These hold everything, so a quota on them would stop every write, as the store's does. */
+const ROOTS = ['/', '/registry/'];
+/** Smaller records are mostly metadata, which a limit on bytes does not count. */
+const SMALL_RECORD_BYTES = 256;
+
+const sizeOf = ({ liveBytes, historyBytes }: PrefixSpace): number => liveBytes + historyBytes;
+
+/** The longest prefix that holds over half of the records' bytes. */
+function dominantPrefix({ total, prefixes }: Space): PrefixSpace | undefined {
+  const rows = prefixes.filter(({ name }) => name !== OTHER);
+  const names = rows.flatMap(({ name }) => [
+    name,
+    ...Array.from(name.matchAll(/[/:]/g), ({ index }) => name.slice(0, index + 1)),
+  ]);
+  return [...new Set(names)]
+    .filter((name) => name !== '' && !ROOTS.includes(name))
+    .sort((a, b) => b.length - a.length)
+    .map((name) => {
+      const under = rows.filter((row) => unescapeBytes(row.name).startsWith(unescapeBytes(name)));
+      return { name, ...sum(under, ['keys', 'revisions', 'liveBytes', 'historyBytes']) };
+    })
+    .find((prefix) => sizeOf(prefix) > sizeOf(total) / 2);
+}
+
+/** No more than the prefix holds now. */
+function suggestedLimit({ keys, liveBytes }: PrefixSpace): string {
+  const roundDown = (count: number): number => count - (count % 10 ** Math.max(0, `${count}`.length - 2));
+  if (liveBytes < SMALL_RECORD_BYTES * keys) return `${roundDown(keys)}keys`;
+  const [unit, size] = liveBytes >= 10 * 2 ** 20 ? ['MiB', 2 ** 20] : ['KiB', 2 ** 10];
+  return `${Math.max(1, roundDown(Math.floor(liveBytes / size)))}${unit}`;
+}
+
+function capAdvice(prefix: PrefixSpace, { quotas }: Space): string {
+  const bytes = unescapeBytes(prefix.name);
+  const existing = quotas.find(
+    ({ name }) => bytes.startsWith(unescapeBytes(name)) || unescapeBytes(name).startsWith(bytes),
+  );
+  if (existing !== undefined) {
+    return existing.isEnforced
+      ? `The quota on ${existing.name} overlaps ${prefix.name}; lower or widen that one in --prefix-quota.`
+      : `The quota on ${existing.name} only warns; restart the members with --prefix-quota-mode=enforce.`;
+  }
+  const escaped = prefix.name.replace(/[,=*\ufffd]/g, (character) =>
+    Array.from(new TextEncoder().encode(character), (byte) => `\\x${byte.toString(16)}`).join(''),
+  );
+  const flag = shellCommand(['--prefix-quota', `${escaped}=${suggestedLimit(prefix)}`]);
+  return `To stop the growth of ${prefix.name}, add ${flag} to the flags of every member.`;
+}
+
+/** Sentences for a finding about a store that is filling up, each with a leading space. Empty if no prefix dominates. */
+export function describeDominantPrefix({ space }: ClusterFacts): Pick<Finding, 'problem' | 'advice'> {
+  const prefix = space && dominantPrefix(space);
+  if (space === undefined || prefix === undefined) return { problem: '', advice: '' };
+  const share = formatPercent(sizeOf(prefix) / sizeOf(space.total));
+  const problem = ` The prefix ${prefix.name} holds ${share} of the data`;
+  // A prefix quota does not limit history.
+  if (prefix.historyBytes > prefix.liveBytes)
+    return { problem: `${problem}, mostly as history.`, advice: '' };
+  return { problem: `${problem}.`, advice: ` ${capAdvice(prefix, space)}` };
+}
+
+export function* checkPrefixQuotas(facts: ClusterFacts): Generator<Finding> {
+  for (const member of responding(facts)) {
+    const { metrics } = member;
+    const isEnforced = metrics.samples('quorate_prefix_quota_exceeded_total')[0]?.labels['mode'] !== 'warn';
+    for (const { labels, value: limit } of metrics.samples('quorate_prefix_quota_limit')) {
+      const { prefix = '', resource } = labels;
+      const used = metrics.sum(
+        'quorate_prefix_quota_used',
+        (of) => of['prefix'] === prefix && of['resource'] === resource,
+      );
+      const command = topAt(facts, member, '--space');
+      if (used < NEARLY_FULL_SHARE * limit || command === undefined) continue;
+      yield {
+        check: 'prefix-quota',
+        severity: 'warning',
+        members: [member.name],
+        problem: `The prefix ${prefix.replace(/\\(.)/g, '$1')} uses ${formatPercent(used / limit)} of its quota of ${resource}.`,
+        advice: `${isEnforced ? 'Writes that exceed it fail.' : 'In warn mode, writes that exceed it succeed.'} Delete keys, or raise --prefix-quota on every member.`,
+        command,
+      };
+    }
+  }
+}
