@@ -85,6 +85,21 @@ groups:
           summary: "{{ $labels.instance }} uses more than 90% of its quota."
           description: Delete keys, compact, or raise --quota-backend-bytes.
 
+      - alert: QuoratePrefixQuotaNearlyFull
+        expr: max by (job, prefix, resource) (quorate_prefix_quota_used{job=~"quorate.*"} / quorate_prefix_quota_limit) > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The prefix {{ $labels.prefix }} uses more than 90% of its quota of {{ $labels.resource }}."
+          description: Run etcdctl top --space. Delete keys under the prefix, or raise --prefix-quota on every member.
+
+      - alert: QuoratePrefixQuotaExceeded
+        expr: sum by (job, prefix, mode) (increase(quorate_prefix_quota_exceeded_total{job=~"quorate.*"}[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes exceed the quota of the prefix {{ $labels.prefix }} (mode {{ $labels.mode }})."
+          description: Unless the mode is warn, they fail. Run etcdctl top to find the writer.
+
       - alert: QuorateDiskNearlyFull
         expr: quorate_disk_free_bytes{job=~"quorate.*"} / quorate_disk_size_bytes < 0.1
         for: 5m

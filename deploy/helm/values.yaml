@@ -49,6 +49,11 @@ archive:
   # age public keys.
   recipients: []
 
+# Limits on key prefixes, as in --prefix-quota: for example [/registry/events/=512MiB, /jobs/=100000keys].
+prefixQuota: []
+# enforce refuses a write that exceeds one; warn only logs and counts it.
+prefixQuotaMode: enforce
+
 # A ServiceMonitor and a PrometheusRule with the alerts, for the Prometheus Operator.
 monitoring:
   enabled: false

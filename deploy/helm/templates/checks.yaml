@@ -36,6 +36,16 @@
 {{- fail (printf "extraEnv cannot set %s: the chart builds the members' addresses from it" .name) }}
 {{- end }}
 {{- end }}
+{{- range $at, $quota := .Values.prefixQuota }}
+{{- $prefix := regexReplaceAll "=[^=]*$" $quota "" }}
+{{- range $otherAt, $other := $.Values.prefixQuota }}
+{{- $otherPrefix := regexReplaceAll "=[^=]*$" $other "" }}
+{{- $isPair := and (eq $prefix $otherPrefix) (ne (hasSuffix "B" $quota) (hasSuffix "B" $other)) }}
+{{- if and (ne $at $otherAt) (hasPrefix $prefix $otherPrefix) (not $isPair) }}
+{{- fail (printf "prefixQuota cannot hold both %q and %q: they overlap" $quota $other) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- range .Values.extraArgs }}
 {{- if not (regexMatch "^--[a-z][-a-z0-9]*(=|$)" .) }}
 {{- fail (printf "extraArgs cannot hold %q: write each flag as --name=value" .) }}

@@ -121,6 +121,10 @@ spec:
             - --archive-recipient={{ join "," . }}
             {{- end }}
             {{- end }}
+            {{- with .Values.prefixQuota }}
+            - {{ include "quorate.literal" (print "--prefix-quota=" (join "," .)) }}
+            - --prefix-quota-mode={{ $.Values.prefixQuotaMode | default "enforce" }}
+            {{- end }}
             {{- range .Values.extraArgs }}
             - {{ include "quorate.literal" . }}
             {{- end }}

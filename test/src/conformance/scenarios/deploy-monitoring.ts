@@ -45,6 +45,12 @@ const CASES: Readonly<Record<string, readonly Series[]>> = {
     ['etcd_mvcc_db_total_size_in_use_in_bytes', '80', '95'],
     ['etcd_server_quota_backend_bytes', '100', '100'],
   ],
+  QuoratePrefixQuotaNearlyFull: [
+    ['quorate_prefix_quota_used', '80', '95', 'prefix="/a/",resource="keys"'],
+    ['quorate_prefix_quota_used', '5000', '5000', 'prefix="/a/",resource="bytes"'],
+    ['quorate_prefix_quota_limit', '100', '100', 'prefix="/a/",resource="keys"'],
+  ],
+  QuoratePrefixQuotaExceeded: [['quorate_prefix_quota_exceeded_total', '3', '0+1', 'prefix="/a/"']],
   QuorateDiskNearlyFull: [
     ['quorate_disk_free_bytes', '20', '5'],
     ['quorate_disk_size_bytes', '100', '100'],
@@ -109,12 +115,13 @@ function metricsOf(query: string): string[] {
   );
 }
 
-/** Scrapes a member that has a certificate, backups, an archive, a peer, an alarm and a v2 key, since some metrics need them. */
+/** Scrapes a member that has a certificate, backups, an archive, a quota, a peer, an alarm and a v2 key, since some metrics need them. */
 async function scrape(): Promise<string> {
   const names = { commonName: 'member', alternativeNames: ['IP:127.0.0.1'] };
   const { cert, key } = new CertificateAuthority('.', 'ca').issue('member', names);
   const args = [
     '--backup-dir=backups',
+    '--prefix-quota=/a/=1MiB',
     `--archive-url=file://${resolve('archive')}`,
     `--cert-file=${cert}`,
     `--key-file=${key}`,

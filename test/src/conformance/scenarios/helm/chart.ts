@@ -36,6 +36,12 @@ const REFUSED: readonly (readonly [values: object, message: RegExp])[] = [
   [{ resources: { limits: { memory: '1.5GB' } } }, /memory/],
   [{ toolResources: { limits: { memory: 1e6 } } }, /toolResources.requests.memory/],
   [{ extraEnv: [{ name: 'POD', value: 'a' }] }, /cannot set POD/],
+  ...['/a/=5MB', '/a/=0keys', '/a,b/=1B', '=1B'].map(
+    (item) => [{ prefixQuota: [item] }, /prefixQuota/] as const,
+  ),
+  [{ prefixQuota: ['/a/b/=1keys', '/a/=1MiB'] }, /overlap/],
+  [{ prefixQuota: ['/a/=1GiB', '/a/=1MiB'] }, /overlap/],
+  [{ prefixQuotaMode: 'log' }, /prefixQuotaMode/],
   [{ updateStrategy: 'Recreate' }, /updateStrategy/],
   [{ fullnameOverride: 'a.b' }, /host name/],
   [{ resources: { limits: { memory: '512Mi' } } }, /requests.memory \(1Gi\) exceeds/],
@@ -82,6 +88,16 @@ export const chart: Scenario = {
       extraArgs: ['--join-timeout=1m', '--enable-pprof'],
       archive: { claimName: 'a', retention: 0 },
     });
+
+    check('prefix quotas become flags');
+    const limited = await render(
+      { prefixQuota: ['/a: $(POD)/=1.5GiB', '/a: $(POD)/=5keys'], prefixQuotaMode: 'warn' },
+      'q',
+    );
+    assert.deepEqual((limited('StatefulSet/q', `${MEMBER}.command`) as string[]).slice(-2), [
+      '--prefix-quota=/a: $$(POD)/=1.5GiB,/a: $$(POD)/=5keys',
+      '--prefix-quota-mode=warn',
+    ]);
 
     check("users' text stays text");
     const text = 'a: "b" #{{ .Release.Name }}\n- $(POD) \\';
