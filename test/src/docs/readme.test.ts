@@ -1,15 +1,15 @@
-// The README shows real output: the commands under "Use" run here, and its cluster in tutorial.long.test.ts.
+// The README shows real output: the commands under "Run it" run here, and its cluster in pages.long.test.ts.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePort, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
-import { consoleExamples } from './console-blocks.ts';
+import { consoleExamples, sectionOf } from './console-blocks.ts';
 
 test('the commands of the README print what it shows', async () => {
   const page = readFileSync(join(projectRoot, 'README.md'), 'utf8');
-  const found = consoleExamples(page.slice(page.indexOf('\n## Use\n')));
+  const found = consoleExamples(sectionOf(page, 'Run it'));
   assert.ok(found.length >= 5, 'the README has examples');
   const directory = temporaryDirectory();
   const member = await startMember({

@@ -1,0 +1,111 @@
+// Types the commands of each page as written, in a private network, and compares what they print. Like a person, it waits
+// for a server that it has started, and presses Ctrl-C where the page shows `^C`.
+import assert from 'node:assert/strict';
+import { readFileSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { isInstalled } from '../conformance/run-command.ts';
+import { isolated, noIsolation } from '../harness/isolation.ts';
+import { projectRoot, temporaryDirectory } from '../harness/process.ts';
+import { consoleExamples, patternOf, sectionOf } from './console-blocks.ts';
+import { quote, Shell } from './shell.ts';
+
+interface Page {
+  readonly path: string;
+  readonly section?: string;
+  readonly needs?: readonly string[];
+  /** The commands that bring about the situation which the page describes in words. */
+  readonly setUp?: (text: string) => string[];
+}
+
+const START_MEMBER = 'etcd --data-dir data 2>etcd.log &';
+
+const PAGES: readonly Page[] = [
+  {
+    path: 'README.md',
+    section: 'Try a cluster',
+    setUp: (text) => [
+      `(cd ${quote(projectRoot)} && ${/```sh\n(.*)/.exec(text)?.[1]}) >cluster.log 2>&1 &`,
+      untilHealthy('127.0.0.1:2379'),
+    ],
+  },
+  { path: 'docs/TUTORIAL.md', needs: ['dnsmasq'], setUp: startNameServer },
+  { path: 'docs/PROXIES.md' },
+  { path: 'docs/SECURITY.md' },
+  { path: 'docs/AUTH.md' },
+  { path: 'docs/MIGRATION.md', setUp: () => [START_MEMBER, 'etcdctl set /app/color blue'] },
+  {
+    path: 'docs/reference/STORAGE.md',
+    setUp: () => [START_MEMBER, 'etcdctl put planet mars', 'kill $!; wait'],
+  },
+];
+
+/** Serves the page's SRV records as the only name server. */
+function startNameServer(text: string): string[] {
+  const records = [...text.matchAll(/^(\S+)\. IN SRV 0 0 (\d+) (\S+)\.$/gm)].map(
+    ([, name, port, host]) => `--srv-host=${name},${host},${port}`,
+  );
+  return [
+    'echo nameserver 127.0.0.1 >resolv.conf && mount --bind resolv.conf /etc/resolv.conf || exit',
+    `(dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --local=/test/ ${records.join(' ')} >dns.log 2>&1 &)`,
+  ];
+}
+
+function untilHealthy(address: string): string {
+  const tls = address.startsWith('https:')
+    ? '--cacert pki/ca.crt --cert pki/root.crt --key pki/root.key'
+    : '';
+  const url = address.includes('://') ? address : `http://${address}`;
+  return `until curl -sf ${tls} ${url}/health >/dev/null; do sleep 0.1; done`;
+}
+
+/** The client addresses of the servers that a command starts. */
+function serversOf(command: string): string[] {
+  if (command.includes('do member')) return [1, 2, 3].map((n) => `127.0.0.1:${n}2379`);
+  if (!/^\S*etcd .*&$/s.test(command)) return [];
+  const defaultPort = command.includes('gateway')
+    ? 23790
+    : command.includes('discovery-service')
+      ? 8087
+      : 2379;
+  return [/--listen-(?:client-urls|addr) (\S+)/.exec(command)?.[1] ?? `127.0.0.1:${defaultPort}`];
+}
+
+/** Interrupts a command once it has printed that many lines. */
+function interrupted(command: string, lines: number): string {
+  const untilPrinted = `until [ $(wc -l <printed) -ge ${lines} ]; do sleep 0.1; done`;
+  return `(: >printed; ${command} >>printed 2>&1 & ${untilPrinted}; kill $!; wait; cat printed; echo ^C)`;
+}
+
+for (const { path, section, needs = [], setUp } of PAGES) {
+  const missing = ['curl', ...needs].find((name) => !isInstalled(name));
+  const skip = noIsolation || (missing !== undefined && `needs ${missing}`);
+  test(`the commands of ${path} print what it shows`, { skip }, async (t) => {
+    const page = readFileSync(join(projectRoot, path), 'utf8');
+    const text = section === undefined ? page : sectionOf(page, section);
+    const examples = consoleExamples(text);
+    assert.ok(examples.length > 0);
+    const directory = temporaryDirectory();
+    symlinkSync(join(projectRoot, 'bin'), join(directory.path, 'bin'));
+    const shell = new Shell(directory.path, isolated('bash', []));
+    t.after(() => shell.end().then(directory.dispose));
+    const type = async (command: string): Promise<string> => {
+      const printed = await shell.run(command);
+      for (const address of serversOf(command)) await shell.run(untilHealthy(address));
+      return printed;
+    };
+
+    const programs = quote(`${join(projectRoot, 'bin')}:${dirname(process.execPath)}`);
+    await shell.run(`exec 2>&1; export PATH=${programs}:$PATH TMPDIR=$PWD`);
+    for (const command of setUp?.(text) ?? []) await type(command);
+    for (const { command, output } of examples) {
+      const lines = output.trimEnd().split('\n');
+      const printed = await type(lines.at(-1) === '^C' ? interrupted(command, lines.length - 1) : command);
+      assert.match(
+        printed.trim(),
+        patternOf(output),
+        `${command}\nprinted:\n${printed}\nexpected:\n${output}`,
+      );
+    }
+  });
+}
