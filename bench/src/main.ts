@@ -1,6 +1,6 @@
 // `npm run bench`: measures Quorate and Go etcd in alternation.
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -9,6 +9,7 @@ import { renderChart } from './chart.ts';
 import { incidents } from './incidents.ts';
 import { renderPage } from './page.ts';
 import { type Contender, goVersionOf, memberNode, nodeVersionOf, root } from './programs.ts';
+import { renderReadme } from './readme.ts';
 import { readResults, type SectionResult, type Series, saveResult } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { startCluster, startServer } from './servers.ts';
@@ -23,7 +24,7 @@ Sections: ${sections.map(({ id, onDemand }) => (onDemand ? `${id}*` : id)).join(
 Those marked * run only when named. The results of other sections are kept.
 
   --seconds S, --rounds R   Length of a timed run (2), and number of rounds (3)
-  --render                  Regenerate docs/reference/BENCHMARKS.md without measuring
+  --render                  Regenerate docs/reference/BENCHMARKS.md and the README's table without measuring
   BENCH_GIGABYTES           Store size of huge-store (20), which needs 2.5 times that on disk, and of archive (2)
   BENCH_MILLIONS            Store sizes of scale (1,2,5,10)
   BENCH_PORT                First port (27100)
@@ -134,6 +135,8 @@ function writePage(): void {
   const results = readResults();
   writeFileSync(join(root, 'docs', 'reference', 'BENCHMARKS.md'), renderPage(results));
   writeFileSync(join(root, 'docs', 'reference', 'benchmarks.svg'), renderChart(results));
+  const readme = join(root, 'README.md');
+  writeFileSync(readme, renderReadme(readFileSync(readme, 'utf8'), results));
 }
 
 async function runSection(section: Section): Promise<void> {

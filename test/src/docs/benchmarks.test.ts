@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { renderChart } from '../../../bench/dist/chart.js';
 import { renderPage } from '../../../bench/dist/page.js';
+import { renderReadme } from '../../../bench/dist/readme.js';
 import { readResults } from '../../../bench/dist/results.js';
 
 test('the benchmark page and its chart match the recorded results', () => {
@@ -10,6 +11,19 @@ test('the benchmark page and its chart match the recorded results', () => {
     readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8');
   assert.equal(read('BENCHMARKS.md'), renderPage(readResults()), 'run: npm run bench -- --render');
   assert.equal(read('benchmarks.svg'), renderChart(readResults()), 'run: npm run bench -- --render');
+});
+
+test("the README's incidents match the recorded results, and new results replace them", () => {
+  const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
+  assert.equal(readme, renderReadme(readme, readResults()), 'run: npm run bench -- --render');
+  const series = [
+    { row: 'a disk hangs', name: 'failed', unit: '%', quorate: [1, 9, 2], go: [30] },
+    { row: 'a disk hangs', name: 'p99', unit: 'ms', quorate: [3], go: [1] },
+  ];
+  const incidents = { series, date: '', commit: '', software: '', machine: '', command: '', workloads: [] };
+  const rendered = renderReadme(readme, { incidents });
+  assert.match(rendered, /\|---\|\n\| A disk hangs \| 2 % \| 30 % \|\n\n<!-- end of incidents/);
+  assert.equal(renderReadme(rendered, readResults()), readme);
 });
 
 test('a lower rate and a higher cost are shown as losses, by their medians', () => {
