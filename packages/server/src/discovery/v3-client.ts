@@ -1,6 +1,8 @@
-// Calls to a v3 discovery service: one connection at a time, to whichever endpoint answers.
+// The v3 calls of a member that is still looking for its cluster: discovery, --join and --self-heal. A call tries each
+// endpoint once and reports every failure. Its callers decide when to try again, which `EtcdClient` would do by itself.
 import { type Clock, errors, GrpcCode } from '@quorate/base';
-import { AuthenticateRequest, AuthenticateResponse, type MessageType, services } from '@quorate/proto';
+import { type Endpoint, EndpointError, parseEndpoint } from '@quorate/client';
+import { type MethodInfo, services } from '@quorate/proto';
 import {
   type CallOptions,
   type ClientStream,
@@ -13,7 +15,6 @@ import {
 } from '@quorate/wire';
 import { DiscoveryFailure, RegistryUnavailable } from './failures.ts';
 import { MAX_ANSWER_BYTES, SHORTEST_KEEPALIVE_TIME_MS } from './limits.ts';
-import { type Endpoint, parseEndpoint } from './v3-endpoint.ts';
 
 /** What is needed of a connection. */
 export type V3Channel = Pick<GrpcChannel, 'state' | 'ready' | 'unary' | 'stream' | 'close'>;
@@ -37,7 +38,7 @@ export interface V3ClientOptions {
 }
 
 /** Codes of calls that another endpoint, or the same one later, may answer. */
-const PASSING: ReadonlySet<number> = new Set([
+const TRANSIENT_CODES: ReadonlySet<number> = new Set([
   GrpcCode.Unavailable,
   GrpcCode.DeadlineExceeded,
   GrpcCode.Canceled,
@@ -57,29 +58,27 @@ export class V3Client {
   #next = 0;
   #connection: Connection | undefined;
 
-  /** @throws DiscoveryFailure: an endpoint that is none */
+  /** @throws DiscoveryFailure for an invalid endpoint */
   constructor(options: V3ClientOptions) {
     this.#options = options;
-    this.#endpoints = options.endpoints.map(parseEndpoint);
+    this.#endpoints = options.endpoints.map(parseStrictEndpoint);
   }
 
   /** @throws RegistryUnavailable or DiscoveryFailure (rejects) */
-  async unary<Q, A>(
-    path: string,
-    request: MessageType<Q>,
-    answer: MessageType<A>,
-    values: Partial<Q>,
-  ): Promise<A> {
+  async unary<Request, Response>(
+    { path, request, response }: MethodInfo<Request, Response>,
+    values: Partial<Request>,
+  ): Promise<Response> {
     const message = request.encode(request.create(values));
     const failed: string[] = [];
     for (let tries = 0; tries < this.#endpoints.length; tries++) {
       const { text } = this.#endpoints[this.#next] as Endpoint;
       try {
         const { channel, options } = await this.#connected();
-        return answer.decode(await channel.unary(path, message, options));
+        return response.decode(await channel.unary(path, message, options));
       } catch (error) {
         this.#drop();
-        if (!isPassing(error)) throw new DiscoveryFailure(`discovery: ${(error as Error).message}`);
+        if (!isTransient(error)) throw new DiscoveryFailure(`discovery: ${(error as Error).message}`);
         failed.push(`${text}: ${(error as Error).message}`);
         this.#next = (this.#next + 1) % this.#endpoints.length;
       }
@@ -94,7 +93,7 @@ export class V3Client {
       return channel.stream(path, options.metadata === undefined ? {} : { metadata: options.metadata });
     } catch (error) {
       this.#drop();
-      if (!isPassing(error)) throw new DiscoveryFailure(`discovery: ${(error as Error).message}`);
+      if (!isTransient(error)) throw new DiscoveryFailure(`discovery: ${(error as Error).message}`);
       throw new RegistryUnavailable((error as Error).message);
     }
   }
@@ -142,12 +141,10 @@ export class V3Client {
   async #logIn(channel: V3Channel): Promise<string | undefined> {
     const { user, password, requestTimeoutMs } = this.#options;
     if (user === '') return undefined;
-    const request = AuthenticateRequest.encode(AuthenticateRequest.create({ name: user, password }));
+    const { path, request, response } = services.Auth.Authenticate;
+    const message = request.encode({ name: user, password });
     try {
-      const answer = await channel.unary(services.Auth.Authenticate.path, request, {
-        timeoutMs: requestTimeoutMs,
-      });
-      return AuthenticateResponse.decode(answer).token;
+      return response.decode(await channel.unary(path, message, { timeoutMs: requestTimeoutMs })).token;
     } catch (error) {
       if (error instanceof GrpcError && error.message === errors.authNotEnabled.message) return undefined;
       throw error;
@@ -155,8 +152,20 @@ export class V3Client {
   }
 }
 
-function isPassing(error: unknown): boolean {
+/** Unlike a client's endpoint, it has a lowercase scheme, a host and no path. @throws DiscoveryFailure */
+export function parseStrictEndpoint(text: string): Endpoint {
+  const [, socket, address = ''] =
+    /^(unixs?:\/\/.+)$|^((?:https?:\/\/)?[^:/][^/]*)\/?$/.exec(text.trim()) ?? [];
+  try {
+    return { ...parseEndpoint(socket ?? address), text };
+  } catch (error) {
+    if (!(error instanceof EndpointError)) throw error;
+    throw new DiscoveryFailure(`discovery: ${JSON.stringify(text)} is not a valid endpoint`);
+  }
+}
+
+function isTransient(error: unknown): boolean {
   if (!(error instanceof GrpcError)) return false;
-  // A token that ran out: the next connection logs in anew.
-  return PASSING.has(error.code) || error.message === errors.invalidAuthToken.message;
+  // The token has expired, and the next connection logs in again.
+  return TRANSIENT_CODES.has(error.code) || error.message === errors.invalidAuthToken.message;
 }

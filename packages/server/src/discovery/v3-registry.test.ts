@@ -19,7 +19,7 @@ import { silentLogger } from '../contracts/logger.ts';
 import { testKeyPair } from '../tls/testing/key-pair.ts';
 import { joinRegistry } from './join-registry.ts';
 import { hurriedClock, steadyClock } from './testing/hurried-clock.ts';
-import { parseEndpoint } from './v3-endpoint.ts';
+import { parseStrictEndpoint } from './v3-client.ts';
 import { V3Registry, type V3RegistryOptions } from './v3-registry.ts';
 
 let etcd: MemoryMember;
@@ -167,18 +167,30 @@ test('a watch that sends what is no message ends discovery with words', async ()
 });
 
 test('endpoints in every form', () => {
-  assert.deepEqual(parseEndpoint('h').target, { host: 'h', port: 2379 });
-  assert.deepEqual(parseEndpoint('[::1]:5').target, { host: '::1', port: 5 });
-  assert.deepEqual(parseEndpoint('https://h:1/'), {
+  assert.deepEqual(parseStrictEndpoint('h').target, { host: 'h', port: 2379 });
+  assert.deepEqual(parseStrictEndpoint('[::1]:5').target, { host: '::1', port: 5 });
+  assert.deepEqual(parseStrictEndpoint('https://h:1/'), {
     text: 'https://h:1/',
     target: { host: 'h', port: 1 },
+    host: 'h',
     secure: true,
   });
-  assert.equal(parseEndpoint('http://h:1').secure, false);
-  assert.equal(parseEndpoint('h:1').secure, undefined);
-  assert.deepEqual(parseEndpoint('unix:///run/x').target, { path: '/run/x' });
-  for (const text of ['', 'ftp://h:1', 'h:port', 'http://h:1/path', '::1']) {
-    assert.throws(() => parseEndpoint(text), /is not a valid endpoint/, text);
+  assert.equal(parseStrictEndpoint('http://h:1').secure, false);
+  assert.deepEqual(parseStrictEndpoint('h:1/').target, { host: 'h', port: 1 });
+  assert.equal(parseStrictEndpoint('h:1').secure, undefined);
+  assert.deepEqual(parseStrictEndpoint('unix:///run/x').target, { path: '/run/x' });
+  for (const text of [
+    '',
+    'ftp://h:1',
+    'h:port',
+    'http://h:1/path',
+    '::1',
+    ':1',
+    'HTTP://h',
+    'http://',
+    'unix://',
+  ]) {
+    assert.throws(() => parseStrictEndpoint(text), /is not a valid endpoint/, text);
   }
 });
 

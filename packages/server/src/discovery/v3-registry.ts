@@ -1,16 +1,7 @@
 // The registry behind `--discovery-token` and `--discovery-endpoints`: keys of any etcd, in its v3 API.
 import { posix } from 'node:path';
 import { prefixRangeEnd, utf8Bytes, utf8Text } from '@quorate/base';
-import {
-  PutRequest,
-  PutResponse,
-  RangeRequest,
-  RangeResponse,
-  services,
-  WatchCreateRequest,
-  WatchRequest,
-  WatchResponse,
-} from '@quorate/proto';
+import { services, WatchCreateRequest, WatchRequest, WatchResponse } from '@quorate/proto';
 import { DiscoveryFailure, RegistryUnavailable, reasons } from './failures.ts';
 import type { Registration, Registrations, Registry } from './join-registry.ts';
 import { MAX_CLUSTER_SIZE } from './limits.ts';
@@ -39,17 +30,15 @@ export class V3Registry implements Registry {
   }
 
   async size(): Promise<string> {
-    const { path } = services.KV.Range;
-    const { kvs } = await this.#client.unary(path, RangeRequest, RangeResponse, { key: this.#sizeKey });
+    const { kvs } = await this.#client.unary(services.KV.Range, { key: this.#sizeKey });
     const [found] = kvs;
     if (found === undefined) throw new DiscoveryFailure(reasons.sizeNotFound);
     return utf8Text(found.value);
   }
 
   async list(): Promise<Registrations> {
-    const { path } = services.KV.Range;
     const range = { ...this.#range(), limit: MAX_CLUSTER_SIZE };
-    const { kvs, header } = await this.#client.unary(path, RangeRequest, RangeResponse, range);
+    const { kvs, header } = await this.#client.unary(services.KV.Range, range);
     if (header === undefined) throw new DiscoveryFailure(reasons.badEndpoint);
     const members = kvs
       .sort((a, b) => a.createRevision - b.createRevision)
@@ -59,7 +48,7 @@ export class V3Registry implements Registry {
 
   /** As etcd does: whoever registers again, after a failed start, takes its place anew. */
   async register({ id, value }: Registration): Promise<'registered'> {
-    await this.#client.unary(services.KV.Put.path, PutRequest, PutResponse, {
+    await this.#client.unary(services.KV.Put, {
       key: utf8Bytes(this.#members + id),
       value: utf8Bytes(value),
     });

@@ -1,6 +1,6 @@
 // The membership calls that --join and --self-heal make to the running cluster.
 import { errors, systemClock } from '@quorate/base';
-import { type Member, type MessageType, services } from '@quorate/proto';
+import { type Member, type MethodInfo, services } from '@quorate/proto';
 import { type ClientTlsOptions, clientTls } from '@quorate/tls';
 import type { JoinCredentials } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
@@ -82,11 +82,7 @@ export class JoinClient {
     throw found.every((one) => one!.isPermanent) ? new Error(message) : new NotYet(message);
   }
 
-  async #call<Q, A>(
-    method: { readonly path: string; readonly request: MessageType<Q>; readonly response: MessageType<A> },
-    request: Partial<Q>,
-    endpoints = this.#endpoints,
-  ): Promise<A> {
+  async #call<Q, A>(method: MethodInfo<Q, A>, request: Partial<Q>, endpoints = this.#endpoints): Promise<A> {
     const { user, password } = this.#settings;
     const client = new V3Client({
       endpoints,
@@ -101,7 +97,7 @@ export class JoinClient {
       keepaliveTimeoutMs: REQUEST_TIMEOUT_MS,
     });
     try {
-      return await client.unary(method.path, method.request, method.response, request);
+      return await client.unary(method, request);
     } catch (error) {
       this.#endpoints = [...this.#endpoints.slice(1), this.#endpoints[0]!];
       const message = (error as Error).message.replace(/^discovery: /, '');
