@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { AddressBook } from './addresses.ts';
 import { EndpointPool, type PoolEndpoint } from './endpoint-pool.ts';
 import { GatewayProbe } from './health/gateway-probe.ts';
-import { HealthMonitor } from './health/monitor.ts';
+import { PoolHealth } from './health/pool-health.ts';
 import { DIAL_TIMEOUT_MS, RESOLVE_INTERVAL_MS, TCP_KEEPALIVE_MS } from './limits.ts';
 import type { ProxyLogger } from './logger.ts';
 import { repeat } from './repeat.ts';
@@ -41,7 +41,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const addresses = new AddressBook(options.endpoints);
   pool.set(addresses.endpoints);
   const probe = new GatewayProbe();
-  const health = new HealthMonitor({ pool, probe: probe.check, intervalMs: options.healthIntervalMs });
+  const health = new PoolHealth({ pool, probe: probe.check, intervalMs: options.healthIntervalMs });
   const resolver = repeat(async () => {
     await addresses.refresh();
     pool.set(addresses.endpoints);
@@ -72,7 +72,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
 }
 
 /** Joins a client to the first endpoint that accepts. One that fails its health check is the last resort. */
-async function connectClient(client: Socket, pool: EndpointPool, health: HealthMonitor): Promise<void> {
+async function connectClient(client: Socket, pool: EndpointPool, health: PoolHealth): Promise<void> {
   const tried: PoolEndpoint[] = [];
   const postponed = new Set<PoolEndpoint>();
   for (let endpoint = pool.pick(tried); endpoint !== undefined; endpoint = pool.pick(tried)) {

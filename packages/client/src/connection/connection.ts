@@ -374,10 +374,8 @@ export class Connection {
   #monitor(channel: GrpcChannel): void {
     const { healthCheckIntervalMs = 0 } = this.#options;
     if (healthCheckIntervalMs <= 0) return;
-    const health = new ChannelHealth(channel);
-    this.#health.set(channel, health);
     let wasHealthy = true;
-    health.monitor(healthCheckIntervalMs, () => {
+    const health: ChannelHealth = new ChannelHealth(channel, healthCheckIntervalMs, () => {
       if (this.current !== channel) {
         this.#retire(channel);
         return;
@@ -387,6 +385,7 @@ export class Connection {
       wasHealthy = isHealthy;
       if (!isHealthy && !this.#leaving) void this.#exchange(channel, 'healthy');
     });
+    this.#health.set(channel, health);
   }
 
   /** A channel that is no longer in use stays open for health checks while calls remain on it. */

@@ -7,6 +7,7 @@ import { services } from '@quorate/proto';
 import { type GrpcChannel, GrpcError } from '@quorate/wire';
 import { HEALTH_CHECK_PROGRESS_BYTES, HEALTH_CHECK_TIMEOUT_MS } from '../common/limits.ts';
 import { describeError } from './errors.ts';
+import { type Evict, HealthMonitor } from './health-monitor.ts';
 import { errorReason } from './request-error.ts';
 
 const REQUIRE_LEADER = Object.freeze({ hasleader: 'true' });
@@ -42,45 +43,42 @@ export async function checkHealth(channel: GrpcChannel): Promise<void> {
 
 /** The health of one channel's member, and the calls that want to move when the channel is abandoned. */
 export class ChannelHealth {
-  /** Why the last check failed; undefined after a success. */
-  failure: string | undefined;
   readonly #channel: GrpcChannel;
-  readonly #listeners = new Set<(error: GrpcError) => void>();
+  readonly #monitor: HealthMonitor<string | undefined, GrpcError>;
   #abandoned: GrpcError | undefined;
 
-  constructor(channel: GrpcChannel) {
+  /** Checks while calls are open or the member is failing, and calls `onReview` after each interval. */
+  constructor(channel: GrpcChannel, intervalMs: number, onReview: () => void) {
+    const isOver = (): boolean => channel.state === 'closed' || this.#abandoned !== undefined;
     this.#channel = channel;
+    this.#monitor = new HealthMonitor({
+      intervalMs,
+      probe: () => checkHealth(channel).then(() => undefined, describeError),
+      review: async () => {
+        if (!isOver() && (channel.openCalls > 0 || this.failure !== undefined)) await this.#monitor.check();
+        if (isOver()) this.#monitor.stop();
+        else onReview();
+        return true;
+      },
+    });
+    this.#monitor.start();
   }
 
-  /** Checks while calls are open or the member is failing, and calls `onTick` after each interval. */
-  monitor(intervalMs: number, onTick: () => void): void {
-    const channel = this.#channel;
-    const isOver = (): boolean => channel.state === 'closed' || this.#abandoned !== undefined;
-    const tick = async (): Promise<void> => {
-      if (isOver()) return;
-      if (channel.openCalls > 0 || this.failure !== undefined)
-        this.failure = await checkHealth(channel).then(() => undefined, describeError);
-      if (isOver()) return;
-      onTick();
-      systemClock.setTimer(intervalMs, () => void tick());
-    };
-    systemClock.setTimer(intervalMs, () => void tick());
+  /** Why the last check failed; undefined after a success. */
+  get failure(): string | undefined {
+    return this.#monitor.result;
   }
 
   /** Never calls the listener synchronously. Returns a function that unsubscribes. */
-  onAbandon(listener: (error: GrpcError) => void): () => void {
-    this.#listeners.add(listener);
+  onAbandon(listener: Evict<GrpcError>): () => void {
     if (this.#abandoned !== undefined) queueMicrotask(() => this.abandon());
-    return () => void this.#listeners.delete(listener);
+    return this.#monitor.use(listener);
   }
 
   /** Tells reads and streams to continue on another channel. Writes stay, because the member may still apply them. */
   abandon(): void {
     this.#abandoned ??= new GrpcError(GrpcCode.Unavailable, `left an unhealthy member: ${this.failure}`);
     this.#channel.close();
-    for (const listener of this.#listeners) {
-      this.#listeners.delete(listener);
-      listener(this.#abandoned);
-    }
+    this.#monitor.evict(this.#abandoned);
   }
 }

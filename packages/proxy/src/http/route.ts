@@ -2,7 +2,7 @@
 // reads its own writes.
 import type { ClientTlsOptions } from '@quorate/wire';
 import { EndpointPool } from '../endpoint-pool.ts';
-import { HealthMonitor } from '../health/monitor.ts';
+import { PoolHealth } from '../health/pool-health.ts';
 import { probeHttp } from '../health/probe.ts';
 import type { ProxyLogger } from '../logger.ts';
 import { HttpTransport } from './transport.ts';
@@ -26,13 +26,13 @@ export class Route {
   readonly timeouts: HttpTimeouts;
   readonly pool: EndpointPool;
   readonly transport: HttpTransport;
-  readonly health: HealthMonitor;
+  readonly health: PoolHealth;
 
   constructor(options: RouteOptions) {
     this.timeouts = options;
     this.pool = new EndpointPool(options.failureWaitMs, options.logger);
     this.transport = new HttpTransport(options.clientTls);
-    this.health = new HealthMonitor({
+    this.health = new PoolHealth({
       pool: this.pool,
       probe: async (endpoint) => {
         const result = await probeHttp(this.transport, endpoint);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
+import { FakeClock } from '@quorate/base/testing';
 import { parseEndpoint } from '@quorate/client';
 import { EndpointPool } from '../endpoint-pool.ts';
-import { HealthMonitor } from './monitor.ts';
+import { HEALTH_INTERVAL_MS } from '../limits.ts';
+import { PoolHealth } from './pool-health.ts';
 import type { Health } from './probe.ts';
 
 const [a, b] = [parseEndpoint('a'), parseEndpoint('b')];
@@ -13,25 +15,19 @@ function monitored(results: Record<string, Health[]>) {
   const pool = new EndpointPool(600_000, { info: () => {}, warn: () => {} });
   pool.set([a, b]);
   const log: string[] = [];
-  let onTimer = (): void => {};
-  const monitor = new HealthMonitor({
+  const clock = new FakeClock();
+  const monitor = new PoolHealth({
     pool,
     probe: async ({ text }) => {
       log.push(text);
       const queue = results[text] ?? [];
       return (queue.length > 1 ? queue.shift() : queue[0]) ?? 'healthy';
     },
-    clock: {
-      nowMs: () => 0,
-      setTimer: (_, callback) => {
-        onTimer = callback;
-        return { cancel: () => {} };
-      },
-    },
+    clock,
   });
   /** @returns the probes and evictions of one interval */
   const tick = async (): Promise<string> => {
-    onTimer();
+    clock.advance(HEALTH_INTERVAL_MS);
     await settle();
     return log.splice(0).join(' ');
   };
@@ -72,7 +68,15 @@ for (const [name, results, probes] of [
 }
 
 test('a member that failed while the proxy was idle is found before it is used', async () => {
-  const { pool, monitor } = monitored({ a: ['unhealthy'] });
+  const { pool, monitor, tick } = monitored({ a: ['unhealthy', 'unhealthy', 'healthy'] });
   await monitor.refresh(a);
   assert.equal(pool.pick([]), b);
+  assert.deepEqual([await tick(), await tick(), await tick(), pool.isHealthy(a)], ['a a', 'a', '', true]);
+});
+
+test('a closed proxy checks nothing, even with connections left', async () => {
+  const { monitor, tick, use } = monitored({ a: ['unhealthy'] });
+  use();
+  monitor.close();
+  assert.equal(await tick(), '');
 });
