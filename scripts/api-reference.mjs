@@ -1,8 +1,5 @@
-// Renders docs/reference/API.md from the declarations in dist/types. TypeScript 7 has no compiler API for TypeDoc to use, but its
-// output is regular: every top-level statement starts in the first column.
-import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { root } from './setup.mjs';
+// Renders docs/reference/API.md from the declarations in dist/types.
+import { publicDeclarations, resolve } from './declaration-files.mjs';
 
 /** Of `quorate/server`, only what `startMember` needs. The rest follows the member's internals. */
 const ENTRY_POINTS = {
@@ -19,47 +16,22 @@ const KINDS = {
   type: 'Types',
 };
 
-const STATEMENT =
-  /^(\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?((?:export|declare|type|interface) .*\n(?:[ }\])>].*\n)*)/gm;
-const DECLARATION = /^(?:export )?(?:declare )?(?:abstract )?(class|function|const|interface|type) (\w+)/;
-const REEXPORT = /^export (?:type )?(?:\{([^}]*)\}|\*) from ['"](.+)\.js['"]/;
-
-function statementsOf(file) {
-  return [...readFileSync(file, 'utf8').matchAll(STATEMENT)].map(([, comment = '', text]) => ({
-    comment,
-    text,
-  }));
-}
-
-/** @returns {{ name: string, kind: string, comment: string, text: string, file: string }[]} what a declaration file exports */
-export function exportsOf(file) {
-  return statementsOf(file).flatMap(({ comment, text }) => {
-    if (!text.startsWith('export ') || comment.includes('@deprecated')) return [];
-    const [, kind, name] = DECLARATION.exec(text) ?? [];
-    if (name !== undefined) return [{ name, kind, comment, text, file }, ...aliasedClass(file, name, text)];
-    const [, list, target] = REEXPORT.exec(text) ?? [];
-    if (target === undefined) return [];
-    const all = exportsOf(join(dirname(file), `${target}.d.ts`));
-    if (list === undefined) return all;
-    return list.split(',').flatMap((item) => {
-      const [original, alias = original] = item
-        .trim()
-        .replace(/^type /, '')
-        .split(' as ');
-      return all.filter((found) => found.name === original).map((found) => ({ ...found, name: alias }));
-    });
-  });
-}
-
-/** For `const Name: typeof Alias`, the imported class. */
-function aliasedClass(file, name, text) {
-  const alias = /^export declare const \w+: typeof (\w+);/.exec(text)?.[1];
-  const target =
-    alias && new RegExp(`as ${alias} \\} from '(.+)\\.js'`).exec(readFileSync(file, 'utf8'))?.[1];
-  if (!target) return [];
-  return exportsOf(join(dirname(file), `${target}.d.ts`))
-    .filter((found) => found.name === name)
-    .map((found) => ({ ...found, text: found.text.replace(`class ${name}`, `class ${alias}`) }));
+/** The statements that declare an export. For `const Name: typeof Alias`, the class follows. */
+function statementsOf({ file, alias: name, statements }) {
+  return statements
+    .filter(({ comment }) => !comment.includes('@deprecated'))
+    .flatMap((statement) => {
+      const alias = /^const \w+: typeof (\w+);/.exec(statement.code)?.[1];
+      const aliased = alias === undefined ? [] : resolve(file, alias).statements;
+      return [
+        statement,
+        ...aliased.map((found) => ({
+          ...found,
+          code: found.code.replace(`class ${name}`, `class ${alias}`),
+        })),
+      ];
+    })
+    .map((statement) => ({ ...statement, name }));
 }
 
 function prose(comment) {
@@ -71,18 +43,16 @@ function prose(comment) {
 }
 
 /** Members with a computed name other than a well-known symbol are internal. */
-function code(text) {
-  return text
-    .replace(/^export (declare )?/, '')
-    .replace(
-      /^ +(#private;|private .*|(get )?\[[A-Z_]+\].*[^{]|(get )?\[[A-Z_]+\].*\{\n(?: {8}.*\n)* {4}\}.*)\n/gm,
-      '',
-    )
+function listing({ code }) {
+  return `${code}\n`
+    .replace(/^ +((get )?\[[A-Z_]+\].*[^{]|(get )?\[[A-Z_]+\].*\{\n(?: {8}.*\n)* {4}\}.*)\n/gm, '')
     .replace(/^( {4})+/gm, (indent) => ' '.repeat(indent.length / 2));
 }
 
 function entryPoint(name, isListed) {
-  const declarations = exportsOf(join(root, 'dist', 'types', name, 'index.d.ts')).filter(isListed);
+  const declarations = publicDeclarations(name)
+    .filter((declaration) => !declaration.isDeprecated && isListed(declaration))
+    .flatMap(statementsOf);
   const names = [...new Set(declarations.map((declaration) => declaration.name))].sort();
   const named = (symbol) => declarations.filter((declaration) => declaration.name === symbol);
   const index = [...new Set(Object.values(KINDS))].flatMap((title) => {
@@ -96,9 +66,7 @@ function entryPoint(name, isListed) {
     ...named(symbol)
       .map(({ comment }) => prose(comment))
       .filter(Boolean),
-    `\`\`\`ts\n${named(symbol)
-      .map(({ text }) => code(text))
-      .join('')}\`\`\``,
+    `\`\`\`ts\n${named(symbol).map(listing).join('')}\`\`\``,
   ]);
   return [`## quorate/${name}`, ...index, ...sections];
 }

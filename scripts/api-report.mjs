@@ -2,71 +2,23 @@
 // With `--check` it fails if a report is out of date, so that no change of the API goes unnoticed.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { fileOf, publicDeclarations, resolve } from './declaration-files.mjs';
 import { root, setUp } from './setup.mjs';
 
 const ENTRY_POINTS = ['client', 'server', 'testing'];
-const DECLARATION =
-  /^(export )?(?:declare )?(?:abstract )?(?:class|interface|type|const|function|namespace|enum) (\w+)/;
 
-/** The compiler prints each statement at the start of a line, and indents the rest of it up to its closing bracket. */
-function statementsOf(text) {
-  return text
-    .replace(/^ *\/\*\*[\s\S]*?\*\/\n| *\/\*\*.*?\*\//gm, '')
-    .replace(/^ +(#private;|private .*)\n/gm, '')
-    .split(/\n(?=[a-z])/)
-    .map((statement) => statement.trim());
-}
-
-const modules = new Map();
-
-/** `links` maps a local or exported name to [file, name], and `declarations` to its text. */
-function moduleAt(file) {
-  if (modules.has(file)) return modules.get(file);
-  const module = { declarations: new Map(), links: new Map(), exported: new Set(), stars: [] };
-  modules.set(file, module);
-  for (const statement of statementsOf(readFileSync(file, 'utf8'))) {
-    const [, isExported, declared] = DECLARATION.exec(statement) ?? [];
-    const [, keyword, list] = /^(import|export) (?:type )?\{([^}]*)\}/.exec(statement) ?? [];
-    const specifier = / from ['"](.*)['"];$/.exec(statement)?.[1];
-    const source = specifier === undefined ? file : fileOf(file, specifier);
-    if (declared !== undefined) {
-      const text = statement.replace(/^(export )?(declare )?/, '');
-      module.declarations.set(declared, [module.declarations.get(declared), text].filter(Boolean).join('\n'));
-      if (isExported) module.exported.add(declared);
-    } else if (list !== undefined) {
-      for (const [, name, alias = name] of list.matchAll(/(?:type )?(\w+)(?: as (\w+))?/g)) {
-        if (source !== undefined && (source !== file || alias !== name))
-          module.links.set(alias, [source, name]);
-        if (keyword === 'export') module.exported.add(alias);
-      }
-    } else if (/^export (type )?\* from/.test(statement)) module.stars.push(source);
-    else if (/^(export|import) (type )?\* as/.test(statement) && source !== undefined) {
-      throw new Error(`${file}: the report cannot follow a module namespace: ${statement}`);
-    }
-  }
-  return module;
-}
-
-/** Undefined for a library. */
-function fileOf(importer, specifier) {
-  return specifier.startsWith('.') ? join(dirname(importer), specifier.replace(/\.js$/, '.d.ts')) : undefined;
-}
-
-function exportsOf(file) {
-  const { exported, stars } = moduleAt(file);
-  return [...[...exported].map((name) => [file, name]), ...stars.flatMap(exportsOf)];
-}
-
-function resolve(file, name) {
-  const { declarations, links, stars } = moduleAt(file);
-  if (declarations.has(name)) return { file, name, text: declarations.get(name) };
-  const link = links.get(name) ?? stars.flatMap(exportsOf).find(([, exported]) => exported === name);
-  return link && resolve(...link);
+function textOf({ statements }) {
+  return statements
+    .map(({ code }) => code.replace(/^ *\/\*\*[\s\S]*?\*\/\n| *\/\*\*.*?\*\//gm, ''))
+    .join('\n');
 }
 
 /** What a declaration names. The parameters of a constructor count only if they are exported: the others are internal wiring. */
-function referencesOf({ file, text }) {
-  const code = text.replace(/^ +constructor\(.*\);$/gm, '').replace(/^ +(readonly )?\w+\??[:(]/gm, '');
+function referencesOf(declaration) {
+  const { file } = declaration;
+  const code = textOf(declaration)
+    .replace(/^ +constructor\(.*\);$/gm, '')
+    .replace(/^ +(readonly )?\w+\??[:(]/gm, '');
   return [...code.matchAll(/import\(['"](.*?)['"]\)\.(\w+)|'[^']*'|"[^"]*"|(\w+)/g)]
     .map(([, specifier, imported, word]) => {
       const source = specifier === undefined ? file : fileOf(file, specifier);
@@ -78,9 +30,10 @@ function referencesOf({ file, text }) {
 /** Sorted by name and free of paths, so that moving a declaration changes nothing. `known` are those of earlier reports. */
 function reportOf(entryPoint, known) {
   const sections = { Exports: [], 'Deprecated exports': [], 'Types that the exports use': [] };
-  const add = (section, declaration, alias = declaration.name) => {
+  const add = (section, declaration) => {
+    const { alias = declaration.name } = declaration;
     known.add(`${declaration.file} ${declaration.name}`);
-    const text = declaration.text.replace(/import\(['"]\..*?['"]\)\./g, '');
+    const text = textOf(declaration).replace(/import\(['"]\..*?['"]\)\./g, '');
     sections[section].push({
       name: alias,
       text: alias === declaration.name ? text : `// exported as ${alias}\n${text}`,
@@ -88,10 +41,9 @@ function reportOf(entryPoint, known) {
   };
   const isNew = ({ file, name }) => !known.has(`${file} ${name}`);
   const [current, deprecated] = [[], []];
-  for (const [file, name] of exportsOf(join(root, 'dist', 'types', entryPoint, 'index.d.ts'))) {
-    const isDeprecated = file.endsWith('deprecated.d.ts');
-    const declaration = resolve(file, name);
-    add(isDeprecated ? 'Deprecated exports' : 'Exports', declaration, name);
+  for (const declaration of publicDeclarations(entryPoint)) {
+    const { isDeprecated } = declaration;
+    add(isDeprecated ? 'Deprecated exports' : 'Exports', declaration);
     (isDeprecated ? deprecated : current).push(declaration);
   }
   // The list grows during the loop.
