@@ -14,7 +14,7 @@ const mayImport = {
   wire: ['base', 'tls'],
   storage: ['base', 'proto'],
   v2store: ['base'],
-  server: [...below, 'console', 'client'],
+  server: [...below, 'admin', 'console', 'client'],
   client: ['base', 'tls', 'proto', 'wire'],
   ctl: ['server', 'v2store', 'client', 'admin', 'console', 'tls', 'proto', 'storage', 'base', 'wire'],
   proxy: ['base', 'proto', 'tls', 'wire', 'client'],

@@ -1,7 +1,8 @@
 // Parses strict JSON into the nodes of the YAML library. `JSON.parse` would lose positions, duplicate keys and the
 // spelling of numbers, and a YAML parser would read comments as data.
 import { Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml';
-import { MAX_NESTING, type Source, TOO_DEEP } from './key-file-source.ts';
+import { MAX_NESTING, TOO_DEEP } from '../yaml-tokens.ts';
+import type { Source } from './key-file-source.ts';
 
 const SPACE = /[ \t\n]*/y;
 const LITERAL = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;

@@ -1,10 +1,6 @@
 // The text of a key file, and errors that name a line of it.
 import { type Bytes, escapeBytes, fromText } from '../bytes.ts';
 
-/** A valid file nests three levels deep. */
-export const MAX_NESTING = 32;
-export const TOO_DEEP = `lists and mappings nest more than ${MAX_NESTING} levels deep`;
-
 const EXCERPT_LENGTH = 60;
 const MAX_QUOTED_BYTES = 200;
 

@@ -1,24 +1,16 @@
-// Drives the YAML library token by token. Its `parseDocument` builds the whole tree and collects every error before
-// anything can be checked, so that a megabyte of brackets takes a gigabyte of memory.
+// Parses a YAML key file into nodes. It stops at the first error, whereas the library would collect them all.
 import { Composer, type CST, Lexer, Parser } from 'yaml';
 import { fromText } from '../bytes.ts';
-import { type KeyFileError, MAX_NESTING, type Source, shorten, TOO_DEEP } from './key-file-source.ts';
-
-/** Besides the collections, the parser's stack holds the document and one scalar. */
-const MAX_STACK = MAX_NESTING + 2;
+import { TOO_DEEP, yamlTokens } from '../yaml-tokens.ts';
+import { type KeyFileError, type Source, shorten } from './key-file-source.ts';
 
 function* tokensOf(source: Source, onLexeme: (offset: number, lexeme: string) => void): Generator<CST.Token> {
-  const parser = new Parser();
+  const tooDeep = (offset: number): Error => source.error(offset, TOO_DEEP);
   let documents = 0;
-  for (const lexeme of new Lexer().lex(source.text)) {
-    onLexeme(parser.offset, lexeme);
-    for (const token of parser.next(lexeme)) {
-      yield token;
-      if (token.type === 'error' || (token.type === 'document' && ++documents > 1)) return;
-    }
-    if (parser.stack.length > MAX_STACK) throw source.error(parser.offset - 1, TOO_DEEP);
+  for (const token of yamlTokens(source.text, { library: { Lexer, Parser }, onLexeme, tooDeep })) {
+    yield token;
+    if (token.type === 'error' || (token.type === 'document' && ++documents > 1)) return;
   }
-  yield* parser.end();
 }
 
 /** @param onLexeme called before each lexeme is parsed @returns the root node @throws KeyFileError */

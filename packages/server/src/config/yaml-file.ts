@@ -1,5 +1,6 @@
 // Turns a config file into plain values, accepting the encodings, line ends and layouts that Go's YAML 1.1 parser does.
 import { createRequire } from 'node:module';
+import { TOO_DEEP, yamlTokens } from '@quorate/admin/yaml-tokens';
 import type * as Yaml from 'yaml';
 
 /** An unquoted number or boolean. Only the setting's type says whether `01` is a number or a name. */
@@ -76,7 +77,6 @@ function withoutSource({ message }: Error): string {
   return message.replace(/: .*/s, '');
 }
 
-const MAX_NESTING = 32;
 /** Each takes about a kilobyte to parse. A file that sets everything has about two thousand. */
 const MAX_LEXEMES = 100_000;
 
@@ -84,19 +84,13 @@ function lineAt(text: string, offset: number): number {
   return text.slice(0, offset).split('\n').length;
 }
 
-/** The library builds the whole tree first, so that a megabyte of brackets would take a gigabyte of memory. */
-function checkSize(yaml: typeof Yaml, text: string): void {
-  const parser = new yaml.Parser();
+function checkSize(library: typeof Yaml, text: string): void {
   let lexemes = 0;
-  for (const lexeme of new yaml.Lexer().lex(text)) {
+  const onLexeme = (): void => {
     if (++lexemes > MAX_LEXEMES) throw new Error(`the file has more than ${MAX_LEXEMES} YAML tokens`);
-    Array.from(parser.next(lexeme));
-    // The stack also holds the document and one scalar.
-    if (parser.stack.length > MAX_NESTING + 2) {
-      const line = lineAt(text, parser.offset - 1);
-      throw new Error(`line ${line}: lists and mappings nest more than ${MAX_NESTING} levels deep`);
-    }
-  }
+  };
+  const tooDeep = (offset: number): Error => new Error(`line ${lineAt(text, offset)}: ${TOO_DEEP}`);
+  Array.from(yamlTokens(text, { library, onLexeme, tooDeep }));
 }
 
 /**
