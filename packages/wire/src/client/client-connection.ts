@@ -6,7 +6,7 @@ import { type Clock, GrpcCode } from '@quorate/base';
 import type { DeadlineWheel } from '../grpc/deadline-wheel.ts';
 import { encodeMetadata, type MetadataPair } from '../grpc/metadata.ts';
 import { Http2Connection } from '../h2/connection.ts';
-import { writeGoAway, writePing, writePingAck } from '../h2/control-frames.ts';
+import { writeGoAway, writePingAck } from '../h2/control-frames.ts';
 import { ConnectionError, ErrorCode, errorCodeName, Flag, PREFACE, Setting } from '../h2/frame.ts';
 import { HeaderCache } from '../h2/header-cache.ts';
 import { formatTimeout, parseResponseHead, type ResponseHead } from '../h2/heads.ts';
@@ -22,8 +22,6 @@ import type { ClientCall } from './client-call.ts';
 const REMEMBERED_HEADS = 256;
 
 const DRAINING = 'the connection is draining';
-
-const KEEPALIVE_PING = Buffer.from('qr-alive', 'latin1');
 
 export interface ClientConnectionOptions {
   readonly limits: WireLimits;
@@ -56,15 +54,12 @@ export class ClientConnection extends Http2Connection {
   #opening = false;
   #nextStreamId = 1;
   #goAwayText = '';
-  #lastHeardMs: number;
-  #pingSentMs = -1;
 
   constructor(socket: Socket, options: ClientConnectionOptions) {
     super(socket, options.limits, options.clock, new SharedBudget(options.limits.maxBufferedBytes));
     this.#options = options;
     this.wheel = options.wheel;
     this.gzip = options.gzip;
-    this.#lastHeardMs = this.clock.nowMs();
     const { out } = this.sender;
     out.reserve(PREFACE.length);
     out.copy(PREFACE, 0, PREFACE.length);
@@ -242,10 +237,6 @@ export class ClientConnection extends Http2Connection {
     writePingAck(this.sender, payload);
   }
 
-  override onPingAck(): void {
-    this.#pingSentMs = -1;
-  }
-
   /** RFC 9113 §6.8: streams beyond `lastStreamId` were not processed. */
   override onGoAway(lastStreamId: number, code: number, debug: string): void {
     this.#goAwayText =
@@ -281,19 +272,9 @@ export class ClientConnection extends Http2Connection {
 
   override sweep(nowMs: number): void {
     super.sweep(nowMs);
-    if (this.closed) return;
-    if (this.heard) {
-      this.heard = false;
-      this.#lastHeardMs = nowMs;
-      this.#pingSentMs = -1;
-    } else if (this.#pingSentMs >= 0) {
-      if (nowMs - this.#pingSentMs > this.limits.keepaliveTimeoutMs) {
-        this.socketClosed(new Error('keepalive ping failed to receive ACK within timeout'));
-        this.socket.destroy();
-      }
-    } else if (nowMs - this.#lastHeardMs > this.limits.keepaliveIntervalMs && this.streams.size > 0) {
-      this.#pingSentMs = nowMs;
-      writePing(this.sender, KEEPALIVE_PING);
+    if (this.keepalive(nowMs, { mayPing: this.streams.size > 0 }) === 'timedOut') {
+      this.socketClosed(new Error('keepalive ping failed to receive ACK within timeout'));
+      this.socket.destroy();
     }
   }
 }

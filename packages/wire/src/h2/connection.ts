@@ -6,7 +6,7 @@ import type { Clock } from '@quorate/base';
 import { HpackDecoder, HpackError } from '../hpack/decoder.ts';
 import { HpackEncoder } from '../hpack/encoder.ts';
 import { ENCODER_TABLE_BYTES, LINGER_TIMEOUT_MS, type WireLimits } from '../limits.ts';
-import { writeGoAway } from './control-frames.ts';
+import { writeGoAway, writePing } from './control-frames.ts';
 import { FloodGuard } from './flood-guard.ts';
 import { ConnectionError, ErrorCode, errorCodeName } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
@@ -18,6 +18,8 @@ import { Settings } from './settings.ts';
 import type { SharedBudget } from './shared-budget.ts';
 import { StallWatch } from './stall-watch.ts';
 import { Streams, type StreamsOwner } from './streams.ts';
+
+const KEEPALIVE_PING = Buffer.from('qr-alive', 'latin1');
 
 export abstract class Http2Connection implements FrameRole, HeaderBlockSink, StreamsOwner {
   readonly socket: Socket;
@@ -32,12 +34,15 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
   /** No frame is read or written any more. */
   closed = false;
   bytesReceived = 0;
-  /** Set with every read, cleared by the sweep: is the peer alive? */
-  protected heard = true;
   protected readonly floods: FloodGuard;
   readonly #headerBlocks: HeaderBlocks;
   readonly #reader: FrameReader;
   readonly #unfinished = new StallWatch();
+  /** Set by every read, and cleared by `keepalive`. */
+  #heard = true;
+  #lastHeardMs = 0;
+  /** When the keepalive ping that awaits its ACK was sent; -1 if there is none. */
+  #pingSentMs = -1;
 
   constructor(socket: Socket, limits: WireLimits, clock: Clock, budget: SharedBudget) {
     const sender = new Sender(socket, limits);
@@ -74,7 +79,6 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
   ): void;
   abstract isIdle(streamId: number): boolean;
   abstract onPing(payload: Buffer): void;
-  abstract onPingAck(payload: Buffer): void;
   abstract onGoAway(lastStreamId: number, code: number, debug: string): void;
   abstract onPeerSettings(): void;
   abstract onStreamEnded(): void;
@@ -97,7 +101,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
   /** Bytes from the socket. Never throws for what a peer sent. */
   receive(chunk: Buffer): void {
     if (this.closed) return;
-    this.heard = true;
+    this.#heard = true;
     this.bytesReceived += chunk.length;
     try {
       this.#reader.read(chunk);
@@ -113,7 +117,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     if (this.closed) return;
     const paused = this.socket.isPaused();
     // Silence is ours then: whether the peer takes bytes tells if it is there.
-    if (paused) this.heard = true;
+    if (paused) this.#heard = true;
     const reader = this.#reader;
     const blocks = this.#headerBlocks;
     const unfinished = !paused && (reader.unfinished || blocks.streamId !== 0);
@@ -124,6 +128,26 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     }
     // What other connections hold may have kept the credit back; they do not tell when they let go.
     this.receiveWindow.credit();
+  }
+
+  onPingAck(_payload: Buffer): void {
+    this.#pingSentMs = -1;
+  }
+
+  /** Pings a peer that has been silent for the keepalive interval. For each role's `sweep`. */
+  protected keepalive(nowMs: number, { mayPing }: { readonly mayPing: boolean }): 'ok' | 'timedOut' {
+    if (this.closed) return 'ok';
+    if (this.#heard) {
+      this.#heard = false;
+      this.#lastHeardMs = nowMs;
+      this.#pingSentMs = -1;
+    } else if (this.#pingSentMs >= 0) {
+      if (nowMs - this.#pingSentMs > this.limits.keepaliveTimeoutMs) return 'timedOut';
+    } else if (mayPing && nowMs - this.#lastHeardMs > this.limits.keepaliveIntervalMs) {
+      this.#pingSentMs = nowMs;
+      writePing(this.sender, KEEPALIVE_PING);
+    }
+    return 'ok';
   }
 
   // ---- ending

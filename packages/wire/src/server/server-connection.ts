@@ -39,7 +39,6 @@ const Disposition = {
 };
 
 const DRAIN_PING = Buffer.from('qr-drain', 'latin1');
-const KEEPALIVE_PING = Buffer.from('qr-alive', 'latin1');
 const QUIET_PING = Buffer.from('qr-quiet', 'latin1');
 
 export interface ServerConnectionOwner {
@@ -62,8 +61,6 @@ export class ServerConnection extends Http2Connection {
   readonly #pingAcks = new PingAcks(this.sender);
   #pingStrikes = 0;
   #lastPingMs = Number.NEGATIVE_INFINITY;
-  #lastHeardMs: number;
-  #pingSentMs = -1;
   /** The bytes sent as of the last sweep, and since when. */
   #sentBytes = 0;
   #quietSinceMs: number;
@@ -80,7 +77,6 @@ export class ServerConnection extends Http2Connection {
     this.context = owner.context;
     this.#serve = serve;
     this.#startedMs = this.clock.nowMs();
-    this.#lastHeardMs = this.#startedMs;
     this.#quietSinceMs = this.#startedMs;
     this.peer = peerInfo(socket);
     this.responses = new ResponseHeads(this.encoder, this.sender);
@@ -314,7 +310,7 @@ export class ServerConnection extends Http2Connection {
   }
 
   override onPingAck(payload: Buffer): void {
-    this.#pingSentMs = -1;
+    super.onPingAck(payload);
     if (this.#drainStage === 1 && payload.equals(DRAIN_PING)) this.#finishDrain();
   }
 
@@ -369,7 +365,8 @@ export class ServerConnection extends Http2Connection {
       return;
     }
     if (this.#drainStage === 1 && nowMs - this.#drainStartedMs > DRAIN_PING_TIMEOUT_MS) this.#finishDrain();
-    this.#keepalive(nowMs);
+    if (this.keepalive(nowMs, { mayPing: true }) === 'timedOut')
+      this.socket.destroy(new Error('keepalive ping timed out'));
     this.#pingIfQuiet(nowMs);
   }
 
@@ -391,22 +388,6 @@ export class ServerConnection extends Http2Connection {
       if (stream instanceof HttpExchange && stream.isWriterWaiting) return true;
     }
     return false;
-  }
-
-  #keepalive(nowMs: number): void {
-    if (this.closed) return;
-    if (this.heard) {
-      this.heard = false;
-      this.#lastHeardMs = nowMs;
-      this.#pingSentMs = -1;
-    } else if (this.#pingSentMs >= 0) {
-      if (nowMs - this.#pingSentMs > this.limits.keepaliveTimeoutMs) {
-        this.socket.destroy(new Error('keepalive ping timed out'));
-      }
-    } else if (nowMs - this.#lastHeardMs > this.limits.keepaliveIntervalMs) {
-      this.#pingSentMs = nowMs;
-      writePing(this.sender, KEEPALIVE_PING);
-    }
   }
 
   /** A client that does not read is not read from: its requests would only pile up answers. */
