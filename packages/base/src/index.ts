@@ -23,3 +23,4 @@ export * from './scratch-directory.ts';
 export * from './unix-process.ts';
 export * from './unix-url.ts';
 export * from './version.ts';
+export * from './worker-url.ts';

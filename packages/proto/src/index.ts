@@ -6,7 +6,7 @@
 export { jsonString } from '@quorate/base';
 export { exactWatch } from './exact-watch.ts';
 export * from './gen/index.ts';
-export { fromJson, fromJsonValue, toJson } from './json.ts';
+export { fromJson, fromJsonValue, isOmitted, toJson } from './json.ts';
 export { JsonError, JsonNumber, type JsonValue, parseJson } from './json-parse.ts';
 export { jsonPieces } from './json-pieces.ts';
 export { MAX_LOG_DEPTH } from './limits.ts';

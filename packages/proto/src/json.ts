@@ -21,7 +21,7 @@ function messageText(type: AnyMessageType, message: MessageValue): string {
   let text = '{';
   for (const field of type.fields) {
     const value = message[field.property];
-    if (isAbsent(field, value)) continue;
+    if (isOmitted(field, value)) continue;
     if (text.length > 1) text += ',';
     text += `"${field.name}":`;
     if (field.repeated) {
@@ -33,7 +33,8 @@ function messageText(type: AnyMessageType, message: MessageValue): string {
   return `${text}}`;
 }
 
-function isAbsent(field: FieldInfo, value: unknown): boolean {
+/** Whether a field has its default value, which JSON and text formats leave out. */
+export function isOmitted(field: FieldInfo, value: unknown): boolean {
   if (value === undefined) return true;
   if (field.repeated) return (value as unknown[]).length === 0;
   if (field.presence || field.kind === 'message') return false;

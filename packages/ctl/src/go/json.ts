@@ -5,6 +5,7 @@
 import {
   type AnyMessageType,
   type FieldInfo,
+  isOmitted,
   jsonString,
   type MessageType,
   type MessageValue,
@@ -84,15 +85,6 @@ export function writeList<T>(items: readonly T[], writeItem: (item: T) => void, 
     writeItem(item);
   });
   write(']');
-}
-
-/** Whether a field has its default value, which text formats leave out. */
-export function isOmitted(field: FieldInfo, value: unknown): boolean {
-  if (value === undefined) return true;
-  if (field.repeated) return (value as unknown[]).length === 0;
-  if (field.presence || field.kind === 'message') return false;
-  if (field.kind === 'bytes') return (value as Uint8Array).length === 0;
-  return value === 0 || value === 0n || value === '' || value === false;
 }
 
 function writeValue(field: FieldInfo, value: unknown, write: Write, names: OneofNames): void {

@@ -1,6 +1,5 @@
 /** Messages in protobuf's one-line text format. */
-import type { AnyMessageType, FieldInfo, MessageValue } from '@quorate/proto';
-import { isOmitted } from './json.ts';
+import { type AnyMessageType, type FieldInfo, isOmitted, type MessageValue } from '@quorate/proto';
 import { quote } from './quote.ts';
 
 export const REDACTED = '<value removed>';

@@ -1,6 +1,7 @@
 // What a pod of the chart can learn about the members without the Kubernetes API and without a login.
+
 import { lookup } from 'node:dns/promises';
-import { isIPv6 } from 'node:net';
+import { joinHostPort } from '@quorate/base';
 import type { ClientTlsOptions } from '@quorate/wire';
 import { httpGet } from '../http-get.ts';
 import type { Voter } from './pre-stop.ts';
@@ -27,7 +28,7 @@ async function responds(url: string, path: string, tls?: Tls): Promise<boolean> 
 }
 
 export function isReadyAt(address: string): Promise<boolean> {
-  return responds(`http://${isIPv6(address) ? `[${address}]` : address}:${PROBE_PORT}`, '/readyz');
+  return responds(`http://${joinHostPort(address, PROBE_PORT)}`, '/readyz');
 }
 
 export const peerHostOf = ({ peerURLs: [url = ''] }: ListedMember): string => new URL(url).hostname;

@@ -1,16 +1,9 @@
 /** auth, user and role commands. */
+import { posix } from 'node:path';
 import type { V2Access, V2Auth, V2Role } from '@quorate/client';
 import { stdout } from '../cli/output.ts';
 import { askSecret } from '../cli/stdin.ts';
-import { plainFailure, splitUser, type V2Context } from './context.ts';
-
-async function plainly<T>(call: Promise<T>): Promise<T> {
-  try {
-    return await call;
-  } catch (error) {
-    throw plainFailure((error as Error).message);
-  }
-}
+import { plainFailure, plainly, splitUser, type V2Context } from './context.ts';
 
 async function authOf(context: V2Context): Promise<V2Auth> {
   return (await context.client()).auth;
@@ -179,13 +172,7 @@ function permissionFlags({ flags }: V2Context): { path: string; access: V2Access
 
 /** The path with one leading slash, without `.`, `..` and double slashes; a trailing slash stays. */
 export function canonicalPath(path: string): string {
-  const segments: string[] = [];
-  for (const segment of path.split('/')) {
-    if (segment === '..') segments.pop();
-    else if (segment !== '' && segment !== '.') segments.push(segment);
-  }
-  const clean = `/${segments.join('/')}`;
-  return path.endsWith('/') && clean !== '/' ? `${clean}/` : clean;
+  return posix.join('/', path);
 }
 
 function sameRole(a: V2Role, b: V2Role): boolean {

@@ -5,7 +5,7 @@ import { stderr, stdout } from '../cli/output.ts';
 import { quote } from '../go/quote.ts';
 import { httpGet } from '../http-get.ts';
 import { mistakeInUrls } from '../peer-urls.ts';
-import { failure, plainFailure, type V2Context, V2Exit } from './context.ts';
+import { failure, plainFailure, plainly, type V2Context, V2Exit } from './context.ts';
 
 /** Pause between two checks of `cluster-health --forever`. */
 const HEALTH_INTERVAL_MS = 10_000;
@@ -61,15 +61,6 @@ async function askHealth(context: V2Context, url: string): Promise<boolean> {
   const { text } = await httpGet(url, '/health', { tls: context.tls(), timeoutMs });
   const { health } = JSON.parse(text) as { health?: string | boolean };
   return health === true || health === 'true';
-}
-
-/** Awaits a call; its failure ends the command with the bare message. */
-async function plainly<T>(call: Promise<T>, before = ''): Promise<T> {
-  try {
-    return await call;
-  } catch (error) {
-    throw plainFailure(before + (error as Error).message);
-  }
 }
 
 export async function memberList(context: V2Context): Promise<void> {

@@ -28,6 +28,15 @@ export function plainFailure(message: string, code: number = V2Exit.BadArgs): Ex
   return new ExitError(code, message, { labelled: false });
 }
 
+/** Awaits a call; its failure ends the command with the bare message. */
+export async function plainly<T>(call: Promise<T>, before = ''): Promise<T> {
+  try {
+    return await call;
+  } catch (error) {
+    throw plainFailure(before + (error as Error).message);
+  }
+}
+
 /** Ends the command as etcdctl does: `Error:  ` and the message, then what each endpoint said. */
 export function failure(code: number, error: unknown): ExitError {
   const message = error instanceof Error ? error.message : String(error);

@@ -4,9 +4,8 @@ import { once } from 'node:events';
 import { type FileHandle, mkdir, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { WORKER_CODE_RANGE_MB, writeFileDurablyAsync } from '@quorate/base';
+import { WORKER_CODE_RANGE_MB, workerUrl, writeFileDurablyAsync } from '@quorate/base';
 import type { StoreFile } from '../snapshot/store-source.ts';
-import { workerUrl } from '../snapshot/worker-url.ts';
 import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
 
 const PARTIAL = '.part';

@@ -1,6 +1,6 @@
 // The format of one line of the audit log; see docs/AUTH.md.
 import { isUtf8 } from 'node:buffer';
-import { GrpcCode } from '@quorate/base';
+import { GrpcCode, joinHostPort } from '@quorate/base';
 import type { PeerInfo } from '@quorate/wire';
 import type { KeyRange, ObservedRequest, Outcome, TxnOperation } from './completion.ts';
 
@@ -148,8 +148,7 @@ export function hostOf({ remoteAddress }: PeerInfo): string {
 
 export function addressOf(peer: PeerInfo): string {
   const host = hostOf(peer);
-  if (host === '') return '';
-  return host.includes(':') ? `[${host}]:${peer.remotePort}` : `${host}:${peer.remotePort}`;
+  return host === '' ? '' : joinHostPort(host, `${peer.remotePort}`);
 }
 
 function unicodeEscape(character: string): string {

@@ -1,7 +1,6 @@
 // Starts the server of an embedded member in a worker thread.
 import { Worker } from 'node:worker_threads';
-import { addAbortListener, FatalError, removeAbortListener } from '@quorate/base';
-import { workerUrl } from '../snapshot/worker-url.ts';
+import { addAbortListener, FatalError, removeAbortListener, workerUrl } from '@quorate/base';
 import type { LaunchedServer, LaunchOptions } from './launch.ts';
 import { type ThreadData, type ThreadMessage, unpackError } from './thread-messages.ts';
 

@@ -1,9 +1,10 @@
 // Makes a store out of a file, in a thread of its own.
+
 import { Worker } from 'node:worker_threads';
+import { workerUrl } from '@quorate/base';
 import type { LoadedFile, StorePosition } from '@quorate/storage';
 import type { BuildReply, BuildWorkerData } from './build-protocol.ts';
 import { WORKER_LIMITS } from './limits.ts';
-import { workerUrl } from './worker-url.ts';
 
 export interface BuildOptions {
   /** The log goes on after this place: a store that claims less is taken to stand here. */
@@ -20,7 +21,7 @@ export interface BuildOptions {
 export function buildStore(file: string, directory: string, options: BuildOptions = {}): Promise<LoadedFile> {
   return new Promise((resolve, reject) => {
     const data: BuildWorkerData = { file, directory, atLeast: options.atLeast };
-    const worker = new Worker(workerUrl('snapshot-build-worker'), {
+    const worker = new Worker(workerUrl('snapshot-build-worker', import.meta.url), {
       workerData: data,
       name: 'snapshot-build',
       execArgv: [],

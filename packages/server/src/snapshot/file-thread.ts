@@ -1,9 +1,8 @@
 // The main thread's side of the thread that turns the store into a file.
 import { Worker } from 'node:worker_threads';
-import { assert } from '@quorate/base';
+import { assert, workerUrl } from '@quorate/base';
 import type { FileOrder, FileReply, FileWorkerData } from './file-protocol.ts';
 import { WORKER_LIMITS } from './limits.ts';
-import { workerUrl } from './worker-url.ts';
 
 interface Waiting {
   readonly resolve: (reply: FileReply) => void;
@@ -21,7 +20,7 @@ export class FileThread {
   constructor(data: FileWorkerData, damaged: (detail: string) => Error) {
     this.#damaged = damaged;
     // Flags of the process (a profiler, an --input-type) are not meant for this thread.
-    this.#worker = new Worker(workerUrl('snapshot-file-worker'), {
+    this.#worker = new Worker(workerUrl('snapshot-file-worker', import.meta.url), {
       workerData: data,
       name: 'snapshot',
       execArgv: [],

@@ -2,7 +2,7 @@
 // them; here bytes are passed on and the index grows.
 import { rmSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import type { Random } from '@quorate/base';
+import { type Random, workerUrl } from '@quorate/base';
 import type { Message } from '@quorate/raft';
 import {
   IndexBuilder,
@@ -14,7 +14,6 @@ import {
 import { intakePath, placeTakenIn } from './install.ts';
 import type { IntakeOrder, IntakeReply } from './intake-protocol.ts';
 import { ORDERING_SLICE_MS, PIECES_RESUME, PIECES_TAKEN_IN, WORKER_LIMITS } from './limits.ts';
-import { workerUrl } from './worker-url.ts';
 
 /** The index of a store that waits, so that opening it need not read it. */
 export interface StagedIndex {
@@ -45,7 +44,7 @@ export class IntakeThread {
   #isThere = true;
 
   constructor() {
-    this.worker = new Worker(workerUrl('snapshot-intake-worker'), {
+    this.worker = new Worker(workerUrl('snapshot-intake-worker', import.meta.url), {
       name: 'snapshot-intake',
       execArgv: [],
       resourceLimits: WORKER_LIMITS,

@@ -1,9 +1,8 @@
 // The main thread's end of the writer thread: requests with their answers, and its life.
 
 import { existsSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { WORKER_CODE_RANGE_MB } from '@quorate/base';
+import { WORKER_CODE_RANGE_MB, workerUrl } from '@quorate/base';
 import type { WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { closedText } from './types.ts';
 
@@ -23,16 +22,10 @@ interface Waiting {
 /** The thread keeps few objects. A small young generation also frees committed batches sooner. */
 const resourceLimits = { maxYoungGenerationSizeMb: 3, codeRangeSizeMb: WORKER_CODE_RANGE_MB };
 
-function workerUrl(): URL {
-  // The CommonJS chunks are one level below the workers.
-  const beside = new URL('./lmdb-worker.js', import.meta.url);
-  return existsSync(fileURLToPath(beside)) ? beside : new URL('../lmdb-worker.js', import.meta.url);
-}
-
 /** False when an application's bundler has moved this code away from the package's worker files. */
 export function isWriterThreadInstalled(): boolean {
   try {
-    return existsSync(workerUrl());
+    return existsSync(workerUrl('lmdb-worker', import.meta.url));
   } catch {
     // A CommonJS bundle has no `import.meta.url`.
     return false;
@@ -51,7 +44,7 @@ export class WriterThread {
   constructor(settings: WriterSettings, onEnd: (error: Error) => void, damaged: (detail: string) => Error) {
     this.damaged = damaged;
     // Flags of the process (an --input-type, a profiler) are not meant for this thread.
-    this.worker = new Worker(workerUrl(), {
+    this.worker = new Worker(workerUrl('lmdb-worker', import.meta.url), {
       workerData: settings,
       name: 'backend',
       execArgv: [],

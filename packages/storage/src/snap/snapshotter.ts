@@ -1,4 +1,5 @@
 // The `.snap` files of a member: `%016x-%016x.snap` (term, index) in member/snap, as etcd keeps them.
+
 import {
   assert,
   type Clock,
@@ -14,6 +15,7 @@ import {
   writeFileDurably,
 } from '@quorate/base';
 import { RaftSnapshot, type SnapshotMetadata } from '@quorate/proto';
+import { hex16 } from '../wal/names.ts';
 import { findNewestSnapshot, SNAP_SUFFIX, type SnapPosition } from './find-snapshot.ts';
 import { MIN_SNAPSHOTS_KEPT } from './limits.ts';
 import { chunksOf, snapFileHead, snapshotParts } from './snap-file.ts';
@@ -33,10 +35,6 @@ export interface SnapshotterOptions {
   /** Told, in milliseconds, how long snapshots took to encode and to sync. */
   readonly onMarshalled?: (durationMs: number) => void;
   readonly onSynced?: (durationMs: number) => void;
-}
-
-function hex16(value: number): string {
-  return value.toString(16).padStart(16, '0');
 }
 
 /** Name of the file of a snapshot. */

@@ -1,6 +1,8 @@
 // Request targets and forms as Go's net/url and net/http read them: v2 errors quote Go's texts. But text has to be UTF-8:
 // Go keeps other bytes until it writes its store as JSON, where keys that differed become the same.
+
 import { isUtf8 } from 'node:buffer';
+import { posix } from 'node:path';
 import { maxFormFields } from './limits.ts';
 
 /** A request target, path decoded. */
@@ -156,15 +158,7 @@ export function parseIndex(text: string): number | undefined {
 /** Path without empty and dot segments; a slash at the end stays. Go's mux sends other paths to this one. */
 export function canonicalPath(path: string): string {
   if (path.indexOf('//') < 0 && path.indexOf('/.') < 0) return path;
-  const kept: string[] = [];
-  const segments = path.split('/');
-  for (const segment of segments) {
-    if (segment === '' || segment === '.') continue;
-    if (segment === '..') kept.pop();
-    else kept.push(segment);
-  }
-  const clean = `/${kept.join('/')}`;
-  return path.endsWith('/') && clean !== '/' ? `${clean}/` : clean;
+  return posix.join('/', path);
 }
 
 /** A path as Go's URL.String writes it. */

@@ -3,7 +3,7 @@
 //
 // A versioned bucket limits the versions of an object, so the head moves to a new name, its next generation, after
 // `MAX_HEAD_WRITES`. Generation 0 is `heads/SPAN`, the only one that Quorate 0.3 knows; generation N is `heads/SPAN.N`.
-import { hex64 } from '@quorate/base';
+import { hex64, parseHex64 } from '@quorate/base';
 import { MAX_HEAD_WRITES } from '../limits.ts';
 import type { ObjectStore } from '../stores/object-store.ts';
 import { isCount, malformed, parseJsonBody, seal, unseal } from './envelope.ts';
@@ -88,12 +88,14 @@ export class HeadFile {
 function parseHead(name: string, fields: Record<string, unknown>): Head {
   const { point, uploader, object, recipients, ancestors } = fields;
   const isText = (value: unknown): value is string => typeof value === 'string';
-  if (!isPoint(point) || !isText(uploader) || !/^[0-9a-f]{1,16}$/.test(uploader)) throw malformed(name);
+  // Every release writes lowercase digits.
+  const id = isText(uploader) && uploader === uploader.toLowerCase() ? parseHex64(uploader) : undefined;
+  if (!isPoint(point) || id === undefined) throw malformed(name);
   if (object !== undefined && !isText(object)) throw malformed(name);
   if (recipients !== undefined && !isText(recipients)) throw malformed(name);
   if (ancestors !== undefined && !(Array.isArray(ancestors) && ancestors.every(isText)))
     throw malformed(name);
-  return { point, uploader: BigInt(`0x${uploader}`), object, recipients, ancestors };
+  return { point, uploader: id, object, recipients, ancestors };
 }
 
 export function parseHeadName(name: string): HeadName | undefined {

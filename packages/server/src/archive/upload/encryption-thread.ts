@@ -1,8 +1,7 @@
 // Encrypts on a thread of its own, because the cipher is JavaScript and heartbeats share the main thread.
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { FatalError, WORKER_CODE_RANGE_MB } from '@quorate/base';
-import { workerUrl } from '../../snapshot/worker-url.ts';
+import { FatalError, WORKER_CODE_RANGE_MB, workerUrl } from '@quorate/base';
 
 export class EncryptionThread {
   readonly #worker: Worker;

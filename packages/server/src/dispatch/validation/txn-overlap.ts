@@ -5,8 +5,10 @@
 // A from-key delete (range_end `\0`) is invisible to etcd's own check: it accepts a put beside it, and that stays
 // legal here. One form of it, however, makes a Go member panic in apply: a put with ignore_value or ignore_lease
 // behind a from-key delete that takes its key away. That one is refused.
+
 import { type EtcdError, errors, latin1Key } from '@quorate/base';
 import type { DeleteRangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
+import { isFromKey } from '../../apply/key-range.ts';
 import { IntervalSet } from './interval-set.ts';
 
 /** Checks both branches of a txn whose shape is already known to be good. */
@@ -64,10 +66,6 @@ function addDelete(deletes: IntervalSet, request: DeleteRangeRequest): void {
   const { rangeEnd } = request;
   if (rangeEnd.length === 0) deletes.add(start, `${start}\0`);
   else if (!isFromKey(rangeEnd)) deletes.add(start, latin1Key(rangeEnd)); // from-key: see above
-}
-
-function isFromKey(rangeEnd: Uint8Array): boolean {
-  return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
 
 /** From-key deletes met so far on a walk in order of execution: only the lowest start matters. */
