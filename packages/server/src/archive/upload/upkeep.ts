@@ -1,5 +1,6 @@
 // The uploading member's slow work, beside the log: it lists the archive, deletes what has expired and takes a base when
 // one is due. In an idle cluster it runs only when an inspection finds objects missing.
+import { Backoff } from '@quorate/base';
 import { isComplete, logsAfter, readCatalog, type Span } from '../catalog.ts';
 import { ENCRYPTED } from '../format/names.ts';
 import {
@@ -29,6 +30,7 @@ export class Upkeep {
   #isRequested = false;
   #uploadedBytes = 0;
   #ranAtMs = 0;
+  readonly #backoff = new Backoff(RETRY_MS, MAX_UPKEEP_RETRY_MS);
   #retryMs = 0;
   #clockOffsetMs: number;
   #deletesFromMs = 0;
@@ -70,12 +72,13 @@ export class Upkeep {
     this.#uploadedBytes = 0;
     void this.#run(folder, archivedIndex)
       .then(() => {
+        this.#backoff.reset();
         this.#retryMs = 0;
       })
       .catch((error: Error) => {
         if (this.#stopping.signal.aborted) return;
         this.#isRequested = true;
-        this.#retryMs = Math.min(2 * this.#retryMs || RETRY_MS, MAX_UPKEEP_RETRY_MS);
+        this.#retryMs = this.#backoff.nextMs();
         counters.failures++;
         logger.error('archive base or retention failed', { error: error.message });
       })
