@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
 
-const KEYS = 160;
+const KEYS = 80;
 /** Node.js keeps strings of over 1 MB outside the heap. */
 const value = 'v'.repeat(500_000);
-const smallHeap: TestMember['program'] = [process.execPath, '--max-heap-size=64', command('etcd')];
+const smallHeap: TestMember['program'] = [process.execPath, '--max-heap-size=32', command('etcd')];
 
 async function put(member: TestMember, key: number): Promise<void> {
   const body = new URLSearchParams({ value });
