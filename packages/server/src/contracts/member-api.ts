@@ -401,8 +401,8 @@ export interface MemberApi extends HasPrefixQuotas {
   isLearner(): boolean;
   isStopping(): boolean;
 
-  /** Queues a write for this turn's flush. */
-  propose(op: RaftOp, sink: ResultSink): void;
+  /** Queues a write for this turn's flush. Writes with the same `connection` keep their order if a prefix quota delays one. */
+  propose(op: RaftOp, sink: ResultSink, connection?: unknown): void;
   /** A linearizable read point, shared by all reads of the turn (ReadIndex). */
   readBarrier(sink: ReadSink): void;
   /**

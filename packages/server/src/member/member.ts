@@ -80,7 +80,7 @@ export class Member implements MemberApi {
     this.fitness = replica.fitness;
     this.writeProgress = {
       requestTimeoutMs: parts.settings.requestTimeoutMs,
-      inFlight: () => replica.queues.proposals.inFlight,
+      inFlight: () => replica.queues.proposals.inFlight + replica.queues.requests.held,
       onApplied: (listener) => replica.progressed.add(listener),
     };
     this.prefixQuotas = replica.queues.prefixQuotas;
@@ -223,8 +223,8 @@ export class Member implements MemberApi {
 
   // ---------------------------------------------------------------------------------------------------- requests
 
-  propose(op: RaftOp, sink: ResultSink): void {
-    this.#replica.queues.requests.propose(op, sink);
+  propose(op: RaftOp, sink: ResultSink, connection?: unknown): void {
+    this.#replica.queues.requests.propose(op, sink, connection);
   }
 
   readBarrier(sink: ReadSink): void {

@@ -2,7 +2,16 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type Clock, errors, seededRandom, systemClock } from '@quorate/base';
-import { type MethodInfo, services, WatchCreateRequest } from '@quorate/proto';
+import {
+  Compare,
+  CompareTarget,
+  type MethodInfo,
+  PutRequest,
+  RequestOp,
+  services,
+  TxnRequest,
+  WatchCreateRequest,
+} from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
 import { registerV3 } from '../../api/v3/register.ts';
 import { FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
@@ -30,9 +39,9 @@ interface Sent {
   cancel(): void;
 }
 
-async function cluster(t: TestContext, role: 'leader' | 'follower') {
+async function cluster(t: TestContext, role: 'leader' | 'follower', prefixQuota: string[] = []) {
   const trio = new Trio();
-  await trio.start();
+  await trio.start({ prefixQuota });
   t.after(() => trio.stop());
   const member = trio.members.find((one) => one.isLeader() === (role === 'leader')) as Member;
   const router = new GrpcRouter();
@@ -85,6 +94,25 @@ for (const role of ['leader', 'follower'] as const) {
     assert.ok(flood.every(({ revision }, at) => revision > (flood[at - 1]?.revision ?? 0)));
   });
 }
+
+test('writes that wait for a prefix quota stay in order and within the window, and delay no other connection', async (t) => {
+  const { send, finish, waiting } = await cluster(t, 'follower', ['full/=1B']);
+  // It passes, but only once the member has seen that the compare fails.
+  const guarded = TxnRequest.create({
+    compare: [Compare.create({ key: Buffer.from('absent'), target: CompareTarget.VERSION, version: 1 })],
+    success: [RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from('full/k') }) })],
+    failure: [RequestOp.create({ requestPut: PutRequest.create({ key }) })],
+  });
+  const [held, quiet] = [send(KV.Txn, guarded, NOISY), send(KV.Put, { key }, QUIET)];
+  const flood = Array.from({ length: 3000 }, (_, at) =>
+    at % 2 === 0 ? send(KV.Txn, guarded, NOISY) : send(KV.Put, { key }, NOISY),
+  );
+  assert.ok(waiting() >= flood.length - IN_FLIGHT);
+  await finish([...flood, quiet]);
+  assert.deepEqual(statesOf([...flood, quiet]), ['ok']);
+  assert.ok(quiet.revision < held.revision);
+  assert.ok(flood.every(({ revision }, at) => revision > (flood[at - 1]?.revision ?? 0)));
+});
 
 test('a revocation does not overtake the writes of its own connection', async (t) => {
   const { send, puts, finish } = await cluster(t, 'leader');

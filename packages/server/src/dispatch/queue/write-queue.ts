@@ -16,6 +16,7 @@ interface Write {
   readonly op: RaftOp;
   readonly sink: ResultSink;
   readonly units: number;
+  readonly peer: QueuedCaller['peer'];
 }
 
 export class WriteQueue {
@@ -48,17 +49,17 @@ export class WriteQueue {
   propose(caller: QueuedCaller, op: RaftOp, sink: ResultSink): void {
     const member = this.#member;
     if (member.writeProgress === undefined || this.#isClosed) {
-      member.propose(op, sink);
+      member.propose(op, sink, caller.peer);
       return;
     }
     const units = unitsOf(op, member.kv);
     const pool = this.#poolFor(caller, op, units);
     if (pool === undefined) {
-      this.#waiting.add(caller, { op, sink, units }, memoryOf(op));
+      this.#waiting.add(caller, { op, sink, units, peer: caller.peer }, memoryOf(op));
       this.#schedulePoll();
     } else {
       this.#window.admit(pool, units);
-      member.propose(op, sink);
+      member.propose(op, sink, caller.peer);
     }
   }
 
@@ -67,7 +68,7 @@ export class WriteQueue {
     this.#isClosed = true;
     this.#unsubscribe?.();
     this.#poll?.cancel();
-    for (const { op, sink } of this.#waiting.extract(() => true)) this.#member.propose(op, sink);
+    for (const { op, sink, peer } of this.#waiting.extract(() => true)) this.#member.propose(op, sink, peer);
   }
 
   /** Undefined if the write must wait. */
@@ -106,7 +107,7 @@ export class WriteQueue {
       if (write.sink.cancelled) continue;
       this.#waiting.charge(write.units);
       this.#window.admit(Pool.window, write.units);
-      this.#member.propose(write.op, write.sink);
+      this.#member.propose(write.op, write.sink, write.peer);
     }
   }
 

@@ -163,14 +163,6 @@ test('concurrent txns can neither share the room of one delete nor hide behind a
   assert.equal(stored(member, 'a/').keys, 1);
 });
 
-test('writes to a prefix keep their order while one waits for its verdict', async (t) => {
-  const { member, send } = await start(t, ['a/=1keys']);
-  await send(putOp('a/1', ''));
-  const update = txnOp({ compare: hasVersion('b', 0), success: [put('a/1', 'v')], failure: [put('a/2')] });
-  assert.deepEqual(await send(update, deleteOp('a/', 'a0')), ['ok', 'ok']);
-  assert.equal(stored(member, 'a/').keys, 0);
-});
-
 test('a write that fails or is cancelled keeps no room', async (t) => {
   const { member, send } = await start(t, ['a/=1keys'], { maxRequestBytes: 200 });
   assert.match(`${await send(putOp('a/1', '', { lease: 5n }))}`, /lease not found/);

@@ -9,7 +9,7 @@ import { PrefixQuotaError, type PrefixQuotaState } from '../../contracts/prefix-
 import type { Proposals } from '../requests/proposals.ts';
 import type { MemberSettings } from '../settings.ts';
 import { type Effect, effectsOf, isKeyWrite, type KeyWrite, unpredictable, visitWrites } from './effects.ts';
-import { intersection, KeySet, type Span, spanOf } from './key-set.ts';
+import { KeySet, type Span, spanOf } from './key-set.ts';
 import { Projection } from './projection.ts';
 
 /** The least time between two warnings about one prefix. */
@@ -28,7 +28,7 @@ export interface PrefixQuotasOptions {
   readonly isMidEntry: () => boolean;
 }
 
-export interface Quota {
+interface Quota {
   readonly limit: PrefixLimits;
   readonly used: CountedPrefix;
   readonly span: Span;
@@ -88,23 +88,6 @@ export class PrefixQuotas {
     }));
   }
 
-  /** The quotas of the keys that a write may put or delete. */
-  touchedBy(op: KeyWrite): Set<Quota> {
-    const touched = new Set<Quota>();
-    visitWrites(
-      op,
-      ({ key }) => {
-        const quota = this.#quotaOf(key);
-        if (quota !== undefined) touched.add(quota);
-      },
-      ({ key, rangeEnd }) => {
-        const span = spanOf(key, rangeEnd);
-        for (const quota of this.#quotas.values()) if (intersection(span, quota.span)) touched.add(quota);
-      },
-    );
-    return touched;
-  }
-
   /** Admits a write that fits whichever branches it takes. The caller proposes an admitted write at once. */
   admitIfSafe(op: KeyWrite): boolean {
     const tight = this.#addToEstimates(op);
@@ -120,8 +103,10 @@ export class PrefixQuotas {
   /** Judges a write by the branches that it takes in the current state. @returns undefined if it is admitted */
   decide(op: KeyWrite): PrefixQuotaError | undefined {
     if (this.#cachedRevision !== this.#options.kv.revision && this.isEnforced) this.#dropCaches();
-    const quotas = this.touchedBy(op);
     const effects = effectsOf(op, (compares) => this.#predict(compares));
+    const quotas = new Set(
+      effects.flatMap(({ puts }) => puts.flatMap(({ key }) => this.#quotaOf(key) ?? [])),
+    );
     const excess = this.#excessOf(effects, quotas);
     if (excess !== undefined) {
       const error = this.#report(excess);

@@ -1,44 +1,46 @@
 // Passes writes through the prefix quotas. A write that may not fit waits for a read index, because this member's state
 // may lack a delete that made room, or the write that decides a compare.
-import type { EtcdError } from '@quorate/base';
-import type { ReadSink, ResultSink } from '../../contracts/member-api.ts';
-import type { KeyWrite } from './effects.ts';
-import type { PrefixQuotas, Quota } from './prefix-quotas.ts';
+import type { RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
+import { isKeyWrite } from './effects.ts';
+import type { PrefixQuotas } from './prefix-quotas.ts';
 
 export interface GateHooks {
-  propose(op: KeyWrite, sink: ResultSink): void;
+  propose(op: RaftOp, sink: ResultSink): void;
   readBarrier(sink: ReadSink): void;
 }
 
 interface HeldWrite {
-  readonly op: KeyWrite;
+  readonly op: RaftOp;
   readonly sink: ResultSink;
-  readonly quotas: ReadonlySet<Quota>;
+  readonly connection: unknown;
   hasReadIndex: boolean;
 }
 
 export class QuotaGate {
   readonly #quotas: PrefixQuotas;
   readonly #hooks: GateHooks;
-  /** Oldest first. Later writes to their prefixes wait too, so that the writes to a prefix keep their order. */
+  /** Oldest first. Later writes of their connections wait too, so that a connection's writes keep their order. */
   readonly #held = new Set<HeldWrite>();
-  readonly #heldByQuota = new Map<Quota, number>();
+  readonly #heldByConnection = new Map<unknown, number>();
 
   constructor(quotas: PrefixQuotas, hooks: GateHooks) {
     this.#quotas = quotas;
     this.#hooks = hooks;
   }
 
-  propose(op: KeyWrite, sink: ResultSink): void {
+  get held(): number {
+    return this.#held.size;
+  }
+
+  propose(op: RaftOp, sink: ResultSink, connection: unknown): void {
     const quotas = this.#quotas;
-    const mustQueue =
-      this.#held.size > 0 && [...quotas.touchedBy(op)].some((quota) => this.#heldByQuota.get(quota));
-    if (!mustQueue && quotas.admitIfSafe(op)) this.#hooks.propose(op, sink);
+    const isBehindHeld = connection !== undefined && this.#heldByConnection.has(connection);
+    if (!isBehindHeld && (!isKeyWrite(op) || quotas.admitIfSafe(op))) this.#hooks.propose(op, sink);
     else if (!quotas.isEnforced) this.#decide(op, sink);
     else {
-      const write = { op, sink, quotas: quotas.touchedBy(op), hasReadIndex: false };
+      const write = { op, sink, connection, hasReadIndex: false };
       this.#held.add(write);
-      this.#count(write, 1);
+      this.#count(connection, 1);
       this.#awaitReadIndex(write);
     }
   }
@@ -47,7 +49,7 @@ export class QuotaGate {
     const { sink } = write;
     write.hasReadIndex = false;
     this.#hooks.readBarrier({
-      // A cancelled sink is never called, and the write would block its prefixes.
+      // A cancelled sink is never called, and the write would block those behind it.
       cancelled: false,
       ready: () => {
         write.hasReadIndex = true;
@@ -59,7 +61,7 @@ export class QuotaGate {
         this.#drain();
         return true;
       },
-      failed: (error: EtcdError) => {
+      failed: (error) => {
         this.#remove(write);
         if (!sink.cancelled) sink.failed(error);
         this.#drain();
@@ -79,18 +81,20 @@ export class QuotaGate {
     }
   }
 
-  #decide(op: KeyWrite, sink: ResultSink): void {
-    const refusal = this.#quotas.decide(op);
+  #decide(op: RaftOp, sink: ResultSink): void {
+    const refusal = isKeyWrite(op) ? this.#quotas.decide(op) : undefined;
     if (refusal === undefined) this.#hooks.propose(op, sink);
     else sink.failed(refusal);
   }
 
   #remove(write: HeldWrite): void {
     this.#held.delete(write);
-    this.#count(write, -1);
+    this.#count(write.connection, -1);
   }
 
-  #count({ quotas }: HeldWrite, change: number): void {
-    for (const quota of quotas) this.#heldByQuota.set(quota, (this.#heldByQuota.get(quota) ?? 0) + change);
+  #count(connection: unknown, change: number): void {
+    const count = (this.#heldByConnection.get(connection) ?? 0) + change;
+    if (count === 0) this.#heldByConnection.delete(connection);
+    else this.#heldByConnection.set(connection, count);
   }
 }

@@ -16,7 +16,6 @@ import type { DiskRoom } from '../fitness/disk-room.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { LogDriver } from '../log/log-driver.ts';
-import { isKeyWrite } from '../prefix-quota/effects.ts';
 import type { PrefixQuotas } from '../prefix-quota/prefix-quotas.ts';
 import { QuotaGate } from '../prefix-quota/quota-gate.ts';
 import type { V2Memory } from '../upkeep/v2-memory.ts';
@@ -68,8 +67,13 @@ export class Requests {
       });
   }
 
+  /** Writes that wait for the verdict of a prefix quota. */
+  get held(): number {
+    return this.#quotaGate?.held ?? 0;
+  }
+
   /** A client's write. */
-  propose(op: RaftOp, sink: ResultSink): void {
+  propose(op: RaftOp, sink: ResultSink, connection?: unknown): void {
     if (
       op.kind === 'memberPromote' &&
       !('isCaughtUp' in op.request) &&
@@ -78,7 +82,7 @@ export class Requests {
       return;
     if (op.kind === 'memberUpdate') this.#proposeUpToDate(op, sink);
     else if (op.kind === 'v2') this.#proposeV2(op, sink);
-    else if (this.#quotaGate !== undefined && isKeyWrite(op)) this.#quotaGate.propose(op, sink);
+    else if (this.#quotaGate !== undefined) this.#quotaGate.propose(op, sink, connection);
     else this.#propose(op, sink);
   }
 
