@@ -473,8 +473,11 @@ export class LmdbBackend implements Backend {
       void before.close();
       renameSync(this.directory, old);
       renameSync(copy, this.directory);
-      nodeDisk.syncDirectory(dirname(this.directory));
       if (mustClose) this.layers.environment = this.openEnvironment();
+      // The writer commits nothing to the copy before its name is durable.
+      await new Promise<void>((resolve, reject) =>
+        nodeDisk.syncDirectoryAsync(dirname(this.directory), (error) => (error ? reject(error) : resolve())),
+      );
       const reply = await this.writer.ask({ kind: mustClose ? 'reopen' : 'adopt' });
       if (reply.size !== undefined) this.lastSize = reply.size;
     } catch (error) {

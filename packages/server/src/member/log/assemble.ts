@@ -31,12 +31,7 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
   const { node, storage, counters, observer } = context;
   const snapshots: SnapshotKeeper = new SnapshotKeeper({
     ...context,
-    // The WAL must record that the snapshot's index is committed: a restart ignores snapshots beyond the commit index.
-    whenIdle: (work) =>
-      driver.whenIdle(() => {
-        driver.saveCommit();
-        work();
-      }),
+    record: (mark) => new Promise((resolve) => driver.recordSnapshot(mark, resolve)),
     confState: storage.initialState().confState,
     followers: () => node.status().progress,
     onSaved: (durationMs) => {

@@ -12,7 +12,7 @@ import { LogDriver, type LogDriverHooks, type LogDriverOptions } from './log-dri
 
 const SECTOR_BYTES = 512;
 
-test('work that waits for an idle WAL also runs after a failed sync', () => {
+test('a snapshot that waits for the WAL learns of a failed sync', () => {
   const ready = { readStates: [], messages: [], entries: [{}], committedEntries: [], mustSync: true };
   let due = 0;
   const node = {
@@ -56,11 +56,13 @@ test('work that waits for an idle WAL also runs after a failed sync', () => {
   due = 1;
   driver.pump();
   assert.equal(driver.isSyncing, true);
-  let called = 0;
-  driver.whenIdle(() => called++);
+  const outcomes: boolean[] = [];
+  driver.recordSnapshot({ index: 1, term: 1, confState: ConfState.create() }, (isDurable) =>
+    outcomes.push(isDurable),
+  );
   const error = new Error('EIO');
   ended(error);
-  assert.deepEqual([called, failures], [1, [error]]);
+  assert.deepEqual([outcomes, failures], [[false], [error]]);
 });
 
 /** Has a driver process a snapshot, and the entries after it, from a follower's Raft. */

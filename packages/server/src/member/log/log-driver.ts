@@ -14,7 +14,7 @@ import {
   type Snapshot,
   type SoftState,
 } from '@quorate/raft';
-import type { Wal } from '@quorate/storage';
+import type { Wal, WalSnapshotMark } from '@quorate/storage';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { COMMIT_SAVE_DELAY_MS } from '../limits.ts';
 import { CommitNotifier } from './commit-notifier.ts';
@@ -72,8 +72,8 @@ export class LogDriver {
   #commitTimer = false;
   #syncing = false;
   #stopped = false;
-  /** Work that writes to the WAL outside Raft, and waits for the current sync. */
-  #whenIdle: (() => void)[] = [];
+  /** A snapshot that is to be recorded after the current sync. */
+  #dueSnapshot: (() => void) | undefined;
 
   constructor(options: LogDriverOptions) {
     this.node = options.node;
@@ -122,10 +122,21 @@ export class LogDriver {
     }
   }
 
-  /** Calls `work` when nothing is being synced: the only time at which the log may be written to. */
-  whenIdle(work: () => void): void {
-    if (this.#syncing) this.#whenIdle.push(work);
-    else work();
+  /**
+   * Records a local snapshot in the WAL, with a sync that is bounded and watched like that of a batch. One at a time.
+   * `done` learns whether the record is durable. It is not if the driver has stopped or failed.
+   */
+  recordSnapshot(mark: WalSnapshotMark, done: (isDurable: boolean) => void): void {
+    assert(this.#dueSnapshot === undefined, 'one snapshot is recorded at a time');
+    if (this.#syncing) {
+      this.#dueSnapshot = () => this.recordSnapshot(mark, done);
+      return;
+    }
+    // A restart ignores snapshots beyond the commit index.
+    this.saveCommit();
+    const write = (): void => this.#wal.appendSnapshot(mark);
+    if (this.#stopped) done(false);
+    else this.#persist(write, done);
   }
 
   /** Persists a commit index that no later batch has carried. */
@@ -179,14 +190,24 @@ export class LogDriver {
     }
     const hardState = this.#unsavedHardState;
     this.#unsavedHardState = undefined;
-    try {
+    const write = (): void => {
       this.#wal.save(hardState, ready.entries);
       this.storage.append(ready.entries);
-      const late = (error: unknown): void => this.#synced(ready, error);
+    };
+    this.#persist(write, (isDurable) => {
+      if (isDurable && !this.#stopped) this.#finish(ready);
+    });
+  }
+
+  /** Writes to the WAL and syncs it. `done` runs at once after an inline sync, and otherwise later. */
+  #persist(write: () => void, done: (isDurable: boolean) => void): void {
+    try {
+      write();
+      const late = (error: unknown): void => this.#synced(error, done);
       if (!this.#policy.inline) this.#wal.syncAsync(late);
       else if (this.#wal.syncWithin(this.#inlineLimitMs, late)) {
         this.#observe();
-        this.#finish(ready);
+        done(true);
         return;
       }
       this.#syncing = true;
@@ -194,6 +215,7 @@ export class LogDriver {
     } catch (error) {
       this.#syncing = false;
       this.#fail(error);
+      done(false);
     }
   }
 
@@ -254,17 +276,16 @@ export class LogDriver {
     this.#hooks.replaced();
   }
 
-  #synced(ready: Ready, error: unknown): void {
+  #synced(error: unknown, done: (isDurable: boolean) => void): void {
     assert(this.#syncing, 'a sync ends once');
     this.#syncing = false;
-    if (error === undefined) {
-      this.#observe();
-      if (!this.#stopped) this.#finish(ready);
-    } else this.#fail(error);
-    // Also after a failure: the work then fails by itself, and its callers do not hang.
-    const work = this.#whenIdle;
-    this.#whenIdle = [];
-    for (const item of work) item();
+    if (error === undefined) this.#observe();
+    else this.#fail(error);
+    done(error === undefined);
+    // Also after a failure, so that its caller does not hang.
+    const record = this.#dueSnapshot;
+    this.#dueSnapshot = undefined;
+    record?.();
     if (error !== undefined) return;
     // Before the next sync starts: other members' entries may keep this one syncing without a pause.
     this.#hooks.resumed();

@@ -2,7 +2,7 @@
 // the backend commits the snapshot's index, or a later one, before the snapshot is recorded.
 import { assert, type Clock, emptyBytes } from '@quorate/base';
 import { type ConfState, type MemoryStorage, ProgressState, type Snapshot } from '@quorate/raft';
-import type { Backend, MvccStore, Snapshotter, Wal } from '@quorate/storage';
+import type { Backend, MvccStore, Snapshotter, Wal, WalSnapshotMark } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { Logger } from '../../contracts/logger.ts';
 import {
@@ -28,8 +28,8 @@ export interface SnapshotKeeperOptions {
   readonly storage: MemoryStorage;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
-  /** Runs when the log is not being synced. */
-  readonly whenIdle: (work: () => void) => void;
+  /** Records a durable snapshot file in the WAL, so that a restart begins with it. False if the log has stopped. */
+  readonly record: (mark: WalSnapshotMark) => Promise<boolean>;
   readonly settings: MemberSettings;
   readonly snapshotIndex: number;
   readonly confState: ConfState;
@@ -171,26 +171,16 @@ export class SnapshotKeeper {
       );
     });
     if (this.#stopped) return;
-    await new Promise<void>((resolve, reject) => {
-      this.#options.whenIdle(() => {
-        try {
-          this.#record(index, term, confState, job.sizeBytes);
-          resolve();
-        } catch (error) {
-          reject(error as Error);
-        }
-      });
-    });
+    if (!(await this.#options.record({ index, term, confState })) || this.#stopped) return;
+    this.#releaseLog(index, confState, job.sizeBytes);
     const durationMs = clock.nowMs() - startedMs;
     logger.info('saved snapshot', { 'snapshot-index': index });
     this.#options.onSaved(durationMs);
   }
 
-  /** Records a durable snapshot file in the WAL. From now on, a restart begins with it. */
-  #record(index: number, term: number, confState: ConfState, sizeBytes: number): void {
-    if (this.#stopped) return;
+  /** Frees the entries and files that a recorded snapshot has made obsolete. */
+  #releaseLog(index: number, confState: ConfState, sizeBytes: number): void {
     const { wal, snapshotter } = this.#options;
-    wal.saveSnapshot({ index, term, confState });
     this.#markSnapshot(index, confState);
     this.#snapshotIndex = index;
     this.#lastBytes = sizeBytes;
