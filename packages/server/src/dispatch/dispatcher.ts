@@ -18,6 +18,7 @@ import { type Endpoint, type Handler, PendingCall } from './pending-call.ts';
 import { outcomeOf, Policy, type PolicyOptions } from './policy.ts';
 import { createQueues, type FairQueues } from './queue/queues.ts';
 import type { WritingMember } from './queue/write-queue.ts';
+import { tryElsewhere } from './shedding.ts';
 import { failWith, undecodable } from './status.ts';
 import { StreamAccess } from './stream-access.ts';
 
@@ -46,7 +47,7 @@ export class Dispatcher {
     this.queues = createQueues(member, options.clock);
     this.#router = router;
     this.#member = member;
-    this.#policy = new Policy(options);
+    this.#policy = new Policy(options, this.admission.shedding);
     this.#validation = { maxTxnOps: options.maxTxnOps };
   }
 
@@ -156,6 +157,10 @@ export class Dispatcher {
       stream.pause();
       const takeTurn = (): void => {
         if (stream.cancelled) return;
+        if (access.caller.authError === tryElsewhere) {
+          endWith(stream, tryElsewhere);
+          return;
+        }
         open();
         stream.resume();
       };

@@ -4,6 +4,7 @@ import type { CallContext } from '@quorate/wire';
 import type { Authorizer, Caller, Who } from './caller.ts';
 import type { Complete, Outcome, RequestObserver } from './completion.ts';
 import type { Method } from './method.ts';
+import type { Shedding } from './shedding.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 export interface PolicyOptions {
@@ -25,8 +26,10 @@ export class Policy {
   readonly #auth: Authorizer | undefined;
   readonly #clientCertAuth: boolean;
   readonly #observer: RequestObserver | undefined;
+  readonly #shedding: Shedding;
 
-  constructor(options: PolicyOptions) {
+  constructor(options: PolicyOptions, shedding: Shedding) {
+    this.#shedding = shedding;
     this.#auth = options.auth;
     this.#clientCertAuth = options.clientCertAuth ?? false;
     this.#observer = options.requestObserver;
@@ -45,7 +48,9 @@ export class Policy {
     if (auth?.enabled !== true || caller.identity?.authRevision === auth.revision) return undefined;
     const token = call.header('token') ?? call.header('authorization');
     const found = auth.identify(token, this.#clientCertAuth ? caller.peer.tlsCommonName : undefined);
-    if (found instanceof Promise) return found.then((resolved) => setIdentity(caller, resolved));
+    if (found instanceof Promise) {
+      return this.#shedding.unlessShed(call, found).then((resolved) => setIdentity(caller, resolved));
+    }
     setIdentity(caller, found);
     return undefined;
   }

@@ -65,6 +65,8 @@ export class Shedding {
   readonly #streams = new Map<AbortableStream, CallContext>();
   /** Recent refusals by connection and request. */
   readonly #refusals = new Map<string, { count: number; atMs: number }>();
+  /** Calls in `unlessShed`, by the function that refuses them. */
+  readonly #waiting = new Map<() => void, CallContext>();
   #pausedCalls = 0;
   #pausedBytes = 0;
 
@@ -126,6 +128,27 @@ export class Shedding {
     return true;
   }
 
+  /**
+   * For a login, or the wait for one to be applied here, which a client can safely repeat elsewhere.
+   * @returns the outcome of `work`, or `tryElsewhere` if this member cannot finish it
+   */
+  unlessShed<T>(call: CallContext, work: Promise<T>): Promise<T | typeof tryElsewhere> {
+    // A login that a sick member has admitted is served from local state.
+    if (!retries(call) || (call.path === LOGIN && this.isActive)) return work;
+    return new Promise((resolve, reject) => {
+      const refuse = (): void => resolve(tryElsewhere);
+      const judge = (): void => (this.#shedsLogin(call) ? refuse() : undefined);
+      const timer = this.#shedsLogin(call)
+        ? this.#options.clock.setTimer(this.#minPauseMs, judge)
+        : undefined;
+      this.#waiting.set(refuse, call);
+      void work.then(resolve, reject).finally(() => {
+        timer?.cancel();
+        this.#waiting.delete(refuse);
+      });
+    });
+  }
+
   /** Ends the stream when its client is better off elsewhere, if it is a watch or keep-alive stream. */
   add(call: CallContext, stream: AbortableStream): void {
     if (isResumable(call)) this.#streams.set(stream, call);
@@ -145,6 +168,18 @@ export class Shedding {
       const error = this.#streamError(call);
       if (error !== undefined) stream.abort(error);
     }
+    for (const [refuse, call] of this.#waiting) if (this.#shedsLogin(call)) refuse();
+  }
+
+  /** The Go client logs in before it opens a stream, so logins move as early as keep-alive streams do. */
+  #shedsLogin(call: CallContext): boolean {
+    const { sickness, isOutOfTouch = false } = this.#fitness ?? {};
+    if (isOutOfTouch && (call.path === LOGIN || call.path === KEEP_ALIVE)) return true;
+    return sickness !== undefined && shedsWaiting(call, sickness);
+  }
+
+  get #minPauseMs(): number {
+    return Math.max(minRefusalPauseMs, this.#options.electionTimeoutMs / 10);
   }
 
   /** Never `no leader`, on which the Go client closes a watch instead of resuming it. */
@@ -179,7 +214,7 @@ export class Shedding {
     const { clock, electionTimeoutMs } = this.#options;
     if (othersServe === 'doubtful') return electionTimeoutMs;
     const shareMs = (call.deadlineMs - clock.nowMs()) / goClientAttempts;
-    return Math.max(minRefusalPauseMs, electionTimeoutMs / 10, Math.min(2 * shareMs, maxRefusalPauseMs));
+    return Math.max(this.#minPauseMs, Math.min(2 * shareMs, maxRefusalPauseMs));
   }
 
   /** A request that keeps coming back on one connection has nowhere else to go, and gets the response that it would have got. */

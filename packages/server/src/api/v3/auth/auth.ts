@@ -85,9 +85,11 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
       inTurn: logins.turnOf(caller, name),
       log: { propose: (op, sink) => writes.propose(caller, op, sink) },
     };
-    return {
-      token: await authenticator.login(name, password, request, () => dispatcher.admission.awaitLeader()),
-    };
+    const { admission } = dispatcher;
+    const login = authenticator.login(name, password, request, () => admission.awaitLeader());
+    const token = await admission.shedding.unlessShed(call, login);
+    if (typeof token !== 'string') throw token;
+    return { token };
   });
   query(Auth.AuthStatus, AuthStatusResponse, () => ({ enabled: auth.enabled, authRevision: auth.revision }));
   query(Auth.UserGet, AuthUserGetResponse, ({ name }) => ({ roles: store.user(name).roles }));
