@@ -13,10 +13,11 @@ import { STOP_DRAIN_MS, STOP_POLL_MS } from './limits.ts';
 import type { ApplyLoop } from './log/apply-loop.ts';
 import type { LogDriver } from './log/log-driver.ts';
 import type { SnapshotKeeper } from './log/snapshot-keeper.ts';
+import type { MemberParts } from './member-parts.ts';
 import type { Proposals } from './requests/proposals.ts';
 import type { Requests } from './requests/requests.ts';
 
-export interface ShutdownOptions {
+export interface ShutdownOptions extends Pick<MemberParts, 'cluster' | 'settings'> {
   readonly lifecycle: Lifecycle;
   readonly leadership: Leadership;
   readonly elections: Elections;
@@ -86,7 +87,10 @@ export class Shutdown {
     if (lifecycle.isRunning) {
       // Without a transferee, requests are rejected from this turn on.
       const transferee = leadership.isLocal ? elections.transferee() : undefined;
-      if (transferee !== undefined) await elections.transferLeadership(transferee);
+      if (transferee !== undefined) {
+        await elections.transferLeadership(transferee);
+        await this.#passOnProposals();
+      }
       lifecycle.beginStopping();
       requests.flush();
       const deadlineMs = clock.nowMs() + STOP_DRAIN_MS;
@@ -97,6 +101,13 @@ export class Shutdown {
       if (this.#options.isDowngrading()) await this.#snapshotForDowngrade();
     }
     await this.#close();
+  }
+
+  /** A Go member does not propose again what it forwarded during the handover, so this one stays to send it to the new leader. */
+  async #passOnProposals(): Promise<void> {
+    const { cluster, transport, clock, settings } = this.#options;
+    if (!cluster.members().some(({ id }) => transport?.softwareOf(id)?.isOurs === false)) return;
+    await new Promise<void>((resolve) => clock.setTimer(settings.heartbeatIntervalMs, resolve));
   }
 
   /** An older etcd replays the WAL from the last snapshot, and crashes on the entry that set the newer cluster version. */
