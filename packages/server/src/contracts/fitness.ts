@@ -21,7 +21,7 @@ export interface Fitness {
   readonly sickness: Sickness | undefined;
   /** All reasons that hold. */
   readonly reasons: readonly SickReason[];
-  /** No leader has been heard from for an election timeout, and the others could elect one. This precedes `no-leader`. */
+  /** For an election timeout neither a leader nor a quorum has been heard from, and the others could elect one. This precedes `no-leader`. */
   readonly isOutOfTouch: boolean;
   /** The file system of the data directory, as last measured. */
   readonly space: DiskSpace | undefined;

@@ -11,6 +11,7 @@ import {
   RESERVE_DELAY_MS,
   SPACE_CHECK_MS,
 } from '../limits.ts';
+import { Listeners } from '../listeners.ts';
 
 export interface DiskRoomOptions {
   /** The first is in the data directory. Without any, nothing is watched. */
@@ -27,6 +28,8 @@ export class DiskRoom {
   isFull = false;
   /** The reserve is used up too, so the log must not grow at all. Implies `isFull`. */
   isExhausted = false;
+  /** Notified when `isFull` has become true. */
+  readonly filled = new Listeners<[]>();
   readonly #options: DiskRoomOptions;
   readonly #startedMs: number;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
@@ -91,7 +94,9 @@ export class DiskRoom {
     if (isExhausted && !this.isExhausted) {
       logger.error('the reserved disk space is used up; appending no entries until space is freed');
     }
+    const wasFull = this.isFull;
     this.isFull = isFull;
     this.isExhausted = isExhausted;
+    if (isFull && !wasFull) this.filled.notify();
   }
 }

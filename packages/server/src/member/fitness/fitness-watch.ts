@@ -39,6 +39,7 @@ export class FitnessWatch implements Fitness {
     this.#context = context;
     this.#log = log;
     this.#reportOf = reportOf;
+    context.room.filled.add(() => this.#judge());
   }
 
   get space(): DiskSpace | undefined {
@@ -47,11 +48,12 @@ export class FitnessWatch implements Fitness {
 
   /** Whether a proposal would probably get no response. It then stays queued, where it can still be refused safely. */
   get holdsProposals(): boolean {
-    const silentTicks = this.#context.contact.silentTicks;
-    return (
-      (silentTicks > 2 && this.#lasted(silentTicks, SICK_AFTER.holding)) ||
-      this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled)
-    );
+    return this.#isLeaderSilent || this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled);
+  }
+
+  get #isLeaderSilent(): boolean {
+    const { silentTicks } = this.#context.contact;
+    return silentTicks > 2 && this.#lasted(silentTicks, SICK_AFTER.holding);
   }
 
   /** Whether a quorum without this member has disk space, as far as it is known. */
@@ -77,6 +79,7 @@ export class FitnessWatch implements Fitness {
       .votingMembers()
       .flatMap(({ id }) => (this.#reportOf(id)?.isDiskFull === true ? [id] : []));
     if (!this.#log.driver.isSyncing) room.check(nowMs);
+    this.#probePeers();
     this.#watchSync(nowMs);
     this.#watchApply();
     this.#judge();
@@ -85,6 +88,21 @@ export class FitnessWatch implements Fitness {
   /** A member that has a leader again is well at once. */
   leaderKnown(): void {
     if (this.isOutOfTouch || this.sickness !== undefined) this.#judge();
+  }
+
+  /** Followers exchange no messages, so only a probe tells a silent leader from this member's own isolation. */
+  #probePeers(): void {
+    const { node, cluster, contact, transport, settings } = this.#context;
+    const { silentTicks } = contact;
+    const intervalTicks = Math.ceil(SICK_AFTER.holding * settings.electionTicks);
+    if (node.isLeader || !this.#isLeaderSilent || silentTicks % intervalTicks !== 0) return;
+    if (this.#lasted(silentTicks, SICK_AFTER.noLeader)) return;
+    for (const { id } of cluster.votingMembers()) {
+      if (id === cluster.localId || id === node.leader) continue;
+      transport?.askReport?.(id, settings.electionTimeoutMs, (report) => {
+        if (report?.memberId === id && id !== node.leader) contact.heard(id);
+      });
+    }
   }
 
   #watchSync(nowMs: number): void {
@@ -128,7 +146,10 @@ export class FitnessWatch implements Fitness {
     this.#sickTicks = reason === undefined ? 0 : this.#sickTicks + 1;
     const sickness = reason && this.#describe(reason);
     this.isOutOfTouch =
-      this.#lasted(contact.silentTicks, SICK_AFTER.outOfTouch) && this.#othersServe('no-leader') === 'likely';
+      this.#lasted(contact.silentTicks, SICK_AFTER.outOfTouch) &&
+      this.#othersServe('no-leader') === 'likely' &&
+      // A stream that left a member which can elect a leader might move to the silent one, and stay there.
+      (this.#holds('no-leader') || !this.#reachesQuorum(SICK_AFTER.outOfTouch));
     if (reason !== before?.reason) {
       if (reason === undefined) logger.info('member has recovered', { from: before?.reason });
       else logger.warn(`member is sick: ${ADVICE[reason]}`, { reason });
@@ -149,7 +170,7 @@ export class FitnessWatch implements Fitness {
     const isLasting =
       reason === 'disk-full'
         ? this.#context.room.isExhausted
-        : isOld && (reason !== 'no-leader' || !this.#reachesQuorum());
+        : isOld && (reason !== 'no-leader' || !this.#reachesQuorum(SICK_AFTER.peerSilent));
     return { reason, othersServe: this.#othersServe(reason), isLasting };
   }
 
@@ -172,11 +193,11 @@ export class FitnessWatch implements Fitness {
   }
 
   /** Whether an election could succeed here. Peers that have a leader do not respond to this member's campaigns. */
-  #reachesQuorum(): boolean {
+  #reachesQuorum(withinTimeouts: number): boolean {
     const { cluster, contact } = this.#context;
     const voters = cluster.votingMembers();
     const electors = voters.filter(
-      ({ id }) => id === cluster.localId || !this.#lasted(contact.silentTicksOf(id), SICK_AFTER.peerSilent),
+      ({ id }) => id === cluster.localId || !this.#lasted(contact.silentTicksOf(id), withinTimeouts),
     );
     return 2 * electors.length > voters.length;
   }

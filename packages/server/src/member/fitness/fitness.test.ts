@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type DiskCallback, errors, GrpcCode, seededRandom } from '@quorate/base';
 import { type MethodInfo, ServingStatus, services, WatchCreateRequest } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
@@ -19,7 +20,7 @@ import { type Interference, interferingDisk } from '../testing/interfering-disk.
 import { TestClock } from '../testing/test-clock.ts';
 import { ELECTION_MS, Trio } from '../testing/trio.ts';
 
-const { KV, Watch, Lease, Health, Maintenance } = services;
+const { Auth, KV, Watch, Lease, Health, Maintenance } = services;
 const key = Buffer.from('k');
 const GO = { 'client-api-version': '3.7.5', 'user-agent': 'grpc-go/1.83.2' };
 const HAS_LEADER = { hasleader: 'true' };
@@ -109,6 +110,33 @@ for (const role of ['leader', 'follower'] as const) {
   });
 }
 
+test('followers that reach each other keep their keep-alive streams while they replace a silent leader', async (t) => {
+  const polling = new Trio();
+  polling.capabilities.push('history');
+  const { trio, leader, follower, other } = await startTrio(t, {}, polling);
+  const streams = [leader, follower, other].map(
+    (member) => new FakeStream(apiOf(member, trio.clock).router, Lease.LeaseKeepAlive, GO),
+  );
+  trio.cutOff.add(leader.memberId);
+  await trio.clock.advance(2.1 * ELECTION_MS);
+  assert.deepEqual(
+    streams.map(({ status }) => status?.code),
+    [GrpcCode.Unavailable, undefined, undefined],
+  );
+});
+
+test('a stopping leader passes on the writes that a Go member forwarded during the handover', async (t) => {
+  const { trio, leader, follower, other } = await startTrio(t);
+  trio.capabilities = [];
+  trio.posesAsGo = true;
+  const revision = other.revision();
+  apiOf(follower, trio.clock).put();
+  const stopped = leader.stop();
+  await trio.clock.advance(ELECTION_MS);
+  await stopped;
+  assert.equal(other.revision(), revision + 1);
+});
+
 test('a call that requires a leader gets its error once it keeps coming back', async (t) => {
   const { trio, follower } = await startTrio(t);
   const { put, states } = apiOf(follower, trio.clock);
@@ -169,6 +197,46 @@ for (const role of ['leader', 'follower'] as const) {
   });
 }
 
+for (const fault of ['partition', 'hung disk'] as const) {
+  test(`after a ${fault}, logins and calls with a token that the member has not seen are sent elsewhere`, async (t) => {
+    const { trio, leader, follower, hang } = await startTrio(t, { authSettings: { bcryptCost: 4 } });
+    const [healthy, sick] = [apiOf(leader, trio.clock), apiOf(follower, trio.clock)];
+    const root = { name: 'root', password: 'secret' };
+    const finished = async <Call extends { state: string }>(call: Call): Promise<Call> => {
+      while (call.state === 'pending') await sleep(1).then(() => healthy.states(1));
+      assert.equal(call.state, 'ok');
+      return call;
+    };
+    await finished(healthy.send(Auth.UserAdd, root));
+    await finished(healthy.send(Auth.UserGrantRole, { user: 'root', role: 'root' }));
+    await finished(healthy.send(Auth.AuthEnable, {}));
+    await finished(healthy.send(Auth.Authenticate, root));
+    await trio.clock.advance(200);
+
+    const release = fault === 'hung disk' ? hang(follower) : undefined;
+    if (fault === 'partition') trio.cutOff.add(follower.memberId);
+    const { response } = await finished(healthy.send(Auth.Authenticate, root));
+    const headers = { ...GO, token: response?.token ?? '' };
+    const calls = [sick.send(Auth.Authenticate, root, GO), sick.put(headers)];
+    const streams = [sick.watch(headers), new FakeStream(sick.router, Lease.LeaseKeepAlive, headers)];
+    const patient = sick.send(KV.Range, { key }, { token: headers.token });
+    const refused = tryElsewhere.message;
+    if (fault === 'partition') {
+      assert.deepEqual(await sick.states(1.3 * ELECTION_MS, ...calls), [refused, 'pending']);
+      assert.equal(streams[1]?.status?.message, refused, 'a short lease cannot wait any longer');
+    }
+    await trio.clock.advance(2.5 * ELECTION_MS);
+    const late = new FakeStream(sick.router, Lease.LeaseKeepAlive, headers);
+    const outcomes = await sick.states(200, ...calls, patient);
+    release?.();
+    assert.deepEqual(outcomes, [refused, refused, 'pending']);
+    assert.deepEqual(
+      [...streams, late].map(({ status }) => status?.code),
+      [GrpcCode.Unavailable, GrpcCode.Unavailable, GrpcCode.Unavailable],
+    );
+  });
+}
+
 test('a member whose disk hangs during an election learns from its peers that they serve', async (t) => {
   const polling = new Trio();
   polling.capabilities.push('history');
@@ -203,8 +271,9 @@ test('a leader with a full disk hands over, and the others go on writing while i
   const { trio, leader, follower } = await startTrio(t, { reservesSpace: true });
   const full = apiOf(leader, trio.clock);
   const { put, states } = apiOf(follower, trio.clock);
+  await trio.clock.advance(20);
   trio.at(leader).space = space(0.5);
-  await trio.clock.advance(500);
+  assert.deepEqual(await states(500, full.put(GO)), [tryElsewhere.message], 'this write finds the disk full');
   assert.ok(!leader.isLeader());
   assert.deepEqual(await states(300, full.put(), full.put(GO), put()), [
     errors.noSpace.message,

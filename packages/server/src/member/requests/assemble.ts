@@ -83,6 +83,8 @@ export function assembleRequests(
     readBarrier: (sink) => requests.readBarrier(sink),
     readIndexAppliedMs: () => reads.readIndexAppliedMs,
   });
+  // Writes that arrived before the disk filled were never offered another member, and would fail here.
+  room.filled.add(() => fitness.sickness && proposals.shed({ ...fitness.sickness, isLasting: true }));
   let nextLeaseTickMs = 0;
   return {
     requests,

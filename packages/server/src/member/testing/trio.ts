@@ -26,6 +26,8 @@ export class Trio {
   version: string | undefined;
   /** The protocol extensions that peers announce. With `history` from the start, they poll each other's reports. */
   capabilities = ['term-bound-proposals'];
+  /** Whether peers announce themselves as Go etcd. */
+  posesAsGo = false;
   sent = 0;
   /** Sees every message that is sent, though it may go nowhere. Snapshots go no further: the store that belongs to them is not carried here. */
   onSend: ((message: Message) => void) | undefined;
@@ -82,7 +84,10 @@ export class Trio {
 
   #transport(from: bigint): PeerTransport {
     const askReport: PeerTransport['askReport'] = (id, _timeoutMs, done) =>
-      void setImmediate(() => done(this.receivers.get(id)?.report?.()));
+      void setImmediate(() => {
+        const isCut = this.cutOff.has(from) || this.cutOff.has(id);
+        done(isCut ? undefined : this.receivers.get(id)?.report?.());
+      });
     return {
       ...(this.capabilities.includes('history') && { askReport }),
       send: (messages) => {
@@ -99,7 +104,7 @@ export class Trio {
       updatePeer() {},
       activeSinceMs: (id) => (this.disconnected.has(id) ? undefined : 0),
       versionOf: () => this.version,
-      softwareOf: () => ({ version: '3.7.0', isOurs: true, capabilities: this.capabilities }),
+      softwareOf: () => ({ version: '3.7.0', isOurs: !this.posesAsGo, capabilities: this.capabilities }),
       renewLease: (leader, id) =>
         new Promise((resolve, reject) => {
           if (this.cutOff.has(from) || this.cutOff.has(leader)) return;
