@@ -1,12 +1,12 @@
 // Reads the declarations in dist/types. TypeScript 7 has no compiler API, but its output is regular: each statement
-// starts in the first column, and the rest of it is indented up to its closing bracket.
+// starts with a keyword in the first column.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from './setup.mjs';
 
 const COMMENT = String.raw`\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n`;
-/** A comment on a member of a union also starts in the first column. */
-const STATEMENT = new RegExp(String.raw`^(${COMMENT})?([a-z].*\n(?:[ }\])>].*\n|${COMMENT}(?= ))*)`, 'gm');
+/** A statement runs up to the next line that starts with a lowercase letter, less the comments before that line. */
+const STATEMENT = new RegExp(String.raw`^(${COMMENT})?([a-z].*\n(?:(?!(?:${COMMENT})*[a-z]).*\n)*)`, 'gm');
 const DECLARATION =
   /^(export )?(?:declare )?(?:abstract )?(class|interface|type|const|function|namespace|enum) (\w+)/;
 
