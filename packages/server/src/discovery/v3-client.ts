@@ -1,7 +1,7 @@
 // The v3 calls of a member that is still looking for its cluster: discovery, --join and --self-heal. A call tries each
 // endpoint once and reports every failure. Its callers decide when to try again, which `EtcdClient` would do by itself.
 import { type Clock, errors, GrpcCode } from '@quorate/base';
-import { type Endpoint, EndpointError, parseEndpoint } from '@quorate/client';
+import { type Endpoint, EndpointError, parseEndpoint } from '@quorate/client/endpoint';
 import { type MethodInfo, services } from '@quorate/proto';
 import {
   type CallOptions,
