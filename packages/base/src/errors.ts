@@ -22,6 +22,9 @@ export const GrpcCode = {
 } as const;
 export type GrpcCode = (typeof GrpcCode)[keyof typeof GrpcCode];
 
+/** The names of the status codes, by number. */
+export const GRPC_CODE_NAMES: readonly string[] = Object.keys(GrpcCode);
+
 /** A request's failure as the client will see it. `message` is the whole wire text. */
 export class EtcdError extends Error {
   override readonly name = 'EtcdError';

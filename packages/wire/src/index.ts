@@ -5,6 +5,7 @@ export { callBack } from './client/callbacks.ts';
 export { ADDRESS_ATTEMPT_MS, connectGrpc, type Target } from './client.ts';
 export { PREFIX_BYTES, packedMessages, writeMessagePrefix } from './grpc/packed-messages.ts';
 export { GrpcRouter, type Route, RouteCounters } from './grpc/router.ts';
+export { messageLength } from './h2/message-queue.ts';
 export {
   type BufferedResponse,
   callHttp1,

@@ -1,26 +1,6 @@
 /** How failed calls read: etcd's own errors by their text, others with their gRPC code, as etcd's Go client shows them. */
-import { errors, GrpcCode } from '@quorate/base';
+import { errors, GRPC_CODE_NAMES, GrpcCode } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
-
-const CODE_NAMES: readonly string[] = [
-  'OK',
-  'Canceled',
-  'Unknown',
-  'InvalidArgument',
-  'DeadlineExceeded',
-  'NotFound',
-  'AlreadyExists',
-  'PermissionDenied',
-  'ResourceExhausted',
-  'FailedPrecondition',
-  'Aborted',
-  'OutOfRange',
-  'Unimplemented',
-  'Internal',
-  'Unavailable',
-  'DataLoss',
-  'Unauthenticated',
-];
 
 /** etcd's errors are known by their text: it is API. */
 const etcdTexts: ReadonlySet<string> = new Set(Object.values(errors).map((error) => error.message));
@@ -63,5 +43,5 @@ export function describeError(error: unknown): string {
   if (etcdTexts.has(withoutAdvice(error.message))) return error.message;
   const context = CONTEXT_TEXTS[error.code];
   if (context !== undefined) return context;
-  return `rpc error: code = ${CODE_NAMES[error.code] ?? `Code(${error.code})`} desc = ${error.message}`;
+  return `rpc error: code = ${GRPC_CODE_NAMES[error.code] ?? `Code(${error.code})`} desc = ${error.message}`;
 }

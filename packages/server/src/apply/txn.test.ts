@@ -14,7 +14,7 @@ import {
   TxnResponse,
 } from '@quorate/proto';
 import { MemoryBackend, type MvccStore, openMvccStore } from '@quorate/storage';
-import { isReadOnly, runReadTxn, runWriteTxn } from './txn.ts';
+import { runReadTxn, runWriteTxn } from './txn.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 const leases = { has: (id: bigint): boolean => id === 7n };
@@ -319,8 +319,6 @@ test('a txn of ranges is read without writing', async () => {
     success: [rangeOp('a'), rangeOp('b')],
     failure: [rangeOp('c')],
   });
-  assert.equal(isReadOnly(txn), true);
-  assert.equal(isReadOnly(TxnRequest.create({ failure: [putOp('a', '')] })), false);
   const result = runReadTxn(store, leases, txn);
   assert.equal(result.succeeded, true);
   assert.equal(result.revision, 2);

@@ -49,16 +49,6 @@ class BranchPath {
   }
 }
 
-/** Whether neither branch holds anything but ranges at its top level. */
-export function isReadOnly(txn: TxnRequest): boolean {
-  return onlyRanges(txn.success) && onlyRanges(txn.failure);
-}
-
-function onlyRanges(ops: readonly RequestOp[]): boolean {
-  for (let at = 0; at < ops.length; at++) if ((ops[at] as RequestOp).requestRange === undefined) return false;
-  return true;
-}
-
 function decideBranches(store: MvccStore, txn: TxnRequest, path: BranchPath): void {
   const succeeded = comparesHold(store, txn.compare);
   path.add(succeeded);

@@ -1,6 +1,8 @@
 // From the typed options of an embedded member to its configuration, by way of the command's flags and their checks.
+
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import { joinHostPort } from '@quorate/base';
 import type { ClientOptions } from '@quorate/client';
 import { defaultHost } from '../config/default-host.ts';
 import { splitList } from '../config/flag-values.ts';
@@ -134,7 +136,7 @@ function toFlags(options: StartOptions): Map<string, string> {
       `an embedded member does not take the flag "${unsupported}"; use options such as "logger"`,
     );
   const url = (tls: MemberTlsOptions | undefined, port: number): string =>
-    `${tls === undefined ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+    `${tls === undefined ? 'http' : 'https'}://${joinHostPort(host, port)}`;
   const isWildcard = host === '0.0.0.0' || host === '::';
   const typed: MemberFlags = {
     name,

@@ -7,6 +7,7 @@ import {
   type HttpRequest,
   type HttpResponse,
   type MessageBytes,
+  messageLength,
   type PeerInfo,
   packedMessages,
   type RouteCounters,
@@ -15,7 +16,7 @@ import {
 } from '@quorate/wire';
 import { answersFull } from '../api/v3/response-memory/response-memory.ts';
 import { errorBody, httpStatus, streamErrorLine } from './http-status.ts';
-import { type JsonWork, JsonWriter, messageLength } from './json-writer.ts';
+import { type JsonWork, JsonWriter } from './json-writer.ts';
 import { JSON_AT_ONCE_BYTES, STREAM_HIGH_WATER_BYTES } from './limits.ts';
 
 /** Headers that are not gRPC metadata but for the token, which HTTP clients send as `Authorization`. */

@@ -1,7 +1,7 @@
 // Writes long messages as JSON, a piece at a time and at the client's pace: made in one go the text would hold the loop, and
 // may be longer than a string can be.
 import { type AnyMessageType, jsonPieces } from '@quorate/proto';
-import type { HttpResponse, MessageBytes } from '@quorate/wire';
+import { type HttpResponse, type MessageBytes, messageLength } from '@quorate/wire';
 import type { AnswerMemory } from '../api/v3/response-memory/response-memory.ts';
 import type { SlicedTask, Slices } from '../api/v3/sliced-work.ts';
 import { JSON_PIECE_BYTES, KEPT_PART_BYTES } from './limits.ts';
@@ -19,13 +19,6 @@ interface LongText {
   /** To be called once the message is no longer looked at; undefined afterwards. */
   released: (() => void) | undefined;
   readonly over: (isWritten: boolean) => void;
-}
-
-export function messageLength(message: MessageBytes): number {
-  if (message instanceof Uint8Array) return message.length;
-  let length = 0;
-  for (let at = 0; at < message.length; at++) length += (message[at] as Uint8Array).length;
-  return length;
 }
 
 export class JsonWriter implements SlicedTask {

@@ -1,30 +1,10 @@
 // grpc_server_*: what grpc-prometheus shows, made of the counters of the routes. Every method has all its children from
 // the beginning, as a Go server that calls its InitializeMetrics.
+import { GRPC_CODE_NAMES } from '@quorate/base';
 import { services } from '@quorate/proto';
 import type { GrpcRouter, Route } from '@quorate/wire';
 import { DEFAULT_BOUNDS, Histogram } from '../../log/histogram.ts';
 import type { Exposition, Labels, Sample } from './exposition.ts';
-
-/** Names of the status codes, by number. */
-export const GRPC_CODE_NAMES: readonly string[] = [
-  'OK',
-  'Canceled',
-  'Unknown',
-  'InvalidArgument',
-  'DeadlineExceeded',
-  'NotFound',
-  'AlreadyExists',
-  'PermissionDenied',
-  'ResourceExhausted',
-  'FailedPrecondition',
-  'Aborted',
-  'OutOfRange',
-  'Unimplemented',
-  'Internal',
-  'Unavailable',
-  'DataLoss',
-  'Unauthenticated',
-];
 
 interface Method {
   readonly route: Route;
