@@ -35,7 +35,7 @@ export function recoverStore(saved: Uint8Array): RecoveredState {
     root,
     index,
     stats: readStats(objectAt(store['Stats'], 'Stats')),
-    history: readHistory(
+    history: readEventHistory(
       objectAt(objectAt(store['WatcherHub'], 'WatcherHub')['EventHistory'], 'EventHistory'),
     ),
   };
@@ -135,7 +135,7 @@ function readStats(from: JsonObject): StoreStats {
 }
 
 /** Replays the saved events, oldest first, into a ring of the saved capacity. */
-function readHistory(from: JsonObject): EventHistory {
+function readEventHistory(from: JsonObject): EventHistory {
   const queue = objectAt(from['Queue'], 'Queue');
   const capacity = numberAt(queue['Capacity'], 'Capacity');
   const slots = queue['Events'];

@@ -13,7 +13,7 @@ import {
   type ServerContext,
 } from './server/context.ts';
 import { NodeHttp } from './server/node-http.ts';
-import { Reception } from './server/reception.ts';
+import { ProtocolDetector } from './server/protocol-detector.ts';
 import { createTlsListener } from './server/tls-listener.ts';
 import type { ListenAddress, Listener, ServerStats, ServerTlsOptions, UpgradeHandler } from './types.ts';
 
@@ -51,7 +51,7 @@ class Server implements WireServer {
   readonly #nodeHttp: NodeHttp;
   readonly #sockets: AcceptedSockets;
   readonly #connections: Connections;
-  readonly #reception: Reception;
+  readonly #detector: ProtocolDetector;
   readonly #listeners = new Set<NetServer>();
   #closing = false;
   readonly #sweepIntervalMs: number;
@@ -84,13 +84,13 @@ class Server implements WireServer {
       onAllClosed: () => this.#onAllClosed?.(),
     });
     this.#connections = new Connections({ context, nodeHttp, lean: options.http1 !== 'node', reportError });
-    this.#reception = new Reception(this.#sockets, this.#connections);
+    this.#detector = new ProtocolDetector(this.#sockets, this.#connections);
   }
 
   listen(address: ListenAddress): Promise<Listener> {
     const tls = address.tls ?? this.#tls ?? false;
     const served = address.serve ?? 'all';
-    const reception = this.#reception;
+    const detector = this.#detector;
     const secure =
       tls === false
         ? undefined
@@ -100,11 +100,11 @@ class Server implements WireServer {
             limits: this.#context.limits,
             sockets: this.#sockets,
             reportError: this.#reportError,
-            onSecure: (socket) => reception.acceptTls(socket, served),
+            onSecure: (socket) => detector.acceptTls(socket, served),
           });
     const server = createNetServer({ noDelay: true }, (socket) => {
-      if (secure === undefined) reception.acceptPlain(socket, served);
-      else reception.acceptSecure(socket, served, secure, address.plainToo === true);
+      if (secure === undefined) detector.acceptPlain(socket, served);
+      else detector.acceptSecure(socket, served, secure, address.plainToo === true);
     });
     return new Promise((resolve, reject) => {
       server.once('error', reject);

@@ -1,7 +1,7 @@
 /** Helpers for AbortSignal that leave no listeners on long-lived signals. */
 
 import { addAbortListener, removeAbortListener } from '@quorate/base';
-import { GIVING_UP_PATIENCE_MS } from './limits.ts';
+import { CLEANUP_WAIT_MS } from './limits.ts';
 import { manyListeners } from './many-listeners.ts';
 
 /** Calls the listener when a signal aborts, at once if one already has. Returns a function that unsubscribes. */
@@ -49,7 +49,7 @@ export function aborted(signal: AbortSignal): Promise<void> {
 /** Waits for a cleanup that never rejects. During an outage it continues in the background. */
 export function waitBriefly(cleanup: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, GIVING_UP_PATIENCE_MS);
+    const timer = setTimeout(resolve, CLEANUP_WAIT_MS);
     void cleanup.then(() => {
       clearTimeout(timer);
       resolve();

@@ -7,7 +7,7 @@ export const DEFAULT_DIAL_TIMEOUT_MS = 5_000;
 export const DIAL_HEAD_START_MS = 250;
 
 /** How long a search for a member waits for DNS before it uses the last known addresses. */
-export const LOOKUP_PATIENCE_MS = 250;
+export const LOOKUP_WAIT_MS = 250;
 
 /** A member with open calls is checked at this interval, and is unhealthy if it does not respond within the timeout. */
 export const DEFAULT_HEALTH_CHECK_INTERVAL_MS = 1_000;
@@ -36,7 +36,7 @@ export const LEAVING_ROUND_MS = 1_000;
  * How long calls wait for the next member before they use the one that is left: enough to dial a member that is well,
  * little to a call when none is.
  */
-export const EXCHANGE_PATIENCE_MS = 100;
+export const FAILOVER_WAIT_MS = 100;
 
 /**
  * A connection that says nothing while calls are open is probed after this time, and given up when the probe is not
@@ -76,7 +76,7 @@ export const FIRST_RENEWAL_MS = 2 * DEFAULT_DIAL_TIMEOUT_MS;
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** How long one who gave up waiting for a lock is kept until the place in the queue is given up, too. */
-export const GIVING_UP_PATIENCE_MS = 1_000;
+export const CLEANUP_WAIT_MS = 1_000;
 
 /** Time-to-live of a session's lease, as in etcd's client. */
 export const DEFAULT_SESSION_TTL_SECONDS = 60;
@@ -96,7 +96,7 @@ export const DEFAULT_ENDPOINT = '127.0.0.1:2379';
 /** Consecutive logins on behalf of one request or watch before the failure is reported. */
 export const MAX_LOGINS = 10;
 /** How long requests wait for a new token after an outage, before they use the old one. */
-export const TOKEN_RENEWAL_PATIENCE_MS = 1_500;
+export const TOKEN_RENEWAL_WAIT_MS = 1_500;
 
 /** Unconsumed events of one watch iterator; beyond this the watch pauses. */
 export const MAX_WATCH_BUFFER_BYTES = 4 * 1024 * 1024;

@@ -2,7 +2,7 @@
 import dns from 'node:dns';
 import { isIP } from 'node:net';
 import { systemClock } from '@quorate/base';
-import { LOOKUP_PATIENCE_MS } from '../common/limits.ts';
+import { LOOKUP_WAIT_MS } from '../common/limits.ts';
 import type { Endpoint } from './endpoint.ts';
 
 export interface Address {
@@ -41,7 +41,7 @@ export class AddressBook {
   async refresh(): Promise<void> {
     if (this.#names.size === 0) return;
     await new Promise<void>((resolve) => {
-      const timer = systemClock.setTimer(LOOKUP_PATIENCE_MS, resolve);
+      const timer = systemClock.setTimer(LOOKUP_WAIT_MS, resolve);
       void Promise.all([...this.#names].map((name) => this.#lookUp(name))).then(() => {
         timer.cancel();
         resolve();

@@ -19,7 +19,7 @@ import {
   type Target,
 } from '@quorate/wire';
 import {
-  EXCHANGE_PATIENCE_MS,
+  FAILOVER_WAIT_MS,
   KEEPALIVE_TIME_MIN_MS,
   LEAVING_ROUND_MS,
   MAX_RECEIVE_BYTES,
@@ -99,7 +99,7 @@ export class Connection {
   /** True while another member is dialed in the place of one that cannot serve. */
   #leaving = false;
   /** Runs while calls wait for that member rather than use the one that is left. */
-  #patience: Timer | undefined;
+  #failoverWait: Timer | undefined;
   #closed = false;
   #lastError: string | undefined;
   readonly #waiters = new Set<Waiter>();
@@ -156,7 +156,7 @@ export class Connection {
    */
   ready(deadlineMs: number, signal?: AbortSignal): Promise<GrpcChannel> {
     const channel = this.current;
-    if (channel !== undefined && this.#patience === undefined) return Promise.resolve(channel);
+    if (channel !== undefined && this.#failoverWait === undefined) return Promise.resolve(channel);
     if (this.#closed) return Promise.reject(closedError());
     if (this.#book.endpoints.length === 0) {
       return Promise.reject(new GrpcError(GrpcCode.Unavailable, 'no endpoints available'));
@@ -165,8 +165,9 @@ export class Connection {
     this.hold.acquire();
     return new Promise<GrpcChannel>((resolve, reject) => {
       const unbounded = deadlineMs === Number.POSITIVE_INFINITY;
-      const patience = this.#options.dialTimeoutMs > 0 ? this.#options.dialTimeoutMs : NO_DEADLINE_CONNECT_MS;
-      const leftMs = unbounded ? patience : Math.max(0, deadlineMs - performance.now());
+      const connectWaitMs =
+        this.#options.dialTimeoutMs > 0 ? this.#options.dialTimeoutMs : NO_DEADLINE_CONNECT_MS;
+      const leftMs = unbounded ? connectWaitMs : Math.max(0, deadlineMs - performance.now());
       // While there is a channel half of the time is for what is to be done with it.
       const firstMs = channel === undefined ? leftMs : leftMs / 2;
       const giveUp = (): void => {
@@ -200,7 +201,7 @@ export class Connection {
       };
       this.#waiters.add(waiter);
       addAbortListener(signal, onAbort);
-      if (this.#patience === undefined && !this.#connecting) void this.#connect();
+      if (this.#failoverWait === undefined && !this.#connecting) void this.#connect();
     }).finally(() => this.hold.release());
   }
 
@@ -225,8 +226,8 @@ export class Connection {
 
   /** Waits for no other member any more: calls use the channel there is, or else the next one. */
   #goOn(): void {
-    this.#patience?.cancel();
-    this.#patience = undefined;
+    this.#failoverWait?.cancel();
+    this.#failoverWait = undefined;
     const channel = this.current;
     if (channel !== undefined) this.#settle((waiter) => waiter.resolve(channel));
     else if (!this.#connecting) void this.#connect();
@@ -234,7 +235,7 @@ export class Connection {
 
   async #exchange(from: GrpcChannel, candidates: Candidates): Promise<void> {
     this.#leaving = true;
-    this.#patience = systemClock.setTimer(EXCHANGE_PATIENCE_MS, () => this.#goOn());
+    this.#failoverWait = systemClock.setTimer(FAILOVER_WAIT_MS, () => this.#goOn());
     const dialed = await this.#search(candidates);
     if (dialed !== undefined && this.#channel === from) this.#adopt(dialed);
     else dialed?.channel.close();
@@ -268,8 +269,8 @@ export class Connection {
   async dedicated(endpoint: string, deadlineMs: number): Promise<GrpcChannel> {
     const parsed = parseEndpoint(endpoint);
     const backoff = new Backoff(RECONNECT_MIN_MS, RECONNECT_MAX_MS);
-    const patience = deadlineMs === Number.POSITIVE_INFINITY ? NO_DEADLINE_CONNECT_MS : 0;
-    const giveUpMs = patience > 0 ? performance.now() + patience : deadlineMs;
+    const connectWaitMs = deadlineMs === Number.POSITIVE_INFINITY ? NO_DEADLINE_CONNECT_MS : 0;
+    const giveUpMs = connectWaitMs > 0 ? performance.now() + connectWaitMs : deadlineMs;
     for (let attempt = 0; ; attempt++) {
       if (this.#closed) throw closedError();
       const channel = this.#openTo({ endpoint: parsed, ip: undefined }, giveUpMs - performance.now());
@@ -282,7 +283,7 @@ export class Connection {
         if (attempt === 0 || left > RECONNECT_MIN_MS)
           this.#lastError = `${parsed.text}: ${describeError(error)}`;
         if (this.#closed) continue;
-        if (left <= 0) throw this.#waitingFailed(patience > 0);
+        if (left <= 0) throw this.#waitingFailed(connectWaitMs > 0);
         await sleep(Math.min(backoff.nextMs(), left));
       }
     }
@@ -292,7 +293,7 @@ export class Connection {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#patience?.cancel();
+    this.#failoverWait?.cancel();
     this.#returnTimer?.cancel();
     this.#end.abort();
     this.hold.close();

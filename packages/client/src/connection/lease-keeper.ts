@@ -3,7 +3,7 @@ import { Backoff } from '@quorate/base';
 import type { LeaseKeepAliveResponse } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import {
-  EXCHANGE_PATIENCE_MS,
+  FAILOVER_WAIT_MS,
   FIRST_RENEWAL_MS,
   KEEP_ALIVE_FRACTION,
   KEEP_ALIVE_MIN_MS,
@@ -110,7 +110,7 @@ export class LeaseKeeper {
   #unanswered(): void {
     if (this.#line === undefined || this.#follow()) return;
     this.#line.stream.reportSilence();
-    this.#timer = setTimeout(() => this.#unanswered(), EXCHANGE_PATIENCE_MS);
+    this.#timer = setTimeout(() => this.#unanswered(), FAILOVER_WAIT_MS);
   }
 
   /**

@@ -2,7 +2,7 @@
 import { GrpcCode, systemClock } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
-import { TOKEN_RENEWAL_PATIENCE_MS } from '../common/limits.ts';
+import { TOKEN_RENEWAL_WAIT_MS } from '../common/limits.ts';
 import { errorReason, hasReason } from './request-error.ts';
 
 /** A user name and password, or a token issued elsewhere. */
@@ -91,7 +91,7 @@ export class TokenSource {
         resolve();
       };
       const halfLeftMs = Math.max(0, deadlineMs - performance.now()) / 2;
-      const timer = systemClock.setTimer(Math.min(TOKEN_RENEWAL_PATIENCE_MS, halfLeftMs), end);
+      const timer = systemClock.setTimer(Math.min(TOKEN_RENEWAL_WAIT_MS, halfLeftMs), end);
       pending.then(end, end);
     });
   }

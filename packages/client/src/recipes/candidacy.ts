@@ -1,7 +1,7 @@
 /** A session's key in the queue of a lock or election: enqueue, wait and dequeue. */
 import { DeleteRangeRequest, RequestOp, type ResponseHeader } from '@quorate/proto';
 import { abortable } from '../common/abort.ts';
-import { GIVING_UP_PATIENCE_MS } from '../common/limits.ts';
+import { CLEANUP_WAIT_MS } from '../common/limits.ts';
 import { type Bytes, toBytes } from '../common/range.ts';
 import { createdAt, enter, type Place, placeKey, waitForTurn } from './lock-queue.ts';
 import type { Session } from './session.ts';
@@ -109,11 +109,11 @@ export class Candidacy {
 
   /** Bounds the cleanup, so that the caller gets its error promptly. `key` stays set until the delete succeeds. */
   async #leaveSoon(): Promise<void> {
-    let patience: NodeJS.Timeout | undefined;
+    let timer: NodeJS.Timeout | undefined;
     const tooLong = new Promise<void>((resolve) => {
-      patience = setTimeout(resolve, GIVING_UP_PATIENCE_MS);
+      timer = setTimeout(resolve, CLEANUP_WAIT_MS);
     });
     await Promise.race([this.leave().catch(() => undefined), tooLong]);
-    clearTimeout(patience);
+    clearTimeout(timer);
   }
 }

@@ -171,14 +171,18 @@ export const v3Store: KeyStore = {
   },
 };
 
-export interface History {
+export interface KeyVersions {
   /** Newest first. */
   readonly versions: readonly Entry[];
   /** What comes before the oldest of them. */
   readonly end: 'created' | 'compacted' | 'more';
 }
 
-export async function readHistory(newest: Entry, limit: number, signal: AbortSignal): Promise<History> {
+export async function readKeyHistory(
+  newest: Entry,
+  limit: number,
+  signal: AbortSignal,
+): Promise<KeyVersions> {
   const versions: Entry[] = [];
   try {
     for (let entry: Entry | null = newest; entry !== null; entry = await get(entry.key, entry.modified - 1)) {

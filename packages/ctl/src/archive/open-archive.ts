@@ -44,7 +44,7 @@ export async function openArchive(url: string, flags?: Flags): Promise<OpenArchi
   const identities = (flags?.list('identity') ?? []).map(readIdentity);
   const decrypt = identities.length === 0 ? undefined : await decryptWith(identities.join('\n'));
   const reader = await ArchiveReader.open(
-    flags === undefined ? openObjectStore(url) : patientStore(url),
+    flags === undefined ? openObjectStore(url) : retryingStore(url),
     decrypt,
   );
   if (reader.spans.length === 0) throw new ExitError(ExitCode.Error, `there is no archive at ${url}`);
@@ -55,7 +55,7 @@ export async function openArchive(url: string, flags?: Flags): Promise<OpenArchi
 }
 
 /** Waits for a failing server, so that a long download does not start over. */
-function patientStore(url: string): ReturnType<typeof openObjectStore> {
+function retryingStore(url: string): ReturnType<typeof openObjectStore> {
   let warnedAtMs = Number.NEGATIVE_INFINITY;
   const onRetry = (reason: string): void => {
     if (performance.now() - warnedAtMs < RETRY_WARNING_INTERVAL_MS) return;

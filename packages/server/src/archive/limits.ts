@@ -24,7 +24,7 @@ export const OBJECT_BYTES = 4 * MIB;
 /** Released segments that are kept for reuse. */
 export const SPARE_SEGMENTS = (2 * OBJECT_BYTES) / SEGMENT_BYTES;
 /** Pending entries are dated in at most this many groups. */
-export const MAX_AGE_MARKS = 1000;
+export const MAX_AGE_GROUPS = 1000;
 
 /** A new base is due after this share of the retention, but at least every `MAX_BASE_INTERVAL_MS`. */
 export const BASES_PER_RETENTION = 4;

@@ -140,7 +140,7 @@ class LineWriter {
   #rest: Buffer = Buffer.alloc(0);
   #lost = 0;
   /** What is left of the time for waiting, and since when it is counted. */
-  #patienceMs = 0;
+  #waitLeftMs = 0;
   #countedFromMs = Number.NEGATIVE_INFINITY;
 
   constructor(fd: number, lossLine: (lines: number) => string) {
@@ -164,7 +164,7 @@ class LineWriter {
   /** The process ends with the next lines: whoever reads slowly gets the time to take them. */
   end(): void {
     this.#countedFromMs = performance.now();
-    this.#patienceMs = LAST_LINES_WAIT_MS;
+    this.#waitLeftMs = LAST_LINES_WAIT_MS;
   }
 
   /** Whether nothing is left to be written. */
@@ -185,11 +185,11 @@ class LineWriter {
     const startedMs = performance.now();
     if (startedMs - this.#countedFromMs >= FULL_PIPE_INTERVAL_MS) {
       this.#countedFromMs = startedMs;
-      this.#patienceMs = FULL_PIPE_WAIT_MS;
+      this.#waitLeftMs = FULL_PIPE_WAIT_MS;
     }
-    if (this.#patienceMs <= 0) return false;
+    if (this.#waitLeftMs <= 0) return false;
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, FULL_PIPE_POLL_MS);
-    this.#patienceMs -= performance.now() - startedMs;
+    this.#waitLeftMs -= performance.now() - startedMs;
     return true;
   }
 }

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, latin1Key, seededRandom } from '@quorate/base';
 import fc from 'fast-check';
-import { History } from './history.ts';
 import { DroppedRevisions, IntList, KeyIndex } from './key-index.ts';
 import { KeySlab, SearchKey } from './key-slab.ts';
+import { RevisionHistory } from './revision-history.ts';
 import { none, SlotTable } from './slot-table.ts';
 import { sortSlots } from './sort-slots.ts';
 import { bytes, text } from './testing/fixtures.ts';
@@ -260,7 +260,7 @@ test('splits, merges and emptied branches keep the tree right with many keys', (
 });
 
 test('a long history is searched in few steps, also after parts of it were cut off', () => {
-  const history = new History();
+  const history = new RevisionHistory();
   let head: number = none;
   let floor = 0;
   const push = (main: number): void => {

@@ -1,10 +1,10 @@
 // The index of all keys: which revisions of which keys exist. It holds no values. What it knows about a key lies in
 // its slot, older revisions in the history, order in the tree, point lookups go through the hash.
 import { assert, type Random } from '@quorate/base';
-import { History } from './history.ts';
 import { KeyHash } from './key-hash.ts';
 import { KeySlab, SearchKey } from './key-slab.ts';
 import { KeyTree } from './key-tree.ts';
+import { RevisionHistory } from './revision-history.ts';
 import { none, SlotTable } from './slot-table.ts';
 import { sortSlots } from './sort-slots.ts';
 
@@ -40,7 +40,7 @@ const HASHED_TOGETHER = 65_536;
 
 export class KeyIndex {
   readonly slots = new SlotTable();
-  readonly history = new History();
+  readonly history = new RevisionHistory();
   readonly keys = new KeySlab();
   readonly tree: KeyTree;
   private readonly hash: KeyHash;

@@ -20,9 +20,9 @@ export function readMemberLog(
   snapDirectory: string,
   options?: WalReadOptions,
 ): MemberLog {
-  const marks = Wal.validSnapshotEntries(disk, walDirectory);
+  const snapshots = Wal.validSnapshotEntries(disk, walDirectory);
   const snapshot =
-    disk.stat(snapDirectory) !== undefined ? findNewestSnapshot(disk, snapDirectory, marks) : undefined;
+    disk.stat(snapDirectory) !== undefined ? findNewestSnapshot(disk, snapDirectory, snapshots) : undefined;
   const { index = 0, term = 0, confState } = snapshot?.metadata ?? {};
   const contents = Wal.read(disk, walDirectory, { index, term }, options);
   return { snapshot, contents, committed: committedIndex(contents, confState) };

@@ -7,7 +7,7 @@ export type {
   WalContents,
   WalOptions,
   WalPosition,
-  WalSnapshotMark,
+  WalSnapshotRecord,
   WalWarn,
 } from './types.ts';
 export { Wal, type WalCallback } from './wal.ts';

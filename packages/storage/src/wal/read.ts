@@ -4,10 +4,10 @@ import { type ConfState, type Entry, EntryType, type HardState } from '@quorate/
 import { WalError } from './errors.ts';
 import { READ_CHUNK_BYTES, SPARE_ROOM_SEGMENTS } from './limits.ts';
 import { listSegments, type SegmentName, segmentsFrom } from './names.ts';
-import { decodeEntry, decodeHardState, decodeSnapshotMark } from './record-decode.ts';
+import { decodeEntry, decodeHardState, decodeSnapshotRecord } from './record-decode.ts';
 import { RecordReader } from './record-reader.ts';
 import { RecordType } from './record-type.ts';
-import type { WalContents, WalPosition, WalSnapshotMark, WalWarn } from './types.ts';
+import type { WalContents, WalPosition, WalSnapshotRecord, WalWarn } from './types.ts';
 
 export const NO_HARD_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
 
@@ -62,12 +62,12 @@ function checkSuccession(reader: RecordReader, before: HardState, state: HardSta
 }
 
 /** Whether a snapshot record is of the position; a zero position matches the record `create` writes. */
-function matchesPosition(reader: RecordReader, mark: WalSnapshotMark, from: WalPosition): boolean {
-  if (mark.index !== from.index) return false;
-  if (mark.term !== from.term) {
+function matchesPosition(reader: RecordReader, snapshot: WalSnapshotRecord, from: WalPosition): boolean {
+  if (snapshot.index !== from.index) return false;
+  if (snapshot.term !== from.term) {
     throw new WalError(
       'SNAPSHOT_MISMATCH',
-      `the snapshot at index ${from.index} has term ${mark.term} in the log, but term ${from.term} was requested`,
+      `the snapshot at index ${from.index} has term ${snapshot.term} in the log, but term ${from.term} was requested`,
       { file: reader.path, offset: reader.endOffset },
     );
   }
@@ -102,7 +102,7 @@ export function readContents(
   const reader = new RecordReader(disk, directory, segments);
   const metadata = new MetadataCheck();
   const entries: Entry[] = [];
-  const later: WalSnapshotMark[] = [];
+  const later: WalSnapshotRecord[] = [];
   let hardState = NO_HARD_STATE;
   let confState: ConfState | undefined;
   let found = false;
@@ -117,7 +117,7 @@ export function readContents(
           if (entry === undefined || !isPossible(entry)) throw malformed(reader, 'log entry');
           lastIndex = entry.index;
           // The log continued below that snapshot's index, so the snapshot was never installed.
-          while (later.length > 0 && (later.at(-1) as WalSnapshotMark).index >= entry.index) later.pop();
+          while (later.length > 0 && (later.at(-1) as WalSnapshotRecord).index >= entry.index) later.pop();
           if (entry.index <= from.index) {
             entries.length = 0; // truncated below `from`, which also discards the entries after it
             termAtFrom = entry.index === from.index ? entry.term : undefined;
@@ -149,17 +149,17 @@ export function readContents(
           metadata.see(reader);
           break;
         case RecordType.snapshot: {
-          const mark = decodeSnapshotMark(reader.bytes, reader.dataStart, reader.dataEnd);
-          if (mark === undefined) throw malformed(reader, 'snapshot');
-          if (matchesPosition(reader, mark, from)) {
+          const snapshot = decodeSnapshotRecord(reader.bytes, reader.dataStart, reader.dataEnd);
+          if (snapshot === undefined) throw malformed(reader, 'snapshot');
+          if (matchesPosition(reader, snapshot, from)) {
             found = true;
-            confState = mark.confState;
+            confState = snapshot.confState;
             // A leader's snapshot replaced an uncommitted entry, so the entries after that one were uncommitted too.
-            if (termAtFrom !== undefined && termAtFrom !== mark.term) entries.length = 0;
-            termAtFrom = mark.term;
+            if (termAtFrom !== undefined && termAtFrom !== snapshot.term) entries.length = 0;
+            termAtFrom = snapshot.term;
           }
-          if (mark.index > from.index) later.push(mark);
-          if (mark.index > lastIndex) lastIndex = mark.index;
+          if (snapshot.index > from.index) later.push(snapshot);
+          if (snapshot.index > lastIndex) lastIndex = snapshot.index;
           break;
         }
       }
@@ -171,7 +171,7 @@ export function readContents(
   }
   if (!found) throw notFound(directory, from);
   if (metadata.value === undefined) throw noMetadata(directory);
-  checkAgainstMarks(directory, entries, from, later, hardState);
+  checkAgainstSnapshots(directory, entries, from, later, hardState);
   if (hardState.commit > from.index + entries.length) {
     throw new WalError(
       'CORRUPT',
@@ -189,11 +189,11 @@ export function readContents(
  * A leader's snapshot supersedes uncommitted entries but leaves them in the WAL. A read from an earlier position must
  * not return them as history. @throws WalError SLICE_OUT_OF_RANGE
  */
-function checkAgainstMarks(
+function checkAgainstSnapshots(
   directory: string,
   entries: readonly Entry[],
   from: WalPosition,
-  later: readonly WalSnapshotMark[],
+  later: readonly WalSnapshotRecord[],
   { commit }: HardState,
 ): void {
   for (const { index, term } of later) {
@@ -210,22 +210,22 @@ function checkAgainstMarks(
  * The snapshots recorded in the log that lie at or before the last committed index, oldest first: those that may be
  * loaded. A torn tail is no obstacle. @throws WalError, DiskError
  */
-export function readValidSnapshots(disk: Disk, directory: string): WalSnapshotMark[] {
+export function readValidSnapshots(disk: Disk, directory: string): WalSnapshotRecord[] {
   const reader = new RecordReader(disk, directory, allSegments(disk, directory));
-  const marks: WalSnapshotMark[] = [];
+  const snapshots: WalSnapshotRecord[] = [];
   let commit = 0;
   readToTear(reader, () => {
     if (reader.type === RecordType.snapshot) {
-      const mark = decodeSnapshotMark(reader.bytes, reader.dataStart, reader.dataEnd);
-      if (mark === undefined) throw malformed(reader, 'snapshot');
-      marks.push(mark);
+      const snapshot = decodeSnapshotRecord(reader.bytes, reader.dataStart, reader.dataEnd);
+      if (snapshot === undefined) throw malformed(reader, 'snapshot');
+      snapshots.push(snapshot);
     } else if (reader.type === RecordType.state) {
       const state = decodeHardState(reader.bytes, reader.dataStart, reader.dataEnd);
       if (state === undefined) throw malformed(reader, 'hard state');
       commit = state.commit;
     }
   });
-  return marks.filter((mark) => mark.index <= commit);
+  return snapshots.filter((snapshot) => snapshot.index <= commit);
 }
 
 /**
@@ -239,9 +239,9 @@ export function verifyLog(disk: Disk, directory: string, from: WalPosition): voi
   readToTear(reader, () => {
     if (reader.type === RecordType.metadata) metadata.see(reader);
     else if (reader.type === RecordType.snapshot) {
-      const mark = decodeSnapshotMark(reader.bytes, reader.dataStart, reader.dataEnd);
-      if (mark === undefined) throw malformed(reader, 'snapshot');
-      if (matchesPosition(reader, mark, from)) found = true;
+      const snapshot = decodeSnapshotRecord(reader.bytes, reader.dataStart, reader.dataEnd);
+      if (snapshot === undefined) throw malformed(reader, 'snapshot');
+      if (matchesPosition(reader, snapshot, from)) found = true;
     }
   });
   if (!found) throw notFound(directory, from);

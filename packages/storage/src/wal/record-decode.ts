@@ -8,7 +8,7 @@ import {
   EMPTY_BYTES as NO_BYTES,
   WalSnapshot,
 } from '@quorate/proto';
-import type { WalSnapshotMark } from './types.ts';
+import type { WalSnapshotRecord } from './types.ts';
 
 /** Where the last varint read by `quickVarint` ended. */
 let quickEnd = 0;
@@ -78,14 +78,14 @@ export function decodeHardState(bytes: Uint8Array, start: number, end: number): 
 }
 
 /** walpb.Snapshot. */
-export function decodeSnapshotMark(
+export function decodeSnapshotRecord(
   bytes: Uint8Array,
   start: number,
   end: number,
-): WalSnapshotMark | undefined {
-  const mark = decodeAny(WalSnapshot, bytes, start, end);
-  if (mark === undefined || !isIndex(mark.index) || !isIndex(mark.term)) return undefined;
-  const { index, term, confState } = mark;
+): WalSnapshotRecord | undefined {
+  const snapshot = decodeAny(WalSnapshot, bytes, start, end);
+  if (snapshot === undefined || !isIndex(snapshot.index) || !isIndex(snapshot.term)) return undefined;
+  const { index, term, confState } = snapshot;
   return confState === undefined ? { index, term } : { index, term, confState };
 }
 

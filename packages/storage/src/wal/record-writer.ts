@@ -13,7 +13,7 @@ import {
   MAX_RECORD_BYTES,
 } from './limits.ts';
 import { RecordType } from './record-type.ts';
-import type { WalSnapshotMark } from './types.ts';
+import type { WalSnapshotRecord } from './types.ts';
 
 /** type field (2 bytes), crc tag, crc of at most 5 bytes, data tag. */
 const RECORD_PREFIX_BYTES = 2 + 1 + 5 + 1;
@@ -87,15 +87,18 @@ export class RecordWriter {
     this.#whole(RecordType.metadata, metadata);
   }
 
-  snapshot(mark: WalSnapshotMark): void {
-    assert(isUnsigned(mark.index) && isUnsigned(mark.term), 'index and term are unsigned safe integers');
-    const confState = mark.confState === undefined ? undefined : ConfState.encode(mark.confState);
+  snapshot(snapshot: WalSnapshotRecord): void {
+    assert(
+      isUnsigned(snapshot.index) && isUnsigned(snapshot.term),
+      'index and term are unsigned safe integers',
+    );
+    const confState = snapshot.confState === undefined ? undefined : ConfState.encode(snapshot.confState);
     const start = this.#begin(2 * (1 + MAX_VARINT_BYTES) + 6 + (confState?.length ?? 0));
     const buffer = this.buffer;
     buffer[start] = 0x08;
-    let at = writeVarint(buffer, start + 1, mark.index);
+    let at = writeVarint(buffer, start + 1, snapshot.index);
     buffer[at] = 0x10;
-    at = writeVarint(buffer, at + 1, mark.term);
+    at = writeVarint(buffer, at + 1, snapshot.term);
     if (confState !== undefined) {
       buffer[at] = 0x1a;
       at = writeVarint(buffer, at + 1, confState.length);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { crc32c } from '@quorate/base';
 import type { Entry } from '@quorate/proto';
 import fc from 'fast-check';
-import { decodeEntry, decodeHardState, decodeSnapshotMark } from './record-decode.ts';
+import { decodeEntry, decodeHardState, decodeSnapshotRecord } from './record-decode.ts';
 import { RecordWriter } from './record-writer.ts';
 
 function varint(value: bigint): number[] {
@@ -109,9 +109,9 @@ test('hard states and snapshot marks come back as they were, ids of 64 bits incl
         assert.deepEqual(decodeHardState(state, 0, state.length), { term, vote, commit });
         const confState = { voters, learners, votersOutgoing: learners, learnersNext: voters, autoLeave };
         const mark = payloadOf((writer) => writer.snapshot({ index: commit, term, confState }));
-        assert.deepEqual(decodeSnapshotMark(mark, 0, mark.length), { index: commit, term, confState });
+        assert.deepEqual(decodeSnapshotRecord(mark, 0, mark.length), { index: commit, term, confState });
         const bare = payloadOf((writer) => writer.snapshot({ index: commit, term }));
-        assert.deepEqual(decodeSnapshotMark(bare, 0, bare.length), { index: commit, term });
+        assert.deepEqual(decodeSnapshotRecord(bare, 0, bare.length), { index: commit, term });
       },
     ),
   );
@@ -122,7 +122,7 @@ test('decoding random bytes gives a value or undefined, never an exception', () 
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       decodeEntry(bytes, 0, bytes.length);
       decodeHardState(bytes, 0, bytes.length);
-      decodeSnapshotMark(bytes, 0, bytes.length);
+      decodeSnapshotRecord(bytes, 0, bytes.length);
     }),
     { numRuns: 2000 },
   );

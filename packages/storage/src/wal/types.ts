@@ -9,7 +9,7 @@ export interface WalPosition {
 }
 
 /** A record that a snapshot was taken (walpb.Snapshot). Logs of etcd 3.4 and earlier lack the configuration. */
-export interface WalSnapshotMark extends WalPosition {
+export interface WalSnapshotRecord extends WalPosition {
   readonly confState?: ConfState | undefined;
 }
 

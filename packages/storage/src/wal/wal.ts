@@ -39,7 +39,7 @@ import {
 } from './read.ts';
 import { RecordWriter } from './record-writer.ts';
 import { removePrepared, SegmentAllocator } from './segment-allocator.ts';
-import type { WalContents, WalOptions, WalPosition, WalSnapshotMark, WalWarn } from './types.ts';
+import type { WalContents, WalOptions, WalPosition, WalSnapshotRecord, WalWarn } from './types.ts';
 
 const noWarn: WalWarn = () => {};
 
@@ -186,7 +186,7 @@ export class Wal {
   }
 
   /** Snapshots recorded at or before the committed index, oldest first. @throws WalError */
-  static validSnapshotEntries(disk: Disk, directory: string): WalSnapshotMark[] {
+  static validSnapshotEntries(disk: Disk, directory: string): WalSnapshotRecord[] {
     return guardDisk('cannot read the log', () => readValidSnapshots(disk, directory));
   }
 
@@ -259,16 +259,16 @@ export class Wal {
    * Records that a snapshot was taken, without syncing. The snapshot itself must be durable before.
    * @throws WalError
    */
-  appendSnapshot(mark: WalSnapshotMark): void {
+  appendSnapshot(snapshot: WalSnapshotRecord): void {
     const tail = this.#writable();
-    this.#writer.snapshot(mark);
-    if (mark.index > this.#lastIndex) this.#lastIndex = mark.index;
+    this.#writer.snapshot(snapshot);
+    if (snapshot.index > this.#lastIndex) this.#lastIndex = snapshot.index;
     this.#write(tail);
   }
 
   /** `appendSnapshot` and `sync`. @throws WalError */
-  saveSnapshot(mark: WalSnapshotMark): void {
-    this.appendSnapshot(mark);
+  saveSnapshot(snapshot: WalSnapshotRecord): void {
+    this.appendSnapshot(snapshot);
     this.sync();
   }
 

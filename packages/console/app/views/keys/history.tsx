@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Entry } from '../../api/key-store.ts';
-import { readHistory, v3Store } from '../../api/v3-store.ts';
+import { readKeyHistory, v3Store } from '../../api/v3-store.ts';
 import { useLoad } from '../../hooks.ts';
 import { HISTORY_PAGE_VERSIONS } from '../../limits.ts';
 import { Button } from '../../ui/controls.tsx';
@@ -39,7 +39,7 @@ interface HistoryProps {
 export function KeyHistory({ entry, onUndelete }: HistoryProps): VNode {
   const [limit, setLimit] = useState(HISTORY_PAGE_VERSIONS);
   const [picked, setPicked] = useState<Entry>();
-  const loaded = useLoad((signal) => readHistory(entry, limit, signal), [entry.modified, limit]);
+  const loaded = useLoad((signal) => readKeyHistory(entry, limit, signal), [entry.modified, limit]);
   return (
     <Show of={loaded}>
       {({ versions, end }) => {

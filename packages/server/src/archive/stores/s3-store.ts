@@ -97,8 +97,12 @@ export class S3Store implements ObjectStore {
       } catch (error) {
         const reason = `${request.method} ${request.url}: ${(error as Error).message}`;
         failedAtMs ??= performance.now();
-        const isPatient = this.#hasResponded && performance.now() - failedAtMs < (retry?.forMs ?? 0);
-        if (error instanceof PermanentError || signal?.aborted || (attempt >= S3_ATTEMPTS && !isPatient))
+        const isInRetryPeriod = this.#hasResponded && performance.now() - failedAtMs < (retry?.forMs ?? 0);
+        if (
+          error instanceof PermanentError ||
+          signal?.aborted ||
+          (attempt >= S3_ATTEMPTS && !isInRetryPeriod)
+        )
           throw new ArchiveError('UNAVAILABLE', reason);
         if (attempt >= S3_ATTEMPTS) retry?.onRetry(reason);
       }

@@ -18,7 +18,7 @@ const OLDER = 3;
 const JUMP = 4;
 const DEPTH = 5;
 
-export class History {
+export class RevisionHistory {
   private readonly doubles: Float64Array[] = [];
   private readonly ints: Int32Array[] = [];
   private used = 0;

@@ -1,4 +1,4 @@
-// What a client speaks, told by its first bytes or by TLS: nothing but those is read here.
+// Detects a new connection's protocol from ALPN or from its first bytes, and reads nothing else.
 
 import type { Server, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -11,7 +11,7 @@ import { sniff } from './sniff.ts';
 /** First byte of a TLS connection. */
 const TLS_HANDSHAKE_RECORD = 22;
 
-export class Reception {
+export class ProtocolDetector {
   readonly #sockets: AcceptedSockets;
   readonly #connections: Connections;
 
