@@ -33,6 +33,13 @@ const PAGES: readonly Page[] = [
   { path: 'docs/PROXIES.md' },
   { path: 'docs/SECURITY.md' },
   { path: 'docs/AUTH.md' },
+  {
+    path: 'docs/PREFIX-QUOTAS.md',
+    setUp: () => [
+      'etcd --quota-backend-bytes 2000000 2>etcd.log &',
+      'for n in 1 2 3 4; do head -c 400000 /dev/zero | etcdctl put /reports/$n; done',
+    ],
+  },
   { path: 'docs/MIGRATION.md', setUp: () => [START_MEMBER, 'etcdctl set /app/color blue'] },
   {
     path: 'docs/reference/STORAGE.md',
