@@ -33,6 +33,7 @@ export { checkFirstStart } from './lifecycle/recover/first-start.ts';
 export { type RecoverOptions, type Recovery, recoverMember } from './lifecycle/recover/recover.ts';
 export { recoveryMark } from './lifecycle/recover/recovery-mark.ts';
 export { checkQuorumIsLost } from './lifecycle/recover/running-quorum.ts';
+export { watchSiblings } from './lifecycle/recover/sibling-watch.ts';
 export { chooseSurvivor, needsRecovery, type Survivor, surveyMember } from './lifecycle/recover/survey.ts';
 export type { Instance, InstanceEvents } from './lifecycle/route.ts';
 export { LifecycleState } from './lifecycle/state.ts';

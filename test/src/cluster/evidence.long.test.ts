@@ -1,14 +1,15 @@
 // An operator's mistakes on real processes with mutual TLS and auth: none may cost an acknowledged write or a member's place.
 // QUORATE_INCIDENT_SEED chooses their order and their victims.
 import assert from 'node:assert/strict';
-import { cpSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
 import { services } from '@quorate/proto';
-import { prefix } from '../auth/session.ts';
+import { passwordOf, prefix } from '../auth/session.ts';
+import { Child } from '../harness/child.ts';
 import { eventually, type TestMember } from '../harness/cluster.ts';
-import { freePort } from '../harness/process.ts';
+import { freePort, projectRoot } from '../harness/process.ts';
 import { utl } from '../snapshot/tools.ts';
 import { enableAuth, JOINED, logs, READY, setUp } from './healing-cluster.ts';
 
@@ -20,6 +21,22 @@ function copy(from: string, to: string): void {
   rmSync(to, { recursive: true, force: true });
   cpSync(from, to, { recursive: true });
 }
+
+/** Runs a command as an operator who pastes it. */
+function paste(command: string, env: Record<string, string> = {}): Child {
+  const PATH = `${join(projectRoot, 'bin')}:${dirname(process.execPath)}:${process.env['PATH']}`;
+  return new Child(['bash', '-c', command], { env: { ...env, PATH } });
+}
+
+/** The commands that a member has quoted in its log, in order. */
+function commandsIn({ log }: TestMember): string[] {
+  return [...log.matchAll(/\\"((?:etcd|cp )[^"]*)\\"/g)].map(([, command]) => command!);
+}
+
+const rootAt = ({ clientURL }: { clientURL: string }) => ({
+  ETCDCTL_ENDPOINTS: clientURL,
+  ETCDCTL_USER: `root:${passwordOf('root')}`,
+});
 
 const kill = (...members: TestMember[]) => Promise.all(members.map((member) => member.end('SIGKILL')));
 
@@ -136,6 +153,85 @@ test(`mistakes lose no acknowledged write (seed ${SEED})`, async (t) => {
       cluster.wipe(c);
       await run(c);
     },
+    'a fork is found after both logs were compacted, and the printed commands save its writes': async (
+      a,
+      b,
+      c,
+    ) => {
+      await revert(a, b, () => write(c, 'only-there'));
+      for (const member of [a, b]) start(member, '--snapshot-count=2', '--snapshot-catchup-entries=1');
+      await logs(a, READY);
+      for (let n = 0; n < 10; n++) await keep(a);
+      a.log = b.log = '';
+      await eventually('both to compact their logs', 60_000, async () => {
+        await keep(a);
+        return [a, b].every(({ log }) => log.includes('saved snapshot')) || undefined;
+      });
+      await kill(a, b);
+      await run(a, b);
+      start(c);
+      await eventually(
+        'a verdict',
+        60_000,
+        async () => /only copy|applying snapshot/.test(c.log) || undefined,
+      );
+      assert.doesNotMatch(c.log, /applying snapshot/);
+      await c.ended();
+      const [compare, duplicate, serve, read] = commandsIn(c).map((command) =>
+        command.replaceAll('http://127.0.0.1:23790', spare.clientURL),
+      );
+      assert.match(await paste(compare!).exited, /only-there/);
+      assert.equal(await paste(duplicate!).ended, 0);
+      const rescued = paste(serve!);
+      t.after(rescued.kill);
+      await rescued.prints(READY);
+      const { ETCDCTL_USER } = rootAt(spare);
+      assert.match(await paste(read!, { ETCDCTL_USER }).exited, /^only-there$/m);
+      await keep(a);
+      await rescued.kill();
+      rmSync(duplicate!.split(' ').at(-1)!, { recursive: true });
+      renameSync(join(c.dataDir, 'member'), join(c.dataDir, 'forked'));
+      await run(c);
+      // It has joined through a snapshot, and must be able to recognize the next fork all the same.
+      const terms = ({ dataDir }: TestMember) =>
+        JSON.parse(readFileSync(join(dataDir, 'member/terms'), 'utf8').split('\n')[1]!);
+      await eventually(
+        'the earlier terms',
+        30_000,
+        async () => terms(c)[0].index === terms(a)[0].index || undefined,
+      );
+    },
+    "a copy with its source's name leaves the restarting source its place": async (a, b) => {
+      await kill(a);
+      copy(a.dataDir, spare.dataDir);
+      start(spare, `--name=${a.name}`, `--initial-cluster=${b.name}=${b.peerURL}`);
+      await eventually(
+        'a verdict',
+        60_000,
+        async () => /member update|ready to serve/.test(spare.log) || undefined,
+      );
+      await keep(b);
+      await run(a);
+      assert.ok(!spare.log.includes(READY));
+      await wipe(spare);
+      assert.doesNotMatch(a.log, /new identity/);
+    },
+    'survivors that were recovered apart form one cluster when they meet': async (a, b, c) => {
+      await kill(a);
+      await keep(b);
+      await kill(b, c);
+      cluster.wipe(c);
+      for (const survivor of [a, b]) {
+        await kill(a);
+        await utl('recover', '--data-dir', survivor.dataDir, '--yes');
+        await run(survivor);
+      }
+      await keep(b);
+      start(a);
+      await logs(a, JOINED);
+      assert.match(a.log, /set the old data aside/);
+      await run(c);
+    },
     'two recovered survivors form one cluster': async (a, b, c) => {
       await kill(...members);
       cluster.wipe(c);
@@ -171,6 +267,20 @@ test(`mistakes lose no acknowledged write (seed ${SEED})`, async (t) => {
     start(a, `--listen-peer-urls=${spare.peerURL}`, `--initial-advertise-peer-urls=${spare.peerURL}`);
     await logs(a, 'changed the peer URL');
     assert.deepEqual((await roster(b)).find((member) => member.ID === ID)?.peerURLs, [spare.peerURL]);
+    await check();
+  });
+
+  await t.test('a copy takes over once the printed command has said that the member has moved', async () => {
+    const [a, b] = members as [TestMember, TestMember];
+    const { ID } = (await roster(b)).find(({ name }) => name === a.name)!;
+    await kill(a);
+    copy(a.dataDir, spare.dataDir);
+    copy(spare.dataDir, a.dataDir);
+    start(a);
+    await logs(a, 'member update');
+    assert.equal(await paste(commandsIn(a).at(-1)!, rootAt(b)).ended, 0);
+    await logs(a, READY);
+    assert.deepEqual((await roster(b)).find((member) => member.ID === ID)?.peerURLs, [a.peerURL]);
     await check();
   });
 });

@@ -1,7 +1,7 @@
 // Catches a data directory that was copied from another member. Two processes with one ID could each vote in the same term.
 import { hex64 } from '@quorate/base';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
-import { UnusableData } from '../contracts/healing.ts';
+import { RelocatedData, UnusableData } from '../contracts/healing.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { sameAddresses } from './resolve.ts';
 
@@ -23,7 +23,12 @@ export async function checkIdentity(
   const namesOther = members.some((member) => member.name === name && isAtOwnUrl(member));
   const hasCompany = members.length > 1 || own.peerURLs.some((url) => initialCluster.includes(`=${url}`));
   const isCopy = origin === undefined ? namesOther && isRenamed : namesOther || (isRenamed && hasCompany);
-  if (!isCopy || (await sameAddresses(own.peerURLs, peerURLs))) return;
+  const isRelocated = origin?.isCopy === true && members.length > 1;
+  if (!(isCopy || isRelocated) || (await sameAddresses(own.peerURLs, peerURLs))) return;
+  if (!isCopy) {
+    const reason = `${dataDir} is a copy of the data of member ${hex64(memberId)} at ${own.peerURLs}, but this process is at ${peerURLs}`;
+    throw new RelocatedData(own, reason);
+  }
   throw new UnusableData(
     'copied',
     `${dataDir} belongs to member ${hex64(memberId)} (${own.name} at ${own.peerURLs}), but this process is ${name} at ${peerURLs}. ` +

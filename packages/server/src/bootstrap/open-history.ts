@@ -32,13 +32,14 @@ export function checkHistoryFiles({ options: { disk }, settings, paths }: Startu
 export function openHistory(
   {
     options,
-    paths: { memberDir },
+    paths,
   }: Pick<Startup, 'paths'> & {
     readonly options: Pick<MemberOptions, 'disk' | 'clock' | 'random' | 'logger'>;
   },
   { memberId, clusterId, founding }: OpenedLog,
 ): OwnHistory {
   const { disk, clock, random, logger } = options;
+  const { memberDir } = paths;
   const found = reportingDiskErrors(() => readHistory(disk, memberDir));
   const stored = found?.memberId === memberId && found.clusterId === clusterId ? found : undefined;
   if (stored === undefined && disk.stat(historyPath(memberDir)) !== undefined) {
@@ -46,7 +47,7 @@ export function openHistory(
       path: historyPath(memberDir),
     });
   }
-  const history = new OwnHistory({ disk, memberDir, clock, random, logger, memberId, clusterId, stored });
+  const history = new OwnHistory({ disk, paths, clock, random, logger, memberId, clusterId, stored });
   if (founding !== undefined && stored === undefined) history.found(founding.members.length);
   return history;
 }

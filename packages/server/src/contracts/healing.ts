@@ -26,6 +26,8 @@ export interface RecoveryMark {
   readonly lastWrite: LogPosition;
   /** It has passed the checks of its first start. */
   readonly hasStarted: boolean;
+  /** From a running member: its keys and users are still as the recovery left them. */
+  readonly isUnchanged?: boolean;
 }
 
 /** A process that runs --self-heal and has no member yet. */
@@ -86,6 +88,8 @@ export interface MemberOrigin {
   /** Undefined for a restart, which then fails with `UnusableData` unless the WAL has entries. */
   readonly identity: NewIdentity | undefined;
   readonly foundedWith: readonly string[];
+  /** The data directory is not the one in which this member last served, but a copy of its files. */
+  readonly isCopy?: boolean;
   /** Called when the WAL is open. */
   readonly onOpened?: (identity: OpenedIdentity) => void;
 }
@@ -100,6 +104,8 @@ export type DataTrouble =
   | 'reverted'
   /** The data belongs to another member. */
   | 'copied'
+  /** The data is a copy, and this process has its member's name but another peer URL. */
+  | 'relocated'
   /** Another survivor was recovered too, and has every write of this one. */
   | 'sibling';
 
@@ -110,6 +116,16 @@ export class UnusableData extends FatalError {
   constructor(trouble: DataTrouble, reason: string, options: { exitCode?: number; cause?: unknown } = {}) {
     super(reason, options);
     this.trouble = trouble;
+  }
+}
+
+/** Either the member has moved and its files were copied along, or it is about to return on the original. */
+export class RelocatedData extends UnusableData {
+  readonly member: ClusterMember;
+
+  constructor(member: ClusterMember, reason: string) {
+    super('relocated', reason);
+    this.member = member;
   }
 }
 
@@ -125,5 +141,6 @@ export function parseRecoveryMark(value: unknown): RecoveryMark | undefined {
   const [last, lastWrite] = [parsePosition(fields.last), parsePosition(fields.lastWrite)];
   if (typeof historyId !== 'string' || typeof predecessor !== 'string' || !last || !lastWrite)
     return undefined;
-  return { historyId, predecessor, last, lastWrite, hasStarted: fields.hasStarted === true };
+  const [hasStarted, isUnchanged] = [fields.hasStarted === true, fields.isUnchanged === true];
+  return { historyId, predecessor, last, lastWrite, hasStarted, ...(isUnchanged && { isUnchanged }) };
 }

@@ -39,6 +39,12 @@ export interface EntryMark extends LogPosition {
   readonly fingerprint: number;
 }
 
+/** The first entry of a term. */
+export interface TermStart extends LogPosition {
+  /** Of the entry after it, which is the term's first request. Undefined until that is committed. */
+  readonly fingerprint?: number | undefined;
+}
+
 export interface PeerReport {
   readonly memberId: bigint;
   readonly clusterId: bigint;
@@ -64,6 +70,11 @@ export interface PeerReport {
   readonly last?: LogPosition | undefined;
   /** Its newest committed request. */
   readonly lastRequest?: EntryMark | undefined;
+  /** Where its latest terms began, and the index before which it does not know that. Quorate 0.3 sends neither. */
+  readonly terms?: readonly TermStart[] | undefined;
+  readonly wantsTermsBefore?: number | undefined;
+  /** In a response: the starts that the member that asked wants. */
+  readonly earlierTerms?: readonly TermStart[] | undefined;
   /** Undefined while it replays its log. */
   readonly digest?: DigestReport | undefined;
   /** Its disk is full, so it refuses writes that add data. */
@@ -96,4 +107,16 @@ export function parsePosition(value: unknown): LogPosition | undefined {
   const { index, term } = { ...(value as object) } as Record<keyof LogPosition, unknown>;
   const isCount = (one: unknown): one is number => Number.isSafeInteger(one) && (one as number) >= 0;
   return isCount(index) && isCount(term) ? { index, term } : undefined;
+}
+
+/** Empty if the value is not an ascending list of them. */
+export function parseTermStarts(value: unknown): TermStart[] {
+  const starts: TermStart[] = [];
+  for (const item of Array.isArray(value) ? (value as unknown[]) : []) {
+    const [start, previous] = [parsePosition(item), starts.at(-1) ?? { index: 0, term: 0 }];
+    if (start === undefined || start.index <= previous.index || start.term <= previous.term) return [];
+    const { fingerprint } = item as Record<keyof TermStart, unknown>;
+    starts.push(typeof fingerprint === 'number' ? { ...start, fingerprint } : start);
+  }
+  return starts;
 }

@@ -69,8 +69,8 @@ export interface PeerReceiver {
    */
   takesSnapshots(): boolean;
   isRemoved(id: bigint): boolean;
-  /** What this member tells its peers about itself. */
-  report(): PeerReport;
+  /** What this member tells its peers about itself. @param asker the report of the peer that has asked for it */
+  report(asker?: PeerReport): PeerReport;
   /** Why messages from the sender of this report must not be passed to `step`, or undefined. */
   admit(sender: PeerReport): Rejection | undefined;
   reportUnreachable(id: bigint): void;

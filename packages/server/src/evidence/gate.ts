@@ -4,9 +4,7 @@ import { assert, hex64 } from '@quorate/base';
 import type { HistoryRelation } from '@quorate/storage';
 import type { Logger } from '../contracts/logger.ts';
 
-/** A member that is down for less than this may be rebooting, so its name cannot be claimed. */
-export const NAMESAKE_SILENCE_MS = 300_000;
-/** A member that has moved with its disk waits this long for a process at its old peer URL. */
+/** A member that has moved with its own data directory waits this long for a process at its old peer URL, in case the disk is a clone. */
 export const MOVE_SILENCE_MS = 10_000;
 
 /** Why a process takes a member for its own former identity. */
@@ -14,8 +12,8 @@ export type Claim =
   | { readonly by: 'own addition'; readonly isLearner: boolean }
   /** `leadsHere`: this process has responded at the URL, or the cluster has dialled it. */
   | { readonly by: 'peer URL'; readonly leadsHere: boolean }
-  /** `isInOwnFiles`: the data directory that cannot be used belongs to that member. */
-  | { readonly by: 'name'; readonly isInOwnFiles: boolean; readonly silentMs: number };
+  /** Never enough: that member may be restarting, however long it takes. */
+  | { readonly by: 'name' };
 
 export type Step =
   | { readonly step: 'remove a member'; readonly id: bigint; readonly claim: Claim }
@@ -33,6 +31,8 @@ export type Step =
       readonly needsNewerHistory: boolean;
       readonly hasQuorum: boolean;
     }
+  /** `leadsHere`: the cluster lists the member at a peer URL of this process. */
+  | { readonly step: 'run a copy'; readonly id: bigint; readonly leadsHere: boolean }
   | { readonly step: 'discard an unfinished join'; readonly isListed: boolean }
   | {
       readonly step: 'resync';
@@ -64,6 +64,9 @@ export function objectionTo(step: Step): string | undefined {
       if (isNewer || (isSame && !step.needsNewerHistory)) return undefined;
       return 'the running cluster does not continue the history of this data';
     }
+    case 'run a copy':
+      if (step.leadsHere) return undefined;
+      return `this data directory is a copy of that of member ${hex64(step.id)}, which has another peer URL and may only be restarting`;
     case 'discard an unfinished join':
       return step.isListed ? 'the cluster still lists this member' : undefined;
     case 'resync':
@@ -98,10 +101,9 @@ function objectionToRemoval(id: string, claim: Claim): string | undefined {
       if (claim.leadsHere) return undefined;
       return `member ${id} has this member's peer URL, but nothing shows that the URL leads to this process; check --initial-advertise-peer-urls and --listen-peer-urls`;
     case 'name':
-      if (claim.isInOwnFiles || claim.silentMs >= NAMESAKE_SILENCE_MS) return undefined;
       return (
-        `member ${id} has this member's name and another peer URL, and may only be restarting. It is replaced once it has been ` +
-        `down for ${NAMESAKE_SILENCE_MS / 60_000} minutes. If it will return, change --name; if it is gone for good, you can remove it now`
+        `member ${id} has this member's name and another peer URL, and may only be restarting. If it will return, change --name. ` +
+        `If it is gone for good, run "etcdctl member remove ${id}", and this member joins`
       );
   }
 }

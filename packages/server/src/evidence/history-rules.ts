@@ -1,6 +1,6 @@
 // Decides from reports whether two members may exchange Raft messages, and whether this member must stop. No I/O and no state.
 import { compareHistories, type History } from '@quorate/storage';
-import type { EntryMark, PeerReport, Rejection } from '../contracts/peer-report.ts';
+import type { EntryMark, PeerReport, Rejection, TermStart } from '../contracts/peer-report.ts';
 import {
   forked,
   lostData,
@@ -13,10 +13,12 @@ import {
 
 /** What the rules need of this member beyond its report. */
 export interface LocalView {
-  /** The term of an applied entry; undefined if it is compacted. */
+  /** The term of an applied entry; undefined if that is no longer known. */
   termAt(index: number): number | undefined;
   /** A committed entry; undefined if it is compacted, or not known to be committed. */
   markAt?(index: number): EntryMark | undefined;
+  /** Where the terms began, without a gap up to the last committed entry. */
+  termStarts?(): readonly TermStart[];
   /** Whether a peer of this history knows that member as started. */
   isVouchedFor(id: bigint): boolean;
 }
@@ -38,10 +40,29 @@ function isForked(own: PeerReport, peer: PeerReport, local: LocalView): boolean 
   const theirs = peer.lastRequest;
   const ours = theirs && local.markAt?.(theirs.index);
   if (theirs && ours && (ours.term !== theirs.term || ours.fingerprint !== theirs.fingerprint)) return true;
+  if (termsDiffer(own, peer, local.termStarts?.() ?? [])) return true;
   if (own.appliedIndex === 0 || peer.appliedIndex === 0) return false;
   if (peer.appliedIndex > own.appliedIndex) return peer.appliedTerm < own.appliedTerm;
   const term = peer.appliedIndex === own.appliedIndex ? own.appliedTerm : local.termAt(peer.appliedIndex);
   return term === undefined ? peer.appliedTerm > own.appliedTerm : peer.appliedTerm !== term;
+}
+
+/** Compares the stretch of the log that both have committed, and for which both know every start of a term. */
+function termsDiffer(own: PeerReport, peer: PeerReport, starts: readonly TermStart[]): boolean {
+  const { terms = [] } = peer;
+  if (starts[0] === undefined || terms[0] === undefined) return false;
+  const from = Math.max(starts[0].index, terms[0].index);
+  const to = Math.min(own.committed?.index ?? 0, peer.committed?.index ?? 0);
+  const isShared = ({ index }: TermStart): boolean => index >= from && index <= to;
+  const [ours, theirs] = [starts.filter(isShared), terms.filter(isShared)];
+  if (ours.length !== theirs.length) return true;
+  return ours.some(({ index, term, fingerprint }, at) => {
+    const other = theirs[at] as TermStart;
+    const isComparable = fingerprint !== undefined && other.fingerprint !== undefined;
+    return (
+      index !== other.index || term !== other.term || (isComparable && fingerprint !== other.fingerprint)
+    );
+  });
 }
 
 function isStranger(own: PeerReport, peer: PeerReport): boolean {
@@ -55,11 +76,13 @@ function isStranger(own: PeerReport, peer: PeerReport): boolean {
  * Whether this member must stop, given what responds at the other voters' peer URLs. Requests do not count here: anybody's
  * test copy can send them.
  * @param responses by the ID of the voter that was asked; only those of this cluster ID
+ * @param rescue says how to save the writes that only this member has
  */
 export function verdictOf(
   own: PeerReport,
   voters: number,
   responses: ReadonlyMap<bigint, { readonly report: PeerReport; readonly rejection: Rejection | undefined }>,
+  rescue: () => string = () => '',
 ): WrongHistoryError | undefined {
   const against: bigint[] = [];
   let isFork = false;
@@ -81,7 +104,7 @@ export function verdictOf(
     isFork ||= hasForked && compareHistories(own.history, report.history) === 'same';
   }
   if (2 * against.length <= voters) return undefined;
-  return isFork ? forked(against) : outvoted(against);
+  return isFork ? forked(against, rescue()) : outvoted(against);
 }
 
 function showsFork({

@@ -15,6 +15,7 @@ import type { Shared } from './instance/shared.ts';
 import { flagsRoute } from './join/flags-route.ts';
 import { RealHealNetwork } from './join/heal-network.ts';
 import { HealRoute } from './join/heal-route.ts';
+import { identifyDirectory } from './join/home.ts';
 import { deleteJoinRecord } from './join/join-record.ts';
 import { joinRoute } from './join/join-route.ts';
 import type { HealParts } from './parts.ts';
@@ -92,6 +93,7 @@ function chooseRoute(
     logger: logger.named('server/self-heal'),
     state,
     network: new RealHealNetwork({ ...shared, config }, selfHeal.credentials),
+    identifyDirectory,
     archiveHoldsData: archive && ((cancel) => archiveHoldsData(archive.url, cancel)),
   };
   return new HealRoute(parts, selfHeal.whenRemoved);

@@ -21,3 +21,7 @@ export const MAX_ATTEMPTS = 4;
 export const MAX_CALLERS = 1000;
 /** A member whose listed peer URL is not its own asks at this interval what responds there. */
 export const MOVE_WATCH_INTERVAL_MS = 2000;
+/** A process with another member's data waits this long for a quorum that can replace it, and then exits. */
+export const FOREIGN_DATA_WAIT_MS = 30_000;
+/** While a recovered member is the only voter, it asks its former peers at this interval whether one was recovered too. */
+export const SIBLING_WATCH_INTERVAL_MS = 3000;

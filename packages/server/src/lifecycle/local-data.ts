@@ -4,6 +4,7 @@ import { StoreDamageError, storeFilePath, Wal, WalError } from '@quorate/storage
 import { UnusableData } from '../contracts/healing.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
 import { WrongHistoryError } from '../membership/wrong-history.ts';
+import { CORRUPT_SUFFIX } from '../snapshot/install.ts';
 
 const list = (disk: Disk, path: string): string[] => (disk.stat(path) === undefined ? [] : disk.list(path));
 
@@ -77,17 +78,40 @@ export function setAsideDirectories(disk: Disk, { dataDir }: DataPaths): string[
   );
 }
 
+/** The stores that earlier resyncs have left. @throws DiskError */
+function setAsideStores(disk: Disk, { snapDir, backendDir }: DataPaths): string[] {
+  const paths = list(disk, snapDir).map((name) => joinPath(snapDir, name));
+  return paths.filter((path) => path.startsWith(backendDir + CORRUPT_SUFFIX));
+}
+
 /** Old data stays on the disk, so a second copy of the store and of its recent entries must fit. @throws FatalError, DiskError */
 export function checkRoomBeside(disk: Disk, paths: DataPaths): void {
   const storeBytes = sizeOf(disk, storeFilePath(paths.backendDir));
   const isWalHere = paths.walDir === joinPath(paths.memberDir, 'wal');
   const walBytes = isWalHere ? Math.min(storeBytes, sizeOf(disk, paths.walDir)) : 0;
-  const neededBytes = storeBytes + walBytes + MIN_ROOM_BYTES;
-  const { freeBytes } = disk.space(paths.dataDir);
-  if (freeBytes >= neededBytes) return;
+  const shortage = shortageOf(disk, paths, paths.memberDir, storeBytes + walBytes);
+  if (shortage === undefined) return;
   const kept = [paths.memberDir, ...setAsideDirectories(disk, paths)];
   throw new FatalError(
-    `there is no room to keep ${paths.memberDir} as set-aside data beside a new copy: that needs about ${neededBytes} bytes, and ${freeBytes} are free. ` +
-      `Nothing was changed. Enlarge the disk, or move ${kept.join(' or ')} to another one, and start this member again`,
+    `${shortage} Enlarge the disk, or move ${kept.join(' or ')} to another one, and start this member again`,
   );
+}
+
+/**
+ * Why a resync cannot put a new store beside the old one. Undefined if it can.
+ * @param model a file that is about as large as the new store
+ * @throws DiskError
+ */
+export function resyncShortage(disk: Disk, paths: DataPaths, model: string): string | undefined {
+  const shortage = shortageOf(disk, paths, paths.backendDir, sizeOf(disk, model));
+  const kept = [...setAsideStores(disk, paths), ...setAsideDirectories(disk, paths)];
+  const move = kept.length > 0 ? `, or move ${kept.join(' or ')} to another one` : '';
+  return shortage && `${shortage} Enlarge the disk${move}, and restart this member`;
+}
+
+function shortageOf(disk: Disk, paths: DataPaths, old: string, newBytes: number): string | undefined {
+  const neededBytes = newBytes + MIN_ROOM_BYTES;
+  const { freeBytes } = disk.space(paths.dataDir);
+  if (freeBytes >= neededBytes) return undefined;
+  return `there is no room to keep ${old} as set-aside data beside a new copy: that needs about ${neededBytes} bytes, and ${freeBytes} are free. Nothing was changed.`;
 }

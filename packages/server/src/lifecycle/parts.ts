@@ -51,6 +51,8 @@ export interface HealParts {
   readonly logger: Logger;
   readonly state: LifecycleState;
   readonly network: HealNetwork;
+  /** A value that a directory keeps for life, and that a copy of it does not get. */
+  readonly identifyDirectory?: (path: string) => string;
   /** Undefined without an archive. @throws Error (rejects) if the archive cannot be listed */
   readonly archiveHoldsData: ((signal: AbortSignal) => Promise<boolean>) | undefined;
 }

@@ -1,6 +1,6 @@
 // How a member ends that finds itself on the wrong side of a restore, a recovery or a wiped disk.
-import { FatalError, hex64 } from '@quorate/base';
-import { replacementAdvice } from './replacement.ts';
+import { FatalError, hex64, joinPath } from '@quorate/base';
+import { replacementAdvice, shellWord } from './replacement.ts';
 
 export type WrongHistoryReason =
   | 'superseded'
@@ -55,12 +55,32 @@ export function outvoted(peers: readonly bigint[]): WrongHistoryError {
   );
 }
 
-export function forked(peers: readonly bigint[]): WrongHistoryError {
+/** How to see and save the writes that only this data directory has. The copy serves on loopback ports that no peer dials. */
+export function rescueAdvice({
+  dataDir,
+  walDir,
+}: {
+  readonly dataDir: string;
+  readonly walDir: string;
+}): string {
+  const copy = `${dataDir.replace(/\/+$/, '')}.rescue`;
+  const walIn = (directory: string): string => joinPath(joinPath(directory, 'member'), 'wal');
+  const isApart = walDir !== walIn(dataDir);
+  const [dir, wal, client] = [shellWord(dataDir), shellWord(walDir), 'http://127.0.0.1:23790'];
+  const copyWal = isApart ? ` && cp -aT ${wal} ${shellWord(walIn(copy))}` : '';
+  return (
+    `To compare, run "etcdutl dump-logs --start-index=1 ${isApart ? `--wal-dir=${wal} ` : ''}${dir}", and the same on one of the others. ` +
+    `To read and save its writes, run "cp -aT ${dir} ${shellWord(copy)}${copyWal}", ` +
+    `start "etcd --force-new-cluster --data-dir=${shellWord(copy)} --listen-client-urls=${client} --advertise-client-urls=${client} --listen-peer-urls=http://127.0.0.1:0", ` +
+    `and run "etcdctl --endpoints=${client} get --prefix ''".`
+  );
+}
+
+export function forked(peers: readonly bigint[], rescue: string): WrongHistoryError {
   return new WrongHistoryError(
     'forked',
     `a majority of the members (${peers.map(hex64).join(', ')}) has another history: their disks were reverted, and this member may have the only copy of acknowledged writes. ` +
-      `This member's data is unchanged. To compare, run "etcdutl dump-logs" on its data directory and on theirs. ` +
-      'To read and save its writes, start a copy of its data directory on other ports with --force-new-cluster. ' +
+      `This member's data is unchanged. ${rescue} ` +
       `To keep this member's data instead of theirs, stop the others and run "etcdutl recover" on it. ${REJOIN}`,
   );
 }

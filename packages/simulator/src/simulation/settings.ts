@@ -91,11 +91,18 @@ export type Incident =
   | 'recover'
   | 'recoverTooEarly'
   | 'recoverTwice'
+  | 'recoverApart'
   | 'overrule'
   | 'copy'
   | 'namesake'
   | 'revert'
   | 'fork'
+  | 'lateFork'
+  | 'tornTail'
+  | 'soleLostTail'
+  | 'noRoom'
+  | 'move'
+  | 'copyElsewhere'
   | 'restore'
   | 'refound';
 

@@ -187,7 +187,7 @@ export class SimTransport implements PeerTransport {
       this.#world.onNode(target, () => {
         const receiver = target.member?.receiver;
         if (receiver !== undefined && this.#isFromEarlierCluster(receiver, sender)) return;
-        const report = receiver && { rejection: receiver.admit(sender), ...receiver.report() };
+        const report = receiver && { rejection: receiver.admit(sender), ...receiver.report(sender) };
         network.carry(target.index, node.index, target.clock.worldMs, QUESTION, () => {
           if (!this.#isDead) this.#world.onNode(node, () => finish(report));
         });

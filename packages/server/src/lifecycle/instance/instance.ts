@@ -170,7 +170,7 @@ export class RunningInstance implements Instance {
       }),
     );
     this.#archive?.start(member);
-    this.#stopServices = startServices(this.#parts, member, network.askHash, () => this.#replace());
+    this.#stopServices = startServices(this.#parts, member, network, () => this.#replace());
   }
 
   /** @returns false if the member stopped before --root-password-file took effect */

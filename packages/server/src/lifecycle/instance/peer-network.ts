@@ -105,7 +105,7 @@ export class PeerNetwork {
       clusterId: cluster.clusterId,
       serverVersion: announcedVersion(this.#config.clusterVersionLimit),
       peerURLs: this.#config.initialAdvertisePeerUrls,
-      report: () => receiver.report(),
+      report: (asker) => receiver.report(asker),
       admit: (sender) => receiver.admit(sender),
     };
     const shared = { identity, client: this.#client, receiver, clock: this.#clock, logger: this.#logger };

@@ -1,13 +1,15 @@
-// The background work beside a running member: backups, compaction, corruption checks and the quarantine.
-import { systemClock } from '@quorate/base';
+// The background work beside a running member: backups, compaction, corruption checks, the quarantine, and the search for
+// other recovered survivors.
+import { nodeDisk, systemClock } from '@quorate/base';
 import type { Asking } from '../../corruption/ask-all.ts';
 import { startChecks } from '../../corruption/checks.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
-import type { AskHash } from '../../peer/requests/hash.ts';
+import { watchSiblings } from '../recover/sibling-watch.ts';
 import { Quarantine } from '../resync/quarantine.ts';
 import { orderPath, writeOrder } from '../resync/resync-order.ts';
+import type { PeerNetwork } from './peer-network.ts';
 import type { InstanceParts } from './shared.ts';
 import { startBackups } from './start-backups.ts';
 import { startCompactor } from './start-compactor.ts';
@@ -16,14 +18,15 @@ import { startCompactor } from './start-compactor.ts';
 export function startServices(
   { config, logger, metrics, resyncs }: InstanceParts,
   member: Member,
-  ask: AskHash,
+  network: PeerNetwork,
   restart: () => void,
 ): () => void {
+  const paths = dataPaths(config.dataDir, config.walDir);
   startBackups(config, member, metrics, logger.named('server/backup'));
   const compactor = startCompactor(config, member, logger.named('server/compactor'));
   const asking: Asking = {
     member,
-    ask,
+    ask: network.askHash,
     timeoutMs: requestTimeoutMs(config.electionTimeoutMs),
     logger: logger.named('server/corruption'),
   };
@@ -41,12 +44,23 @@ export function startServices(
         clock: systemClock,
         resyncs: resyncs.count,
         resync: (order) => {
-          writeOrder(orderPath(dataPaths(config.dataDir, config.walDir).memberDir), order);
+          writeOrder(orderPath(paths.memberDir), order);
           restart();
         },
       })
     : undefined;
+  const stopWatch = watchSiblings(
+    {
+      disk: nodeDisk,
+      clock: systemClock,
+      logger: logger.named('server/lifecycle'),
+      paths,
+      ask: (urls) => network.askStanding(urls),
+    },
+    member,
+  );
   return () => {
+    stopWatch();
     compactor?.stop();
     stopChecks();
     quarantine?.stop();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { hex64 } from '@quorate/base';
 import { foundCluster, type History } from '@quorate/storage';
-import { type MemberStanding, type Standing, UnusableData } from '../../contracts/healing.ts';
-import { NAMESAKE_SILENCE_MS } from '../../evidence/gate.ts';
+import { type MemberStanding, RelocatedData, type Standing, UnusableData } from '../../contracts/healing.ts';
 import { decide, judgeStart, type Observation, type Peer } from './decide.ts';
 
 const url = (name: string): string[] => [`http://${name}:2380`];
@@ -90,21 +90,43 @@ test('does not choose between two clusters', () => {
   assert.match(outcome(seeing(member(), member({ clusterId: 7n }))), /^wait.*different clusters/);
 });
 
-test('a new member removes nobody, and a moved one removes its namesake only if that cannot be restarting', () => {
+test('a new member removes nobody, and a namesake is removed only if its URL leads to this process', () => {
   const others = plan.members.filter(({ name }) => name !== 'a');
   assert.equal(outcome(seeing(member({ members: others }), silent)), 'join, replacing []');
   const moved = member({ members: [...others, { ...plan.local, peerURLs: url('old') }] });
-  const old = (standing: Standing, silentMs = 0): Peer[] => [
-    { role: 'learned', urls: url('old'), standing, silentMs },
-  ];
+  const old = (standing: Standing): Peer[] => [{ role: 'learned', urls: url('old'), standing }];
   assert.equal(outcome(seeing(moved, moved)), 'survey again');
   assert.match(outcome(seeing(moved, moved, {}, old(silent))), /^wait.*may only be restarting/);
-  assert.equal(outcome(seeing(moved, moved, {}, old(silent, NAMESAKE_SILENCE_MS))), REPLACES_A);
-  assert.equal(
-    outcome(seeing(moved, moved, { unusable: damaged, storedId: plan.local.id }, old(silent))),
-    REPLACES_A,
+  assert.equal(outcome(seeing(moved, moved, {}, old(empty('a')))), REPLACES_A);
+  // The damaged files may be a copy.
+  assert.match(
+    outcome(seeing(moved, moved, { unusable: damaged }, old(silent))),
+    new RegExp(`^wait.*"etcdctl member remove ${hex64(plan.local.id)}"`),
   );
   assert.match(outcome(seeing(moved, moved, {}, old(moved))), /^wait.*change --name/);
+});
+
+test('a copy at another address runs only once the cluster lists it there', () => {
+  const source = { ...plan.local, peerURLs: url('old') };
+  const others = plan.members.filter(({ name }) => name !== 'a');
+  const copy = { unusable: new RelocatedData(source, 'a copy'), homePath: '/data/member/home' };
+  const seen = (peer: Standing, old: Standing) =>
+    outcome(seeing(peer, silent, copy, [{ role: 'learned', urls: url('old'), standing: old }]));
+  const listing = member({ members: [...others, source] });
+  assert.match(seen(listing, silent), /^wait.*"etcdctl member update \w+ --peer-urls=http:\/\/a:2380"/);
+  assert.match(seen({ ...listing, hasQuorum: false }, silent), /^wait.*delete \/data\/member\/home/);
+  assert.match(seen(listing, listing), /^wait.*is running/);
+  assert.equal(seen(listing, empty('a')), 'restart');
+  assert.equal(seen(member(), silent), 'restart');
+  assert.equal(seen(member({ members: others }), silent), 'join, replacing []');
+});
+
+test("a process with another member's data waits for a quorum, but not for ever", () => {
+  const unusable = new UnusableData('copied', 'it belongs to b');
+  const stuck = member({ hasQuorum: false });
+  assert.match(outcome(seeing(silent, stuck, { unusable })), /^wait/);
+  assert.match(outcome(seeing(silent, stuck, { unusable, hasWaited: true })), /^exit: it belongs to b/);
+  assert.equal(outcome(seeing(member(), member(), { unusable, hasWaited: true })), REPLACES_A);
 });
 
 test('never removes a member that responds at its own peer URL', () => {

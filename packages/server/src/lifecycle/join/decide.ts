@@ -6,19 +6,19 @@ import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import {
   type MemberStanding,
   type OpenedIdentity,
+  RelocatedData,
   type Standing,
   UnusableData,
 } from '../../contracts/healing.ts';
 import { type Claim, objectionTo, type Step } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
+import { shellWord } from '../../membership/replacement.ts';
 
 export interface Peer {
   readonly urls: readonly string[];
   /** `own`: this member's URLs. `founder`: in the configuration. `learned`: listed by a peer, or has dialled this member. */
   readonly role: 'own' | 'founder' | 'learned';
   readonly standing: Standing;
-  /** For how long it has given no sign of life. */
-  readonly silentMs?: number;
 }
 
 export interface RunningPeer extends Peer {
@@ -32,8 +32,8 @@ export interface Observation {
   readonly unusable: UnusableData | undefined;
   /** The history of that data, if it is known. */
   readonly history: History | undefined;
-  /** The member that it belongs to, if that is known. */
-  readonly storedId?: bigint | undefined;
+  /** The file that shows that data to be a copy. */
+  readonly homePath?: string;
   /** The clusters whose members have dialled this process. */
   readonly dialledBy?: readonly bigint[];
   /** The cluster that the configuration describes, or the reason why this member cannot found one. */
@@ -43,6 +43,8 @@ export interface Observation {
   readonly previous: readonly Peer[];
   /** Whether the members of an existing cluster have had time to dial this one. */
   readonly hasListened: boolean;
+  /** Whether members that were started together with this one have had time to elect a leader. */
+  readonly hasWaited?: boolean;
   readonly archive: 'unknown' | 'empty' | 'holds data';
 }
 
@@ -58,7 +60,7 @@ export type Decision =
       readonly setAside: Step;
     }
   /** Start on the data again. */
-  | { readonly action: 'restart' }
+  | { readonly action: 'restart'; readonly proof?: Step }
   | { readonly action: 'inspect archive' }
   | { readonly action: 'survey again' }
   | { readonly action: 'wait' | 'exit'; readonly reason: string };
@@ -85,6 +87,8 @@ export function decide(seen: Observation): Decision {
   if (invitation !== undefined) return invitation;
   // A cluster that has a successor is about to stop.
   const quorate = withQuorum(running).filter(({ standing }) => !hasSuccessor(standing.history, running));
+  const relocation = seen.unusable instanceof RelocatedData && relocate(seen, seen.unusable.member, quorate);
+  if (relocation) return relocation;
   const joinable = quorate.filter(({ standing }) => objectionTo(settingAside(seen, standing)) === undefined);
   if (joinable.length > 0) return join(seen, joinable);
   if (quorate.length > 0 && !hasSuccessor(seen.history, running))
@@ -95,6 +99,12 @@ export function decide(seen: Observation): Decision {
   // Nobody can replace a lone member, and the next start may be able to resync a damaged store.
   if (unusable !== undefined && (others.length === 0 || unusable.trouble === 'damaged store'))
     return seen.hasListened ? { action: 'exit', reason: unusable.message } : AGAIN;
+  // If the flags are wrong instead, this is a voter's only disk, and the quorum that this member waits for is waiting for it.
+  if (unusable?.trouble === 'copied' && seen.hasWaited === true)
+    return {
+      action: 'exit',
+      reason: `${unusable.message}. It can be replaced only while the other members have a quorum`,
+    };
   const established = running.find(({ standing }) => !isFounding(seen, standing));
   if (established !== undefined) return wait(noQuorum(established));
   if (unusable !== undefined) return wait(`no peer has a cluster to join; ${describeAll(others)}`);
@@ -142,6 +152,37 @@ export function judgeStart(
       return new UnusableData('removed', `member ${hex64(own.memberId)} was removed from ${cluster}`);
   }
   return undefined;
+}
+
+/**
+ * A copy at another address may be a move, or a second process under one ID. Silence at the old address does not tell which.
+ * @returns undefined if the cluster no longer has that member, so that the data is merely old
+ */
+function relocate(
+  seen: Observation,
+  stored: ClusterMember,
+  quorate: readonly RunningPeer[],
+): Decision | undefined {
+  const { id } = stored;
+  const listed = quorate[0] === undefined ? stored : quorate[0].standing.members.find((one) => one.id === id);
+  if (listed === undefined) return undefined;
+  const asked = seen.peers.filter(({ urls }) => sharesUrl(urls, listed.peerURLs));
+  const proof: Step = { step: 'run a copy', id, leadsHere: asked.some((peer) => isSelf(seen, peer)) };
+  const objection = objectionTo(proof);
+  if (objection === undefined) return { action: 'restart', proof };
+  if (!seen.hasListened) return AGAIN;
+  if (asked.some(({ standing }) => standing.kind === 'member' && (standing.memberId ?? id) === id))
+    return wait(
+      `member ${hex64(id)} is running at ${listed.peerURLs}, and this data directory is a copy of its own. To add a member, change --name`,
+    );
+  const ownUrls = shellWord(String(seen.peers.find(({ role }) => role === 'own')?.urls));
+  const remedy =
+    quorate.length > 0
+      ? `run "etcdctl member update ${hex64(id)} --peer-urls=${ownUrls}"`
+      : `delete ${seen.homePath} and restart this member, because the others have no quorum to record the move`;
+  return wait(
+    `${objection}. If it has moved here, make sure that it never starts at ${listed.peerURLs} again, and ${remedy}`,
+  );
 }
 
 /** A member that has just joined may not know its history yet. Then a peer that is silent now may still name a successor. */
@@ -213,7 +254,7 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
     if (asked.some((peer) => peer.standing.kind !== 'silent' && !isSelf(seen, peer))) {
       return wait(`member ${hex64(id)} at ${peerURLs} is running and has this member's name; change --name`);
     }
-    const removal: Removal = { step: 'remove a member', id, claim: claimTo(seen, id, clusterId, asked) };
+    const removal: Removal = { step: 'remove a member', id, claim: claimTo(seen, clusterId, asked) };
     const objection = objectionTo(removal);
     if (objection !== undefined)
       return removal.claim.by === 'name' || seen.hasListened ? wait(objection) : AGAIN;
@@ -223,18 +264,12 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
 }
 
 /** @param asked what was found at that member's peer URLs */
-function claimTo(seen: Observation, id: bigint, clusterId: bigint, asked: readonly Peer[]): Claim {
-  const own = asked.find(({ role }) => role === 'own');
-  if (own !== undefined)
-    return {
-      by: 'peer URL',
-      leadsHere: own.standing.kind === 'waiting' || seen.dialledBy?.includes(clusterId) === true,
-    };
-  const isStarting = asked.some(
-    ({ standing }) => standing.kind === 'silent' && standing.sign === 'responded',
-  );
-  const silentMs = Math.min(...asked.map((peer) => peer.silentMs ?? 0));
-  return { by: 'name', isInOwnFiles: id === seen.storedId && !isStarting, silentMs };
+function claimTo(seen: Observation, clusterId: bigint, asked: readonly Peer[]): Claim {
+  // Also a URL that this process does not advertise, such as a host name that now leads here.
+  const own = asked.find((peer) => isSelf(seen, peer));
+  if (own === undefined) return { by: 'name' };
+  const leadsHere = own.standing.kind === 'waiting' || seen.dialledBy?.includes(clusterId) === true;
+  return { by: 'peer URL', leadsHere };
 }
 
 /** The members with this one's peer URL or, if it has moved, the only one with its name. */

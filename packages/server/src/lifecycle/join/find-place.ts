@@ -4,14 +4,15 @@
 import { AssertionError, assert, DiskError, FatalError, hex64 } from '@quorate/base';
 import { readHistory, type StoredHistory } from '@quorate/storage';
 import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
-import { diagnosisOf } from '../../contracts/healing.ts';
+import { diagnosisOf, RelocatedData } from '../../contracts/healing.ts';
 import { permit } from '../../evidence/gate.ts';
-import { CALLER_MEMORY_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
+import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
 import { checkRoomBeside, hasData, setAside } from '../local-data.ts';
 import type { HealParts, Seeds } from '../parts.ts';
 import { Patience } from '../patience.ts';
 import { type Decision, decide, type Observation, type Peer, sharesUrl } from './decide.ts';
 import { addLearner } from './engine.ts';
+import { homePath } from './home.ts';
 import { knownPeers, rememberPeers } from './known-peers.ts';
 
 export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
@@ -29,10 +30,11 @@ export async function findPlace(
   const { disk, paths, clock, logger, state } = parts;
   state.enter('waiting', 'asking the peers whether a cluster exists');
   const isBlank = unusable === undefined || unusable.trouble === 'blank';
-  if (!isBlank) logger.warn('self-heal: this member needs a new identity', { error: diagnosisOf(unusable) });
+  if (!isBlank && unusable.trouble !== 'relocated')
+    logger.warn('self-heal: this member needs a new identity', { error: diagnosisOf(unusable) });
   const origin = await new Search(parts, isBlank ? undefined : unusable).run(signal);
   if (origin.identity === undefined) {
-    state.enter('checking', 'the cluster has no quorum, so this member restarts on its data');
+    state.enter('checking', 'this member restarts on its data');
     return origin;
   }
   const { founding, memberId } = origin.identity;
@@ -57,8 +59,6 @@ class Search {
   /** The peer URLs of the members that peers have listed most recently. They are asked even when those peers fall silent. */
   #known: readonly (readonly string[])[];
   readonly #dialledBy = new Set<bigint>();
-  /** Since when each peer of the last survey has given no sign of life. */
-  #silentSinceMs = new Map<string, number>();
   #remembered = '';
   #seeds: Seeds | undefined;
   #peers: readonly Peer[] = [];
@@ -71,7 +71,8 @@ class Search {
     this.#parts = parts;
     this.#unusable = unusable;
     this.#stored = unusable && readHistory(parts.disk, parts.paths.memberDir);
-    this.#known = knownPeers(parts.disk, parts.paths);
+    const source = unusable instanceof RelocatedData ? [unusable.member.peerURLs] : [];
+    this.#known = [...knownPeers(parts.disk, parts.paths), ...source];
     this.#token = Buffer.from(parts.random.fill(new Uint8Array(16))).toString('hex');
     this.#patience = new Patience(parts);
     this.#archive = parts.archiveHoldsData === undefined ? 'empty' : 'unknown';
@@ -141,10 +142,8 @@ class Search {
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
         targets.push({ role: 'learned', urls });
     }
-    const peers = this.#withSilence(
-      await Promise.all(
-        targets.map(async (target) => ({ ...target, standing: await network.ask(target.urls) })),
-      ),
+    const peers = await Promise.all(
+      targets.map(async (target) => ({ ...target, standing: await network.ask(target.urls) })),
     );
     this.#peers = peers;
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
@@ -155,23 +154,12 @@ class Search {
       token: this.#token,
       unusable: this.#unusable,
       history: this.#stored?.history,
-      storedId: this.#stored?.memberId,
+      homePath: homePath(this.#parts.paths),
+      hasWaited: this.#patience.waitedMs >= FOREIGN_DATA_WAIT_MS,
       dialledBy: [...this.#dialledBy],
       plan: this.#plan(),
     };
     return { ...own, peers, previous, hasListened, archive: this.#archive };
-  }
-
-  #withSilence(peers: readonly Peer[]): Peer[] {
-    const nowMs = this.#parts.clock.nowMs();
-    const earlier = this.#silentSinceMs;
-    this.#silentSinceMs = new Map();
-    return peers.map((peer) => {
-      if (peer.standing.kind !== 'silent' || peer.standing.sign === 'responded') return peer;
-      const sinceMs = earlier.get(String(peer.urls)) ?? nowMs;
-      this.#silentSinceMs.set(String(peer.urls), sinceMs);
-      return { ...peer, silentMs: nowMs - sinceMs };
-    });
   }
 
   async #act(decision: Decision, signal: AbortSignal): Promise<MemberOrigin | undefined> {
@@ -185,6 +173,7 @@ class Search {
       case 'join':
         return this.#join(decision);
       case 'restart':
+        if (decision.proof !== undefined) permit(this.#parts.logger, decision.proof);
         return RESTART;
       case 'inspect archive':
         this.#archive = (await this.#inspectArchive(signal)) ? 'holds data' : 'empty';

@@ -9,6 +9,7 @@ import { withQuorum } from './decide.ts';
 import { NotYet, promote } from './engine.ts';
 import { findPlace, RESTART } from './find-place.ts';
 import { followMove } from './follow-move.ts';
+import { isCopy, recordHome } from './home.ts';
 import { forgetPeers } from './known-peers.ts';
 import { watchStart } from './watch-start.ts';
 
@@ -43,6 +44,7 @@ export class HealRoute implements Route {
       complete: async (learner) => {
         watch.end();
         forgetPeers(parts.disk, parts.paths);
+        recordHome(parts);
         const paths = setAsideDirectories(parts.disk, parts.paths);
         if (paths.length > 0) {
           const { freeBytes } = parts.disk.space(parts.paths.dataDir);
@@ -77,7 +79,8 @@ export class HealRoute implements Route {
       if (this.#whenRemoved === 'wait') await this.#idle(signal);
       throw failure;
     }
-    if (unusable === undefined && hasData(parts.disk, parts.paths)) return RESTART;
+    if (unusable === undefined && hasData(parts.disk, parts.paths))
+      return { ...RESTART, isCopy: isCopy(parts) };
     return findPlace(parts, unusable, signal);
   }
 

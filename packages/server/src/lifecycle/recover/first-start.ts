@@ -11,6 +11,7 @@ import { markSuperseded, supersededPath } from '../../datadir/superseded.ts';
 import { objectionTo, permit, type Step } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
 import { comparePositions, mayHold } from '../../evidence/log-position.ts';
+import { outranks } from '../../evidence/sibling-rules.ts';
 import { WrongHistoryError } from '../../membership/wrong-history.ts';
 import { rememberPeers } from '../join/known-peers.ts';
 import { SURVEY_INTERVAL_MS } from '../limits.ts';
@@ -88,11 +89,6 @@ function siblingMark(standing: Standing, own: RecoveryMark): RecoveryMark | unde
   return other?.predecessor === own.predecessor && other.historyId !== own.historyId ? other : undefined;
 }
 
-function outranks(a: RecoveryMark, b: RecoveryMark): boolean {
-  const order = comparePositions(a.lastWrite, b.lastWrite);
-  return order === 0 ? a.historyId > b.historyId : order > 0;
-}
-
 function hasAppliedMore(standing: Standing, { predecessor, last }: RecoveryMark): boolean {
   if (standing.kind !== 'member' || standing.committed === undefined || predecessor === '') return false;
   return standing.history?.id === predecessor && !mayHold(last, standing.committed);
@@ -124,15 +120,23 @@ function checkSiblings(
       `another survivor was recovered too and is running (${urls}), and may lack writes that this one has`,
     );
   }
-  permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [winner.url] });
+  throw giveWayTo(parts, winner.url);
+}
+
+/** Records that the survivor at `url` has every write of this one. @throws DiskError */
+export function giveWayTo(
+  parts: Pick<FirstStartParts, 'disk' | 'paths' | 'logger'>,
+  url: string,
+): WrongHistoryError {
+  permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [url] });
   // --initial-cluster may not list it, and it dials nobody.
-  rememberPeers(parts.disk, parts.paths, [[winner.url]]);
+  rememberPeers(parts.disk, parts.paths, [[url]]);
   const error = new WrongHistoryError(
     'sibling',
-    `another survivor was recovered too (${winner.url}), and has every write of this one. This member's data is unchanged. To rejoin, start it with --self-heal, or move ${parts.paths.memberDir} aside and use --join`,
+    `another survivor was recovered too (${url}), and has every write of this one. This member's data is unchanged. To rejoin, start it with --self-heal, or move ${parts.paths.memberDir} aside and use --join`,
   );
   markSuperseded(parts.disk, parts.paths.memberDir, error);
-  throw error;
+  return error;
 }
 
 function refuse({ disk, paths }: FirstStartParts, kind: 'recovered' | 'restored', objection: string): never {

@@ -21,10 +21,11 @@ import {
   writeRecoveryRecord,
 } from '../../datadir/recovery-record.ts';
 import { supersededPath } from '../../datadir/superseded.ts';
+import { contentsOf } from '../../evidence/sibling-rules.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { storedMembers } from '../../membership/cluster.ts';
 import { withV2Snapshot } from '../../snapshot/rebuild-v2.ts';
-import { recordRecovery } from './recovery-mark.ts';
+import { completeRecovery, recordRecovery } from './recovery-mark.ts';
 import { recordFormerPeers } from './running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
 
@@ -160,6 +161,7 @@ async function rewrite(
     if (AlarmMember.decode(key).memberID !== memberId) backend.delete('alarm', key);
   }
   await backend.forceCommit();
+  completeRecovery(disk, paths, contentsOf(revision, state.v2, backend));
 
   // The bump is in no entry, so new members must get a snapshot instead of the log.
   const last = log.contents.entries.at(-1);

@@ -176,6 +176,27 @@ for (const [what, index, applied, entries, commit] of [
   });
 }
 
+test('without room for a second store, nothing is fetched, and the log names what takes up the space', async (t) => {
+  const paths = await makeMember(15);
+  mkdirSync(paths.backendDir + CORRUPT_SUFFIX);
+  const [asked, errors]: [string[], string[]] = [[], []];
+  t.mock.method(nodeDisk, 'space', () => ({ totalBytes: 2 ** 30, freeBytes: 2 ** 20 }));
+  const isResynced = await resyncIfOrdered({
+    ...optionsFor(paths, { index: 18, asked }),
+    logger: { ...silentLogger, error: (message, fields) => errors.push(`${message} ${fields?.['error']}`) },
+  });
+  assert.deepEqual([isResynced, asked, (await found(paths)).store], [false, [], 'old']);
+  assert.match(errors.join(), /no room.*db\.lmdb\.corrupt/);
+});
+
+test('a second resync keeps the store that the first has set aside', async () => {
+  const paths = await makeMember(15);
+  await makeStore(paths.backendDir + CORRUPT_SUFFIX, 5, 10, 'one');
+  assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 18 })), true);
+  assert.equal((await describeStore(paths.backendDir + CORRUPT_SUFFIX)).value, 'one');
+  assert.equal((await describeStore(`${paths.backendDir}${CORRUPT_SUFFIX}-2`)).value, 'old');
+});
+
 test('a vote of an older term than the snapshot is none any more', async () => {
   const paths = await makeMember(15);
   await resyncIfOrdered(optionsFor(paths, { index: 30, term: 5 }));

@@ -7,7 +7,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, type Disk, FatalError, hex64, systemClock, systemRandom } from '@quorate/base';
 import type { Message, Snapshot } from '@quorate/raft';
-import { LmdbBackend, openMvccStore, Snapshotter } from '@quorate/storage';
+import { LmdbBackend, openMvccStore, Snapshotter, storeFilePath } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import { RESYNC_PAUSE_MS, RESYNC_ROUNDS } from '../../corruption/limits.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
@@ -23,7 +23,11 @@ import {
   storedPosition,
   switchStore,
 } from '../../snapshot/install.ts';
+import { resyncShortage } from '../local-data.ts';
 import { orderPath, type ResyncOrder, readOrder, removeOrder } from './resync-order.ts';
+
+/** Another source would not help. */
+class NoRoom extends Error {}
 
 /** Points at which tests crash the process. */
 export type ResyncStep = 'fetched' | 'verified' | 'recorded' | 'switched';
@@ -64,19 +68,28 @@ export async function resyncIfOrdered(options: ResyncOptions): Promise<boolean> 
   logger.warn('quarantined: resyncing the key-value store', { 'local-member-id': hex64(order.memberId) });
   const isNew = (await isRecorded(options, paths)) || (await fetchInRounds(options, paths, order));
   if (isNew) {
-    switchStore(paths.backendDir, { keepOldAs: CORRUPT_SUFFIX });
+    const keepOldAs = unusedSuffix(options.disk, paths);
+    switchStore(paths.backendDir, { keepOldAs });
     options.step?.('switched');
     logger.info('resynced the key-value store', {
       'local-member-id': hex64(order.memberId),
-      'old-store': paths.backendDir + CORRUPT_SUFFIX,
-    });
-  } else {
-    logger.error('resync failed: no member sent its store', {
-      'local-member-id': hex64(order.memberId),
+      'old-store': paths.backendDir + keepOldAs,
     });
   }
   removeOrder(path);
   return isNew;
+}
+
+/** The store that an earlier resync has kept may be the only copy of some writes. */
+function unusedSuffix(disk: Disk, { backendDir }: DataPaths): string {
+  let suffix = CORRUPT_SUFFIX;
+  for (let n = 2; disk.stat(backendDir + suffix) !== undefined; n++) suffix = `${CORRUPT_SUFFIX}-${n}`;
+  return suffix;
+}
+
+function expectRoom({ disk }: ResyncOptions, paths: DataPaths, model: string): void {
+  const shortage = resyncShortage(disk, paths, model);
+  if (shortage !== undefined) throw new NoRoom(shortage);
 }
 
 /** Whether an earlier attempt has already recorded the staged store's snapshot in the WAL. */
@@ -90,6 +103,7 @@ async function isRecorded(options: ResyncOptions, paths: DataPaths): Promise<boo
 
 async function fetchInRounds(options: ResyncOptions, paths: DataPaths, order: ResyncOrder): Promise<boolean> {
   const { clock, logger } = options;
+  const local = { 'local-member-id': hex64(order.memberId) };
   for (let round = 0; round < RESYNC_ROUNDS; round++) {
     if (round > 0) await new Promise<void>((resolve) => clock.setTimer(RESYNC_PAUSE_MS, resolve));
     for (const { id, urls } of order.others.filter(({ isSource }) => isSource)) {
@@ -107,6 +121,10 @@ async function fetchInRounds(options: ResyncOptions, paths: DataPaths, order: Re
           return true;
         } catch (error) {
           if (error instanceof FatalError) throw error;
+          if (error instanceof NoRoom) {
+            logger.error('resync failed: the disk is too full', { ...local, error: error.message });
+            return false;
+          }
           logger.warn('failed to fetch the key-value store', {
             'remote-peer-id': hex64(id),
             'remote-peer-endpoint': url,
@@ -116,6 +134,7 @@ async function fetchInRounds(options: ResyncOptions, paths: DataPaths, order: Re
       }
     }
   }
+  logger.error('resync failed: no member sent its store', local);
   return false;
 }
 
@@ -130,9 +149,12 @@ async function fetchFrom(
   const fetched = fetchedPath(paths.backendDir);
   rmSync(fetched, { recursive: true, force: true });
   try {
+    // Once for the download, and once for the store that is built from it.
+    expectRoom(options, paths, storeFilePath(paths.backendDir));
     const { snapshot } = await options.fetch(order.memberId, order.clusterId, url, file);
     if (snapshot === undefined) throw new Error('the response has no snapshot');
     const { index, term } = snapshot.metadata;
+    expectRoom(options, paths, file);
     await buildStore(file, fetched, { atLeast: { index, term } });
     options.step?.('fetched');
     const isDamaged = order.isDamaged === true;

@@ -20,7 +20,7 @@ function setUp() {
     logger: { warn: (message: string) => warnings.push(message) },
     backend: { range: () => [] },
     storage: new MemoryStorage(),
-    history: { replaysFrom: () => {}, isFresh: () => false, doubt: {} },
+    history: { replaysFrom: () => {}, isFresh: () => false, doubt: {}, terms: { load: () => {} } },
     digests: { report: () => {}, compare: () => {}, received: () => {} },
     lifecycle: { isRunning: true },
     node: {},

@@ -2,14 +2,14 @@
 // digests, and stops this member if it is on the wrong side.
 
 import { hex64 } from '@quorate/base';
-import type { Message } from '@quorate/raft';
+import { type Message, MessageType } from '@quorate/raft';
 import { compareHistories, historyHash } from '@quorate/storage';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import { REMEMBERED } from '../../datadir/superseded.ts';
 import { permit } from '../../evidence/gate.ts';
 import { type LocalView, rejectionOf, verdictOf, verdictOnUnknown } from '../../evidence/history-rules.ts';
 import { storedMembers } from '../../membership/cluster.ts';
-import { duplicate, type WrongHistoryError } from '../../membership/wrong-history.ts';
+import { duplicate, rescueAdvice, type WrongHistoryError } from '../../membership/wrong-history.ts';
 import {
   DUPLICATE_EXIT_MS,
   REJECTION_REPORT_INTERVAL_MS,
@@ -41,6 +41,8 @@ interface Peer {
   duplicateSinceMs: number | undefined;
   /** The last process under its ID that has been asked for a report, or is about to be. */
   instance?: string;
+  /** The last process under its ID that has responded, and so has compared this member's log with its own. */
+  responder?: string;
   /** The last process that sent under its ID, but was not the one that had responded. */
   suspect?: { readonly instance: string; readonly sinceMs: number };
 }
@@ -57,6 +59,7 @@ export class HistoryWatch {
   readonly #startedMs: number;
   /** According to the store, which is ahead of the membership while the log is replayed. */
   readonly #startedBefore: readonly bigint[];
+  readonly #hasDataAtStake: boolean;
   readonly #local: LocalView;
   #nextWarningMs = 0;
 
@@ -73,14 +76,22 @@ export class HistoryWatch {
     this.committed = new CommittedLog(storage, loop);
     this.#guard = new VoteGuard(context);
     const { localId } = context.cluster;
-    const hasDataAtStake =
+    this.#hasDataAtStake =
       this.#startedBefore.includes(localId) && context.transport?.askReport !== undefined;
-    const peers = hasDataAtStake ? this.#startedBefore.filter((id) => id !== localId) : [];
+    const peers = this.#hasDataAtStake ? this.#startedBefore.filter((id) => id !== localId) : [];
     this.#held = new HeldMessages(peers, this.#startedMs);
     history.replaysFrom(context.snapshotIndex);
+    const { terms } = history;
+    terms.load(history.current?.id, { index: context.snapshotIndex, term: context.snapshotTerm });
+    // Ahead of the replay, because the first reports decide whether a leader may overwrite this log.
+    for (let index = context.snapshotIndex + 1; index <= this.committed.position.index; index++)
+      terms.committed(storage.entry(index));
     this.#local = {
       termAt: (index) =>
-        index < storage.firstIndex() || index > storage.lastIndex() ? undefined : storage.term(index),
+        index < storage.firstIndex() || index > storage.lastIndex()
+          ? terms.termAt(index)
+          : storage.term(index),
+      termStarts: () => terms.all,
       markAt: (index) => this.committed.markAt(index),
       isVouchedFor: (started) =>
         [...this.#peers].some(
@@ -90,8 +101,9 @@ export class HistoryWatch {
     };
   }
 
-  report(): PeerReport {
+  report(asker?: PeerReport): PeerReport {
     const { cluster, node, history, clock } = this.#context;
+    const wanted = asker?.wantsTermsBefore;
     const published = cluster.members().flatMap(({ id, clientURLs }) => (clientURLs.length > 0 ? [id] : []));
     return {
       memberId: cluster.localId,
@@ -110,6 +122,9 @@ export class HistoryWatch {
       committed: this.committed.position,
       last: this.committed.last,
       lastRequest: this.committed.lastRequest,
+      terms: history.terms.latest,
+      wantsTermsBefore: history.terms.wantedBefore,
+      earlierTerms: wanted === undefined ? undefined : history.terms.before(wanted),
       digest: this.#context.digests.report(),
     };
   }
@@ -126,7 +141,16 @@ export class HistoryWatch {
   /** Whether a message may reach Raft now. If it must wait for a report, it is passed to `deliver` later. */
   screen(message: Message, deliver: (message: Message) => void): boolean {
     if (this.isForeign(message.from) || this.#held.holds(message, deliver)) return false;
+    if (message.type === MessageType.MsgSnap) return this.#mayOverwrite(message.from);
     return !ELECTION.has(message.type) || this.#guard.allows(message);
+  }
+
+  /** Only the leader may be able to see a fork, and its silence does not say that there is none. It sends the snapshot again. */
+  #mayOverwrite(leaderId: bigint): boolean {
+    const peer = this.#peers.get(leaderId);
+    const isReporting = this.#context.transport?.softwareOf(leaderId)?.capabilities?.includes('history');
+    if (!this.#hasDataAtStake || isReporting !== true || peer === undefined) return true;
+    return peer.responder !== undefined && peer.responder === peer.instance;
   }
 
   /** Judges the sender of a request or of a stream. */
@@ -244,7 +268,7 @@ export class HistoryWatch {
       // A process that has appeared meanwhile has yet to be asked.
       const isOutdated = peer.instance !== expected && peer.instance !== report?.instance;
       if (isOutdated && lifecycle.isRunning) return this.#ask(id, peer, this.#context.clock.nowMs());
-      if (report !== undefined) peer.instance = report.instance;
+      if (report !== undefined) peer.instance = peer.responder = report.instance;
       this.#held.release(id);
     });
   }
@@ -255,7 +279,10 @@ export class HistoryWatch {
     peer.response = { report, rejection, askedMs: peer.askedMs };
     peer.isForeign = rejection !== undefined || report.rejection === 'forked';
     if (rejection !== undefined) this.#warn(own, report, rejection);
-    if (!peer.isForeign && report.memberId === id) this.#learnFrom(own, report);
+    if (!peer.isForeign && report.memberId === id) {
+      this.#learnFrom(own, report);
+      this.#learnTerms(own, asked, report);
+    }
     this.#stop(
       this.#verdict(own),
       [...this.#peers].flatMap(([witness, { response }]) => (response === undefined ? [] : [witness])),
@@ -263,7 +290,7 @@ export class HistoryWatch {
   }
 
   #verdict(own: PeerReport): WrongHistoryError | undefined {
-    const { cluster, clock } = this.#context;
+    const { cluster, clock, history } = this.#context;
     const voters = cluster.votingMembers();
     const responses = new Map<bigint, Response>();
     let [others, duplicates] = [0, 0];
@@ -274,7 +301,7 @@ export class HistoryWatch {
       if (clock.nowMs() - duplicateSinceMs >= DUPLICATE_EXIT_MS) duplicates++;
     }
     if (duplicates > 0 && 2 * duplicates >= others) return duplicate(own.memberId);
-    return verdictOf(own, voters.length, responses);
+    return verdictOf(own, voters.length, responses, () => rescueAdvice(history.paths));
   }
 
   /** Whether another process responded at the sender's peer URL, and has been connected ever since. */
@@ -300,6 +327,15 @@ export class HistoryWatch {
     if (own.history?.id !== undefined || own.isDeriving || history?.id === undefined) return;
     if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
     if (lifecycle.isReady || !own.hasRunBefore) ownHistory.learn(history);
+  }
+
+  /** A member that has received a snapshot has not seen the earlier terms begin, but may one day be the only one to ask. */
+  #learnTerms(own: PeerReport, { wantsTermsBefore }: PeerReport, report: PeerReport): void {
+    const { lifecycle, history } = this.#context;
+    const { earlierTerms = [], leaderId, term } = report;
+    if (wantsTermsBefore === undefined || !lifecycle.isReady || report.rejection !== undefined) return;
+    if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
+    if (history.terms.learn(wantsTermsBefore, earlierTerms)) history.saveTerms();
   }
 
   /** Only the leader draws an ID, and only if every member has reported in its term that it has none. So there is never a second. */

@@ -5,13 +5,15 @@ import { type Clock, type Disk, FatalError, hex64, type Random } from '@quorate/
 import { type Entry, EntryType } from '@quorate/raft';
 import { type History, historyHash, lineageOf, type StoredHistory, writeHistory } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
+import type { DataPaths } from '../../datadir/data-dir.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
 import { markSuperseded } from '../../datadir/superseded.ts';
 import type { WrongHistoryError } from '../../membership/wrong-history.ts';
+import { TermStarts } from './term-starts.ts';
 
 export interface OwnHistoryOptions {
   readonly disk: Disk;
-  readonly memberDir: string;
+  readonly paths: DataPaths;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -22,6 +24,7 @@ export interface OwnHistoryOptions {
 
 export class OwnHistory {
   readonly doubt: LogDoubt;
+  readonly terms: TermStarts;
   readonly #options: OwnHistoryOptions;
   #current: History | undefined;
   #originIndex: number;
@@ -29,13 +32,18 @@ export class OwnHistory {
 
   constructor(options: OwnHistoryOptions) {
     this.#options = options;
-    this.doubt = new LogDoubt(options.disk, options.memberDir);
+    this.doubt = new LogDoubt(options.disk, options.paths.memberDir);
+    this.terms = new TermStarts(options.disk, options.paths.memberDir, options.logger);
     this.#current = options.stored?.history;
     this.#originIndex = options.stored?.originIndex ?? 0;
   }
 
   get current(): History | undefined {
     return this.#current;
+  }
+
+  get paths(): DataPaths {
+    return this.#options.paths;
   }
 
   get isDeriving(): boolean {
@@ -61,12 +69,18 @@ export class OwnHistory {
   }
 
   /** The first request after the origin names the history, because its request ID holds the time. @throws FatalError */
-  applying({ index, term, type, data }: Entry): void {
+  applying(entry: Entry): void {
+    const { index, term, type, data } = entry;
+    this.terms.committed(entry);
     if (!this.#isDeriving || index <= this.#originIndex) return;
     if (type !== EntryType.EntryNormal || data.length === 0) return;
     const history = this.#current as History;
     const id = historyHash(history.origin, index, term, data);
     this.#save({ ...history, id, beganMs: this.#options.clock.wallMs() });
+  }
+
+  saveTerms(): void {
+    this.terms.save(this.#current?.id);
   }
 
   /** Takes the history of a peer that follows the same leader. @throws FatalError */
@@ -92,9 +106,9 @@ export class OwnHistory {
 
   /** Makes later starts fail with this error. */
   markSuperseded(error: WrongHistoryError): void {
-    const { disk, memberDir, logger } = this.#options;
+    const { disk, paths, logger } = this.#options;
     try {
-      markSuperseded(disk, memberDir, error);
+      markSuperseded(disk, paths.memberDir, error);
     } catch (cause) {
       logger.warn('cannot record that this member is superseded', { error: String(cause) });
     }
@@ -106,9 +120,9 @@ export class OwnHistory {
   }
 
   #save(history: History): void {
-    const { disk, memberDir, memberId, clusterId, logger } = this.#options;
+    const { disk, paths, memberId, clusterId, logger } = this.#options;
     try {
-      writeHistory(disk, memberDir, { memberId, clusterId, history, originIndex: this.#originIndex });
+      writeHistory(disk, paths.memberDir, { memberId, clusterId, history, originIndex: this.#originIndex });
     } catch (cause) {
       throw new FatalError(`cannot record the cluster's history: ${(cause as Error).message}`, { cause });
     }

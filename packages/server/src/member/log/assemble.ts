@@ -35,6 +35,7 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
     confState: storage.initialState().confState,
     followers: () => node.status().progress,
     onSaved: (durationMs) => {
+      context.history.saveTerms();
       counters.snapshotsSaved++;
       observer?.snapshotSaved(durationMs);
     },

@@ -162,9 +162,10 @@ export class PeerInbox implements PeerReceiver {
     return this.#parts.cluster.isRemoved(id);
   }
 
-  report(): PeerReport {
+  report(asker?: PeerReport): PeerReport {
     const { historyWatch, context } = this.#replica;
-    return context.room.isFull ? { ...historyWatch.report(), isDiskFull: true } : historyWatch.report();
+    const report = historyWatch.report(asker);
+    return context.room.isFull ? { ...report, isDiskFull: true } : report;
   }
 
   admit(sender: PeerReport): Rejection | undefined {

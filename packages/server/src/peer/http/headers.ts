@@ -46,7 +46,7 @@ export interface Identity {
   /** The advertised peer URLs. If empty, `X-PeerURLs` is omitted. */
   readonly peerURLs: readonly string[];
   /** The member's current report. */
-  readonly report?: () => PeerReport;
+  readonly report?: (asker?: PeerReport) => PeerReport;
   /** Judges a peer's report. */
   readonly admit?: (sender: PeerReport) => Rejection | undefined;
 }
@@ -75,8 +75,12 @@ export function extensionHeaders({ report }: Identity): Record<string, string> {
 
 /** Why the sender is kept out. One without a report is admitted. */
 export function rejectionIn(headers: Headers, { admit }: Identity): Rejection | undefined {
-  const sender = parseReport(headerText(headers, 'x-quorate-report'));
+  const sender = senderReport(headers);
   return sender && admit?.(sender);
+}
+
+export function senderReport(headers: Headers): PeerReport | undefined {
+  return parseReport(headerText(headers, 'x-quorate-report'));
 }
 
 /** The sender's version, or undefined if the header is invalid. */

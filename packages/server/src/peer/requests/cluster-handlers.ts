@@ -4,7 +4,7 @@ import { type EtcdError, errors, hex64 } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import { setClusterHeader } from '../http/admission.ts';
-import { headerText, PROMOTE_PATH, rejectionIn } from '../http/headers.ts';
+import { headerText, PROMOTE_PATH, rejectionIn, senderReport } from '../http/headers.ts';
 import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
 import { MAX_LEASE_REQUEST_BYTES, QUORUM_WAIT_MS } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
@@ -31,7 +31,7 @@ export function serveReport(
 ): void {
   if (!requireMethod(request, response, 'GET')) return;
   const rejection = rejectionIn(request.headers, transport.identity);
-  const report = transport.identity.report?.();
+  const report = transport.identity.report?.(senderReport(request.headers));
   if (report === undefined) fail(response, 404, '404 page not found');
   else respond(response, 200, JSON_TYPE, encodeReport({ ...report, rejection }));
 }

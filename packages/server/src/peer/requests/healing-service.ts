@@ -2,11 +2,19 @@
 import { type Clock, errors } from '@quorate/base';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { AttestedPromotion, MemberStanding, RosterChange } from '../../contracts/healing.ts';
+import type {
+  AttestedPromotion,
+  MemberStanding,
+  RecoveryMark,
+  RosterChange,
+} from '../../contracts/healing.ts';
 import type { MemberApi, MembershipResult, RaftOp, ReadSink } from '../../contracts/member-api.ts';
+import { contentsOf } from '../../evidence/sibling-rules.ts';
 import { QUORUM_WAIT_MS } from '../limits.ts';
 
-export interface HealingService extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'recovery'> {
+export interface HealingService extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges'> {
+  /** With what `contentsOf` gave at the end of the recovery. */
+  readonly recovery?: (RecoveryMark & { readonly contents?: string | undefined }) | undefined;
   readonly member: MemberApi & HasAgreement & { isPristine(): boolean };
 }
 
@@ -18,7 +26,7 @@ const PROMOTION_VERDICTS: readonly unknown[] = [
 ];
 
 export async function standingOf(
-  { member, ...settings }: HealingService,
+  { member, recovery, ...settings }: HealingService,
   clock: Clock,
 ): Promise<MemberStanding> {
   const hasQuorum = member.leaderId() !== 0n && (await confirmsQuorum(member, clock));
@@ -32,6 +40,11 @@ export async function standingOf(
     committed: member.agreement?.committed?.(),
     hasQuorum,
     isPristine: member.isPristine(),
+    recovery: recovery && {
+      ...recovery,
+      isUnchanged:
+        hasQuorum && recovery.contents === contentsOf(member.kv.revision, member.v2, member.backend),
+    },
     ...settings,
   };
 }

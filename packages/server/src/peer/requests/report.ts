@@ -6,6 +6,7 @@ import {
   type EntryMark,
   type PeerReport,
   parsePosition,
+  parseTermStarts,
   REJECTIONS,
 } from '../../contracts/peer-report.ts';
 import type { PeerAnswer } from '../http/client.ts';
@@ -41,6 +42,9 @@ export function parseReport(text: string): PeerReport | undefined {
       ...(fields.committed === undefined ? {} : { committed: parsePosition(fields.committed) }),
       ...(fields.last === undefined ? {} : { last: parsePosition(fields.last) }),
       ...(fields.lastRequest === undefined ? {} : { lastRequest: parseMark(fields.lastRequest) }),
+      ...(fields.terms === undefined ? {} : { terms: parseTermStarts(fields.terms) }),
+      ...(fields.wantsTermsBefore === undefined ? {} : { wantsTermsBefore: count(fields.wantsTermsBefore) }),
+      ...(fields.earlierTerms === undefined ? {} : { earlierTerms: parseTermStarts(fields.earlierTerms) }),
       rejection: REJECTIONS.find((one) => one === fields.rejection),
     };
   } catch {

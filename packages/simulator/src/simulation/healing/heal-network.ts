@@ -32,9 +32,10 @@ export class SimHealNetwork implements HealNetwork {
   }
 
   async seeds(): Promise<Seeds> {
-    const { name, url } = this.#machine.node;
-    const { founders } = this.#world;
-    const others = [...founders].flatMap(([other, urls]) => (other === name ? [] : [urls]));
+    const { node, url } = this.#machine;
+    const { name } = node;
+    const { founders, laterSeeds } = this.#world;
+    const others = [...founders, ...laterSeeds].flatMap(([other, urls]) => (other === name ? [] : [urls]));
     const plan = founders.has(name)
       ? foundCluster(founders, 'simulation', name)
       : 'this member is not listed';
@@ -103,7 +104,10 @@ export class SimHealNetwork implements HealNetwork {
         if (hasArrived) return;
         hasArrived = true;
         this.#world.onNode(target.node, () => {
-          serve(target).then(
+          const served = urls.includes(target.url)
+            ? serve(target)
+            : Promise.reject(new Error('connection refused'));
+          served.then(
             (value) => respond(() => resolve(value)),
             (error: Error) => respond(() => reject(error)),
           );

@@ -38,6 +38,8 @@ export class HealWorld implements NodeWorld, TransportWorld {
   readonly machines: readonly Machine[];
   /** Everybody's --initial-cluster. */
   readonly founders: ReadonlyMap<string, readonly string[]>;
+  /** Members that the operator has added to those lists for the duration of an incident. */
+  readonly laterSeeds = new Map<string, readonly string[]>();
   /** The log to which each member ID was added. */
   readonly addedTo = new Map<bigint, Lineage>();
   readonly incidents: Incidents;
@@ -163,8 +165,8 @@ export class HealWorld implements NodeWorld, TransportWorld {
 
   #write(number: number): void {
     this.after(this.draw.exponential(WRITE_MEAN_MS), () => this.#write(number + 1));
-    const { node, isServing, lineage } = this.draw.pick(this.machines);
-    if (!isServing || !this.isWriting) return;
+    const { node, isServing, hasClients, lineage } = this.draw.pick(this.machines);
+    if (!isServing || !hasClients || !this.isWriting) return;
     const done = (): void => {
       if (node.disk.crashed) return;
       lineage?.acknowledged.push(`key${number}`);

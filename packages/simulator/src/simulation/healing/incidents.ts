@@ -4,16 +4,18 @@ import { hex64 } from '@quorate/base';
 import { type MemberOrigin, type RosterChange, recoverMember } from '@quorate/server/internal';
 import { op } from '../requests.ts';
 import type { Incident } from '../settings.ts';
-import type { DiskImage } from '../sim-node.ts';
+import { addressOf, type DiskImage } from '../sim-node.ts';
 import type { HealWorld } from './heal-world.ts';
 import { Lineage } from './lineage.ts';
 import type { Machine } from './machine.ts';
 import { Mistakes } from './mistakes.ts';
+import { lastSegmentOf } from './wal-tail.ts';
 
 const ALL: readonly Incident[] = [
   ...(['wipe', 'wipe', 'damage', 'scale', 'revive', 'revive'] as const),
   ...(['recover', 'recover', 'overrule', 'restore', 'refound'] as const),
   ...(['copy', 'namesake', 'revert', 'fork', 'recoverTooEarly', 'recoverTwice'] as const),
+  ...(['copyElsewhere', 'lateFork', 'recoverApart', 'tornTail', 'soleLostTail', 'noRoom', 'move'] as const),
 ];
 const INCIDENTS_PER_RUN = 5;
 const TROUBLE_MS = 8000;
@@ -53,7 +55,8 @@ export class Incidents {
     const drawn = Array.from({ length: INCIDENTS_PER_RUN }, () => draw.pick(ALL));
     for (const incident of settings.incidents.length > 0 ? settings.incidents : drawn) {
       // A cluster of one has nothing to heal from.
-      if (this.#enabled().length === 1) await this.scale().then(() => this.#healed());
+      if (this.#enabled().length === 1 && incident !== 'soleLostTail')
+        await this.scale().then(() => this.#healed());
       this.#world.trace('operator', incident);
       this.#world.count(`incident ${incident}`);
       await (incident in mistakes
@@ -100,7 +103,8 @@ export class Incidents {
     this.replicated = await this.#world.healthy();
     this.lost.clear();
     this.mayExit.clear();
-    for (const machine of this.#world.machines) machine.keepsLog = false;
+    for (const machine of this.#world.machines) machine.flags = {};
+    this.#world.laterSeeds.clear();
     this.#mayFound = false;
     this.archiveHoldsData = true;
   }
@@ -149,16 +153,43 @@ export class Incidents {
 
   async damage(): Promise<void> {
     const machines = this.#minority();
-    for (const machine of machines) {
-      const { disk } = machine.node;
-      const { walDir } = machine.paths;
-      machine.kill();
-      this.lost.add(machine);
-      disk.reboot('keep-all');
-      // In the metadata record, which no start can take for a torn write.
-      disk.rot(`${walDir}/${disk.list(walDir).findLast((name) => name.endsWith('.wal'))}`, 40, 0x10);
-    }
+    for (const machine of machines) this.#damageWal(machine);
     await this.#expectSetAside(machines);
+  }
+
+  /** A WAL is damaged on a disk that cannot hold a second copy until the operator enlarges it. */
+  async noRoom(): Promise<void> {
+    const machine = this.shuffled().at(-1)!;
+    const { disk, memberId, name } = machine.node;
+    this.#damageWal(machine);
+    const space = disk.space.bind(disk);
+    disk.space = (path) => ({ ...space(path), freeBytes: 2 ** 20 });
+    this.mayExit.add(machine);
+    await this.expectAdvice([machine], /no room to keep \/data\/member/);
+    if (this.#enabled().some(({ node }) => node.member?.membership.isRemoved(memberId)))
+      this.#world.report(
+        'removed-by-mistake',
+        `${name} has given up its place, but has no room to take a new one`,
+      );
+    disk.space = space;
+    await this.#expectSetAside([machine]);
+  }
+
+  /** A machine gets another address, and later its first one again, which the others' --initial-cluster still has. */
+  async move(): Promise<void> {
+    const [witness, machine] = this.shuffled() as [Machine, Machine];
+    const { node } = machine;
+    for (const url of [addressOf(node.index, 1), node.url]) {
+      const { memberId } = node;
+      machine.kill();
+      machine.url = url;
+      await this.#world.until('liveness', () =>
+        witness.node.member?.membership.member(memberId)?.peerURLs[0] === url
+          ? undefined
+          : `${node.name} is not listed at ${url}`,
+      );
+      await this.#world.healthy();
+    }
   }
 
   /** Grows to five members, or stops those that --initial-cluster omits and removes them. They return on their old data. */
@@ -300,6 +331,16 @@ export class Incidents {
     // A member whose list names only itself depends on being dialled.
     if (victims.every((one) => this.#hasSeeds(one))) troubles.last(TROUBLE_MS);
     return victims;
+  }
+
+  #damageWal(machine: Machine): void {
+    const { disk } = machine.node;
+    machine.kill();
+    machine.lastWords = '';
+    this.lost.add(machine);
+    disk.reboot('keep-all');
+    // In the metadata record, which no start can take for a torn write.
+    disk.rot(lastSegmentOf(machine), 40, 0x10);
   }
 
   #takeDisk(machine: Machine): void {

@@ -1,7 +1,7 @@
 // A machine whose process is the product's `Supervisor`, under a service manager that restarts it. The member that the process starts
 // is a `SimNode`, which may end and start again while the process lives.
 import { AssertionError, type FatalError } from '@quorate/base';
-import type { ClusterMember, MemberLogger } from '@quorate/server';
+import type { ClusterMember, Member, MemberLogger, MemberOptions } from '@quorate/server';
 import {
   checkFirstStart,
   type DataPaths,
@@ -14,8 +14,11 @@ import {
   type Reception,
   type Standing,
   Supervisor,
+  watchSiblings,
 } from '@quorate/server/internal';
+import type { SimDisk } from '../../sim-disk.ts';
 import { Draw } from '../draw.ts';
+import { op } from '../requests.ts';
 import { SimClock } from '../sim-clock.ts';
 import { SimNode } from '../sim-node.ts';
 import { SimHealNetwork } from './heal-network.ts';
@@ -48,11 +51,16 @@ export class Machine {
   name: string;
   /** Its data contradicts what the others have acknowledged. */
   mustNotServe = false;
-  /** It starts without taking snapshots. */
-  keepsLog = false;
+  /** Its --initial-advertise-peer-urls. Nothing responds at its other addresses. */
+  url: string;
+  /** Settings for its next starts, until the cluster has healed. */
+  flags: Partial<MemberOptions> = {};
+  hasClients = true;
   /** What the process last waited for or exited with. */
   lastWords = '';
   readonly #world: HealWorld;
+  /** Each disk that it has had stands for one directory. */
+  readonly #disks: SimDisk[] = [];
   #attempt: Attempt | undefined;
   #processes = 0;
 
@@ -60,11 +68,17 @@ export class Machine {
     this.#world = world;
     this.node = new SimNode(index, world);
     this.name = this.node.name;
+    this.url = this.node.url;
     this.clock = new SimClock(world.scheduler, 1);
   }
 
   get foundedWith(): readonly string[] {
     return this.#attempt?.origin.foundedWith ?? [];
+  }
+
+  /** Whether the peer URL of its member leads here, as far as that member knows. */
+  isListedHere({ membership, memberId }: Member): boolean {
+    return membership.member(memberId)?.peerURLs.includes(this.url) !== false;
   }
 
   enable(): void {
@@ -95,6 +109,7 @@ export class Machine {
   memberStarted(): void {
     const attempt = this.#attempt;
     attempt?.opened();
+    if (this.node.member !== undefined) watchSiblings(this.#recoveryParts(), this.node.member);
     this.node.member?.onReady(() => {
       if (this.mustNotServe) this.#world.report('wrong-side-serves', `${this.name} serves clients`);
       this.isServing = true;
@@ -131,11 +146,12 @@ export class Machine {
       this.kill();
     };
     this.isRunning = true;
+    if (!this.#disks.includes(node.disk)) this.#disks.push(node.disk);
     const state = new LifecycleState({ info: (message, fields) => node.logger.info(message, fields) });
     const parts = {
       state,
       name: this.name,
-      peerURLs: [node.url],
+      peerURLs: [this.url],
       mayFound: true,
       paths,
       disk: node.disk,
@@ -143,6 +159,7 @@ export class Machine {
       random: new Draw(world.seed, `healer ${node.name}`, this.#processes++).random,
       logger: this.#logger(),
       network: new SimHealNetwork(world, this),
+      identifyDirectory: () => `${node.name} ${this.#disks.indexOf(node.disk)}`,
       archiveHoldsData: async () => world.incidents.archiveHoldsData,
     };
     new Supervisor({
@@ -171,9 +188,18 @@ export class Machine {
         origin,
         opened: () => {
           isOpen = true;
+          const member = node.member!;
           resolve({
-            member: node.member!,
-            wasDialledBy: (id) => this.#world.nodeOf(id)?.isUp === true,
+            member,
+            wasDialledBy: (id) => this.#world.nodeOf(id)?.isUp === true && this.isListedHere(member),
+            changePeerUrls: (peerURLs) =>
+              new Promise((done, failed) =>
+                member.propose(op('memberUpdate', { id: member.memberId, peerURLs }), {
+                  cancelled: false,
+                  done: () => done(),
+                  failed,
+                }),
+              ),
             serve: (signal) => {
               signal.addEventListener('abort', () => endWait(false));
               return signal.aborted ? Promise.resolve(false) : served;
@@ -197,24 +223,29 @@ export class Machine {
         origin,
         name: this.name,
         distrustsWal: true,
-        ...(this.keepsLog ? { snapshotCount: 100_000, snapshotCatchupEntries: 5000 } : {}),
+        peerURLs: [this.url],
+        ...this.flags,
         beforeStart: ({ members }) => this.#checkFirstStart(members, events.signal),
       });
     });
   }
 
   #checkFirstStart(members: readonly ClusterMember[], signal: AbortSignal): Promise<void> {
+    const inquirer = this.#world.inquirer(this.node);
+    return checkFirstStart({ ...this.#recoveryParts(), inquirer, signal }, members, []);
+  }
+
+  #recoveryParts() {
     const { node, paths } = this;
     const { disk, clock, logger } = node;
     const network = new SimHealNetwork(this.#world, this);
-    const inquirer = this.#world.inquirer(node);
     const { life } = clock;
     // A member that has ended goes on with nothing.
     const ask = (urls: readonly string[]): Promise<Standing> =>
       new Promise((resolve) =>
         network.ask(urls).then((standing) => clock.life === life && resolve(standing)),
       );
-    return checkFirstStart({ disk, clock, logger, paths, inquirer, signal, ask }, members, []);
+    return { disk, clock, logger, paths, ask };
   }
 
   #logger(): MemberLogger {

@@ -1,0 +1,87 @@
+// Survivors that could not reach each other at their first starts both serve. Neither lists the other, so Raft never brings
+// them together. A recovered member therefore keeps asking its former peers for as long as it is the only voter.
+import { DiskError, type Timer } from '@quorate/base';
+import type { HasAgreement } from '../../contracts/agreement.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
+import { markSuperseded, supersededPath } from '../../datadir/superseded.ts';
+import { permit } from '../../evidence/gate.ts';
+import { areSiblings } from '../../evidence/history-rules.ts';
+import { contentsOf, siblingVerdict } from '../../evidence/sibling-rules.ts';
+import { rescueAdvice, WrongHistoryError } from '../../membership/wrong-history.ts';
+import { rememberPeers } from '../join/known-peers.ts';
+import { SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
+import { type FirstStartParts, giveWayTo } from './first-start.ts';
+import { recoveryMark } from './recovery-mark.ts';
+
+type Parts = Pick<FirstStartParts, 'disk' | 'clock' | 'logger' | 'paths' | 'ask'>;
+type Watched = MemberApi & HasAgreement & { reportFailure(cause: unknown): void };
+
+/** Does nothing unless a recovery of this data directory began the member's history. @returns the function that ends it */
+export function watchSiblings(parts: Parts, member: Watched): () => void {
+  const { disk, paths, clock, logger, ask } = parts;
+  const mark = recoveryMark(disk, paths);
+  if (mark === undefined) return () => {};
+  let timer: Timer | undefined;
+  let isOver = false;
+  const isAlone = (): boolean =>
+    member.membership.members().filter(({ isLearner }) => !isLearner).length === 1;
+
+  const look = async (): Promise<void> => {
+    if (!isAlone()) return;
+    const listed = member.membership.members().flatMap(({ peerURLs }) => peerURLs);
+    const urls = mark.peers.filter((url) => !listed.includes(url));
+    const peers = await Promise.all(urls.map(async (url) => ({ url, standing: await ask([url]) })));
+    if (isOver || member.isStopping() || !isAlone()) return;
+    // In the turn in which the member fails, so that no write comes in between.
+    const own = {
+      ...mark,
+      isUnchanged: mark.contents === contentsOf(member.kv.revision, member.v2, member.backend),
+    };
+    const verdicts = peers.flatMap(({ url, standing }) => {
+      if (standing.kind !== 'member' || standing.hasQuorum !== true) return [];
+      if (!areSiblings(member.agreement?.history(), standing.history)) return [];
+      const voters = standing.members.filter(({ isLearner }) => !isLearner).length;
+      return [{ url, verdict: siblingVerdict(own, standing.recovery, voters) }];
+    });
+    const winner =
+      verdicts.find(({ verdict }) => verdict === 'join') ??
+      verdicts.find(({ verdict }) => verdict === 'stop');
+    if (winner === undefined) return;
+    member.reportFailure(
+      winner.verdict === 'join' ? giveWayTo(parts, winner.url) : stopFor(parts, winner.url),
+    );
+  };
+
+  const lookAfter = (delayMs: number): void => {
+    if (isOver) return;
+    timer = clock.setTimer(delayMs, () => {
+      look().then(
+        () => lookAfter(SIBLING_WATCH_INTERVAL_MS),
+        (error: unknown) => {
+          if (!(error instanceof DiskError)) return member.reportFailure(error);
+          logger.warn('cannot give way to another recovered survivor', { error: error.message });
+          lookAfter(SIBLING_WATCH_INTERVAL_MS);
+        },
+      );
+    });
+  };
+  lookAfter(0);
+  return () => {
+    isOver = true;
+    timer?.cancel();
+  };
+}
+
+/** @throws DiskError */
+function stopFor({ disk, paths, logger }: Parts, url: string): WrongHistoryError {
+  permit(logger, { step: 'give way', reason: 'refused', witnesses: [url] });
+  const error = new WrongHistoryError(
+    'refused',
+    `another survivor was recovered too and is serving (${url}), and this member may have the only copy of acknowledged writes. ` +
+      `This member's data is unchanged. ${rescueAdvice(paths)} Then move ${paths.memberDir} aside, and start this member with --self-heal or --join. ` +
+      `To keep this member's data instead, stop the other cluster, move its data directories aside, and delete ${supersededPath(paths.memberDir)}`,
+  );
+  rememberPeers(disk, paths, [[url]]);
+  markSuperseded(disk, paths.memberDir, error);
+  return error;
+}

@@ -1,0 +1,124 @@
+// Where each term of the committed log began. Unlike the entries, this outlives compaction, in the file `member/terms`. A reverted
+// majority must elect a leader, so every fork begins a term at an index where the other side has none, or with another request.
+import {
+  crc32c,
+  type Disk,
+  DiskError,
+  joinPath,
+  readWholeFile,
+  utf8Bytes,
+  utf8Text,
+  writeFileDurably,
+} from '@quorate/base';
+import type { Entry } from '@quorate/raft';
+import type { Logger } from '../../contracts/logger.ts';
+import { type LogPosition, parseTermStarts, type TermStart } from '../../contracts/peer-report.ts';
+import { fingerprintOf } from '../../evidence/log-position.ts';
+
+export const MAX_TERM_STARTS = 10_000;
+/** In every report, and in one response to a peer that lacks the earlier ones. */
+const REPORTED = 4;
+const PASSED_ON = 256;
+
+export class TermStarts {
+  readonly #disk: Disk;
+  readonly #path: string;
+  readonly #logger: Pick<Logger, 'warn'>;
+  /** Ascending, and complete from the first one up to `#end`. */
+  #starts: TermStart[] = [];
+  #end: LogPosition = { index: 0, term: 0 };
+  #isSaved = true;
+
+  constructor(disk: Disk, memberDir: string, logger: Pick<Logger, 'warn'>) {
+    this.#disk = disk;
+    this.#path = joinPath(memberDir, 'terms');
+    this.#logger = logger;
+  }
+
+  /** Keeps what the file says only if it reaches the snapshot from which the log continues. */
+  load(historyId: string | undefined, snapshot: LogPosition): void {
+    const starts = this.#read(historyId).filter(({ index }) => index <= snapshot.index);
+    this.#starts = starts.at(-1)?.term === snapshot.term ? starts : [];
+    this.#end = snapshot;
+  }
+
+  /** To be called with the committed entries in order. Repeated ones are ignored. */
+  committed({ index, term, data }: Entry): void {
+    if (index <= this.#end.index) return;
+    const newest = this.#starts.at(-1);
+    if (term !== this.#end.term) {
+      if (this.#starts.push({ index, term }) > MAX_TERM_STARTS) this.#starts.shift();
+      this.#isSaved = false;
+    } else if (newest?.index === index - 1 && newest.index > 1) {
+      // Founders write the first entries by themselves, and need not encode them alike.
+      this.#starts[this.#starts.length - 1] = { ...newest, fingerprint: fingerprintOf(data) };
+      this.#isSaved = false;
+    }
+    this.#end = { index, term };
+  }
+
+  get all(): readonly TermStart[] {
+    return this.#starts;
+  }
+
+  get latest(): readonly TermStart[] {
+    return this.#starts.slice(-REPORTED);
+  }
+
+  /** The index before which this member would take more starts from a peer. Undefined if there are none, or it has enough. */
+  get wantedBefore(): number | undefined {
+    const from = this.#starts[0]?.index ?? this.#end.index + 1;
+    return from === 1 || this.#starts.length >= MAX_TERM_STARTS ? undefined : from;
+  }
+
+  /** Undefined unless that index is committed, and after a known start. */
+  termAt(index: number): number | undefined {
+    return index > this.#end.index ? undefined : this.#starts.findLast((one) => one.index <= index)?.term;
+  }
+
+  /** The starts just before `index`. None while this member may yet commit another one. */
+  before(index: number): readonly TermStart[] {
+    if (index > this.#end.index + 1) return [];
+    return this.#starts.filter((one) => one.index < index).slice(-PASSED_ON);
+  }
+
+  /** @param earlier what a peer with the same log has responded to `wantedBefore` @returns whether they were new */
+  learn(wantedBefore: number, earlier: readonly TermStart[]): boolean {
+    const [first] = this.#starts;
+    const newest = earlier.at(-1);
+    if (newest === undefined || newest.index >= wantedBefore) return false;
+    const fits = first === undefined ? newest.term === this.#end.term : first.index >= wantedBefore;
+    if (!fits) return false;
+    this.#starts = [...earlier, ...this.#starts].slice(-MAX_TERM_STARTS);
+    this.#isSaved = false;
+    return true;
+  }
+
+  /** Needed after each snapshot, because a restart reads only the later entries. After a failure, the peers fill the gap. */
+  save(historyId: string | undefined): void {
+    if (this.#isSaved || historyId === undefined) return;
+    const text = JSON.stringify(this.#starts);
+    try {
+      writeFileDurably(this.#disk, this.#path, [utf8Bytes(`${headerOf(historyId, text)}\n${text}\n`)]);
+      this.#isSaved = true;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#logger.warn('cannot record where the terms began', { error: error.message });
+    }
+  }
+
+  /** A file that is damaged, or describes another history, must not accuse a peer. */
+  #read(historyId: string | undefined): TermStart[] {
+    try {
+      if (historyId === undefined || this.#disk.stat(this.#path) === undefined) return [];
+      const [header, text = ''] = utf8Text(readWholeFile(this.#disk, this.#path)).split('\n');
+      return header === headerOf(historyId, text) ? parseTermStarts(JSON.parse(text)) : [];
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#logger.warn('cannot read where the terms began', { error: error.message });
+      return [];
+    }
+  }
+}
+
+const headerOf = (historyId: string, text: string): string => `${historyId} ${crc32c(utf8Bytes(text))}`;
