@@ -14,7 +14,7 @@ import {
   type Snapshot,
   type SoftState,
 } from '@quorate/raft';
-import type { Wal, WalSnapshotMark } from '@quorate/storage';
+import type { Wal, WalSnapshotRecord } from '@quorate/storage';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { COMMIT_SAVE_DELAY_MS } from '../limits.ts';
 import { CommitNotifier } from './commit-notifier.ts';
@@ -126,7 +126,7 @@ export class LogDriver {
    * Records a local snapshot in the WAL, with a sync that is bounded and watched like that of a batch. One at a time.
    * `done` learns whether the record is durable. It is not if the driver has stopped or failed.
    */
-  recordSnapshot(mark: WalSnapshotMark, done: (isDurable: boolean) => void): void {
+  recordSnapshot(mark: WalSnapshotRecord, done: (isDurable: boolean) => void): void {
     assert(this.#dueSnapshot === undefined, 'one snapshot is recorded at a time');
     if (this.#syncing) {
       this.#dueSnapshot = () => this.recordSnapshot(mark, done);

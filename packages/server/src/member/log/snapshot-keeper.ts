@@ -2,7 +2,7 @@
 // the backend commits the snapshot's index, or a later one, before the snapshot is recorded.
 import { assert, type Clock, emptyBytes } from '@quorate/base';
 import { type ConfState, type MemoryStorage, ProgressState, type Snapshot } from '@quorate/raft';
-import type { Backend, MvccStore, Snapshotter, Wal, WalSnapshotMark } from '@quorate/storage';
+import type { Backend, MvccStore, Snapshotter, Wal, WalSnapshotRecord } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { Logger } from '../../contracts/logger.ts';
 import {
@@ -29,7 +29,7 @@ export interface SnapshotKeeperOptions {
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
   /** Records a durable snapshot file in the WAL, so that a restart begins with it. False if the log has stopped. */
-  readonly record: (mark: WalSnapshotMark) => Promise<boolean>;
+  readonly record: (mark: WalSnapshotRecord) => Promise<boolean>;
   readonly settings: MemberSettings;
   readonly snapshotIndex: number;
   readonly confState: ConfState;
