@@ -2,6 +2,18 @@
 import fc from 'fast-check';
 import type { AnyMessageType, FieldInfo, MessageValue } from '../runtime/message-type.ts';
 
+const [FIRST_SURROGATE, SURROGATES] = [0xd800, 0x800];
+
+/** The same as fast-check's unit 'binary', which spends seconds on a table of all code points. */
+const codePoint = fc.nat(0x10ffff - SURROGATES).map(
+  (index) => String.fromCodePoint(index < FIRST_SURROGATE ? index : index + SURROGATES),
+  (character) => {
+    const code = (character as string).codePointAt(0) as number;
+    if (String.fromCodePoint(code) !== character) throw new Error('not one code point');
+    return code < FIRST_SURROGATE ? code : code - SURROGATES;
+  },
+);
+
 /** Values of a message type; sub-messages nest up to `depth` levels. */
 export function arbitraryMessage(type: AnyMessageType, depth = 3): fc.Arbitrary<unknown> {
   const entries = type.fields.map((field) => [field.property, arbitraryField(field, depth)] as const);
@@ -34,7 +46,7 @@ function arbitraryValue(field: FieldInfo, depth: number): fc.Arbitrary<unknown> 
     case 'bytes':
       return fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes));
     case 'string':
-      return fc.string({ unit: 'binary', maxLength: 40 });
+      return fc.string({ unit: codePoint, maxLength: 40 });
     case 'bool':
       return fc.boolean();
     case 'enum':

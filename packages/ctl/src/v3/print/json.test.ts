@@ -10,7 +10,11 @@ test('answers are printed as JSON also where that is longer than a string can be
   const encoded = value.toString('base64');
   let [shape, length] = ['', 0];
   mock.method(stdout, 'write', (text: string) => {
-    shape += text.replace(encoded, '…');
+    // A search for the whole of so repetitive a string takes seconds.
+    const start = text.indexOf('AAAA');
+    const end = start + encoded.length;
+    shape +=
+      start >= 0 && text.slice(start, end) === encoded ? `${text.slice(0, start)}…${text.slice(end)}` : text;
     length += text.length;
   });
   const key = Buffer.from('a');
