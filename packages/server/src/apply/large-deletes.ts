@@ -1,13 +1,12 @@
 // Deletes of many keys, applied in steps so that heartbeats go out in between. Each runs in a sliced write txn, which
 // readers, watchers and the disk see only once it has ended.
-import { assert, emptyBytes, keyFromLatin1 } from '@quorate/base';
+import { assert } from '@quorate/base';
 import { type DeleteRangeRequest, DeleteRangeResponse, KeyValue, type TxnRequest } from '@quorate/proto';
 import { type MvccStore, repeatedField, type SlicedWriteTxn } from '@quorate/storage';
 import type { DeleteRangeResult } from '../contracts/member-api.ts';
 import type { Lease } from '../lease/lease.ts';
 import { DELETE_STEP_KEYS } from './limits.ts';
 import { rangeWork } from './ranges/range-work.ts';
-import { SlicedSort } from './sliced-sort.ts';
 
 /** Work that yields wherever the event loop may turn. */
 export type Steps<Result = void> = Generator<void, Result>;
@@ -94,16 +93,9 @@ export class LargeDeletes {
 
   /** Deletes the keys of a lease in byte order, as every other member does. */
   *deleteKeysOf(lease: Lease): Steps {
-    const keys: string[] = [];
-    for (const key of lease.keys()) if (keys.push(key) % this.stepKeys === 0) yield;
-    const order = new SlicedSort(keys.length, (a, b) => ((keys[a] as string) < (keys[b] as string) ? -1 : 1));
-    while (order.step()) yield;
     const write = this.beginWrite();
-    let deleted = 0;
-    for (const at of order.sorted) {
-      write.deleteRange(keyFromLatin1(keys[at] as string), emptyBytes, false);
-      if (++deleted % this.stepKeys === 0) yield;
-    }
+    yield* write.deleteLeaseKeys(lease.keys(), this.stepKeys);
+    lease.detachAll();
     write.end();
   }
 

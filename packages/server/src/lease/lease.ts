@@ -77,6 +77,10 @@ export class Lease {
     else if (this.#keys instanceof LargeMap) this.#keys.delete(key);
   }
 
+  detachAll(): void {
+    this.#keys = undefined;
+  }
+
   get keyCount(): number {
     return typeof this.#keys === 'string' ? 1 : (this.#keys?.size ?? 0);
   }

@@ -13,7 +13,12 @@ const FEW_BITS = 8;
 
 /** Sorts `list`, an array of slots, in place. */
 export function sortSlots(list: Int32Array, slots: SlotTable, keys: KeySlab): void {
-  new SlotSorter(list, slots, keys).sort();
+  for (const _ of sortSlotsInSteps(list, slots, keys));
+}
+
+/** As `sortSlots`, yielding after some thousand keys. A step is one pass over the list at most. */
+export function sortSlotsInSteps(list: Int32Array, slots: SlotTable, keys: KeySlab): Generator<void, void> {
+  return new SlotSorter(list, slots, keys).sort();
 }
 
 class SlotSorter {
@@ -37,14 +42,19 @@ class SlotSorter {
     this.otherList = new Int32Array(list.length);
   }
 
-  sort(): void {
+  *sort(): Generator<void, void> {
     const { groups } = this;
+    let sorted = 0;
     groups.push(0, this.list.length, 0);
     while (groups.length > 0) {
       const depth = groups.pop() as number;
       const to = groups.pop() as number;
       const from = groups.pop() as number;
       this.sortGroup(from, to, depth);
+      sorted += to - from;
+      if (sorted < LARGE) continue;
+      sorted = 0;
+      yield;
     }
   }
 

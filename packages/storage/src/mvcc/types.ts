@@ -159,6 +159,11 @@ export interface SlicedWriteTxn extends WriteTxn {
     limit: number,
     options: { readonly wantPrev: boolean },
   ): DeleteResult & { readonly nextKey: Uint8Array | undefined };
+  /**
+   * Deletes all keys of a lease that is being revoked, in byte order, `stepKeys` in each step. The keys are latin-1 strings. They
+   * are not detached one by one: the caller drops the lease with them.
+   */
+  deleteLeaseKeys(keys: Iterable<string>, stepKeys: number): Generator<void, void>;
   /** As MvccStore.openScan, seeing this txn's own writes. The revision must be readable, and the txn must not write meanwhile. */
   openScan: MvccStore['openScan'];
 }

@@ -1,7 +1,7 @@
 // The writes of one log entry. Index, record and backend are changed at once; the revision moves when the txn ends.
 // A sliced txn keeps its records from the backend until then.
 
-import { assert, latin1Key } from '@quorate/base';
+import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { PendingRevisions } from '../backend/pending-revisions.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
@@ -16,6 +16,7 @@ import type { RecordArena } from './record-arena.ts';
 import { recordDigest } from './record-digest.ts';
 import type { RecordReader } from './record-reader.ts';
 import { none } from './slot-table.ts';
+import { sortSlotsInSteps } from './sort-slots.ts';
 import {
   type DeleteResult,
   EventType,
@@ -160,6 +161,26 @@ export class StoreWriteTxn implements SlicedWriteTxn {
       return { ...result, nextKey: this.parts.index.keyOf(this.slots.values[limit - 1] as number) };
     this.countDelete(wantPrev);
     return { ...result, nextKey: undefined };
+  }
+
+  *deleteLeaseKeys(keys: Iterable<string>, stepKeys: number): Generator<void, void> {
+    assert(this.open && this.sliced, 'a sliced txn is open');
+    const { index } = this.parts;
+    // A live key keeps its slot, whatever a compaction does between the steps.
+    const found: number[] = [];
+    for (const key of keys) {
+      const slot = index.find(keyFromLatin1(key));
+      if (slot !== none && !index.slots.isDead(slot) && found.push(slot) % stepKeys === 0) yield;
+    }
+    const slots = Int32Array.from(found);
+    yield* sortSlotsInSteps(slots, index.slots, index.keys);
+    for (let at = 0; at < slots.length; at++) {
+      const slot = slots[at] as number;
+      this.countDelete(false);
+      index.slots.setLease(slot, 0n);
+      this.deleteSlot(slot);
+      if ((at + 1) % stepKeys === 0) yield;
+    }
   }
 
   openScan(

@@ -93,7 +93,7 @@ for (const [name, op] of Object.entries(requests)) {
     const { clock, place, member } = await filledMember(t, 10);
     const revision = member.revision();
     const refused = assert.rejects(request(member, op), errors.stopped);
-    while (member.lease.attachedKeys(7n)?.length === KEYS) await clock.turns(1);
+    while (member.kv.estimateCount(range.key, range.rangeEnd) === KEYS) await clock.turns(1);
     await member.backend.forceCommit();
     await place.crash(member);
     await refused;
