@@ -5,6 +5,8 @@ export interface WriteProgress {
   readonly requestTimeoutMs: number;
   /** Requests that `propose` has accepted and that are not applied yet, except forwarded ones that seem to be lost. */
   inFlight(): number;
+  /** Whether the store commits more slowly than entries arrive, so that apply would soon have to pause. */
+  isStoreBusy(): boolean;
   /** Called after each batch of applied entries. Returns the function that stops it. */
   onApplied(listener: () => void): () => void;
 }

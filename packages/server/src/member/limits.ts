@@ -74,10 +74,15 @@ export const APPLY_SLICE_MS = 8;
 /** Apply pauses while the backend holds this much uncommitted data, and polls at this interval. */
 export const MAX_UNCOMMITTED_BYTES = memoryShare(1 / 8, 256 * 1024 * 1024);
 export const STORE_POLL_MS = 10;
+/** Clients with a backlog are held back well before that, so that the pause does not hit the others. */
+export const BUSY_STORE_BYTES = MAX_UNCOMMITTED_BYTES / 2;
 /** Forwarded proposals that cannot be appended yet are retried at this interval, and dropped beyond these limits. */
 export const FOLLOWERS_RETRY_MS = 10;
 export const MAX_WAITING_REQUESTS = 1000;
 export const MAX_WAITING_REQUEST_BYTES = 64 * 1024 * 1024;
+/** A leader holds forwarded proposals back while its unapplied entries take this much memory, and checks at this interval. */
+export const PACED_UNAPPLIED_BYTES = 1024 * 1024;
+export const PACED_RETRY_MS = 2;
 /** While unapplied entries take this much memory, nothing is proposed and entries from peers are dropped. */
 export const MAX_UNAPPLIED_BYTES = memoryShare(1 / 8, 1024 * 1024 * 1024);
 

@@ -31,6 +31,7 @@ import type { WriteProgress } from '../contracts/write-progress.ts';
 import type { CheckpointRule, LeaseCheckpointRecord } from '../lease/lessor.ts';
 import { checkpointRule } from './features/checkpoint-rule.ts';
 import type { FeatureGate } from './features/feature-gate.ts';
+import { BUSY_STORE_BYTES } from './limits.ts';
 import { Listeners } from './listeners.ts';
 import type { MemberParts } from './member-parts.ts';
 import { Replica } from './replica.ts';
@@ -81,6 +82,7 @@ export class Member implements MemberApi {
     this.writeProgress = {
       requestTimeoutMs: parts.settings.requestTimeoutMs,
       inFlight: () => replica.queues.proposals.inFlight + replica.queues.requests.held,
+      isStoreBusy: () => this.backend.pendingBytes > BUSY_STORE_BYTES,
       onApplied: (listener) => replica.progressed.add(listener),
     };
     this.prefixQuotas = replica.queues.prefixQuotas;

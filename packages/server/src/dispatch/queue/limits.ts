@@ -28,6 +28,10 @@ export const targetLatencyFactor = 3;
 export const targetLatencySlackMs = 15;
 /** The lowest latency is measured anew in each such period. */
 export const latencyPeriodMs = 10_000;
+/** A full window shrinks to this size for that, until so many writes have been timed or their latencies add up to this. */
+export const probeUnits = 32;
+export const probeSamples = 4;
+export const probeMs = 40;
 /** Units beyond the window for connections that have nothing waiting, and for lease revocations. */
 export const spareUnits = 32;
 export const revocationUnits = 256;

@@ -14,7 +14,7 @@ import {
 } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
 import { registerV3 } from '../../api/v3/register.ts';
-import { FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
+import { call, FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../../api/v3/testing/memory-member.ts';
 import { MAX_WAITING_HASHES } from '../../auth/limits.ts';
 import { HASH_THREADS, tooManyPasswordChecks } from '../../auth/passwords.ts';
@@ -22,7 +22,7 @@ import type { Member } from '../../member/member.ts';
 import { ELECTION_MS, Trio } from '../../member/testing/trio.ts';
 import { tryElsewhere } from '../shedding.ts';
 import { HeldBack } from './held-back.ts';
-import { initialWindowUnits, maxQueuedBytes, spareUnits } from './limits.ts';
+import { heldBackMemoryMs, initialWindowUnits, maxQueuedBytes, spareUnits } from './limits.ts';
 import { LoginQueue } from './login-queue.ts';
 
 const { KV, Lease, Maintenance, Watch } = services;
@@ -137,6 +137,52 @@ test('a user with many connections gets one share', async (t) => {
   assert.ok((quiet.at(-1) as Sent).revision - before <= IN_FLIGHT + 201);
 });
 
+test('top names the connection that is held back, and forgets it after a minute', async (t) => {
+  const { trio, router, puts, finish } = await cluster(t, 'leader');
+  const calls = [...puts(IN_FLIGHT, QUIET), ...puts(300, { ':port': '7', ':certificate': 'noisy' })];
+  const heldBack = async () =>
+    (await call(router, services.Activity.Top, {})).heldBack.map(({ source, queue, queued, waiting }) => [
+      `${Buffer.from(source?.user ?? [])} ${source?.client} ${queue}`,
+      queued,
+      waiting,
+    ]);
+  await finish(calls);
+  assert.deepEqual(await heldBack(), [['CN=noisy 127.0.0.1:7 writes', 300, 0]]);
+  await trio.clock.advance(heldBackMemoryMs + 1);
+  assert.deepEqual(await heldBack(), []);
+});
+
+test('while the store is busy, only small writes of connections without a backlog go on', async (t) => {
+  const { trio, member, send, puts, finish } = await cluster(t, 'leader');
+  const isBusy = t.mock.method(member.writeProgress, 'isStoreBusy', () => true);
+  const large = [send(KV.Put, { key, value: Buffer.alloc(500_000) }, NOISY), ...puts(1, NOISY)];
+  await finish(puts(1, QUIET));
+  await trio.clock.advance(100);
+  assert.deepEqual(statesOf(large), ['pending']);
+  isBusy.mock.restore();
+  await finish(large);
+  assert.deepEqual(statesOf(large), ['ok']);
+});
+
+test('a leader whose apply lags holds back a flood at a follower, and keeps its order', async (t) => {
+  const { trio, member, send, finish } = await cluster(t, 'follower');
+  const [leader] = trio.leaders() as [Member];
+  // Apply pauses while the backend lags.
+  Object.defineProperty(leader.backend, 'pendingBytes', {
+    configurable: true,
+    get: () => Number.POSITIVE_INFINITY,
+  });
+  const flood: Sent[] = [];
+  for (let i = 0; i < 40; i++) {
+    flood.push(send(KV.Put, { key, value: Buffer.alloc(200_000) }, NOISY));
+    await trio.clock.advance(5);
+  }
+  assert.ok(member.appliedIndex() - leader.appliedIndex() < 12);
+  Reflect.deleteProperty(leader.backend, 'pendingBytes');
+  await finish(flood);
+  assert.ok(flood.every(({ revision }, at) => revision > (flood[at - 1]?.revision ?? 0)));
+});
+
 test('a full queue refuses the heaviest caller, not the next to arrive', async (t) => {
   const { member, queues, puts, finish, waiting } = await cluster(t, 'leader');
   puts(IN_FLIGHT, NOISY);
@@ -170,7 +216,7 @@ test('a full queue refuses the heaviest caller, not the next to arrive', async (
 test('cancelled, rejected and lost writes leave no room occupied', async (t) => {
   const { trio, member, send, puts, finish, waiting } = await cluster(t, 'follower');
   const before = member.revision();
-  for (const call of puts(3000, NOISY)) call.cancel();
+  for (const { cancel } of puts(3000, NOISY)) cancel();
   await trio.clock.advance(200);
   assert.deepEqual([member.revision(), waiting()], [before, 0]);
 

@@ -73,22 +73,27 @@ export class WriteQueue {
 
   /** Undefined if the write must wait. */
   #poolFor(caller: QueuedCaller, op: RaftOp, units: number): Pool | undefined {
-    const window = this.#window;
     if (this.#waiting.length === 0) {
-      if (window.hasRoom()) return Pool.window;
+      if (this.#hasRoom()) return Pool.window;
       this.#settle();
-      if (window.hasRoom()) return Pool.window;
+      if (this.#hasRoom()) return Pool.window;
     } else if (this.#waiting.hasRequestsOf(caller)) return undefined;
     const pool = op.kind === 'leaseRevoke' ? Pool.revocations : Pool.spare;
-    return window.fitsBeyond(pool, units) ? pool : undefined;
+    return this.#window.fitsBeyond(pool, units) ? pool : undefined;
+  }
+
+  #hasRoom(): boolean {
+    return this.#member.writeProgress?.isStoreBusy() !== true && this.#window.hasRoom();
   }
 
   #applied(): void {
     this.#window.settle(this.#member.writeProgress?.inFlight() ?? 0);
     this.#window.applied();
-    if (this.#waiting.length === 0) return;
-    this.#appliedMs = this.#clock.nowMs();
-    this.#release();
+    if (this.#waiting.length === 0) this.#window.stopProbing();
+    else {
+      this.#appliedMs = this.#clock.nowMs();
+      this.#release();
+    }
   }
 
   /** Frees the room of writes that ended without an entry: rejected, cancelled or timed out. */
@@ -101,7 +106,7 @@ export class WriteQueue {
     // The member would start each write's timeout again.
     if (this.#member.leaderId() === 0n) return;
     const nowMs = this.#clock.nowMs();
-    while (this.#window.hasRoom()) {
+    while (this.#hasRoom()) {
       const write = this.#waiting.next(nowMs);
       if (write === undefined) return;
       if (write.sink.cancelled) continue;

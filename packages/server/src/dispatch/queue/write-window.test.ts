@@ -29,8 +29,8 @@ test('latency does not creep up during a long flood, at one member or at all', (
   for (const members of [1, 3]) {
     const run = flooded(members);
     run(300, 1, 0.05);
-    const smallestMs = 1 + members * 256 * 0.05;
-    assert.ok(run(20, 1, 0.05).latencyMs < 3 * smallestMs + 20);
+    // The smallest windows of three members take 39.4 ms.
+    assert.ok(run(20, 1, 0.05).latencyMs < (members === 1 ? 25 : 40));
   }
 });
 

@@ -6,6 +6,9 @@ import {
   latencyPeriodMs,
   maxWindowUnits,
   minWindowUnits,
+  probeMs,
+  probeSamples,
+  probeUnits,
   revocationUnits,
   spareUnits,
   targetLatencyFactor,
@@ -42,20 +45,17 @@ export class WriteWindow {
   #period = 0;
   #lowestMs = Number.POSITIVE_INFINITY;
   #previousLowestMs = Number.POSITIVE_INFINITY;
-  /** The window is at its minimum until a write has been timed with so little ahead of it. */
-  #isProbing = false;
+  /** Set while the window is narrowed, to time writes that have almost nothing ahead of them. */
+  #probe: { samples: number; totalMs: number } | undefined;
+  #hasProbed = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  get limit(): number {
-    return this.#isProbing ? minWindowUnits : this.#limit;
-  }
-
   /** The window takes a write of any cost while it is not full, so that large ones are not starved. */
   hasRoom(): boolean {
-    if (this.#used[Pool.window]! < this.limit) return true;
+    if (this.#used[Pool.window]! < (this.#probe === undefined ? this.#limit : probeUnits)) return true;
     this.#wasFull = true;
     return false;
   }
@@ -100,22 +100,35 @@ export class WriteWindow {
     if (this.#sample !== undefined && this.#sample.number <= this.#completed) this.#sample = undefined;
   }
 
+  /** Nobody waits any more, so a later burst must not find the window narrowed. */
+  stopProbing(): void {
+    this.#probe = undefined;
+  }
+
   #adapt(latencyMs: number, unitsAhead: number): void {
-    const wasProbing = this.#isProbing;
-    if (unitsAhead <= minWindowUnits) this.#isProbing = false;
     this.#lowestMs = Math.min(this.#lowestMs, latencyMs);
-    const lowestMs = Math.min(this.#lowestMs, this.#previousLowestMs);
-    const ratio = (targetLatencyFactor * lowestMs + targetLatencySlackMs) / Math.max(latencyMs, 1);
-    if (this.#wasFull && !wasProbing) {
-      const limit = Math.round(this.#limit * Math.max(0.5, Math.min(Math.sqrt(ratio), 2)));
+    const probe = this.#probe;
+    if (probe !== undefined) {
+      if (unitsAhead > probeUnits) return;
+      probe.totalMs += latencyMs;
+      this.#hasProbed = ++probe.samples >= probeSamples || probe.totalMs >= probeMs;
+      if (this.#hasProbed) this.#probe = undefined;
+      return;
+    }
+    if (this.#wasFull && this.#hasProbed) {
+      const lowestMs = Math.min(this.#lowestMs, this.#previousLowestMs);
+      const ratio = (targetLatencyFactor * lowestMs + targetLatencySlackMs) / Math.max(latencyMs, 1);
+      const limit = Math.round(this.#limit * Math.max(0.5, Math.min(ratio, Math.sqrt(ratio), 2)));
       this.#limit = Math.max(minWindowUnits, Math.min(limit, maxWindowUnits));
     }
     // By the wall clock, so that all members probe together: each would otherwise take the others' backlog for the disk's latency.
     const period = Math.floor(this.#clock.wallMs() / latencyPeriodMs);
-    if (period === this.#period) return;
-    this.#period = period;
-    this.#previousLowestMs = this.#lowestMs;
-    this.#lowestMs = Number.POSITIVE_INFINITY;
-    this.#isProbing = this.#wasFull;
+    if (period !== this.#period) {
+      this.#period = period;
+      this.#previousLowestMs = this.#lowestMs;
+      this.#lowestMs = Number.POSITIVE_INFINITY;
+      this.#hasProbed = false;
+    }
+    if (this.#wasFull && !this.#hasProbed) this.#probe = { samples: 0, totalMs: 0 };
   }
 }

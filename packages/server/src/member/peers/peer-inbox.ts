@@ -14,6 +14,7 @@ import {
   MAX_UNAPPLIED_BYTES,
   MAX_WAITING_REQUEST_BYTES,
   MAX_WAITING_REQUESTS,
+  PACED_UNAPPLIED_BYTES,
 } from '../limits.ts';
 import type { Log } from '../log/assemble.ts';
 import { changesMembership } from '../log/log-driver.ts';
@@ -21,6 +22,7 @@ import type { MemberContext, MemberParts } from '../member-parts.ts';
 import type { Requests } from '../requests/requests.ts';
 import type { Shutdown } from '../shutdown.ts';
 import { PeerMessages } from './peer-messages.ts';
+import { ProposalPacer } from './proposal-pacer.ts';
 
 /** A forwarded proposal that is held back, and its client's deadline. */
 interface WaitingRequest {
@@ -47,6 +49,7 @@ export class PeerInbox implements PeerReceiver {
   readonly #node: RawNode;
   readonly #replica: InboxTarget;
   readonly #messages: PeerMessages;
+  readonly #pacer: ProposalPacer;
   #waiting: WaitingRequest[] = [];
   #waitingBytes = 0;
   /** Since when the leader's commit index for this member has been past the end of the log. */
@@ -56,6 +59,13 @@ export class PeerInbox implements PeerReceiver {
     this.#parts = parts;
     this.#node = parts.node;
     this.#replica = replica;
+    this.#pacer = new ProposalPacer(parts.clock, {
+      isBehind: () =>
+        replica.lifecycle.isRunning &&
+        this.#node.isLeader &&
+        replica.log.loop.waitingBytes > PACED_UNAPPLIED_BYTES,
+      accept: (message) => this.#accept(message),
+    });
     this.#messages = new PeerMessages({
       ...parts,
       acceptsV2: () => v2Rejection(replica.context) === undefined && !v2MustWait(replica.context),
@@ -65,9 +75,16 @@ export class PeerInbox implements PeerReceiver {
   readonly #stepLater = (message: Message): void => this.step(message);
 
   step(message: Message): void {
-    const { lifecycle, log, queues, historyWatch, context } = this.#replica;
+    const { lifecycle, historyWatch, context } = this.#replica;
     if (lifecycle.isOver || !historyWatch.screen(message, this.#stepLater)) return;
     context.contact.heard(message.from);
+    if (message.type === MessageType.MsgProp) this.#pacer.offer(message);
+    else this.#accept(message);
+  }
+
+  #accept(message: Message): void {
+    const { lifecycle, log, queues, context } = this.#replica;
+    if (lifecycle.isOver) return;
     if (message.type === MessageType.MsgProp && this.#mustWait(message)) {
       const { clock, settings } = this.#parts;
       this.#hold({ message, untilMs: clock.nowMs() + settings.requestTimeoutMs });
@@ -75,7 +92,7 @@ export class PeerInbox implements PeerReceiver {
     }
     if (message.type === MessageType.MsgProp && message.term !== 0) {
       // Its sender proposes it again once a later term has begun without it, so it must not be passed on to another leader.
-      if (this.#node.isLeader && this.#node.term === message.term) this.step({ ...message, term: 0 });
+      if (this.#node.isLeader && this.#node.term === message.term) this.#accept({ ...message, term: 0 });
       return;
     }
     // Dropped, or the log would grow at the cluster's pace until memory or disk space runs out. The leader sends them again.
