@@ -46,6 +46,15 @@ export interface WatcherGroup extends Source {
   readonly bufferedBytes: number;
 }
 
+/** A connection whose requests had to wait in a fair queue. The counts start when they first did. */
+export interface HeldBackClient extends Omit<Source, 'range'> {
+  readonly queue: string;
+  readonly waiting: number;
+  readonly queued: number;
+  readonly waitedMs: number;
+  readonly refused: number;
+}
+
 export interface LeaseOwner {
   readonly user: string;
   readonly client: string;
@@ -80,6 +89,7 @@ export interface Activity {
   /** Only leases whose owner is known. */
   readonly leases: readonly LeaseOwner[];
   readonly leaseCount: number;
+  readonly heldBack: readonly HeldBackClient[];
   readonly quotas: readonly PrefixQuota[];
 }
 
@@ -157,6 +167,9 @@ export function sorted(activity: Activity): Activity {
       (a, b) => b.lag - a.lag || b.bufferedBytes - a.bufferedBytes || b.count - a.count,
     ),
     leases: activity.leases.toSorted((a, b) => b.leases - a.leases),
+    heldBack: activity.heldBack.toSorted(
+      (a, b) => b.refused - a.refused || b.waiting - a.waiting || b.waitedMs - a.waitedMs,
+    ),
   };
 }
 
@@ -239,6 +252,17 @@ export function readActivity(json: unknown, memberName: string): Activity {
       keys: owner.number('keys'),
     })),
     leaseCount: top.number('lease_count'),
+    heldBack: top.list('held_back').map((row) => {
+      const { range: _, ...source } = readSource(row.message('source'), member);
+      return {
+        ...source,
+        queue: row.text('queue'),
+        waiting: row.number('waiting'),
+        queued: row.number('queued'),
+        waitedMs: row.number('waited_us') / 1000,
+        refused: row.number('refused'),
+      };
+    }),
     quotas: readQuotas(top),
   });
 }

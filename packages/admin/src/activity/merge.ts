@@ -32,6 +32,7 @@ export function mergeActivity(members: readonly Activity[]): Activity {
     methods: usage(({ methods }) => methods),
     slowest: members.flatMap(({ slowest }) => slowest),
     watchers: members.flatMap(({ watchers }) => watchers),
+    heldBack: members.flatMap(({ heldBack }) => heldBack),
     ...sum(members, ['watcherCount']),
     leases: combine(
       members.flatMap(({ leases }) => leases),

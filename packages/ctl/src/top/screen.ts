@@ -50,7 +50,7 @@ export class Screen {
 
   #onKey(key: string): void {
     if (key === 'q' || key === CTRL_C) this.#onQuit();
-    else if (/[0-7]/.test(key)) this.#tableNumber = Number(key);
+    else if (/[0-8]/.test(key)) this.#tableNumber = Number(key);
     else if (key === 's') this.#sortBy = MEASURES[MEASURES.indexOf(this.#sortBy) + 1] ?? MEASURES[0];
     this.#draw();
   }
@@ -62,7 +62,7 @@ export class Screen {
     const tables = activityTables(activity, this.#sortBy).filter(({ rows }, at) =>
       this.#tableNumber === 0 ? rows.length > 0 : at + 1 === this.#tableNumber,
     );
-    const keys = `s: sort (${SORT_NAMES[this.#sortBy]})   1-7: one table   0: all tables   q: quit`;
+    const keys = `s: sort (${SORT_NAMES[this.#sortBy]})   1-8: one table   0: all tables   q: quit`;
     const lines = [summaryOf(activity), ...notes, `\x1b[2m${keys}\x1b[0m`];
     const maxRows = rowsThatFit(tables, height - lines.length);
     for (const table of tables) {

@@ -40,3 +40,12 @@ test('a terminal of 80 columns shows the keys and their clients, and a wide one 
 test('one request in a minute does not read as none', () => {
   assert.deepEqual(tables[0]?.rows[0]?.slice(0, 2), ['<0.1', '0']);
 });
+
+test('a held-back connection shows its mean wait, and its name cannot control the terminal', () => {
+  const source = { user: btoa('job\x1b'), client: owner.client };
+  const held_back = [
+    { source, queue: 'writes', queued: '30', waiting: '10', waited_us: '4000000', refused: '2' },
+  ];
+  const row = activityTables(readActivity({ held_back }, 'm1'), 'requests').at(-1)?.rows[0];
+  assert.deepEqual(row, ['30', '10', '200 ms', '2', 'writes', 'm1', owner.client, 'job\\x1b']);
+});

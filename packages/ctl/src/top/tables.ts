@@ -84,6 +84,16 @@ export function activityTables(activity: Activity, sortBy: Measure): Table[] {
         row.user,
       ]),
     },
+    {
+      header: ['HELD BACK', 'WAITING', 'MEAN WAIT', 'REFUSED', 'QUEUE', 'MEMBER', 'CLIENT', 'USER'],
+      numberColumns: 4,
+      optional: ['MEMBER', 'WAITING', 'QUEUE'],
+      rows: activity.heldBack.map((row) => [
+        ...[formatCount(row.queued), formatCount(row.waiting)],
+        `${formatCount(row.waitedMs / Math.max(1, row.queued - row.waiting))} ms`,
+        ...[formatCount(row.refused), row.queue, row.member, row.client, withApi(row.api, row.user)],
+      ]),
+    },
   ];
 }
 

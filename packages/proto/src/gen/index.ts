@@ -13,7 +13,7 @@ export { HealthCheckRequest, HealthCheckResponse, ServingStatus, ServingStatusNa
 export { Lease, LeaseInternalRequest, LeaseInternalResponse } from './leasepb-lease.ts';
 export { Attributes, ClusterMemberAttrSetRequest, ClusterVersionSetRequest, DowngradeInfoSetRequest, MembershipMember, RaftAttributes } from './membershippb-membership.ts';
 export { Event, EventType, EventTypeNames, KeyValue } from './mvccpb-kv.ts';
-export { ActivityLeases, ActivityQuota, ActivitySlowRequest, ActivitySource, ActivitySpace, ActivityUsage, ActivityWatchers, SpaceRequest, SpaceResponse, TopRequest, TopResponse } from './quoratepb-activity.ts';
+export { ActivityHeldBack, ActivityLeases, ActivityQuota, ActivitySlowRequest, ActivitySource, ActivitySpace, ActivityUsage, ActivityWatchers, SpaceRequest, SpaceResponse, TopRequest, TopResponse } from './quoratepb-activity.ts';
 export { ConfChange, ConfChangeSingle, ConfChangeTransition, ConfChangeTransitionNames, ConfChangeType, ConfChangeTypeNames, ConfChangeV2, ConfState, Entry, EntryType, EntryTypeNames, HardState, RaftMessage, RaftMessageType, RaftMessageTypeNames, RaftSnapshot, SnapshotMetadata } from './raftpb-raft.ts';
 export { SnapFile } from './snappb-snap.ts';
 export { CampaignRequest, CampaignResponse, LeaderKey, LeaderRequest, LeaderResponse, ProclaimRequest, ProclaimResponse, ResignRequest, ResignResponse } from './v3electionpb-v3election.ts';

@@ -1201,6 +1201,201 @@ export const ActivityQuota: MessageType<ActivityQuota> = /*#__PURE__*/ new Messa
   ],
 });
 
+export interface ActivityHeldBack {
+  source: ActivitySource | undefined;
+  queue: string;
+  waiting: number;
+  queued: number;
+  waitedUs: number;
+  refused: number;
+}
+
+export function emptyActivityHeldBack(): ActivityHeldBack {
+  return {
+    source: undefined,
+    queue: '',
+    waiting: 0,
+    queued: 0,
+    waitedUs: 0,
+    refused: 0,
+  };
+}
+
+function assignActivityHeldBack(m: ActivityHeldBack, init: Partial<ActivityHeldBack>): void {
+  if (init.source !== undefined) m.source = init.source;
+  if (init.queue !== undefined) m.queue = init.queue;
+  if (init.waiting !== undefined) m.waiting = init.waiting;
+  if (init.queued !== undefined) m.queued = init.queued;
+  if (init.waitedUs !== undefined) m.waitedUs = init.waitedUs;
+  if (init.refused !== undefined) m.refused = init.refused;
+}
+
+export function sizeActivityHeldBack(m: ActivityHeldBack): number {
+  let n = 0;
+  if (m.source !== undefined && !isMessage(m.source)) throw wrongType('ActivityHeldBack.source', 'an object', m.source);
+  if (m.source !== undefined) {
+    const slot = reserveLength();
+    const length = sizeActivitySource(m.source);
+    lengths.slots[slot] = length;
+    n += 1 + varintSize(length) + length;
+  }
+  if (typeof m.queue !== 'string') throw wrongType('ActivityHeldBack.queue', 'a string', m.queue);
+  if (m.queue.length !== 0) {
+    const length = stringSize(m.queue);
+    n += 1 + varintSize(length) + length;
+  }
+  if (typeof m.waiting !== 'number') throw wrongType('ActivityHeldBack.waiting', 'a number', m.waiting);
+  if (m.waiting !== 0) {
+    n += 1 + int64Size(m.waiting);
+  }
+  if (typeof m.queued !== 'number') throw wrongType('ActivityHeldBack.queued', 'a number', m.queued);
+  if (m.queued !== 0) {
+    n += 1 + int64Size(m.queued);
+  }
+  if (typeof m.waitedUs !== 'number') throw wrongType('ActivityHeldBack.waitedUs', 'a number', m.waitedUs);
+  if (m.waitedUs !== 0) {
+    n += 1 + int64Size(m.waitedUs);
+  }
+  if (typeof m.refused !== 'number') throw wrongType('ActivityHeldBack.refused', 'a number', m.refused);
+  if (m.refused !== 0) {
+    n += 1 + int64Size(m.refused);
+  }
+  return n;
+}
+
+export function writeActivityHeldBack(m: ActivityHeldBack, b: Buffer, start: number): number {
+  let p = start;
+  if (m.source !== undefined) {
+    b[p++] = 10;
+    p = writeVarint(b, p, lengths.slots[lengths.next++] as number);
+    p = writeActivitySource(m.source, b, p);
+  }
+  if (m.queue.length !== 0) {
+    b[p++] = 18;
+    p = writeString(b, p, m.queue);
+  }
+  if (m.waiting !== 0) {
+    b[p++] = 24;
+    p = writeInt64(b, p, m.waiting);
+  }
+  if (m.queued !== 0) {
+    b[p++] = 32;
+    p = writeInt64(b, p, m.queued);
+  }
+  if (m.waitedUs !== 0) {
+    b[p++] = 40;
+    p = writeInt64(b, p, m.waitedUs);
+  }
+  if (m.refused !== 0) {
+    b[p++] = 48;
+    p = writeInt64(b, p, m.refused);
+  }
+  return p;
+}
+
+export function readActivityHeldBack(m: ActivityHeldBack, b: Uint8Array, start: number, end: number, depth: number): void {
+  let p = start;
+  while (p < end) {
+    let tag = b[p] as number;
+    if (tag < 128) p++;
+    else {
+      tag = readTag(b, p, end);
+      p = cursor.pos;
+    }
+    switch (tag) {
+      case 10: {
+        let l = b[p] as number;
+        if (l < 128 && l < end - p) p++;
+        else {
+          l = readLength(b, p, end);
+          p = cursor.pos;
+        }
+        const item = m.source ?? emptyActivitySource();
+        readActivitySource(item, b, p, p + l, depth + 1);
+        m.source = item;
+        p += l;
+        break;
+      }
+      case 18: {
+        let l = b[p] as number;
+        if (l < 128 && l < end - p) p++;
+        else {
+          l = readLength(b, p, end);
+          p = cursor.pos;
+        }
+        m.queue = readString(b, p, l);
+        p += l;
+        break;
+      }
+      case 24: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.waiting = v;
+          p++;
+        } else {
+          m.waiting = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      case 32: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.queued = v;
+          p++;
+        } else {
+          m.queued = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      case 40: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.waitedUs = v;
+          p++;
+        } else {
+          m.waitedUs = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      case 48: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.refused = v;
+          p++;
+        } else {
+          m.refused = readInt64Number(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
+      default: {
+        if (tag >>> 3 !== 0 && tag >>> 3 <= 6) throw wrongWireType(tag, 'quoratepb.ActivityHeldBack');
+        p = skipField(b, p, end, tag);
+      }
+    }
+  }
+  if (p !== end) throw misplacedEnd('quoratepb.ActivityHeldBack');
+}
+
+export const ActivityHeldBack: MessageType<ActivityHeldBack> = /*#__PURE__*/ new MessageType<ActivityHeldBack>('quoratepb.ActivityHeldBack', {
+  empty: emptyActivityHeldBack,
+  assign: assignActivityHeldBack,
+  size: sizeActivityHeldBack,
+  write: writeActivityHeldBack,
+  read: readActivityHeldBack,
+  fields: () => [
+    fieldInfo('source', 'source', 1, 'message', 0, () => ActivitySource),
+    fieldInfo('queue', 'queue', 2, 'string'),
+    fieldInfo('waiting', 'waiting', 3, 'int64'),
+    fieldInfo('queued', 'queued', 4, 'int64'),
+    fieldInfo('waited_us', 'waitedUs', 5, 'int64'),
+    fieldInfo('refused', 'refused', 6, 'int64'),
+  ],
+});
+
 export interface TopRequest {
 }
 
@@ -1257,6 +1452,7 @@ export interface TopResponse {
   leases: ActivityLeases[];
   leaseCount: number;
   quotas: ActivityQuota[];
+  heldBack: ActivityHeldBack[];
 }
 
 export function emptyTopResponse(): TopResponse {
@@ -1275,6 +1471,7 @@ export function emptyTopResponse(): TopResponse {
     leases: [],
     leaseCount: 0,
     quotas: [],
+    heldBack: [],
   };
 }
 
@@ -1293,6 +1490,7 @@ function assignTopResponse(m: TopResponse, init: Partial<TopResponse>): void {
   if (init.leases !== undefined) m.leases = init.leases;
   if (init.leaseCount !== undefined) m.leaseCount = init.leaseCount;
   if (init.quotas !== undefined) m.quotas = init.quotas;
+  if (init.heldBack !== undefined) m.heldBack = init.heldBack;
 }
 
 export function sizeTopResponse(m: TopResponse): number {
@@ -1388,6 +1586,14 @@ export function sizeTopResponse(m: TopResponse): number {
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (!Array.isArray(m.heldBack)) throw wrongType('TopResponse.heldBack', 'an array', m.heldBack);
+  for (const item of m.heldBack) if (!isMessage(item)) throw wrongType('TopResponse.heldBack[]', 'an object', item);
+  for (const item of m.heldBack) {
+    const slot = reserveLength();
+    const length = sizeActivityHeldBack(item);
+    lengths.slots[slot] = length;
+    n += 1 + varintSize(length) + length;
+  }
   return n;
 }
 
@@ -1457,6 +1663,11 @@ export function writeTopResponse(m: TopResponse, b: Buffer, start: number): numb
     b[p++] = 114;
     p = writeVarint(b, p, lengths.slots[lengths.next++] as number);
     p = writeActivityQuota(item, b, p);
+  }
+  for (const item of m.heldBack) {
+    b[p++] = 122;
+    p = writeVarint(b, p, lengths.slots[lengths.next++] as number);
+    p = writeActivityHeldBack(item, b, p);
   }
   return p;
 }
@@ -1643,8 +1854,21 @@ export function readTopResponse(m: TopResponse, b: Uint8Array, start: number, en
         p += l;
         break;
       }
+      case 122: {
+        let l = b[p] as number;
+        if (l < 128 && l < end - p) p++;
+        else {
+          l = readLength(b, p, end);
+          p = cursor.pos;
+        }
+        const item = emptyActivityHeldBack();
+        readActivityHeldBack(item, b, p, p + l, depth + 1);
+        m.heldBack.push(item);
+        p += l;
+        break;
+      }
       default: {
-        if (tag >>> 3 !== 0 && tag >>> 3 <= 14) throw wrongWireType(tag, 'quoratepb.TopResponse');
+        if (tag >>> 3 !== 0 && tag >>> 3 <= 15) throw wrongWireType(tag, 'quoratepb.TopResponse');
         p = skipField(b, p, end, tag);
       }
     }
@@ -1673,6 +1897,7 @@ export const TopResponse: MessageType<TopResponse> = /*#__PURE__*/ new MessageTy
     fieldInfo('leases', 'leases', 12, 'message', 1, () => ActivityLeases),
     fieldInfo('lease_count', 'leaseCount', 13, 'int64'),
     fieldInfo('quotas', 'quotas', 14, 'message', 1, () => ActivityQuota),
+    fieldInfo('held_back', 'heldBack', 15, 'message', 1, () => ActivityHeldBack),
   ],
 });
 

@@ -12,6 +12,7 @@ import type { HasFitness } from '../contracts/fitness.ts';
 import { LIFECYCLE_STATES, type LifecycleView } from '../contracts/lifecycle.ts';
 import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
 import type { AuditCounters } from '../dispatch/audit-log.ts';
+import type { HeldBack } from '../dispatch/queue/held-back.ts';
 import { addAgreementMetrics } from './metrics/agreement-metrics.ts';
 import { addArchiveMetrics } from './metrics/archive-metrics.ts';
 import { addBackupMetrics } from './metrics/backup-metrics.ts';
@@ -23,6 +24,7 @@ import { addMemberMetrics, type Feature, MemberTimes } from './metrics/member-me
 import { addNetworkMetrics, type NetworkView } from './metrics/network-metrics.ts';
 import { addPrefixQuotaMetrics } from './metrics/prefix-quota-metrics.ts';
 import { addProcessMetrics } from './metrics/process-metrics.ts';
+import { addQueueMetrics } from './metrics/queue-metrics.ts';
 import { addSettingsMetrics } from './metrics/settings-metrics.ts';
 import { addStoreMetrics, StoreTimes, type WatchNumbers } from './metrics/store-metrics.ts';
 import { addV2HttpMetrics } from './metrics/v2-http-metrics.ts';
@@ -46,6 +48,7 @@ export interface Metrics {
   /** The same for the archive. */
   bindArchive(): ArchiveCounters;
   bindNetwork(network: NetworkView): void;
+  bindQueues(heldBack: HeldBack): void;
   bindSettings(config: ServerConfig): void;
   /** Shows the calls of all methods registered by now. `extensive`: with their durations. */
   bindGrpc(router: GrpcRouter, extensive: boolean): void;
@@ -169,6 +172,7 @@ export function createMetrics(
       return archive;
     },
     bindNetwork: (network) => addNetworkMetrics(page, network),
+    bindQueues: (heldBack) => addQueueMetrics(page, heldBack),
     bindSettings: (config) => addSettingsMetrics(page, config),
     bindGrpc: (router, extensive) => addGrpcMetrics(page, router, extensive),
     render: async () => ({

@@ -20,8 +20,9 @@ With -w json, it prints the findings for scripts.
     synopsis: '[options] [--space [prefix]]',
     summary: 'Show which prefixes, users and clients cause the load, or what takes up the space.',
     description: `
-Shows the last minute of requests, the slowest ones, the watchers and the leases. It needs the root role, but no quorum.
-In a terminal, s changes the order, 1 to 7 show one table, 0 shows all, and q quits.
+Shows the last minute of requests, the slowest ones, the watchers, the leases and who is held back.
+It needs the root role, but no quorum.
+In a terminal, s changes the order, 1 to 8 show one table, 0 shows all, and q quits.
 `,
     flags: [
       { name: 'cluster', kind: 'bool', usage: 'Add up all members of the cluster.' },

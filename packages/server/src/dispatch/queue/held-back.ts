@@ -16,7 +16,7 @@ export interface QueuedCaller extends Pick<Caller, 'identity' | 'peer'> {
 
 export interface HeldBackCounts {
   readonly queue: QueueName;
-  /** A truncated latin-1 string; empty without a login or a certificate. */
+  /** Truncated; empty without a login or a certificate. In a connection's row it is a latin-1 string of its bytes. */
   readonly user: string;
   /** `other` stands for all callers beyond the limit. */
   readonly client: string;
@@ -93,7 +93,11 @@ export class HeldBack {
     const isV2 = caller.api === 'v2';
     const user = shortName(name);
     // The names of v2 users need v2 credentials, which a scrape does not have.
-    const series = this.#seriesOf(queue, isV2 ? '' : user, hostOf(caller.peer));
+    const series = this.#seriesOf(
+      queue,
+      isV2 ? '' : Buffer.from(user, 'latin1').toString(),
+      hostOf(caller.peer),
+    );
     const row = { queue, user, client: addressOf(caller.peer), ...NO_COUNTS, isV2, series, lastMs: nowMs };
     if (this.#connections.size >= maxHeldBackConnections && nowMs - this.#prunedMs > 1000) this.#prune(nowMs);
     if (this.#connections.size < maxHeldBackConnections) this.#connections.add(row);

@@ -53,6 +53,7 @@ export class ClientApi {
     const http = clientPages(config, member, metrics, router, this.#v3, logger, requestObserver);
     const listeners = await ports.openToClients(http, router, () => clientUrlsOf(member));
     this.#isListening = true;
+    metrics.bindQueues(this.#v3.queues.heldBack);
     metrics.bindGrpc(router, config.metrics === 'extensive');
     logger.named('api/capability').info('enabled capabilities for version', {
       'cluster-version': member.membership.clusterVersion()?.split('.').slice(0, 2).join('.'),

@@ -9,6 +9,7 @@ import { v2SnapshotAccess } from '../../../dispatch/v2-snapshot-access.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { maxActivityReports, maxSpaceScans } from '../limits.ts';
 import { failureOf } from '../mvcc-errors.ts';
+import { reportHeldBack } from './held-back.ts';
 import { reportLeases } from './leases.ts';
 import { reportQuotas } from './quotas.ts';
 import { reportRequests } from './requests.ts';
@@ -30,6 +31,7 @@ export function registerActivity(dispatcher: Dispatcher, context: ActivityContex
       v2Hidden: !showsV2,
       ...(yield* reportRequests(activity, { showsV2 })),
       ...(yield* reportWatchers(activity.watcherSources, { showsV2 })),
+      ...reportHeldBack(context.queues.heldBack, { showsV2 }),
       ...(yield* reportLeases(member.lease.owned())),
       quotas: reportQuotas(member),
     });
