@@ -15,6 +15,7 @@ import { helmLifecycle } from './helm/lifecycle.ts';
 import { names } from './helm/names.ts';
 import { standardTools } from './helm/standard-tools.ts';
 import { kubernetes } from './kubernetes.ts';
+import { kubernetesFlood } from './kubernetes-flood.ts';
 import { kubernetesQuota } from './kubernetes-quota.ts';
 import { patroni } from './patroni.ts';
 import { CHECK_PREFIX, type Scenario } from './scenario.ts';
@@ -24,7 +25,7 @@ const LOG_TAIL_CHARACTERS = 1500;
 
 export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
   deploy: [compose, systemdUnit, monitoring, chart, conventions, names, ...standardTools, ...helmLifecycle],
-  kubernetes: [kubernetes, kubernetesQuota],
+  kubernetes: [kubernetes, kubernetesFlood, kubernetesQuota],
   patroni: [patroni],
   etcd33: [etcd33],
 };
