@@ -10,6 +10,7 @@ import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-va
 import { kubeNodes, kubeNodes5k } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
+import { noisyNeighbours } from './workloads/noisy-neighbour.ts';
 import { coldStart, mainThread, production, watchers } from './workloads/production.ts';
 import { proxyWorkloads, v2ProxyGet } from './workloads/proxies.ts';
 import { scale } from './workloads/scale.ts';
@@ -66,6 +67,19 @@ export const sections: readonly Section[] = [
     needs: 'go',
     onDemand: true,
     workloads: incidentWorkloads,
+  },
+  {
+    id: 'noisy-neighbour',
+    title: 'A noisy neighbour',
+    note:
+      'A quiet client sends 100 requests a second to three plaintext members, half puts and half linearizable gets, with a 5 s deadline, and keeps a 3 s lease alive. ' +
+      'Another process keeps the requests of the row in flight on 8 connections. Both use the leader unless the row says otherwise. ' +
+      'Listings are plain, sorted and inside a txn in turn, and half of the logins have a wrong password. [Isolation](../ISOLATION.md) describes what the members do.',
+    baseline,
+    withoutRatios: true,
+    needs: 'go',
+    onDemand: true,
+    workloads: noisyNeighbours,
   },
   {
     id: 'slow-disk',
