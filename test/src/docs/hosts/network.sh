@@ -28,7 +28,7 @@ add_host() {
       mkdir -p $0/upper$path $0/work$path
       mount -t overlay overlay -o lowerdir=$path,upperdir=$0/upper$path,workdir=$0/work$path $path
     done
-    mkdir -p /mnt/archive; mount --bind /run/shared /mnt/archive
+    chmod 700 /root; mkdir -p /mnt/archive; mount --bind /run/shared /mnt/archive
     echo 127.0.0.1 localhost >/etc/hosts
     echo $$ >$0/ready; exec sleep infinity' $files &)
   read -r pid <$files/ready && [ -n "$pid" ] && echo $pid >$files/pid &&
