@@ -2,7 +2,7 @@
 import type { History } from '@quorate/storage';
 import type { LogPosition } from './peer-report.ts';
 
-export interface DigestStanding {
+export interface DigestStatus {
   /** Peers whose digest was equal, and different, at the last comparison. The others have none, or do not respond. */
   readonly equal: readonly bigint[];
   readonly different: readonly bigint[];
@@ -21,7 +21,7 @@ export interface Agreement {
   isForeign(id: bigint): boolean;
   /** How far the log is known to be committed. */
   committed?(): LogPosition;
-  digests(): DigestStanding;
+  digests(): DigestStatus;
   /** Called after each comparison that found a difference. Returns the function that stops it. */
   onDigestMismatch(listener: () => void): () => void;
 }

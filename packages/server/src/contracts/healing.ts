@@ -17,7 +17,7 @@ export interface SilentStanding {
 }
 
 /** Where the log of a survivor stood when `etcdutl recover` began its history. */
-export interface RecoveryMark {
+export interface SurvivorPosition {
   readonly historyId: string;
   /** The ID of the history that it replaces; empty if that had none. */
   readonly predecessor: string;
@@ -38,7 +38,7 @@ export interface WaitingStanding {
   /** The ID of the cluster that it is prepared to found. Undefined if it has data, or may only join. */
   readonly founds: bigint | undefined;
   /** Set while a recovered member starts. */
-  readonly recovery?: RecoveryMark | undefined;
+  readonly recovery?: SurvivorPosition | undefined;
 }
 
 export interface MemberStanding {
@@ -57,7 +57,7 @@ export interface MemberStanding {
   /** Go etcd and Quorate 0.3 report none of these. */
   readonly memberId?: bigint | undefined;
   readonly committed?: LogPosition | undefined;
-  readonly recovery?: RecoveryMark | undefined;
+  readonly recovery?: SurvivorPosition | undefined;
 }
 
 export type RosterChange =
@@ -135,8 +135,8 @@ export function diagnosisOf({ message }: Error): string {
 }
 
 /** Undefined if the value is not one. */
-export function parseRecoveryMark(value: unknown): RecoveryMark | undefined {
-  const fields = { ...(value as object) } as Record<keyof RecoveryMark, unknown>;
+export function parseSurvivorPosition(value: unknown): SurvivorPosition | undefined {
+  const fields = { ...(value as object) } as Record<keyof SurvivorPosition, unknown>;
   const { historyId, predecessor } = fields;
   const [last, lastWrite] = [parsePosition(fields.last), parsePosition(fields.lastWrite)];
   if (typeof historyId !== 'string' || typeof predecessor !== 'string' || !last || !lastWrite)

@@ -35,7 +35,7 @@ export interface LogPosition {
 }
 
 /** Tells an entry from another one with the same index and term. A release that computes it differently must rename the field. */
-export interface EntryMark extends LogPosition {
+export interface EntryIdentity extends LogPosition {
   readonly fingerprint: number;
 }
 
@@ -69,7 +69,7 @@ export interface PeerReport {
   readonly committed?: LogPosition | undefined;
   readonly last?: LogPosition | undefined;
   /** Its newest committed request. */
-  readonly lastRequest?: EntryMark | undefined;
+  readonly lastRequest?: EntryIdentity | undefined;
   /** Where its latest terms began, and the index before which it does not know that. Quorate 0.3 sends neither. */
   readonly terms?: readonly TermStart[] | undefined;
   readonly wantsTermsBefore?: number | undefined;

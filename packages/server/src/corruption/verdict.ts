@@ -1,6 +1,6 @@
 // Whether a member's data is the cluster's: what the members hold now, compared without taking anybody's word for more than
 // one vote.
-import type { DigestStanding } from '../contracts/agreement.ts';
+import type { DigestStatus } from '../contracts/agreement.ts';
 import type { PeerHash } from '../peer/requests/hash.ts';
 
 export type Verdict =
@@ -27,7 +27,7 @@ export function judge(own: PeerHash, others: ReadonlyMap<bigint, PeerHash>, memb
 }
 
 /** HashKV does not cover the v2 store, so equal hashes clear a member only if the digests do not contradict them. */
-export function withDigests(verdict: Verdict, digests: DigestStanding | undefined): Verdict {
+export function withDigests(verdict: Verdict, digests: DigestStatus | undefined): Verdict {
   if (verdict.kind !== 'sound' || digests === undefined) return verdict;
   if (digests.outvotedBy.length > 0) return { kind: 'corrupt', agreeing: digests.outvotedBy };
   return digests.isV2Disputed ? { kind: 'unclear' } : verdict;

@@ -33,8 +33,8 @@ export function readLog(
   } catch (error) {
     if (!(error instanceof WalError) || !isAboutPosition(error)) throw error;
   }
-  const marks = Wal.validSnapshotEntries(disk, directory);
-  const known = snapshotter.loadNewest(marks);
+  const snapshots = Wal.validSnapshotEntries(disk, directory);
+  const known = snapshotter.loadNewest(snapshots);
   const read = readFrom(disk, directory, known, options);
   const knownIndex = known?.metadata.index ?? 0;
   // A log that ends before the store is truncated or another member's. The start fails, and the right log needs these files.

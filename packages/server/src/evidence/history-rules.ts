@@ -1,6 +1,6 @@
 // Decides from reports whether two members may exchange Raft messages, and whether this member must stop. No I/O and no state.
 import { compareHistories, type History } from '@quorate/storage';
-import type { EntryMark, PeerReport, Rejection, TermStart } from '../contracts/peer-report.ts';
+import type { EntryIdentity, PeerReport, Rejection, TermStart } from '../contracts/peer-report.ts';
 import {
   forked,
   lostData,
@@ -16,7 +16,7 @@ export interface LocalView {
   /** The term of an applied entry; undefined if that is no longer known. */
   termAt(index: number): number | undefined;
   /** A committed entry; undefined if it is compacted, or not known to be committed. */
-  markAt?(index: number): EntryMark | undefined;
+  identityAt?(index: number): EntryIdentity | undefined;
   /** Where the terms began, without a gap up to the last committed entry. */
   termStarts?(): readonly TermStart[];
   /** Whether a peer of this history knows that member as started. */
@@ -38,7 +38,7 @@ export function rejectionOf(own: PeerReport, peer: PeerReport, local: LocalView)
 function isForked(own: PeerReport, peer: PeerReport, local: LocalView): boolean {
   // Both sides of a fork may have reached the same term.
   const theirs = peer.lastRequest;
-  const ours = theirs && local.markAt?.(theirs.index);
+  const ours = theirs && local.identityAt?.(theirs.index);
   if (theirs && ours && (ours.term !== theirs.term || ours.fingerprint !== theirs.fingerprint)) return true;
   if (termsDiffer(own, peer, local.termStarts?.() ?? [])) return true;
   if (own.appliedIndex === 0 || peer.appliedIndex === 0) return false;

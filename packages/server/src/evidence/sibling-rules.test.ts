@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RecoveryMark } from '../contracts/healing.ts';
+import type { SurvivorPosition } from '../contracts/healing.ts';
 import { siblingVerdict } from './sibling-rules.ts';
 
-function marksOf(historyId: string): RecoveryMark[] {
+function positionsOf(historyId: string): SurvivorPosition[] {
   const logs = [
     [10, 10],
     [10, 12],
@@ -21,7 +21,7 @@ function marksOf(historyId: string): RecoveryMark[] {
   );
 }
 
-const pairs = marksOf('a').flatMap((a) => marksOf('b').map((b) => [a, b] as const));
+const pairs = positionsOf('a').flatMap((a) => positionsOf('b').map((b) => [a, b] as const));
 
 test('exactly one of two survivors goes on, and one with writes of its own is never set aside', () => {
   for (const [a, b] of pairs) {
@@ -49,5 +49,5 @@ test('both never give way, even if each acts on a response from before a write',
 
 test('a survivor that is still alone gives way to a cluster that has grown', () => {
   for (const [a, b] of pairs) assert.notEqual(siblingVerdict(a, b, 3), 'go on');
-  assert.equal(siblingVerdict(marksOf('a')[0]!, undefined, 3), 'stop');
+  assert.equal(siblingVerdict(positionsOf('a')[0]!, undefined, 3), 'stop');
 });

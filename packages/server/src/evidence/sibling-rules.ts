@@ -1,7 +1,7 @@
 // Decides which of two survivors goes on if each was recovered, and both serve. No I/O and no state.
 import type { Backend } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
-import type { RecoveryMark } from '../contracts/healing.ts';
+import type { SurvivorPosition } from '../contracts/healing.ts';
 import { comparePositions } from './log-position.ts';
 
 /** A value that changes with every write to a key, a user or a role. */
@@ -11,13 +11,13 @@ export function contentsOf(revision: number, v2: V2Store, backend: Backend): str
 }
 
 /** A total order, so that both sides reach the same result. */
-export function outranks(a: RecoveryMark, b: RecoveryMark): boolean {
+export function outranks(a: SurvivorPosition, b: SurvivorPosition): boolean {
   const order = comparePositions(a.lastWrite, b.lastWrite);
   return order === 0 ? a.historyId > b.historyId : order > 0;
 }
 
 /** Whether `a` has every write of `b`. Once that is false it stays false, so a late response cannot make both give way. */
-function covers(a: RecoveryMark, b: RecoveryMark): boolean {
+function covers(a: SurvivorPosition, b: SurvivorPosition): boolean {
   return b.isUnchanged === true && comparePositions(a.last, b.lastWrite) >= 0;
 }
 
@@ -27,8 +27,8 @@ function covers(a: RecoveryMark, b: RecoveryMark): boolean {
  * @param voters of the sibling cluster. One that has grown never gives way.
  */
 export function siblingVerdict(
-  own: RecoveryMark,
-  other: RecoveryMark | undefined,
+  own: SurvivorPosition,
+  other: SurvivorPosition | undefined,
   voters: number,
 ): 'go on' | 'join' | 'stop' {
   if (other === undefined) return voters > 1 ? 'stop' : 'go on';

@@ -2,9 +2,9 @@
 
 /** The pause between two surveys of the peers … */
 export const SURVEY_INTERVAL_MS = 250;
-/** … and the pause once the member has waited for `PATIENT_AFTER_MS`. */
-export const PATIENT_INTERVAL_MS = 2000;
-export const PATIENT_AFTER_MS = 20_000;
+/** … and the pause once the member has waited for `SLOW_SURVEY_AFTER_MS`. */
+export const SLOW_SURVEY_INTERVAL_MS = 2000;
+export const SLOW_SURVEY_AFTER_MS = 20_000;
 /** An unchanged reason for waiting is logged again at this interval. */
 export const REMINDER_INTERVAL_MS = 30_000;
 /** An empty member listens this long before it founds a cluster. The members of an existing one redial twice a second. */

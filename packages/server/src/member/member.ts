@@ -91,7 +91,7 @@ export class Member implements MemberApi {
       history: () => parts.history.current,
       isForeign: (id) => replica.historyWatch.isForeign(id),
       committed: () => replica.historyWatch.committed.position,
-      digests: () => digests.standing(),
+      digests: () => digests.status(),
       onDigestMismatch: (listener) => digests.mismatched.add(listener),
     };
     this.#parts = parts;

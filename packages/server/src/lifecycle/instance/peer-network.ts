@@ -6,7 +6,7 @@ import { readHistory } from '@quorate/storage';
 import type { ClientTlsOptions } from '@quorate/tls';
 import type { HttpHandler } from '@quorate/wire';
 import { isTlsUrl, type ServerConfig } from '../../config/index.ts';
-import type { RecoveryMark, Standing } from '../../contracts/healing.ts';
+import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import { stoppedReport } from '../../contracts/peer-report.ts';
 import type { PeerReceiver, TransportCluster } from '../../contracts/transport.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
@@ -35,7 +35,7 @@ import {
   StoreIntake,
   stageSnapshot,
 } from '../../snapshot/index.ts';
-import { recoveryMark } from '../recover/recovery-mark.ts';
+import { survivorPosition } from '../recover/survivor-position.ts';
 
 /**
  * The version that peers are told: what the cluster version is made of. A limit on that holds for what we say as well,
@@ -85,9 +85,9 @@ export class PeerNetwork {
     return askStanding(this.#client, peerURLs);
   }
 
-  #recovery(): RecoveryMark | undefined {
+  #recovery(): SurvivorPosition | undefined {
     try {
-      return recoveryMark(nodeDisk, dataPaths(this.#config.dataDir, this.#config.walDir));
+      return survivorPosition(nodeDisk, dataPaths(this.#config.dataDir, this.#config.walDir));
     } catch {
       // The start reports an unreadable data directory.
       return undefined;

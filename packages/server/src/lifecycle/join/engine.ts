@@ -5,7 +5,7 @@ import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
 import { parseMemberUrls } from '../../membership/urls.ts';
 import type { HealParts } from '../parts.ts';
-import type { Patience } from '../patience.ts';
+import type { RetryPacer } from '../retry-pacer.ts';
 import type { Learner } from '../route.ts';
 import { sharesUrl } from './decide.ts';
 
@@ -37,33 +37,33 @@ export async function addLearner(
 export async function promote(
   { peerURLs, state }: Pick<HealParts, 'peerURLs' | 'state'>,
   learner: Learner,
-  patience: Patience,
+  pacer: RetryPacer,
   signal: AbortSignal,
   request: () => Promise<void>,
 ): Promise<void> {
   state.enter('joining', `member ${hex64(learner.member.memberId)} has caught up, and waits to be promoted`);
   while (learner.member.isLearner()) {
-    await retry(patience, signal, async () => {
+    await retry(pacer, signal, async () => {
       if (!learner.member.isLearner()) return;
       const voters = learner.member.membership.members().filter(({ isLearner }) => !isLearner);
       // A learner with a wrong peer URL still catches up, over the connections that it opens itself.
       if (2 * voters.filter(({ id }) => learner.wasDialledBy(id)).length <= voters.length)
         throw new NotYet(unreachable(peerURLs));
       await request();
-      await patience.pause();
+      await pacer.pause();
     });
   }
 }
 
 /** Repeats a step while it fails with `NotYet`. @throws the signal's reason (rejects) */
-export async function retry<T>(patience: Patience, signal: AbortSignal, step: () => Promise<T>): Promise<T> {
+export async function retry<T>(pacer: RetryPacer, signal: AbortSignal, step: () => Promise<T>): Promise<T> {
   for (;;) {
     signal.throwIfAborted();
     try {
       return await step();
     } catch (error) {
       if (!(error instanceof NotYet)) throw error;
-      await patience.wait(error.message);
+      await pacer.wait(error.message);
     }
   }
 }

@@ -9,7 +9,7 @@ import { permit } from '../../evidence/gate.ts';
 import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
 import { checkRoomBeside, hasData, setAside } from '../local-data.ts';
 import type { HealParts, Seeds } from '../parts.ts';
-import { Patience } from '../patience.ts';
+import { RetryPacer } from '../retry-pacer.ts';
 import { type Decision, decide, type Observation, type Peer, sharesUrl } from './decide.ts';
 import { addLearner } from './engine.ts';
 import { homePath } from './home.ts';
@@ -53,7 +53,7 @@ class Search {
   readonly #unusable: UnusableData | undefined;
   readonly #stored: StoredHistory | undefined;
   readonly #token: string;
-  readonly #patience: Patience;
+  readonly #pacer: RetryPacer;
   /** Members that have dialled this one, by their peer URLs, and when they last did. */
   readonly #callers = new Map<string, number>();
   /** The peer URLs of the members that peers have listed most recently. They are asked even when those peers fall silent. */
@@ -74,7 +74,7 @@ class Search {
     const source = unusable instanceof RelocatedData ? [unusable.member.peerURLs] : [];
     this.#known = [...knownPeers(parts.disk, parts.paths), ...source];
     this.#token = Buffer.from(parts.random.fill(new Uint8Array(16))).toString('hex');
-    this.#patience = new Patience(parts);
+    this.#pacer = new RetryPacer(parts);
     this.#archive = parts.archiveHoldsData === undefined ? 'empty' : 'unknown';
   }
 
@@ -90,19 +90,19 @@ class Search {
       },
       dialled: (clusterId, peerURLs) => this.#dialled(clusterId, peerURLs),
     });
-    const listeningSinceMs = this.#patience.waitedMs;
+    const listeningSinceMs = this.#pacer.waitedMs;
     try {
       for (;;) {
         signal.throwIfAborted();
         try {
-          const seen = await this.#survey(this.#patience.waitedMs - listeningSinceMs >= LISTEN_MS);
+          const seen = await this.#survey(this.#pacer.waitedMs - listeningSinceMs >= LISTEN_MS);
           const origin = signal.aborted ? undefined : await this.#act(decide(seen), signal);
           if (origin !== undefined) return origin;
         } catch (error) {
           if (error instanceof FatalError || error instanceof AssertionError) throw error;
           if (error instanceof DiskError)
             throw new FatalError(`cannot access data directory: ${error.message}`, { cause: error });
-          await this.#patience.wait((error as Error).message);
+          await this.#pacer.wait((error as Error).message);
         }
       }
     } finally {
@@ -155,7 +155,7 @@ class Search {
       unusable: this.#unusable,
       history: this.#stored?.history,
       homePath: homePath(this.#parts.paths),
-      hasWaited: this.#patience.waitedMs >= FOREIGN_DATA_WAIT_MS,
+      hasWaited: this.#pacer.waitedMs >= FOREIGN_DATA_WAIT_MS,
       dialledBy: [...this.#dialledBy],
       plan: this.#plan(),
     };
@@ -179,16 +179,16 @@ class Search {
         this.#archive = (await this.#inspectArchive(signal)) ? 'holds data' : 'empty';
         return undefined;
       case 'survey again':
-        await this.#patience.pause();
+        await this.#pacer.pause();
         return undefined;
       case 'wait':
         // The archive may fill while this member waits.
         if (this.#parts.archiveHoldsData !== undefined) this.#archive = 'unknown';
-        await this.#patience.wait(decision.reason);
+        await this.#pacer.wait(decision.reason);
         return undefined;
       case 'exit':
         // The other empty members need this one's response to reach the same conclusion.
-        if (this.#unusable === undefined) await this.#patience.pause(2 * LISTEN_MS);
+        if (this.#unusable === undefined) await this.#pacer.pause(2 * LISTEN_MS);
         throw new FatalError(decision.reason);
     }
   }

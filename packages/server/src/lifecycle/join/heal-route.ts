@@ -3,7 +3,7 @@ import { type FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
 import { asUnusable, hasData, setAsideDirectories } from '../local-data.ts';
 import type { HealParts } from '../parts.ts';
-import { Patience } from '../patience.ts';
+import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
 import { withQuorum } from './decide.ts';
 import { NotYet, promote } from './engine.ts';
@@ -55,7 +55,7 @@ export class HealRoute implements Route {
         }
         if (!learner.member.isLearner()) return;
         let requests = 0;
-        await promote(parts, learner, new Patience(parts), context.signal, () =>
+        await promote(parts, learner, new RetryPacer(parts), context.signal, () =>
           this.#requestPromotion(learner.member, requests++),
         );
         parts.logger.info('self-heal: joined the cluster as a voting member', {

@@ -9,7 +9,7 @@ import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths, lockDataDir, makeDataDirs } from '../../datadir/data-dir.ts';
 import { permit } from '../../evidence/gate.ts';
 import type { RunningInstance } from '../instance/instance.ts';
-import { Patience } from '../patience.ts';
+import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Route } from '../route.ts';
 import type { LifecycleState } from '../state.ts';
 import { addLearner, promote, retry, unreachable } from './engine.ts';
@@ -62,9 +62,9 @@ class Join {
   readonly #paths: DataPaths;
   readonly #context: AttemptContext<RunningInstance>;
   readonly #client: JoinClient;
-  readonly #patience: Patience;
+  readonly #pacer: RetryPacer;
   readonly #timers: NodeJS.Timeout[] = [];
-  #waitingFor = (): string => this.#patience.reason || 'the cluster did not respond';
+  #waitingFor = (): string => this.#pacer.reason || 'the cluster did not respond';
   #mayBeVoter = false;
 
   constructor(parts: JoinParts, paths: DataPaths, context: AttemptContext<RunningInstance>) {
@@ -72,7 +72,7 @@ class Join {
     this.#paths = paths;
     this.#context = context;
     this.#client = new JoinClient(parts.settings);
-    this.#patience = new Patience({ ...parts, clock: systemClock }, (reason) =>
+    this.#pacer = new RetryPacer({ ...parts, clock: systemClock }, (reason) =>
       parts.logger.info('waiting to join the cluster', { reason }),
     );
   }
@@ -86,7 +86,7 @@ class Join {
     state.enter('joining', `adding this member through ${settings.endpoints}`);
     this.#after(settings.timeoutMs, () => fail(new Error(`--join-timeout expired: ${this.#waitingFor()}`)));
     const { memberId, members } = await this.#locked(() =>
-      retry(this.#patience, signal, () => this.#register()),
+      retry(this.#pacer, signal, () => this.#register()),
     ).catch((error: unknown) => {
       end();
       throw error;
@@ -106,7 +106,7 @@ class Join {
       complete: async (learner) => {
         this.#waitingFor = () => state.reason;
         const peerURLs = config.initialAdvertisePeerUrls;
-        await promote({ peerURLs, state }, learner, this.#patience, signal, () => this.#promote(memberId));
+        await promote({ peerURLs, state }, learner, this.#pacer, signal, () => this.#promote(memberId));
         this.#finish(memberId);
       },
       rollBack: (error, member) => this.#rollBack(memberId, error as Error, member),
@@ -173,7 +173,7 @@ class Join {
     const deadline = new AbortController();
     this.#after(ROLLBACK_TIMEOUT_MS, () => deadline.abort());
     if (!member.isServing) await member.stop();
-    const outcome = await retry(this.#patience, deadline.signal, () => this.#removeLearner(memberId)).catch(
+    const outcome = await retry(this.#pacer, deadline.signal, () => this.#removeLearner(memberId)).catch(
       () => 'unknown' as const,
     );
     if (member.isServing && outcome === 'voter') return this.#finish(memberId);

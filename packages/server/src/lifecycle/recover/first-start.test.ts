@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { nodeDisk, systemClock } from '@quorate/base';
 import { type History, writeHistory } from '@quorate/storage';
-import type { MemberStanding, RecoveryMark, Standing } from '../../contracts/healing.ts';
+import type { MemberStanding, Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
 import { expectNotSuperseded } from '../../datadir/superseded.ts';
 import { checkFirstStart } from './first-start.ts';
-import { recordRecovery } from './recovery-mark.ts';
 import { recordFormerPeers } from './running-quorum.ts';
+import { recordRecovery } from './survivor-position.ts';
 
 const [OLD, OWN, OTHER] = ['0', '1', '2'].map((digit) => digit.repeat(16)) as [string, string, string];
 const at = (index: number) => ({ index, term: 2 });
@@ -19,7 +19,7 @@ const historyOf = (id: string): History =>
   id === OLD
     ? { kind: 'founded', origin: id, id, ancestors: [], beganMs: 1 }
     : { kind: 'recovered', origin: id, id, ancestors: [OLD], beganMs: 2 };
-const markOf = (historyId: string, index: number, hasStarted: boolean): RecoveryMark => ({
+const positionOf = (historyId: string, index: number, hasStarted: boolean): SurvivorPosition => ({
   historyId,
   predecessor: OLD,
   last: at(index),
@@ -48,7 +48,7 @@ async function firstStart(t: TestContext, peer: Standing): Promise<string | unde
     originIndex: 0,
   });
   recordFormerPeers(nodeDisk, paths, members);
-  recordRecovery(nodeDisk, paths, markOf(OWN, 10, false));
+  recordRecovery(nodeDisk, paths, positionOf(OWN, 10, false));
   const parts = {
     disk: nodeDisk,
     clock: systemClock,
@@ -73,14 +73,14 @@ test('one running member that has applied more refuses a recovery, without any m
 });
 
 test('a survivor gives way to another recovered one only if that has all its writes', async (t) => {
-  assert.equal(await firstStart(t, running(OTHER, { recovery: markOf(OTHER, 10, true) })), 'sibling');
-  assert.equal(await firstStart(t, running(OTHER, { recovery: markOf(OTHER, 9, true) })), 'refused');
+  assert.equal(await firstStart(t, running(OTHER, { recovery: positionOf(OTHER, 10, true) })), 'sibling');
+  assert.equal(await firstStart(t, running(OTHER, { recovery: positionOf(OTHER, 9, true) })), 'refused');
   assert.equal(await firstStart(t, running(OTHER, {})), 'refused');
   const starting: Standing = {
     kind: 'waiting',
     token: '',
     founds: undefined,
-    recovery: markOf(OTHER, 11, false),
+    recovery: positionOf(OTHER, 11, false),
   };
   assert.equal(await firstStart(t, starting), 'sibling');
 });

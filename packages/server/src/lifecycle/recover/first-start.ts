@@ -4,7 +4,7 @@
 import { type Clock, type Disk, joinPath, readWholeFile, utf8Text } from '@quorate/base';
 import { type History, readHistory } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { RecoveryMark, Standing } from '../../contracts/healing.ts';
+import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { markSuperseded, supersededPath } from '../../datadir/superseded.ts';
@@ -15,8 +15,8 @@ import { outranks } from '../../evidence/sibling-rules.ts';
 import { WrongHistoryError } from '../../membership/wrong-history.ts';
 import { rememberPeers } from '../join/known-peers.ts';
 import { SURVEY_INTERVAL_MS } from '../limits.ts';
-import { formerPeersPath, recoveryMark } from './recovery-mark.ts';
 import { type Inquirer, runningQuorum, urlsOf } from './running-quorum.ts';
+import { formerPeersPath, survivorPosition } from './survivor-position.ts';
 
 export interface FirstStartParts {
   readonly disk: Disk;
@@ -36,7 +36,7 @@ interface FormerPeer {
 
 /**
  * Does nothing unless the member was recovered or restored and has not run since. The peer port must already report this
- * member's `RecoveryMark`: then at least one of two survivors that start together sees the other.
+ * member's `SurvivorPosition`: then at least one of two survivors that start together sees the other.
  * @param listed the peer URLs of --initial-cluster, which are all that a restored member knows of the old cluster
  * @throws WrongHistoryError, DiskError (rejects); the signal's reason
  */
@@ -52,17 +52,19 @@ export async function checkFirstStart(
   if (!isRecovered && (history?.kind !== 'restored' || history.id !== undefined)) return;
   const own = urlsOf(members);
   const former = isRecovered ? utf8Text(readWholeFile(disk, path)).split('\n').filter(Boolean) : [];
-  const mark = recoveryMark(disk, paths);
+  const position = survivorPosition(disk, paths);
   const others = former.filter((url) => !own.includes(url));
   const [majority, peers] = await Promise.all([
     runningQuorum(parts.inquirer, own, [...former, ...listed]),
-    mark === undefined ? [] : surveyFormerPeers(parts, mark, others),
+    position === undefined ? [] : surveyFormerPeers(parts, position, others),
   ]);
-  const ahead = peers.flatMap(({ url, standing }) => (mark && hasAppliedMore(standing, mark) ? [url] : []));
+  const ahead = peers.flatMap(({ url, standing }) =>
+    position && hasAppliedMore(standing, position) ? [url] : [],
+  );
   const step: Step = { step: 'replace a history', majority, ahead };
   const objection = objectionTo(step);
   if (objection !== undefined) refuse(parts, isRecovered ? 'recovered' : 'restored', objection);
-  if (mark !== undefined) checkSiblings(parts, mark, history, peers);
+  if (position !== undefined) checkSiblings(parts, position, history, peers);
   permit(logger, step);
   if (!isRecovered) return;
   disk.remove(path);
@@ -72,24 +74,25 @@ export async function checkFirstStart(
 /** Waits while a survivor with a worse log is still deciding: it either gives way, or has not seen this one and starts. */
 async function surveyFormerPeers(
   { ask, clock, signal }: FirstStartParts,
-  mark: RecoveryMark,
+  position: SurvivorPosition,
   urls: readonly string[],
 ): Promise<FormerPeer[]> {
   for (;;) {
     const peers = await Promise.all(urls.map(async (url) => ({ url, standing: await ask([url]) })));
-    const marks = peers.flatMap(({ standing }) => siblingMark(standing, mark) ?? []);
-    if (marks.length === 0 || marks.some((other) => other.hasStarted || outranks(other, mark))) return peers;
+    const positions = peers.flatMap(({ standing }) => siblingPosition(standing, position) ?? []);
+    if (positions.length === 0 || positions.some((other) => other.hasStarted || outranks(other, position)))
+      return peers;
     await new Promise<void>((resolve) => clock.setTimer(SURVEY_INTERVAL_MS, resolve));
     signal.throwIfAborted();
   }
 }
 
-function siblingMark(standing: Standing, own: RecoveryMark): RecoveryMark | undefined {
+function siblingPosition(standing: Standing, own: SurvivorPosition): SurvivorPosition | undefined {
   const other = standing.kind === 'silent' ? undefined : standing.recovery;
   return other?.predecessor === own.predecessor && other.historyId !== own.historyId ? other : undefined;
 }
 
-function hasAppliedMore(standing: Standing, { predecessor, last }: RecoveryMark): boolean {
+function hasAppliedMore(standing: Standing, { predecessor, last }: SurvivorPosition): boolean {
   if (standing.kind !== 'member' || standing.committed === undefined || predecessor === '') return false;
   return standing.history?.id === predecessor && !mayHold(last, standing.committed);
 }
@@ -97,20 +100,20 @@ function hasAppliedMore(standing: Standing, { predecessor, last }: RecoveryMark)
 /** @throws WrongHistoryError if another survivor of the same history was recovered too, and goes on */
 function checkSiblings(
   parts: FirstStartParts,
-  mark: RecoveryMark,
+  position: SurvivorPosition,
   history: History | undefined,
   peers: readonly FormerPeer[],
 ): void {
   const siblings = peers.filter(
     ({ standing }) =>
-      siblingMark(standing, mark) !== undefined ||
+      siblingPosition(standing, position) !== undefined ||
       (standing.kind === 'member' && areSiblings(history, standing.history)),
   );
   if (siblings.length === 0) return;
   const winner = siblings.find(({ standing }) => {
-    const other = siblingMark(standing, mark);
-    const goesOn = other !== undefined && (other.hasStarted || outranks(other, mark));
-    return goesOn && comparePositions(other.last, mark.lastWrite) >= 0;
+    const other = siblingPosition(standing, position);
+    const goesOn = other !== undefined && (other.hasStarted || outranks(other, position));
+    return goesOn && comparePositions(other.last, position.lastWrite) >= 0;
   });
   if (winner === undefined) {
     const urls = siblings.map(({ url }) => url).join(', ');

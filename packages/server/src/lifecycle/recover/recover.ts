@@ -25,9 +25,9 @@ import { contentsOf } from '../../evidence/sibling-rules.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { storedMembers } from '../../membership/cluster.ts';
 import { withV2Snapshot } from '../../snapshot/rebuild-v2.ts';
-import { completeRecovery, recordRecovery } from './recovery-mark.ts';
 import { recordFormerPeers } from './running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
+import { completeRecovery, recordRecovery } from './survivor-position.ts';
 
 /** Entries that are applied before the store may commit. */
 const APPLY_BATCH_ENTRIES = 1000;

@@ -10,7 +10,7 @@ import { parseMemberContext } from '../../membership/cluster-member.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
 import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { askStanding } from '../../peer/requests/healing.ts';
-import { formerPeersPath } from './recovery-mark.ts';
+import { formerPeersPath } from './survivor-position.ts';
 
 /** A frozen or unreachable member delays the check by this much. */
 const ASK_TIMEOUT_MS = 3000;

@@ -11,7 +11,7 @@ import { rescueAdvice, WrongHistoryError } from '../../membership/wrong-history.
 import { rememberPeers } from '../join/known-peers.ts';
 import { SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
 import { type FirstStartParts, giveWayTo } from './first-start.ts';
-import { recoveryMark } from './recovery-mark.ts';
+import { survivorPosition } from './survivor-position.ts';
 
 type Parts = Pick<FirstStartParts, 'disk' | 'clock' | 'logger' | 'paths' | 'ask'>;
 type Watched = MemberApi & HasAgreement & { reportFailure(cause: unknown): void };
@@ -19,8 +19,8 @@ type Watched = MemberApi & HasAgreement & { reportFailure(cause: unknown): void 
 /** Does nothing unless a recovery of this data directory began the member's history. @returns the function that ends it */
 export function watchSiblings(parts: Parts, member: Watched): () => void {
   const { disk, paths, clock, logger, ask } = parts;
-  const mark = recoveryMark(disk, paths);
-  if (mark === undefined) return () => {};
+  const position = survivorPosition(disk, paths);
+  if (position === undefined) return () => {};
   let timer: Timer | undefined;
   let isOver = false;
   const isAlone = (): boolean =>
@@ -29,13 +29,13 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
   const look = async (): Promise<void> => {
     if (!isAlone()) return;
     const listed = member.membership.members().flatMap(({ peerURLs }) => peerURLs);
-    const urls = mark.peers.filter((url) => !listed.includes(url));
+    const urls = position.peers.filter((url) => !listed.includes(url));
     const peers = await Promise.all(urls.map(async (url) => ({ url, standing: await ask([url]) })));
     if (isOver || member.isStopping() || !isAlone()) return;
     // In the turn in which the member fails, so that no write comes in between.
     const own = {
-      ...mark,
-      isUnchanged: mark.contents === contentsOf(member.kv.revision, member.v2, member.backend),
+      ...position,
+      isUnchanged: position.contents === contentsOf(member.kv.revision, member.v2, member.backend),
     };
     const verdicts = peers.flatMap(({ url, standing }) => {
       if (standing.kind !== 'member' || standing.hasQuorum !== true) return [];

@@ -1,6 +1,6 @@
 // What this member can show of its committed entries, so that a peer can tell whether it has the same ones.
 import { EntryType, type MemoryStorage } from '@quorate/raft';
-import type { EntryMark, LogPosition } from '../../contracts/peer-report.ts';
+import type { EntryIdentity, LogPosition } from '../../contracts/peer-report.ts';
 import { fingerprintOf } from '../../evidence/log-position.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
 
@@ -32,18 +32,18 @@ export class CommittedLog {
   }
 
   /** The newest committed request that is still in memory. */
-  get lastRequest(): EntryMark | undefined {
+  get lastRequest(): EntryIdentity | undefined {
     const newest = Math.min(this.position.index, this.#storage.lastIndex());
     const oldest = Math.max(this.#storage.firstIndex(), newest - MAX_SKIPPED_ENTRIES);
     for (let index = newest; index >= oldest; index--) {
       const { type, data } = this.#storage.entry(index);
-      if (type === EntryType.EntryNormal && data.length > 0) return this.markAt(index);
+      if (type === EntryType.EntryNormal && data.length > 0) return this.identityAt(index);
     }
     return undefined;
   }
 
   /** Undefined unless the entry is committed and in memory. */
-  markAt(index: number): EntryMark | undefined {
+  identityAt(index: number): EntryIdentity | undefined {
     const storage = this.#storage;
     if (index < storage.firstIndex() || index > Math.min(this.position.index, storage.lastIndex()))
       return undefined;

@@ -29,7 +29,7 @@ function member(storeIndex = 0) {
     hears(id: bigint, index: number, more: { v3?: number; v2?: number; agreesWith?: bigint[] } = {}) {
       const digest = { index, v3: index, v2: 7, agreesWith: [], ...more };
       digests.received(id, { ...stoppedReport(id, 9n, undefined), digest });
-      return digests.standing();
+      return digests.status();
     },
   };
 }
@@ -42,7 +42,7 @@ test('digests are compared at equal indexes only, whoever is ahead', () => {
   assert.deepEqual(hears(3n, 20, { v3: -1 }).different, []);
   hears(3n, 30);
   applyTo(25);
-  assert.deepEqual(digests.standing().different, [3n]);
+  assert.deepEqual(digests.status().different, [3n]);
   applyTo(DIGEST_ENTRIES + 100);
   assert.deepEqual(hears(2n, 100).equal, [2n], 'it has been overwritten');
   assert.deepEqual(hears(2n, 101, { v2: 0 }).equal, [2n], 'the v2 digest is unknown');

@@ -1,6 +1,6 @@
 // Remembers the digests of the v3 and v2 stores after recent entries, and compares them with the peers' at equal indexes.
 import { hex64 } from '@quorate/base';
-import type { DigestStanding } from '../../contracts/agreement.ts';
+import type { DigestStatus } from '../../contracts/agreement.ts';
 import type { DigestReport, PeerReport } from '../../contracts/peer-report.ts';
 import { DIGEST_ENTRIES } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
@@ -88,7 +88,7 @@ export class Digests {
     }
   }
 
-  standing(): DigestStanding {
+  status(): DigestStatus {
     const { cluster } = this.#parts;
     const isMajority = (count: number): boolean => 2 * count > cluster.members().length;
     const equal = this.#peersWhere(({ last }) => last?.differs === undefined);

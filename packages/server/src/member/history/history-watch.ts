@@ -92,7 +92,7 @@ export class HistoryWatch {
           ? terms.termAt(index)
           : storage.term(index),
       termStarts: () => terms.all,
-      markAt: (index) => this.committed.markAt(index),
+      identityAt: (index) => this.committed.identityAt(index),
       isVouchedFor: (started) =>
         [...this.#peers].some(
           ([id, { response, isForeign }]) =>

@@ -5,8 +5,8 @@ import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type {
   AttestedPromotion,
   MemberStanding,
-  RecoveryMark,
   RosterChange,
+  SurvivorPosition,
 } from '../../contracts/healing.ts';
 import type { MemberApi, MembershipResult, RaftOp, ReadSink } from '../../contracts/member-api.ts';
 import { contentsOf } from '../../evidence/sibling-rules.ts';
@@ -14,7 +14,7 @@ import { QUORUM_WAIT_MS } from '../limits.ts';
 
 export interface HealingService extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges'> {
   /** With what `contentsOf` gave at the end of the recovery. */
-  readonly recovery?: (RecoveryMark & { readonly contents?: string | undefined }) | undefined;
+  readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
   readonly member: MemberApi & HasAgreement & { isPristine(): boolean };
 }
 

@@ -11,7 +11,7 @@ import type {
   Standing,
   WaitingStanding,
 } from '../../contracts/healing.ts';
-import { parseRecoveryMark } from '../../contracts/healing.ts';
+import { parseSurvivorPosition } from '../../contracts/healing.ts';
 import { parsePosition } from '../../contracts/peer-report.ts';
 import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
 import { CLUSTER_ID_MISMATCH, HEAL_PATH, headerText } from '../http/headers.ts';
@@ -138,7 +138,7 @@ function jsonOf({ status, body }: PeerAnswer): unknown {
 
 function parseStanding(value: Fields): Standing {
   const { kind, token, founds, memberId } = value;
-  const recovery = parseRecoveryMark(value['recovery']);
+  const recovery = parseSurvivorPosition(value['recovery']);
   if (kind === 'waiting' && typeof token === 'string')
     return {
       kind,

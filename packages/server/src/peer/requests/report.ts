@@ -3,7 +3,7 @@ import { parseHex64 } from '@quorate/base';
 import { parseHistory } from '@quorate/storage';
 import {
   type DigestReport,
-  type EntryMark,
+  type EntryIdentity,
   type PeerReport,
   parsePosition,
   parseTermStarts,
@@ -41,7 +41,7 @@ export function parseReport(text: string): PeerReport | undefined {
       ...(fields.isDiskFull === true ? { isDiskFull: true } : {}),
       ...(fields.committed === undefined ? {} : { committed: parsePosition(fields.committed) }),
       ...(fields.last === undefined ? {} : { last: parsePosition(fields.last) }),
-      ...(fields.lastRequest === undefined ? {} : { lastRequest: parseMark(fields.lastRequest) }),
+      ...(fields.lastRequest === undefined ? {} : { lastRequest: parseEntryIdentity(fields.lastRequest) }),
       ...(fields.terms === undefined ? {} : { terms: parseTermStarts(fields.terms) }),
       ...(fields.wantsTermsBefore === undefined ? {} : { wantsTermsBefore: count(fields.wantsTermsBefore) }),
       ...(fields.earlierTerms === undefined ? {} : { earlierTerms: parseTermStarts(fields.earlierTerms) }),
@@ -68,8 +68,8 @@ function parseDigest(value: unknown): DigestReport {
   };
 }
 
-function parseMark(value: unknown): EntryMark {
-  const { index, term, fingerprint } = value as Record<keyof EntryMark, unknown>;
+function parseEntryIdentity(value: unknown): EntryIdentity {
+  const { index, term, fingerprint } = value as Record<keyof EntryIdentity, unknown>;
   return { index: count(index), term: count(term), fingerprint: count(fingerprint) };
 }
 

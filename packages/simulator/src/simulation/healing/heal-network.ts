@@ -7,10 +7,10 @@ import {
   type Reception,
   type RosterChange,
   type RunningPeer,
-  recoveryMark,
   type Seeds,
   type Standing,
   standingOf,
+  survivorPosition,
 } from '@quorate/server/internal';
 import { foundCluster } from '@quorate/storage';
 import { machineAt } from '../sim-node.ts';
@@ -49,7 +49,7 @@ export class SimHealNetwork implements HealNetwork {
       async ({ reception, node, foundedWith, paths }) => {
         if (reception !== undefined) return reception.standing();
         const recovery =
-          node.state === 'down' || node.disk.crashed ? undefined : recoveryMark(node.disk, paths);
+          node.state === 'down' || node.disk.crashed ? undefined : survivorPosition(node.disk, paths);
         if (node.member === undefined && recovery !== undefined)
           return { kind: 'waiting', token: '', founds: undefined, recovery };
         if (node.member === undefined) throw new Error('connection refused');

@@ -1,10 +1,15 @@
 // Paces the retries of a step, and logs why it waits.
 import type { Clock } from '@quorate/base';
-import { PATIENT_AFTER_MS, PATIENT_INTERVAL_MS, REMINDER_INTERVAL_MS, SURVEY_INTERVAL_MS } from './limits.ts';
+import {
+  REMINDER_INTERVAL_MS,
+  SLOW_SURVEY_AFTER_MS,
+  SLOW_SURVEY_INTERVAL_MS,
+  SURVEY_INTERVAL_MS,
+} from './limits.ts';
 import type { HealParts } from './parts.ts';
 import type { LifecycleState } from './state.ts';
 
-export class Patience {
+export class RetryPacer {
   readonly #clock: Clock;
   readonly #state: LifecycleState;
   readonly #log: (reason: string) => void;
@@ -38,7 +43,7 @@ export class Patience {
       this.#reason = reason;
       this.#loggedMs = this.waitedMs;
     }
-    return this.pause(this.waitedMs < PATIENT_AFTER_MS ? SURVEY_INTERVAL_MS : PATIENT_INTERVAL_MS);
+    return this.pause(this.waitedMs < SLOW_SURVEY_AFTER_MS ? SURVEY_INTERVAL_MS : SLOW_SURVEY_INTERVAL_MS);
   }
 
   pause(delayMs = SURVEY_INTERVAL_MS): Promise<void> {
