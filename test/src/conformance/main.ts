@@ -1,5 +1,5 @@
 // The conformance run: our member under the tools and clients of strangers, beside Go etcd where there is one.
-// `node test/dist/conformance/main.js [SUITE …]` with suites out of: etcdctl random clients http h2spec e2e.
+// `node test/dist/conformance/main.js [SUITE …]` with suites out of: etcdctl random clients http h2spec e2e shedding.
 // The random requests are the same in every run, but for `random --seed S --requests N --rounds R`: N for each API, in R
 // rounds with a seed each, S being the first.
 // `e2e [--only REGEXP] [--server go]` runs etcd 3.4's suite; with `--server go` on Go etcd, to see whether a test is flaky there.
@@ -102,7 +102,9 @@ if (wanted.includes('etcd37')) {
   record(await etcdSuites({ only: new RegExp(options.only), tools, jobs: Number(options.jobs) }));
 }
 if (wanted.includes('robustness')) record(await etcdRobustness(new RegExp(options.only)));
-for (const scenario of wanted.flatMap((suite) => SCENARIO_SUITES[suite] ?? [])) {
+for (const scenario of (wanted.length === 0 ? ['shedding'] : wanted).flatMap(
+  (suite) => SCENARIO_SUITES[suite] ?? [],
+)) {
   if (new RegExp(options.only).test(scenario.title)) record(await runScenario(scenario));
 }
 

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { Relay } from '@quorate/base/testing';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
@@ -62,7 +63,11 @@ export class FaultyCluster {
   }
 
   async partition(member: TestMember): Promise<void> {
-    this.#isolated = { member, id: BigInt((await member.status()).id).toString(16) };
+    // Unlike the status, metrics need no credentials.
+    const metrics = await (await fetch(`${member.clientURL}/metrics`)).text();
+    const id = /^etcd_server_id\{server_id="(\w+)"/m.exec(metrics)?.[1];
+    assert.ok(id, `${member.name} does not report its ID`);
+    this.#isolated = { member, id };
     for (const connection of this.#connections) this.#enforce(connection);
   }
 

@@ -38,6 +38,7 @@ async function passProbes(container: Container, host: string): Promise<void> {
 }
 
 async function generateFiles(): Promise<void> {
+  await run('ip', ['address', 'add', `${NODE_ADDRESS}/32`, 'dev', 'lo']);
   const apiVersion = 'kubeadm.k8s.io/v1beta4';
   const config = writeDocuments(
     'kubeadm.yaml',
@@ -87,11 +88,22 @@ export async function startControlPlane(
   apiServerFlags: readonly string[] = [],
   storeFlags: readonly string[] = [],
 ): Promise<{ member: ChildProcess; apiServer: ChildProcess }> {
-  await run('ip', ['address', 'add', `${NODE_ADDRESS}/32`, 'dev', 'lo']);
   await generateFiles();
   const member = await startStore(storeFlags);
-  const apiServer = start('kube-apiserver', [...staticPod('kube-apiserver').command, ...apiServerFlags]);
+  const apiServer = await startApiServer([...staticPod('kube-apiserver').command, ...apiServerFlags]);
+  return { member, apiServer };
+}
+
+/** Starts only the API server, on plaintext members that are already running. */
+export async function startApiServerOn(endpoints: readonly string[]): Promise<void> {
+  await generateFiles();
+  const command = staticPod('kube-apiserver').command.filter((flag) => !flag.startsWith('--etcd-'));
+  await startApiServer([...command, `--etcd-servers=${endpoints.join()}`]);
+}
+
+async function startApiServer(command: readonly string[]): Promise<ChildProcess> {
+  const apiServer = start('kube-apiserver', command);
   start('kubectl-proxy', ['kubectl', ...KUBECTL_FLAGS, 'proxy']);
   await whenOk(`${API_URL}/readyz`);
-  return { member, apiServer };
+  return apiServer;
 }

@@ -19,13 +19,16 @@ import { kubernetesFlood } from './kubernetes-flood.ts';
 import { kubernetesQuota } from './kubernetes-quota.ts';
 import { patroni } from './patroni.ts';
 import { CHECK_PREFIX, type Scenario } from './scenario.ts';
+import { apiServerIncidents } from './shedding/api-server.ts';
+import { clientLibraries } from './shedding/client-libraries.ts';
 
 const SCENARIO_TIMEOUT_MS = 900_000;
 const LOG_TAIL_CHARACTERS = 1500;
 
 export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
   deploy: [compose, systemdUnit, monitoring, chart, conventions, names, ...standardTools, ...helmLifecycle],
-  kubernetes: [kubernetes, kubernetesFlood, kubernetesQuota],
+  kubernetes: [kubernetes, kubernetesFlood, kubernetesQuota, apiServerIncidents],
+  shedding: [clientLibraries],
   patroni: [patroni],
   etcd33: [etcd33],
 };
