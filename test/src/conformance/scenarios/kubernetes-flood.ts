@@ -50,7 +50,7 @@ export const kubernetesFlood: Scenario = {
     const { member } = await startControlPlane(API_SERVER_FLAGS, STORE_FLAGS);
     const lease = await retry(() => request('POST', LEASES, { metadata: { name: 'controller' } }));
 
-    check('a flood of events waits in the queue, under the name of the API server');
+    check('a flood of events waits in the queue');
     const tracer = SyncTracer.slow(member.pid as number, HANG_MS);
     await retry(() =>
       assert.doesNotMatch(readFileSync(`/proc/${member.pid}/status`, 'utf8'), /TracerPid:\s+0/),
@@ -63,9 +63,7 @@ export const kubernetesFlood: Scenario = {
       ),
     );
     await retry(async () => assert.ok((await receivedBytes()) - beforeFlood >= EVENT_COUNT * EVENT_BYTES));
-    const waiting = await metric(
-      'quorate_queue_waiting_requests{client="127.0.0.1",queue="writes",user="CN=kube-apiserver-etcd-client"}',
-    );
+    const waiting = await metric('quorate_queue_waiting_requests{client="127.0.0.1",queue="writes"}');
     assert.ok(waiting > EVENT_COUNT / 2, `${waiting} events wait`);
 
     check('a lease that is renewed after the flood has arrived is written before the waiting events');

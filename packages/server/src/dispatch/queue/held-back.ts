@@ -1,4 +1,5 @@
-// Counts who waits in the fair queues and who is refused: by connection for `etcdctl top`, and by user and host for the metrics.
+// Counts who waits in the fair queues and who is refused: by connection for `etcdctl top`, and by host for the metrics,
+// which need no login and therefore name no user.
 import type { Clock } from '@quorate/base';
 import type { PeerInfo } from '@quorate/wire';
 import { shortName } from '../activity/prefix.ts';
@@ -16,8 +17,6 @@ export interface QueuedCaller extends Pick<Caller, 'identity' | 'peer'> {
 
 export interface HeldBackCounts {
   readonly queue: QueueName;
-  /** Truncated; empty without a login or a certificate. In a connection's row it is a latin-1 string of its bytes. */
-  readonly user: string;
   /** `other` stands for all callers beyond the limit. */
   readonly client: string;
   /** Requests that wait now. */
@@ -29,6 +28,8 @@ export interface HeldBackCounts {
 }
 
 export interface HeldBackConnection extends HeldBackCounts {
+  /** A truncated latin-1 string; empty without a login or a certificate. */
+  readonly user: string;
   readonly isV2: boolean;
   readonly series: HeldBackCounts;
   lastMs: number;
@@ -92,12 +93,7 @@ export class HeldBack {
     if (latest?.[0] === name && this.#connections.has(latest[1])) return latest[1];
     const isV2 = caller.api === 'v2';
     const user = shortName(name);
-    // The names of v2 users need v2 credentials, which a scrape does not have.
-    const series = this.#seriesOf(
-      queue,
-      isV2 ? '' : Buffer.from(user, 'latin1').toString(),
-      hostOf(caller.peer),
-    );
+    const series = this.#seriesOf(queue, hostOf(caller.peer));
     const row = { queue, user, client: addressOf(caller.peer), ...NO_COUNTS, isV2, series, lastMs: nowMs };
     if (this.#connections.size >= maxHeldBackConnections && nowMs - this.#prunedMs > 1000) this.#prune(nowMs);
     if (this.#connections.size < maxHeldBackConnections) this.#connections.add(row);
@@ -105,13 +101,12 @@ export class HeldBack {
     return row;
   }
 
-  #seriesOf(queue: QueueName, user: string, client: string): HeldBackCounts {
-    const key = `${queue} ${client} ${user}`;
+  #seriesOf(queue: QueueName, client: string): HeldBackCounts {
+    const key = `${queue} ${client}`;
     let series = this.#series.get(key);
     if (series !== undefined) return series;
-    if (this.#series.size >= maxHeldBackSeries && client !== 'other')
-      return this.#seriesOf(queue, '', 'other');
-    series = { queue, user, client, ...NO_COUNTS };
+    if (this.#series.size >= maxHeldBackSeries && client !== 'other') return this.#seriesOf(queue, 'other');
+    series = { queue, client, ...NO_COUNTS };
     this.#series.set(key, series);
     return series;
   }

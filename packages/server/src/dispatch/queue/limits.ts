@@ -46,7 +46,7 @@ export const maxReadUnits = 256;
 /** Connections that `top` tells apart, and how long it shows one after its last request was held back. */
 export const maxHeldBackConnections = 1024;
 export const heldBackMemoryMs = 60_000;
-/** Callers that the metrics tell apart. */
+/** Combinations of queue and host that the metrics tell apart. */
 export const maxHeldBackSeries = 100;
 
 assert(

@@ -6,33 +6,27 @@ import { maxHeldBackSeries } from '../../dispatch/queue/limits.ts';
 import { Exposition } from './exposition.ts';
 import { addQueueMetrics } from './queue-metrics.ts';
 
-function callerNamed(username: string, api: 'v2' | 'v3' = 'v3'): QueuedCaller {
-  const peer = {
-    remoteAddress: '::ffff:10.0.0.1',
-    remotePort: 1,
-    encrypted: false,
-    tlsCommonName: undefined,
-  };
-  return { api, peer, identity: { username, authRevision: 1, proof: 'token' } };
+function callerAt(remoteAddress: string): QueuedCaller {
+  const peer = { remoteAddress, remotePort: 1, encrypted: true, tlsCommonName: 'secret' };
+  return { peer, identity: { username: 'secret', authRevision: 1, proof: 'token' } };
 }
 
-test('the metrics name who is held back, except v2 users, in a bounded number of series', () => {
+test('the metrics name the hosts that are held back, but no users, in a bounded number of series', () => {
   const heldBack = new HeldBack(systemClock);
   const page = new Exposition();
   addQueueMetrics(page, heldBack);
-  const row = heldBack.entered('writes', callerNamed('zoë "x"'), 0);
+  const row = heldBack.entered('writes', callerAt('::ffff:10.0.0.1'), 0);
   heldBack.left(row, 1500);
   heldBack.refused(row);
-  heldBack.entered('reads', callerNamed('secret', 'v2'), 0);
-  for (let i = 0; i < maxHeldBackSeries + 8; i++) heldBack.entered('writes', callerNamed(`user${i}`), 0);
-  const lines = page.render().split('\n');
-  const labels = '{client="10.0.0.1",queue="writes",user="zoë \\"x\\""}';
+  for (let i = 0; i < maxHeldBackSeries + 9; i++) heldBack.entered('reads', callerAt(`10.0.1.${i}`), 0);
+  const text = page.render();
   for (const expected of [
-    `quorate_queue_wait_seconds_total${labels} 1.5`,
-    `quorate_queue_refused_total${labels} 1`,
-    `quorate_queue_waiting_requests${labels} 0`,
-    'quorate_queue_waiting_requests{client="10.0.0.1",queue="reads",user=""} 1',
-    'quorate_queue_requests_total{client="other",queue="writes",user=""} 10',
+    'quorate_queue_wait_seconds_total{client="10.0.0.1",queue="writes"} 1.5',
+    'quorate_queue_refused_total{client="10.0.0.1",queue="writes"} 1',
+    'quorate_queue_waiting_requests{client="10.0.0.1",queue="writes"} 0',
+    'quorate_queue_waiting_requests{client="10.0.1.0",queue="reads"} 1',
+    'quorate_queue_requests_total{client="other",queue="reads"} 10',
   ])
-    assert.ok(lines.includes(expected), expected);
+    assert.ok(text.includes(`${expected}\n`), expected);
+  assert.doesNotMatch(text, /secret/);
 });

@@ -1,13 +1,10 @@
-// quorate_queue_*: whose requests the fair queues hold back. A caller has series once it has had to wait.
+// quorate_queue_*: whose requests the fair queues hold back. A host has series once it has had to wait.
 import type { HeldBack, HeldBackCounts } from '../../dispatch/queue/held-back.ts';
 import type { Exposition, Sample } from './exposition.ts';
 
 export function addQueueMetrics(page: Exposition, heldBack: HeldBack): void {
   const samples = (read: (counts: HeldBackCounts) => number) => (): Sample[] =>
-    Array.from(heldBack.series(), (counts) => [
-      { queue: counts.queue, user: counts.user, client: counts.client },
-      read(counts),
-    ]);
+    Array.from(heldBack.series(), (counts) => [{ queue: counts.queue, client: counts.client }, read(counts)]);
   page.gauges(
     'quorate_queue_waiting_requests',
     'Requests that wait in a fair queue.',
