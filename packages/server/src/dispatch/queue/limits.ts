@@ -13,14 +13,14 @@ export const sweepIntervalMs = 100;
 export const pollIntervalMs = 5;
 
 /** Write costs are in units of one small put. These many bytes, operations of a txn or scanned keys cost one more unit. */
-export const bytesPerUnit = 8 * 1024;
+export const bytesPerUnit = 4 * 1024;
 export const operationsPerUnit = 4;
 export const keysPerUnit = 32;
 /** No write costs more. */
 export const maxWriteUnits = 4096;
 
-/** The units that may be in flight. */
-export const minWindowUnits = 256;
+/** The units that may be in flight. Smaller batches than the minimum cost noticeably more CPU time for each write. */
+export const minWindowUnits = 512;
 export const initialWindowUnits = 1024;
 export const maxWindowUnits = 16_384;
 /** The window is sized so that a write takes this multiple of the lowest recent latency, plus the slack. */
@@ -33,7 +33,7 @@ export const probeUnits = 32;
 export const probeSamples = 4;
 export const probeMs = 40;
 /** Units beyond the window for connections that have nothing waiting, and for lease revocations. */
-export const spareUnits = 32;
+export const spareUnits = 64;
 export const revocationUnits = 256;
 
 /** Reads may take this long in one turn of the event loop. The first few never wait. */

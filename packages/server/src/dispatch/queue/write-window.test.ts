@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Clock, systemClock } from '@quorate/base';
+import { minWindowUnits } from './limits.ts';
 import { Pool, WriteWindow } from './write-window.ts';
 
 /** Members that keep their windows full. A round takes a fixed time, plus a time for each write of any member. */
@@ -29,8 +30,7 @@ test('latency does not creep up during a long flood, at one member or at all', (
   for (const members of [1, 3]) {
     const run = flooded(members);
     run(300, 1, 0.05);
-    // The smallest windows of three members take 39.4 ms.
-    assert.ok(run(20, 1, 0.05).latencyMs < (members === 1 ? 25 : 40));
+    assert.ok(run(20, 1, 0.05).latencyMs <= 1 + members * minWindowUnits * 0.05);
   }
 });
 
