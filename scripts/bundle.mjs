@@ -10,6 +10,7 @@ import { build } from 'esbuild';
 import { buildConsole } from './build-console.mjs';
 import { ES_ONLY_LIBRARIES, toCommonJs } from './bundle/commonjs.mjs';
 import { declarations } from './bundle/declarations.mjs';
+import { asciiComments, lazyHttp } from './bundle/footprint.mjs';
 import { externalLibraries, licenses } from './bundle/libraries.mjs';
 import { filesUnder, root } from './setup.mjs';
 
@@ -55,13 +56,13 @@ function write(path, text) {
 await buildConsole();
 const results = await Promise.all([
   bundle(Object.fromEntries(LIBRARIES.map((name) => [name, compiled(name, 'index.js')]))),
-  bundle({ etcd: compiled('cli', 'main.js') }),
+  bundle({ etcd: compiled('cli', 'main.js') }, { plugins: [lazyHttp, externalLibraries] }),
   bundle({ etcdctl: compiled('ctl', 'etcdctl-main.js'), etcdutl: compiled('ctl', 'etcdutl-main.js') }),
   bundle(Object.fromEntries(workers.map((file) => [basename(file, '.js'), file])), { splitting: false }),
   bundle(ES_ONLY_LIBRARIES, { splitting: false, format: 'cjs', outdir: commonJs, plugins: [] }),
 ]);
 const outputs = new Map([
-  ...results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [path, text])),
+  ...results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [path, asciiComments(text)])),
   ...(await toCommonJs(results[0].outputFiles, commonJs)),
   ...declarations(LIBRARIES, types),
   ...[commonJs, types].map((folder) => [join(folder, 'package.json'), '{ "type": "commonjs" }\n']),

@@ -1,5 +1,6 @@
 // The bundle in dist/, which the package ships and bin/ runs.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -26,4 +27,19 @@ test("the package declares its version and exactly the workspaces' libraries", (
     .filter(([name]) => !name.startsWith('@quorate/'));
   assert.deepEqual(manifest().dependencies, Object.fromEntries(libraries));
   assert.equal(manifest().version, QUORATE_VERSION);
+});
+
+test('the sources in the bundle take one byte a character', () => {
+  const dist = join(projectRoot, 'dist');
+  const isWide = (name: string): boolean => /[\u0100-\uffff]/.test(readFileSync(join(dist, name), 'utf8'));
+  const sources = readdirSync(dist).filter((name) => name.endsWith('.js'));
+  assert.deepEqual(sources.filter(isWide), []);
+});
+
+test("the etcd command does not load Node.js's WebSocket client", () => {
+  const report = `process.on('exit', () => console.error(process.moduleLoadList.join()))`;
+  const args = ['--import', `data:text/javascript,${report}`, join(projectRoot, 'bin', 'etcd'), '--help'];
+  const { stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  assert.match(stderr, /_http_server/);
+  assert.doesNotMatch(stderr, /undici/);
 });
