@@ -1,11 +1,12 @@
 // Evaluates the compares of a txn against a view of the store. The outcome is replicated: etcd's rules to the letter.
 import { compareBytes, emptyBytes } from '@quorate/base';
-import { type Compare, CompareResult, CompareTarget, KeyValue } from '@quorate/proto';
+import { type Compare, CompareResult, CompareTarget, KeyValue, RangeRequest } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
 import type { Steps } from './large-deletes.ts';
 import { COMPARE_SCAN_BYTES, COMPARE_SCAN_KEYS, COUNT_STEP_KEYS } from './limits.ts';
 
 const NO_KEY_VALUE: KeyValue = KeyValue.create();
+const KEY_ONLY: RangeRequest = RangeRequest.create({ keysOnly: true });
 
 /** Whether all compares hold. */
 export function comparesHold(store: MvccStore, compares: readonly Compare[]): boolean {
@@ -37,8 +38,18 @@ export function* comparesHoldInSteps(
 
 function compareHolds(store: MvccStore, compare: Compare): boolean {
   if (compare.rangeEnd.length > 0) return rangeCompareHolds(store, compare);
-  const kv = store.get(compare.key);
+  const kv = needsRecord(compare) ? store.get(compare.key) : fromIndex(store, compare.key);
   return kv === undefined ? missingHolds(compare) : keyValueHolds(compare, KeyValue.decode(kv));
+}
+
+/** The index holds a key's version and revisions, but neither its value nor its lease. */
+function needsRecord({ target }: Compare): boolean {
+  return target === CompareTarget.VALUE || target === CompareTarget.LEASE;
+}
+
+/** A compare-and-swap replaces the record at once, so reading it would only fill the cache with dead records. */
+function fromIndex(store: MvccStore, key: Uint8Array): Uint8Array | undefined {
+  return store.range({ ...KEY_ONLY, key }).kvs[0];
 }
 
 // A missing key has no value to compare with; its version, revisions and lease count as 0.
@@ -59,8 +70,7 @@ function* rangeCompareSteps(
   stepKeys: number,
   revision: number,
 ): Steps<boolean> {
-  // Records of keys alone hold neither the value nor the lease.
-  const keysOnly = compare.target !== CompareTarget.VALUE && compare.target !== CompareTarget.LEASE;
+  const keysOnly = !needsRecord(compare);
   const scan = store.openScan(compare.key, compare.rangeEnd, revision, 0, keysOnly);
   try {
     while (scan.countSome(COUNT_STEP_KEYS)) yield;

@@ -328,3 +328,19 @@ test('a txn of ranges is read without writing', async () => {
     [1, 0],
   );
 });
+
+test('a compare of a version or a revision reads no record', async (t) => {
+  const store = await openStore();
+  // Larger than the cache, which therefore drops the first record.
+  for (const key of ['a', 'b', 'c']) put(store, key, 'v'.repeat(3 * 2 ** 20));
+  const reads = t.mock.method(MemoryBackend.prototype, 'getRevision');
+  const ofIndex = [
+    compare('a', MOD, EQUAL, { modRevision: 2 }),
+    compare('a', CREATE, EQUAL, { createRevision: 2 }),
+    compare('a', VERSION, EQUAL, { version: 1 }),
+  ];
+  assert.equal(run(store, { compare: ofIndex }).succeeded, true);
+  assert.equal(reads.mock.callCount(), 0);
+  assert.equal(run(store, { compare: [compare('a', LEASE, EQUAL, { lease: 0n })] }).succeeded, true);
+  assert.equal(reads.mock.callCount(), 1);
+});
