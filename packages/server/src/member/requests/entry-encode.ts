@@ -35,6 +35,7 @@ import {
   writeVarint,
 } from '@quorate/proto';
 import { type LogOp, type LogOpKind, logOpFields } from '../../apply/internal-op.ts';
+import { allocateEntry } from './entry-memory.ts';
 import { idVarintSize, type RequestIds, writeIdVarint } from './request-id.ts';
 
 const codecs: { readonly [K in LogOpKind]: MessageType<Extract<LogOp, { kind: K }>['request']> } = {
@@ -98,7 +99,7 @@ export function encodeEntry(op: LogOp, ids: RequestIds): Uint8Array {
   const tag = field * 8 + LENGTH_DELIMITED;
   const size =
     varintSize(tag) + varintSize(request.length) + request.length + 2 + varintSize(headerSize) + headerSize;
-  const bytes = Buffer.allocUnsafe(size);
+  const bytes = allocateEntry(size);
   let at = 0;
   if (field < HEADER_FIELD) at = writeRequest(bytes, at, tag, request);
   at = writeVarint(bytes, at, HEADER_FIELD * 8 + LENGTH_DELIMITED);
