@@ -14,6 +14,7 @@ import { UnusableData } from '../contracts/healing.ts';
 import { LOST_WAL_ADVICE } from '../datadir/check-store-position.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
 import type { Lessor } from '../lease/lessor.ts';
+import { RECORD_CACHE_BYTES } from '../member/limits.ts';
 import type { MemberOptions } from '../member/options.ts';
 import type { MemberSettings } from '../member/settings.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -67,6 +68,7 @@ export async function openKv(
     clock,
     random,
     leases: lessor,
+    recordCacheBytes: RECORD_CACHE_BYTES,
     countedPrefixes: parsePrefixQuotas(settings.prefixQuota).map(({ prefix }) => prefix),
     hashCompactions: options.hashCompactions ?? false,
     onError,

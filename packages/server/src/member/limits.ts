@@ -109,6 +109,8 @@ export const MAX_SNAPSHOT_LOG_BYTES = memoryShare(1 / 16);
 export const SNAPSHOT_MIN_INTERVAL_MS = 1000;
 /** Catch-up entries are kept in memory up to this many bytes. */
 export const CATCH_UP_BYTES = memoryShare(1 / 32, 64 * 1024 * 1024);
+/** The most that the store keeps of recently used records. */
+export const RECORD_CACHE_BYTES = memoryShare(1 / 16, 64 * 1024 * 1024);
 /** The log in memory is trimmed whenever it has grown by this share of the catch-up window. */
 export const TRIM_SHARE = 1 / 4;
 /** After a snapshot transfer, the log is kept this long for the follower to resume replication, as in etcd … */
