@@ -62,6 +62,17 @@ export function restartProcess(nodeFlags: readonly string[]): never {
   throw new Error(`execv ${process.execPath}: ${cErrorCode()}`);
 }
 
+/** Returns the C allocator's free memory to the system. Does nothing unless the C library is glibc. */
+export function releaseFreeMemory(): void {
+  // Loading the addon now could block on a hung disk, or fail after an upgrade has replaced it.
+  if (process.platform !== 'linux' || !isCLibraryLoaded()) return;
+  try {
+    cFunction('int malloc_trim(size_t)')(0);
+  } catch {
+    // musl lacks the function, and returns memory by itself.
+  }
+}
+
 const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
 const MAX_SOCKET_PATH_BYTES = 108;

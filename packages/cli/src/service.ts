@@ -2,6 +2,7 @@
 import { AssertionError, exitProcess, FatalError } from '@quorate/base';
 import { createLogger, SettingsError } from '@quorate/server';
 import { notifySystemd } from '@quorate/server/internal';
+import { tuneMemory } from './memory-tuning.ts';
 import { tuneV8 } from './v8-tuning.ts';
 
 /** A member, a proxy or the discovery service, once it is ready. */
@@ -93,5 +94,6 @@ export async function runService(
     throw error;
   }
   tuneV8();
+  tuneMemory();
   notifySystemd(logger, process.env);
 }
