@@ -10,6 +10,7 @@ import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-va
 import { kubeNodes, kubeNodes5k } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
+import { memory } from './workloads/memory.ts';
 import { noisyNeighbours } from './workloads/noisy-neighbour.ts';
 import { coldStart, mainThread, production, watchers } from './workloads/production.ts';
 import { proxyWorkloads, v2ProxyGet } from './workloads/proxies.ts';
@@ -133,6 +134,24 @@ export const sections: readonly Section[] = [
     baseline,
     needs: 'kube-apiserver',
     workloads: [kubernetes],
+  },
+  {
+    id: 'memory',
+    title: 'What the memory consists of',
+    note: [
+      'One member with mutual TLS: 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s after that has ended. ' +
+        'RSS is the sum of the next three rows, which come from `/proc/PID/status` and `/proc/PID/smaps`. The remaining rows divide up the ' +
+        'private memory. The heaps are the physical sizes that V8 reports for each thread, and the last row is what is left: the Raft log, ' +
+        'the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.',
+      "The kernel can drop mapped files under pressure, so the private memory is what a container's limit must hold. Threads for snapshots, " +
+        'backups and encryption, and the libraries for metrics, tracing, JWT, YAML and the console, are loaded on first use and are not included.',
+      "The `etcd` command lets V8's young generation grow beyond 8 MiB only while it is collected more than ten times a second. After a full " +
+        'collection it returns free memory to the system, unless it is busy. An embedded member does neither.',
+    ].join('\n\n'),
+    baseline,
+    needs: 'go',
+    onDemand: true,
+    workloads: [memory],
   },
   {
     id: 'failover',

@@ -35,6 +35,7 @@ export async function localRuntime() {
   const folder = join(cache, `node-${version}`);
   const path = join(folder, 'node');
   if (!existsSync(path)) {
+    console.error(`installing Node.js ${version} from the npm registry into ${folder}`);
     mkdirSync(folder, { recursive: true });
     await installRuntime(process.arch, folder);
   }

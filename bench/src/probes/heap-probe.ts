@@ -1,0 +1,36 @@
+// Loaded into the member under measurement (`node --import`). At SIGUSR2 it writes the resident size of each thread's
+// JavaScript heap to the file that BENCH_PROBE_FILE names.
+import { renameSync, writeFileSync } from 'node:fs';
+import { getHeapSpaceStatistics, type HeapInfo } from 'node:v8';
+import { isMainThread, type Worker } from 'node:worker_threads';
+
+/** In bytes. */
+export interface HeapReport {
+  /** Of the main thread, by V8's name of the space. */
+  readonly spaces: Readonly<Record<string, number>>;
+  readonly workers: Readonly<Record<string, number>>;
+}
+
+/** Node.js 20 has neither. */
+type InspectableWorker = Worker & { readonly threadName: string; getHeapStatistics(): Promise<HeapInfo> };
+
+const running = new Set<InspectableWorker>();
+
+async function report(): Promise<void> {
+  const spaces = getHeapSpaceStatistics().map((space) => [space.space_name, space.physical_space_size]);
+  const workers = await Promise.all(
+    [...running].map(async (one) => [one.threadName, (await one.getHeapStatistics()).total_physical_size]),
+  );
+  const result: HeapReport = { spaces: Object.fromEntries(spaces), workers: Object.fromEntries(workers) };
+  const path = process.env['BENCH_PROBE_FILE'] as string;
+  writeFileSync(`${path}.new`, JSON.stringify(result));
+  renameSync(`${path}.new`, path);
+}
+
+if (isMainThread) {
+  process.on('worker', (worker) => {
+    running.add(worker as InspectableWorker);
+    worker.once('exit', () => running.delete(worker as InspectableWorker));
+  });
+  process.on('SIGUSR2', () => void report());
+}
