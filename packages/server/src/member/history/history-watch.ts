@@ -335,7 +335,7 @@ export class HistoryWatch {
     const { earlierTerms = [], leaderId, term } = report;
     if (wantsTermsBefore === undefined || !lifecycle.isReady || report.rejection !== undefined) return;
     if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
-    if (history.terms.learn(wantsTermsBefore, earlierTerms)) history.saveTerms();
+    if (history.terms.learn(wantsTermsBefore, earlierTerms)) void history.saveTerms();
   }
 
   /** Only the leader draws an ID, and only if every member has reported in its term that it has none. So there is never a second. */

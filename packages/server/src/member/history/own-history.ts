@@ -79,8 +79,8 @@ export class OwnHistory {
     this.#save({ ...history, id, beganMs: this.#options.clock.wallMs() });
   }
 
-  saveTerms(): void {
-    this.terms.save(this.#current?.id);
+  saveTerms(): Promise<void> {
+    return this.terms.save(this.#current?.id);
   }
 
   /** Takes the history of a peer that follows the same leader. @throws FatalError */

@@ -66,9 +66,9 @@ test('no prefix of a log looks like a fork, from either side', () => {
   }
 });
 
-test('the file counts only if it is intact, of this history, and reaches the snapshot', (t) => {
+test('the file counts only if it is intact, of this history, and reaches the snapshot', async (t) => {
   const directory = scratch(t);
-  memberWith('1 1 2 2a 3 3b', directory).terms.save('own');
+  await memberWith('1 1 2 2a 3 3b', directory).terms.save('own');
   const loaded = (historyId: string, index: number, term: number): number[] => {
     const terms = new TermStarts(nodeDisk, directory, silentLogger);
     terms.load(historyId, { index, term });

@@ -3,12 +3,13 @@
 import {
   crc32c,
   type Disk,
+  type DiskCallback,
   DiskError,
   joinPath,
+  parentPath,
   readWholeFile,
   utf8Bytes,
   utf8Text,
-  writeFileDurably,
 } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
@@ -28,6 +29,8 @@ export class TermStarts {
   #starts: TermStart[] = [];
   #end: LogPosition = { index: 0, term: 0 };
   #isSaved = true;
+  /** Writes run one after another, because they share a temporary file. */
+  #saving = Promise.resolve();
 
   constructor(disk: Disk, memberDir: string, logger: Pick<Logger, 'warn'>) {
     this.#disk = disk;
@@ -94,15 +97,21 @@ export class TermStarts {
     return true;
   }
 
-  /** Needed after each snapshot, because a restart reads only the later entries. After a failure, the peers fill the gap. */
-  save(historyId: string | undefined): void {
+  /** Needed with each snapshot, because a restart reads only the later entries. After a failure, the peers fill the gap. */
+  save(historyId: string | undefined): Promise<void> {
+    this.#saving = this.#saving.then(() => this.#write(historyId));
+    return this.#saving;
+  }
+
+  async #write(historyId: string | undefined): Promise<void> {
     if (this.#isSaved || historyId === undefined) return;
     const text = JSON.stringify(this.#starts);
+    this.#isSaved = true;
     try {
-      writeFileDurably(this.#disk, this.#path, [utf8Bytes(`${headerOf(historyId, text)}\n${text}\n`)]);
-      this.#isSaved = true;
+      await replaceFile(this.#disk, this.#path, utf8Bytes(`${headerOf(historyId, text)}\n${text}\n`));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
+      this.#isSaved = false;
       this.#logger.warn('cannot record where the terms began', { error: error.message });
     }
   }
@@ -119,6 +128,21 @@ export class TermStarts {
       return [];
     }
   }
+}
+
+/** Like `writeFileDurably`, but a hung disk must not block the member's thread in the syncs. @throws DiskError */
+async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
+  const completed = (start: (done: DiskCallback) => void): Promise<void> =>
+    new Promise((resolve, reject) => start((error) => (error === undefined ? resolve() : reject(error))));
+  const file = disk.open(`${path}.tmp`, 'replace');
+  try {
+    file.write(bytes, 0, bytes.length, 0);
+    await completed((done) => file.dataSyncAsync(done));
+  } finally {
+    file.close();
+  }
+  disk.rename(file.path, path);
+  await completed((done) => disk.syncDirectoryAsync(parentPath(path), done));
 }
 
 const headerOf = (historyId: string, text: string): string => `${historyId} ${crc32c(utf8Bytes(text))}`;

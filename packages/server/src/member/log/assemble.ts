@@ -31,11 +31,13 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
   const { node, storage, counters, observer } = context;
   const snapshots: SnapshotKeeper = new SnapshotKeeper({
     ...context,
-    record: (mark) => new Promise((resolve) => driver.recordSnapshot(mark, resolve)),
+    record: async (mark) => {
+      await context.history.saveTerms();
+      return new Promise((resolve) => driver.recordSnapshot(mark, resolve));
+    },
     confState: storage.initialState().confState,
     followers: () => node.status().progress,
     onSaved: (durationMs) => {
-      context.history.saveTerms();
       counters.snapshotsSaved++;
       observer?.snapshotSaved(durationMs);
     },
