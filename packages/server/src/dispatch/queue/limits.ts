@@ -32,6 +32,10 @@ export const latencyPeriodMs = 10_000;
 export const probeUnits = 32;
 export const probeSamples = 4;
 export const probeMs = 40;
+/** It also probes when writes take twice the target, at most this often. */
+export const probeIntervalMs = 2000;
+/** A probe replaces the lowest latency if at most this many entries, of all members, were applied during each of its writes. */
+export const probeEntries = 256;
 /** Units beyond the window for connections that have nothing waiting, and for lease revocations. */
 export const spareUnits = 64;
 export const revocationUnits = 256;

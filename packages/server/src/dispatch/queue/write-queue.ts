@@ -10,7 +10,9 @@ import { RequestQueue } from './request-queue.ts';
 import { memoryOf, unitsOf } from './write-cost.ts';
 import { Pool, WriteWindow } from './write-window.ts';
 
-export type WritingMember = Pick<MemberApi, 'propose' | 'kv' | 'leaderId'> & HasFitness & HasWriteProgress;
+export type WritingMember = Pick<MemberApi, 'propose' | 'kv' | 'leaderId' | 'appliedIndex'> &
+  HasFitness &
+  HasWriteProgress;
 
 interface Write {
   readonly op: RaftOp;
@@ -33,7 +35,7 @@ export class WriteQueue {
   constructor(member: WritingMember, clock: Clock, heldBack: HeldBack) {
     this.#member = member;
     this.#clock = clock;
-    this.#window = new WriteWindow(clock);
+    this.#window = new WriteWindow(clock, () => member.appliedIndex());
     this.#waiting = new RequestQueue({
       name: 'writes',
       clock,
@@ -131,10 +133,9 @@ export class WriteQueue {
     this.#waiting.extract(({ sink }) => sink.cancelled);
     this.#shed();
     const timeoutMs = this.#member.writeProgress?.requestTimeoutMs ?? 0;
-    // A member that applies nothing is not overloaded: it lacks a quorum or a disk.
-    const isStalled = this.#sweptMs - this.#appliedMs > timeoutMs / 2;
-    const error = isStalled ? errors.timeout : errors.tooManyRequests;
-    for (const { sink } of this.#waiting.expire(timeoutMs)) sink.failed(error);
+    // While the log advances, every write gets its turn. A member that applies nothing lacks a quorum or a disk.
+    if (this.#sweptMs - this.#appliedMs <= timeoutMs / 2) return;
+    for (const { sink } of this.#waiting.expire(timeoutMs)) sink.failed(errors.timeout);
   }
 
   /** Lets the owners of waiting writes send their clients to another member. */

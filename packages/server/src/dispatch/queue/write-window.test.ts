@@ -7,8 +7,9 @@ import { Pool, WriteWindow } from './write-window.ts';
 /** Members that keep their windows full. A round takes a fixed time, plus a time for each write of any member. */
 function flooded(members: number) {
   let nowMs = 0;
+  let applied = 0;
   const clock: Clock = { ...systemClock, nowMs: () => nowMs, wallMs: () => nowMs };
-  const windows = Array.from({ length: members }, () => new WriteWindow(clock));
+  const windows = Array.from({ length: members }, () => new WriteWindow(clock, () => applied));
   return (seconds: number, fixedMs: number, msPerWrite: number): { latencyMs: number; perSecond: number } => {
     const startedMs = nowMs;
     let [rounds, total] = [0, 0];
@@ -17,6 +18,7 @@ function flooded(members: number) {
       for (const window of windows) for (; window.hasRoom(); writes++) window.admit(Pool.window, 1);
       nowMs += fixedMs + writes * msPerWrite;
       total += writes;
+      applied += writes;
       for (const window of windows) {
         window.settle(0);
         window.applied();
@@ -32,6 +34,12 @@ test('latency does not creep up during a long flood, at one member or at all', (
     run(300, 1, 0.05);
     assert.ok(run(20, 1, 0.05).latencyMs <= 1 + members * minWindowUnits * 0.05);
   }
+});
+
+test('a disk that suddenly becomes slow gets a larger window within seconds', () => {
+  const run = flooded(1);
+  run(12, 1, 0.02);
+  assert.ok(run(5, 400, 0.02).perSecond > 4000);
 });
 
 test('the window grows for a distant or slow disk, and shrinks again afterwards', () => {

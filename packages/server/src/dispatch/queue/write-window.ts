@@ -6,6 +6,8 @@ import {
   latencyPeriodMs,
   maxWindowUnits,
   minWindowUnits,
+  probeEntries,
+  probeIntervalMs,
   probeMs,
   probeSamples,
   probeUnits,
@@ -27,10 +29,12 @@ interface Sample {
   readonly number: number;
   readonly startedMs: number;
   readonly unitsAhead: number;
+  readonly appliedIndex: number;
 }
 
 export class WriteWindow {
   readonly #clock: Clock;
+  readonly #appliedIndex: () => number;
   /** A ring with the cost and the pool of each write in flight, by its number. */
   readonly #costs = new Uint16Array(LEDGER_LENGTH);
   readonly #pools = new Uint8Array(LEDGER_LENGTH);
@@ -46,11 +50,13 @@ export class WriteWindow {
   #lowestMs = Number.POSITIVE_INFINITY;
   #previousLowestMs = Number.POSITIVE_INFINITY;
   /** Set while the window is narrowed, to time writes that have almost nothing ahead of them. */
-  #probe: { samples: number; totalMs: number } | undefined;
+  #probe: { samples: number; totalMs: number; isAlone: boolean } | undefined;
+  #probedMs = Number.NEGATIVE_INFINITY;
   #hasProbed = false;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, appliedIndex: () => number) {
     this.#clock = clock;
+    this.#appliedIndex = appliedIndex;
   }
 
   /** The window takes a write of any cost while it is not full, so that large ones are not starved. */
@@ -70,7 +76,12 @@ export class WriteWindow {
     this.#pools[at] = pool;
     if (this.#sample === undefined) {
       const unitsAhead = this.#used[Pool.window]!;
-      this.#sample = { number: this.#admitted, startedMs: this.#clock.nowMs(), unitsAhead };
+      this.#sample = {
+        number: this.#admitted,
+        startedMs: this.#clock.nowMs(),
+        unitsAhead,
+        appliedIndex: this.#appliedIndex(),
+      };
     }
     this.#used[pool]! += units;
   }
@@ -91,7 +102,7 @@ export class WriteWindow {
     const sample = this.#sample;
     if (sample === undefined || sample.number > this.#completed) return;
     this.#sample = undefined;
-    this.#adapt(this.#clock.nowMs() - sample.startedMs, sample.unitsAhead);
+    this.#adapt(this.#clock.nowMs() - sample.startedMs, sample);
     this.#wasFull = false;
   }
 
@@ -105,19 +116,28 @@ export class WriteWindow {
     this.#probe = undefined;
   }
 
-  #adapt(latencyMs: number, unitsAhead: number): void {
+  #adapt(latencyMs: number, { unitsAhead, appliedIndex }: Sample): void {
     this.#lowestMs = Math.min(this.#lowestMs, latencyMs);
     const probe = this.#probe;
     if (probe !== undefined) {
       if (unitsAhead > probeUnits) return;
       probe.totalMs += latencyMs;
+      probe.isAlone &&= this.#appliedIndex() - appliedIndex <= probeEntries;
       this.#hasProbed = ++probe.samples >= probeSamples || probe.totalMs >= probeMs;
-      if (this.#hasProbed) this.#probe = undefined;
+      if (!this.#hasProbed) return;
+      this.#probe = undefined;
+      this.#probedMs = this.#clock.nowMs();
+      // No backlog explains this latency, so a disk or the network has become slower.
+      const meanMs = probe.totalMs / probe.samples;
+      if (probe.isAlone && meanMs > this.#targetMs) {
+        this.#lowestMs = meanMs;
+        this.#previousLowestMs = meanMs;
+      }
       return;
     }
     if (this.#wasFull && this.#hasProbed) {
-      const lowestMs = Math.min(this.#lowestMs, this.#previousLowestMs);
-      const ratio = (targetLatencyFactor * lowestMs + targetLatencySlackMs) / Math.max(latencyMs, 1);
+      const ratio = this.#targetMs / Math.max(latencyMs, 1);
+      if (ratio < 0.5 && this.#clock.nowMs() - this.#probedMs >= probeIntervalMs) this.#hasProbed = false;
       const limit = Math.round(this.#limit * Math.max(0.5, Math.min(ratio, Math.sqrt(ratio), 2)));
       this.#limit = Math.max(minWindowUnits, Math.min(limit, maxWindowUnits));
     }
@@ -129,6 +149,10 @@ export class WriteWindow {
       this.#lowestMs = Number.POSITIVE_INFINITY;
       this.#hasProbed = false;
     }
-    if (this.#wasFull && !this.#hasProbed) this.#probe = { samples: 0, totalMs: 0 };
+    if (this.#wasFull && !this.#hasProbed) this.#probe = { samples: 0, totalMs: 0, isAlone: true };
+  }
+
+  get #targetMs(): number {
+    return targetLatencyFactor * Math.min(this.#lowestMs, this.#previousLowestMs) + targetLatencySlackMs;
   }
 }
