@@ -1,10 +1,17 @@
-// Findings about prefixes: the one that fills the store, and those that are at their quotas.
-import { OTHER, type PrefixSpace, type Space, sum } from '../activity/activity.ts';
-import { formatPercent, NEARLY_FULL_SHARE } from '../activity/quotas.ts';
+// Findings about prefixes: the one that fills the store, those that are at their quotas, and quotas that differ.
+import { OTHER, type PrefixQuota, type PrefixSpace, type Space, sum } from '../activity/activity.ts';
+import { formatPercent, NEARLY_FULL_SHARE, usedShare } from '../activity/quotas.ts';
 import { unescapeBytes } from '../bytes.ts';
 import { shellCommand } from '../printed-command.ts';
-import { topAt } from './commands.ts';
-import { type ClusterFacts, type Finding, responding } from './facts.ts';
+import { checkAgain, topAt } from './commands.ts';
+import {
+  type ClusterFacts,
+  type Finding,
+  isQuorate,
+  namesOf,
+  type RespondingMember,
+  responding,
+} from './facts.ts';
 
 /** These hold everything, so a quota on them would stop every write, as the store's does. */
 const ROOTS = ['/', '/registry/'];
@@ -38,17 +45,25 @@ function suggestedLimit({ keys, liveBytes }: PrefixSpace): string {
   return `${Math.max(1, roundDown(Math.floor(liveBytes / size)))}${unit}`;
 }
 
+/** For a quota that overlaps the prefix, so that the prefix cannot get one of its own. */
+function existingQuotaAdvice(quota: PrefixQuota, prefix: PrefixSpace): string {
+  if (!quota.isEnforced) return 'only warns; restart the members with --prefix-quota-mode=enforce';
+  if (!unescapeBytes(prefix.name).startsWith(unescapeBytes(quota.name)))
+    return `overlaps ${prefix.name}; lower or widen that one in --prefix-quota`;
+  const share = usedShare(quota);
+  return share >= 1
+    ? 'is full, so the prefix no longer grows'
+    : `is only ${formatPercent(share)} used; lower it in --prefix-quota to stop the growth sooner`;
+}
+
 function capAdvice(prefix: PrefixSpace, { quotas }: Space): string {
   const bytes = unescapeBytes(prefix.name);
   const existing = quotas.find(
     ({ name }) => bytes.startsWith(unescapeBytes(name)) || unescapeBytes(name).startsWith(bytes),
   );
-  if (existing !== undefined) {
-    return existing.isEnforced
-      ? `The quota on ${existing.name} overlaps ${prefix.name}; lower or widen that one in --prefix-quota.`
-      : `The quota on ${existing.name} only warns; restart the members with --prefix-quota-mode=enforce.`;
-  }
-  const escaped = prefix.name.replace(/[,=*\ufffd]/g, (character) =>
+  if (existing !== undefined)
+    return `The quota on ${existing.name} ${existingQuotaAdvice(existing, prefix)}.`;
+  const escaped = prefix.name.replace(/^["']|[,=*\ufffd]/g, (character) =>
     Array.from(new TextEncoder().encode(character), (byte) => `\\x${byte.toString(16)}`).join(''),
   );
   const flag = shellCommand(['--prefix-quota', `${escaped}=${suggestedLimit(prefix)}`]);
@@ -67,10 +82,51 @@ export function describeDominantPrefix({ space }: ClusterFacts): Pick<Finding, '
   return { problem: `${problem}.`, advice: ` ${capAdvice(prefix, space)}` };
 }
 
+function modeOf({ metrics }: RespondingMember): string {
+  return metrics.samples('quorate_prefix_quota_exceeded_total')[0]?.labels['mode'] ?? 'enforce';
+}
+
+/** With authentication a prefix shows only as its position in the setting, so only the limits can be compared. */
+function limitsOf({ metrics }: RespondingMember): string[] {
+  return metrics
+    .samples('quorate_prefix_quota_limit')
+    .map(({ labels, value }) => `${labels['prefix']?.replace(/^#\d+$/, '')} ${value} ${labels['resource']}`)
+    .sort();
+}
+
+/** Go members are left out, because they cannot be given the setting. */
+function* checkSameQuotas(facts: ClusterFacts): Generator<Finding> {
+  const members = responding(facts).filter(isQuorate);
+  const groups = new Map<string, { readonly names: string[]; readonly summary: string }>();
+  for (const member of members) {
+    const [limits, mode] = [limitsOf(member), modeOf(member)];
+    const count = `${limits.length} ${limits.length === 1 ? 'limit' : 'limits'}`;
+    const setting = [mode, ...limits].join('\n');
+    const group = groups.get(setting) ?? {
+      names: [],
+      summary: limits.length === 0 ? 'none' : `${count}, ${mode}`,
+    };
+    group.names.push(member.name);
+    groups.set(setting, group);
+  }
+  if (groups.size < 2) return;
+  const settings = Array.from(groups.values(), ({ names, summary }) => `${names.join(', ')} (${summary})`);
+  yield {
+    check: 'prefix-quotas-differ',
+    severity: 'warning',
+    members: namesOf(members),
+    problem: `The prefix quotas differ between members: ${settings.join('; ')}.`,
+    advice:
+      'A write is checked only by the member that receives it. Give every member the same --prefix-quota and --prefix-quota-mode.',
+    command: checkAgain(facts),
+  };
+}
+
 export function* checkPrefixQuotas(facts: ClusterFacts): Generator<Finding> {
+  yield* checkSameQuotas(facts);
   for (const member of responding(facts)) {
     const { metrics } = member;
-    const isEnforced = metrics.samples('quorate_prefix_quota_exceeded_total')[0]?.labels['mode'] !== 'warn';
+    const isEnforced = modeOf(member) !== 'warn';
     for (const { labels, value: limit } of metrics.samples('quorate_prefix_quota_limit')) {
       const { prefix = '', resource } = labels;
       const used = metrics.sum(
