@@ -50,6 +50,7 @@ test('a bad value is refused with the reason', () => {
     [['/a/ =1MiB', '/a\n/=1MiB'], /control character or ends in a space/],
     [['/a\\b=1MiB', '/a\\x1=1MiB'], /backslash/],
     [['/a/*=1MiB'], /not a pattern/],
+    [['"/a/"=1MiB', "'/a/'=1MiB", '/a/=1B,"/b/=1B'], /starts with a quote/],
   ];
   for (const [values, reason] of reasons) {
     for (const value of values)

@@ -30,6 +30,10 @@ const SUSPECT_PREFIXES: readonly (readonly [RegExp, string])[] = [
     /=[\d.]+(keys?|B|[KMGT]iB)/,
     'separate quotas with commas; if the "=" is part of the prefix, write it as \\x3d',
   ],
+  [
+    /^["']/,
+    'the prefix starts with a quote; leave it out, or write it as \\x22 or \\x27 if the keys contain it',
+  ],
   [/\*$/, 'a prefix is not a pattern; leave out the "*", or write it as \\x2a if the keys contain it'],
 ];
 
