@@ -13,7 +13,8 @@ const STORE_FLAGS = [`--quota-backend-bytes=${16 * 2 ** 20}`, `--prefix-quota=${
 const REPORT_BYTES = 64 * 1024;
 const WRITERS = 16;
 const REPORTS_PER_WRITER = 32;
-const REFUSAL = /prefix quota exceeded: \\"\/registry\/quorate.test\/reports\/\\" is limited to 2 MiB/;
+const REFUSAL =
+  /status 500: .*prefix quota exceeded: \\"\/registry\/quorate.test\/reports\/\\" is limited to 2 MiB/;
 
 async function request(method: string, path: string, body?: object): Promise<object> {
   const response = await fetch(API_URL + path, {
@@ -106,7 +107,7 @@ export const kubernetesQuota: Scenario = {
     check('the count survives SIGKILL of the member');
     const beforeCrash = await usedBytes();
     await stop(member, 'SIGKILL');
-    await startStore(STORE_FLAGS);
+    let store = await startStore(STORE_FLAGS);
     assert.equal(await usedBytes(), beforeCrash);
     await retry(() => request('GET', `${REPORTS}/${first}`));
     await assert.rejects(createReport('one-more'), REFUSAL);
@@ -114,6 +115,21 @@ export const kubernetesQuota: Scenario = {
     check('a delete makes room');
     await request('DELETE', `${REPORTS}/${second}`);
     await createReport('one-more');
+
+    check('a full byte quota refuses to delete an object with finalizers, and a full key quota does not');
+    await request('DELETE', `${REPORTS}/one-more`);
+    const metadata = { name: 'guarded', finalizers: ['quorate.test/cleanup'] };
+    await request('POST', REPORTS, { apiVersion: 'quorate.test/v1', kind: 'Report', metadata });
+    const lowerQuota = async (limit: string): Promise<void> => {
+      await stop(store, 'SIGKILL');
+      store = await startStore([`--prefix-quota=${PREFIX}=${limit}`]);
+      await retry(() => request('GET', `${REPORTS}/guarded`));
+    };
+    await lowerQuota('1KiB');
+    await assert.rejects(request('DELETE', `${REPORTS}/guarded`), /status 500: .*prefix quota exceeded/);
+    await request('DELETE', `${REPORTS}/${first}`);
+    await lowerQuota('1keys');
+    await request('DELETE', `${REPORTS}/guarded`);
     await whenOk(`${API_URL}/readyz`);
   },
 };
