@@ -8,12 +8,11 @@ import {
   renameDurably,
   writeFileDurably,
 } from '@quorate/base';
-import { historyPath } from '@quorate/storage';
 import { type DataPaths, dataPaths } from './data-dir.ts';
 
 const CHUNK_BYTES = 2 ** 20;
-/** Locks, and the WAL's preallocated segments. */
-const SKIPPED = /^\.lock|^lock\.mdb$|^lost\+found$|\.tmp$/;
+/** Locks, reserved space, and the WAL's preallocated segments. */
+const SKIPPED = /^reserve$|^\.lock|^lock\.mdb$|^lost\+found$|\.tmp$/;
 
 /** The copy gets its name when it is complete. It holds the WAL even if the member keeps that elsewhere. @throws FatalError, DiskError */
 export function copyMember(disk: Disk, from: DataPaths, directory: string): void {
@@ -22,7 +21,12 @@ export function copyMember(disk: Disk, from: DataPaths, directory: string): void
   const files = [
     ...filesIn(disk, from.snapDir, to.snapDir),
     ...filesIn(disk, from.walDir, to.walDir),
-    ...filesIn(disk, historyPath(from.memberDir), historyPath(to.memberDir)),
+    // The history, and the files that keep a forked or doubtful member from starting or voting.
+    ...disk.list(from.memberDir).flatMap((name) => {
+      const source = joinPath(from.memberDir, name);
+      if (SKIPPED.test(name) || disk.stat(source)?.isDirectory !== false) return [];
+      return filesIn(disk, source, joinPath(to.memberDir, name));
+    }),
   ];
   const neededBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const { freeBytes } = disk.space(parentPath(directory));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, truncateSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Disk, nodeDisk, seededRandom, systemClock } from '@quorate/base';
@@ -86,6 +86,16 @@ test('a recovery keeps every entry, bumps the revision once, and can be repeated
     assert.deepEqual(member.agreement.history()?.ancestors, [before.history?.id]);
     await member.stop();
   }
+});
+
+test('the copy keeps the files that hold a member back, so that an undo does not lift a refusal', async (t) => {
+  const keepAlive = setInterval(() => {}, 60_000);
+  t.after(() => clearInterval(keepAlive));
+  const place = await withoutQuorum(t);
+  const kept = ['catch-up', 'home', 'superseded', 'terms'];
+  for (const name of [...kept, 'reserve']) writeFileSync(join(place.directory, 'member', name), '1\n');
+  const copy = join((await recover(place))!.copy, 'member');
+  assert.deepEqual(readdirSync(copy).sort(), [...kept, 'history', 'wal'].sort());
 });
 
 test('a survivor whose last WAL record was torn by a power failure is recovered without it', async (t) => {
