@@ -80,6 +80,10 @@ export async function openLog(
       entries: contents.entries.length,
     });
     const isEmpty = snapshot === undefined && contents.entries.length === 0;
+    // The history and any refusal went with the store. A recovered WAL would make this member a cluster of its own.
+    if (!isEmpty && options.origin?.lacksStore === true) {
+      throw new UnusableData('no store', `${paths.walDir} holds a WAL, but ${paths.dataDir} has no store`);
+    }
     if (options.discover !== undefined && !isEmpty) {
       logger.warn('discovery is ignored since cluster already initialized; valid logs are found', {
         'wal-dir': paths.walDir,

@@ -90,6 +90,8 @@ export interface MemberOrigin {
   readonly foundedWith: readonly string[];
   /** The data directory is not the one in which this member last served, but a copy of its files. */
   readonly isCopy?: boolean;
+  /** There is only a separate WAL. The start then fails with `UnusableData` if that has entries. */
+  readonly lacksStore?: boolean;
   /** Called when the WAL is open. */
   readonly onOpened?: (identity: OpenedIdentity) => void;
 }
@@ -98,6 +100,8 @@ export type DataTrouble =
   | 'blank'
   | 'damaged log'
   | 'damaged store'
+  /** A separate WAL is left, but the data directory is empty. */
+  | 'no store'
   | 'removed'
   | 'superseded'
   /** The log lacks entries that this member has acknowledged. */

@@ -33,6 +33,15 @@ export function dataPaths(dataDir: string, walDir: string | undefined): DataPath
   };
 }
 
+export function hasSeparateWal({ memberDir, walDir }: DataPaths): boolean {
+  return walDir !== joinPath(memberDir, 'wal');
+}
+
+/** Names, for a message, everything that must be moved away before the member counts as empty. */
+export function describeMemberFiles(paths: DataPaths): string {
+  return hasSeparateWal(paths) ? `${paths.memberDir} and the WAL files in ${paths.walDir}` : paths.memberDir;
+}
+
 /** Creates what is missing (0700), durably: a log in a directory that a power failure takes away would be lost with it. @throws FatalError */
 export function makeDataDirs(disk: Disk, paths: DataPaths): void {
   try {

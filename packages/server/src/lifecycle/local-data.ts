@@ -2,7 +2,7 @@
 import { type Disk, DiskError, FatalError, joinPath, makeDirectoryDurable } from '@quorate/base';
 import { StoreDamageError, storeFilePath, Wal, WalError } from '@quorate/storage';
 import { UnusableData } from '../contracts/healing.ts';
-import type { DataPaths } from '../datadir/data-dir.ts';
+import { type DataPaths, hasSeparateWal } from '../datadir/data-dir.ts';
 import { WrongHistoryError } from '../membership/wrong-history.ts';
 import { CORRUPT_SUFFIX } from '../snapshot/install.ts';
 
@@ -10,7 +10,16 @@ const list = (disk: Disk, path: string): string[] => (disk.stat(path) === undefi
 
 /** Whether there is anything to restart from. Only a start can tell whether it is usable. */
 export function hasData(disk: Disk, paths: DataPaths): boolean {
-  return Wal.exists(disk, paths.walDir) || list(disk, paths.snapDir).some((name) => /^db|\.snap/.test(name));
+  return Wal.exists(disk, paths.walDir) || hasStore(disk, paths);
+}
+
+/** Whether the data directory was emptied, or is not mounted, while --wal-dir may still hold the log. */
+export function lacksStore(disk: Disk, paths: DataPaths): boolean {
+  return hasSeparateWal(paths) && !hasStore(disk, paths);
+}
+
+function hasStore(disk: Disk, { snapDir }: DataPaths): boolean {
+  return list(disk, snapDir).some((name) => /^db|\.snap/.test(name));
 }
 
 /** Undefined for failures that a new identity would not fix, such as I/O errors or a port in use. */
@@ -43,7 +52,7 @@ export function setAside(disk: Disk, paths: DataPaths, wallMs: number): string {
     const isTaken = (path: string): boolean => disk.stat(path) !== undefined;
     for (let n = 2; isTaken(`${memberDir}.${suffix}`) || isTaken(joinPath(walDir, suffix)); n++)
       suffix = `set-aside-${time}-${n}`;
-    if (walDir !== joinPath(memberDir, 'wal') && Wal.exists(disk, walDir)) {
+    if (hasSeparateWal(paths) && Wal.exists(disk, walDir)) {
       // The directory may be a mount point, and may hold other files.
       const target = joinPath(walDir, suffix);
       makeDirectoryDurable(disk, target);
@@ -87,8 +96,7 @@ function setAsideStores(disk: Disk, { snapDir, backendDir }: DataPaths): string[
 /** Old data stays on the disk, so a second copy of the store and of its recent entries must fit. @throws FatalError, DiskError */
 export function checkRoomBeside(disk: Disk, paths: DataPaths): void {
   const storeBytes = sizeOf(disk, storeFilePath(paths.backendDir));
-  const isWalHere = paths.walDir === joinPath(paths.memberDir, 'wal');
-  const walBytes = isWalHere ? Math.min(storeBytes, sizeOf(disk, paths.walDir)) : 0;
+  const walBytes = hasSeparateWal(paths) ? 0 : Math.min(storeBytes, sizeOf(disk, paths.walDir));
   const shortage = shortageOf(disk, paths, paths.memberDir, storeBytes + walBytes);
   if (shortage === undefined) return;
   const kept = [paths.memberDir, ...setAsideDirectories(disk, paths)];

@@ -148,6 +148,14 @@ test('a reverted member is replaced through a quorum, and restarts without one',
   assert.equal(outcome(seeing(empty('b'), member({ hasQuorum: false }), { unusable })), 'restart');
 });
 
+test('a WAL without a store is replaced through a quorum, and replayed only by a member without peers', () => {
+  const unusable = new UnusableData('no store', 'there is no store');
+  assert.equal(outcome(seeing(member(), member(), { unusable })), REPLACES_A);
+  const seen = seeing(silent, member({ hasQuorum: false }), { unusable });
+  assert.match(outcome(seen), /^wait: there is no store.*start it once without --self-heal/);
+  assert.equal(outcome({ ...seen, peers: seen.peers.slice(0, 1) }), 'restart');
+});
+
 test('silent peers are not described as a new cluster', () => {
   assert.match(outcome(seeing(silent, silent)), /^wait: cannot tell yet whether a cluster exists/);
 });

@@ -96,6 +96,13 @@ export function decide(seen: Observation): Decision {
   const { unusable } = seen;
   // If a majority was reverted, nobody can replace them. The member with the lost entries can still be elected.
   if (unusable?.trouble === 'reverted') return seen.hasListened ? { action: 'restart' } : AGAIN;
+  if (unusable?.trouble === 'no store') {
+    if (!seen.hasListened) return AGAIN;
+    if (others.length === 0) return { action: 'restart' };
+    return wait(
+      `${unusable.message}, and the other members have no quorum. If the data directory was lost, and not moved aside on purpose, start it once without --self-heal to replay the WAL`,
+    );
+  }
   // Nobody can replace a lone member, and the next start may be able to resync a damaged store.
   if (unusable !== undefined && (others.length === 0 || unusable.trouble === 'damaged store'))
     return seen.hasListened ? { action: 'exit', reason: unusable.message } : AGAIN;

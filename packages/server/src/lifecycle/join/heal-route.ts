@@ -1,7 +1,7 @@
 // --self-heal: a member restarts on its data, or gets a new identity if it has none or cannot use it.
 import { type FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
-import { asUnusable, hasData, setAsideDirectories } from '../local-data.ts';
+import { asUnusable, hasData, lacksStore, setAsideDirectories } from '../local-data.ts';
 import type { HealParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
@@ -80,7 +80,7 @@ export class HealRoute implements Route {
       throw failure;
     }
     if (unusable === undefined && hasData(parts.disk, parts.paths))
-      return { ...RESTART, isCopy: isCopy(parts) };
+      return { ...RESTART, isCopy: isCopy(parts), lacksStore: lacksStore(parts.disk, parts.paths) };
     return findPlace(parts, unusable, signal);
   }
 

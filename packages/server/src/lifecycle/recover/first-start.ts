@@ -6,7 +6,7 @@ import { type History, readHistory } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
-import type { DataPaths } from '../../datadir/data-dir.ts';
+import { type DataPaths, describeMemberFiles, hasSeparateWal } from '../../datadir/data-dir.ts';
 import { markSuperseded, supersededPath } from '../../datadir/superseded.ts';
 import { objectionTo, permit, type Step } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
@@ -136,7 +136,7 @@ export function giveWayTo(
   rememberPeers(parts.disk, parts.paths, [[url]]);
   const error = new WrongHistoryError(
     'sibling',
-    `another survivor was recovered too (${url}), and has every write of this one. This member's data is unchanged. To rejoin, start it with --self-heal, or move ${parts.paths.memberDir} aside and use --join`,
+    `another survivor was recovered too (${url}), and has every write of this one. This member's data is unchanged. To rejoin, start it with --self-heal, or move ${describeMemberFiles(parts.paths)} aside and use --join`,
   );
   markSuperseded(parts.disk, parts.paths.memberDir, error);
   return error;
@@ -149,10 +149,9 @@ function refuse({ disk, paths }: FirstStartParts, kind: 'recovered' | 'restored'
     .filter((name) => /^before-recover-\d+$/.test(name))
     .sort((a, b) => a.length - b.length || (a < b ? -1 : 1))
     .at(-1);
-  const wal =
-    walDir === joinPath(memberDir, 'wal')
-      ? ''
-      : `, and exchange the files in ${walDir} for those in its wal directory`;
+  const wal = hasSeparateWal(paths)
+    ? `, and exchange the files in ${walDir} for those in its wal directory`
+    : '';
   const undo =
     kind === 'recovered' && copy !== undefined
       ? ` To undo the recovery, move ${memberDir} aside and put ${joinPath(joinPath(dataDir, copy), 'member')} in its place${wal}.`
@@ -160,7 +159,7 @@ function refuse({ disk, paths }: FirstStartParts, kind: 'recovered' | 'restored'
   const error = new WrongHistoryError(
     'refused',
     `this member was ${kind}, but ${objection}. It will not start until you decide.${undo} ` +
-      `To keep their data, move ${memberDir} aside and start this member with --self-heal, or remove it from the cluster and use --join. ` +
+      `To keep their data, move ${describeMemberFiles(paths)} aside and start this member with --self-heal, or remove it from the cluster and use --join. ` +
       `To replace their data with this member's, stop them, delete ${supersededPath(memberDir)} and start this member first`,
   );
   markSuperseded(disk, memberDir, error);

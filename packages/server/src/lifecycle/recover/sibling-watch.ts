@@ -3,6 +3,7 @@
 import { DiskError, type Timer } from '@quorate/base';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
+import { describeMemberFiles } from '../../datadir/data-dir.ts';
 import { markSuperseded, supersededPath } from '../../datadir/superseded.ts';
 import { permit } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
@@ -78,7 +79,7 @@ function stopFor({ disk, paths, logger }: Parts, url: string): WrongHistoryError
   const error = new WrongHistoryError(
     'refused',
     `another survivor was recovered too and is serving (${url}), and this member may have the only copy of acknowledged writes. ` +
-      `This member's data is unchanged. ${rescueAdvice(paths)} Then move ${paths.memberDir} aside, and start this member with --self-heal or --join. ` +
+      `This member's data is unchanged. ${rescueAdvice(paths)} Then move ${describeMemberFiles(paths)} aside, and start this member with --self-heal or --join. ` +
       `To keep this member's data instead, stop the other cluster, move its data directories aside, and delete ${supersededPath(paths.memberDir)}`,
   );
   rememberPeers(disk, paths, [[url]]);
