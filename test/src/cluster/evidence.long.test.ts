@@ -30,7 +30,7 @@ function paste(command: string, env: Record<string, string> = {}): Child {
 
 /** The commands that a member has quoted in its log, in order. */
 function commandsIn({ log }: TestMember): string[] {
-  return [...log.matchAll(/\\"((?:etcd|cp )[^"]*)\\"/g)].map(([, command]) => command!);
+  return [...log.matchAll(/\\"((?:etcd|mkdir |env |ETCDCTL_)[^"]*)\\"/g)].map(([, command]) => command!);
 }
 
 const rootAt = ({ clientURL }: { clientURL: string }) => ({
@@ -182,11 +182,13 @@ test(`mistakes lose no acknowledged write (seed ${SEED})`, async (t) => {
       );
       assert.match(await paste(compare!).exited, /only-there/);
       assert.equal(await paste(duplicate!).ended, 0);
-      const rescued = paste(serve!);
+      assert.notEqual(await paste(duplicate!).ended, 0, 'a second copy must not be merged into the first');
+      // The operator's shell has the service's settings, which name the original.
+      const settings = { ETCD_DATA_DIR: c.dataDir, ETCD_WAL_DIR: join(c.dataDir, 'member/wal') };
+      const rescued = paste(serve!, settings);
       t.after(rescued.kill);
       await rescued.prints(READY);
-      const { ETCDCTL_USER } = rootAt(spare);
-      assert.match(await paste(read!, { ETCDCTL_USER }).exited, /^only-there$/m);
+      assert.match(await paste(read!, rootAt(a)).exited, /^only-there$/m);
       await keep(a);
       await rescued.kill();
       rmSync(duplicate!.split(' ').at(-1)!, { recursive: true });
@@ -283,4 +285,28 @@ test(`mistakes lose no acknowledged write (seed ${SEED})`, async (t) => {
     assert.deepEqual((await roster(b)).find((member) => member.ID === ID)?.peerURLs, [a.peerURL]);
     await check();
   });
+});
+
+test('a refused member whose separate WAL was left in place joins, instead of serving alone', async (t) => {
+  const { cluster, start, asRoot, voters } = await setUp(t, Array(3).fill('ours'), { mutualTls: true });
+  const [a, b, c] = cluster.members as [TestMember, TestMember, TestMember];
+  const walDir = `--wal-dir=${a.dataDir}.wal`;
+  start(a, walDir);
+  for (const member of [b, c]) start(member);
+  for (const member of cluster.members) await logs(member, READY);
+  await enableAuth(a);
+  await kill(a);
+  await utl('recover', '--data-dir', a.dataDir, walDir, '--yes');
+  await eventually('a write', 30_000, () => asRoot(b, (root) => root.put('later')).then(() => true));
+  start(a, walDir);
+  await logs(a, 'a majority of its former cluster is running');
+  await a.ended();
+  const refusal = a.log;
+  renameSync(join(a.dataDir, 'member'), join(a.dataDir, 'mistake'));
+  start(a, walDir);
+  await logs(a, READY);
+  assert.match(a.log, /set the old data aside/);
+  await logs(a, JOINED);
+  assert.equal(await voters(a), 'm1,m2,m3');
+  assert.match(refusal, /To keep their data, move \S+ and the WAL files in \S+\.wal aside/);
 });

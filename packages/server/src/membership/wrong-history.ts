@@ -25,7 +25,7 @@ export class WrongHistoryError extends FatalError {
 }
 
 const REJOIN =
-  'To rejoin, move its data directory aside, run "etcdctl member remove" if the cluster still lists it, and start it with --join';
+  'To rejoin, move its data directory aside, with any separate WAL, run "etcdctl member remove" if the cluster still lists it, and start it with --join';
 
 export function superseded(peer: bigint): WrongHistoryError {
   return new WrongHistoryError(
@@ -55,7 +55,10 @@ export function outvoted(peers: readonly bigint[]): WrongHistoryError {
   );
 }
 
-/** How to see and save the writes that only this data directory has. The copy serves on loopback ports that no peer dials. */
+/**
+ * How to see and save the writes that only this data directory has. The copy serves on loopback ports that no peer dials. It gets
+ * an empty environment, because ETCD_WAL_DIR or ETCD_ARCHIVE_URL in the operator's shell would make it write to the originals.
+ */
 export function rescueAdvice({
   dataDir,
   walDir,
@@ -70,9 +73,10 @@ export function rescueAdvice({
   const copyWal = isApart ? ` && cp -aT ${wal} ${shellWord(walIn(copy))}` : '';
   return (
     `To compare, run "etcdutl dump-logs --start-index=1 ${isApart ? `--wal-dir=${wal} ` : ''}${dir}", and the same on one of the others. ` +
-    `To read and save its writes, run "cp -aT ${dir} ${shellWord(copy)}${copyWal}", ` +
-    `start "etcd --force-new-cluster --data-dir=${shellWord(copy)} --listen-client-urls=${client} --advertise-client-urls=${client} --listen-peer-urls=http://127.0.0.1:0", ` +
-    `and run "etcdctl --endpoints=${client} get --prefix ''".`
+    `To read and save its writes, run "mkdir ${shellWord(copy)} && cp -aT ${dir} ${shellWord(copy)}${copyWal}", ` +
+    `start "env -i PATH=$PATH etcd --force-new-cluster --data-dir=${shellWord(copy)} --listen-client-urls=${client} --advertise-client-urls=${client} --listen-peer-urls=http://127.0.0.1:0", ` +
+    `and run "ETCDCTL_ENDPOINTS=${client} etcdctl get --prefix ''". ` +
+    "With authentication, add --user, or to log in with a certificate, give the copy https client URLs and this member's --cert-file, --key-file, --trusted-ca-file and --client-cert-auth."
   );
 }
 
