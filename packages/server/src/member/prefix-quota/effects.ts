@@ -9,6 +9,8 @@ export type KeyWrite = Extract<RaftOp, { kind: 'put' | 'deleteRange' | 'txn' }>;
 export interface Effect {
   readonly puts: PutRequest[];
   readonly deletes: DeleteRangeRequest[];
+  /** Whether it makes all of the puts. If not, a smaller value makes no room. */
+  isCertain: boolean;
 }
 
 /** Whether compares will hold at apply; undefined if that is not known. */
@@ -22,10 +24,10 @@ export function isKeyWrite(op: RaftOp | InternalOp): op is KeyWrite {
 
 /** One effect, or one per branch of a txn whose compares are not predicted. */
 export function effectsOf(op: KeyWrite, predict: Predict): Effect[] {
-  if (op.kind === 'put') return [{ puts: [op.request], deletes: [] }];
-  if (op.kind === 'deleteRange') return [{ puts: [], deletes: [op.request] }];
+  if (op.kind === 'put') return [{ puts: [op.request], deletes: [], isCertain: true }];
+  if (op.kind === 'deleteRange') return [{ puts: [], deletes: [op.request], isCertain: true }];
   return branchesOf(op.request, predict).map((ops) => {
-    const effect: Effect = { puts: [], deletes: [] };
+    const effect: Effect = { puts: [], deletes: [], isCertain: true };
     collect(ops, predict, effect);
     return effect;
   });
@@ -68,8 +70,9 @@ function collect(ops: readonly RequestOp[], predict: Predict, effect: Effect): v
     else if (requestTxn !== undefined) {
       const branches = branchesOf(requestTxn, predict);
       // Nested branches are merged, because their combinations are exponential. Neither's deletes are certain then.
-      const target = branches.length === 1 ? effect : { puts: effect.puts, deletes: [] };
+      const target = branches.length === 1 ? effect : { ...effect, deletes: [] };
       for (const branch of branches) collect(branch, predict, target);
+      if (branches.length > 1) effect.isCertain = false;
     }
   }
 }

@@ -24,15 +24,11 @@ export function intersection(a: Span, b: Span): Span | undefined {
   return start < end ? { start, end } : undefined;
 }
 
-const isOneKey = ({ start, end }: Span): boolean => end === `${start}\0`;
+export const isOneKey = ({ start, end }: Span): boolean => end === `${start}\0`;
 
 export class KeySet {
   readonly #keys = new Set<string>();
   readonly #ranges: Span[] = [];
-
-  addKey(key: string): void {
-    this.#keys.add(key);
-  }
 
   add(span: Span): void {
     if (isOneKey(span)) this.#keys.add(span.start);

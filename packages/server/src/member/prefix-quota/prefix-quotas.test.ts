@@ -163,6 +163,36 @@ test('concurrent txns can neither share the room of one delete nor hide behind a
   assert.equal(stored(member, 'a/').keys, 1);
 });
 
+test('an update in flight does not keep room that a later txn gives to another key', async (t) => {
+  const { member, send } = await start(t, ['a/=1keys', 'b/=1keys', 'c/=14B']);
+  await send(putOp('a/1', ''), putOp('b/1', ''), putOp('c/1', 'large'), putOp('c/2', ''));
+  const moves = [
+    [putOp('a/1', ''), [del('a/1'), put('a/2')]],
+    [putOp('b/1', ''), [del('b/', 'b/2'), put('b/2')]],
+    [putOp('c/1', 'large'), [put('c/1'), put('c/2', 'large')]],
+  ] as const;
+  for (const [update, success] of moves) {
+    const move = txnOp({ success: [...success] });
+    assert.deepEqual(await send(update, move, { ...update }), ['ok', 'ok', 'refused']);
+  }
+  assert.deepEqual([stored(member, 'a/').keys, stored(member, 'b/').keys], [1, 1]);
+  assert.equal(stored(member, 'c/').bytes, 11);
+});
+
+test('a branch that may not be taken makes no room', async (t) => {
+  const { send } = await start(t, ['a/=1keys', 'b/=1keys', 'c/=11B']);
+  await send(putOp('a/1', ''), putOp('c/1', 'large'), putOp('c/2', ''));
+  const compare = hasVersion('flag', 9);
+  const move = txnOp({ compare, success: [del('a/1'), put('a/2')] });
+  assert.deepEqual(await send(putOp('flag', ''), move, putOp('a/2', '')), ['ok', 'ok', 'refused']);
+  const either = txnOp({ compare, success: [del('a/1'), put('a/2')], failure: [put('a/1')] });
+  assert.deepEqual(await send(putOp('flag', ''), either, putOp('a/1', '')), ['ok', 'ok', 'refused']);
+  const oneOfTwo = txnOp({ compare, success: [put('b/1')], failure: [put('b/2')] });
+  assert.deepEqual(await send(oneOfTwo, putOp('b/1', '')), ['ok', 'refused']);
+  const swap = txnOp({ success: [nested({ compare, success: [put('c/1')] }), put('c/2', 'large')] });
+  assert.deepEqual(await send(putOp('flag', ''), swap), ['ok', 'refused']);
+});
+
 test('a write that fails or is cancelled keeps no room', async (t) => {
   const { member, send } = await start(t, ['a/=1keys'], { maxRequestBytes: 200 });
   assert.match(`${await send(putOp('a/1', '', { lease: 5n }))}`, /lease not found/);

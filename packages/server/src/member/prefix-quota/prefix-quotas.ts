@@ -145,8 +145,7 @@ export class PrefixQuotas {
 
   #admit(op: KeyWrite, effects: readonly Effect[], projected: Iterable<Quota> = []): void {
     for (const quota of projected) {
-      const projection = this.#projectionOf(quota);
-      for (const effect of effects) projection.add(effect);
+      this.#projectionOf(quota).add(effects);
       // Making the projection reset the estimate to the writes before this one.
       this.#estimate(quota, effects);
     }
@@ -178,13 +177,13 @@ export class PrefixQuotas {
   #projectionOf(quota: Quota): Projection {
     const cached = this.#projections.get(quota);
     if (cached !== undefined) return cached;
-    const projection = new Projection(this.#usage, quota.used, quota.span);
+    const projection = new Projection(this.#usage, quota.used, quota.span, quota.limit);
     quota.estimate.keys = 0;
     quota.estimate.bytes = 0;
     for (const op of this.#options.proposals.unappliedOps()) {
       if (!isKeyWrite(op)) continue;
       const effects = this.#predicted.get(op.request) ?? effectsOf(op, unpredictable);
-      for (const effect of effects) projection.add(effect);
+      projection.add(effects);
       this.#estimate(quota, effects);
     }
     this.#cacheForTurn();

@@ -3,7 +3,7 @@ import { keyFromLatin1, latin1Key } from '@quorate/base';
 import type { CountedPrefix, PrefixUsage } from '@quorate/storage';
 import type { Amount } from '../../contracts/prefix-quota.ts';
 import type { Effect } from './effects.ts';
-import { intersection, KeySet, NO_END, type Span, spanOf } from './key-set.ts';
+import { intersection, isOneKey, KeySet, NO_END, type Span, spanOf } from './key-set.ts';
 
 export class Projection {
   /** Only growth is added: a delete or a smaller value makes room when it is applied. */
@@ -11,16 +11,18 @@ export class Projection {
   readonly #usage: PrefixUsage;
   readonly #counted: CountedPrefix;
   readonly #span: Span;
-  /** The largest size that a write in flight gives to each key. */
+  readonly #limit: Amount;
+  /** The size up to which each key has room, whichever writes in flight succeed. */
   readonly #claimed = new Map<string, number>();
   /** Keys whose room a txn in flight uses for other keys. They count as absent, so that the room is not used twice. */
   readonly #spent = new KeySet();
 
-  constructor(usage: PrefixUsage, counted: CountedPrefix, span: Span) {
+  constructor(usage: PrefixUsage, counted: CountedPrefix, span: Span, limit: Amount) {
     this.total = { keys: counted.keys, bytes: counted.bytes };
     this.#usage = usage;
     this.#counted = counted;
     this.#span = span;
+    this.#limit = limit;
   }
 
   /** The net growth. It is exact if positive; the deletes are examined only until they outweigh the puts. */
@@ -31,7 +33,8 @@ export class Projection {
       const stored = this.#storedSize(key);
       const largest = Math.max(stored, this.#claimed.get(key) ?? 0);
       if (largest === 0) growth.keys++;
-      growth.bytes += size > largest ? size - largest : Math.min(0, size - stored);
+      if (size > largest) growth.bytes += size - largest;
+      else if (size < stored && effect.isCertain) growth.bytes -= stored - size;
     }
     const deleted = new Set<string>();
     for (const { start, end } of this.#deletedSpans(effect)) {
@@ -48,30 +51,40 @@ export class Projection {
     return growth;
   }
 
-  /** Counts an admitted write. */
-  add(effect: Effect): void {
-    const shrunk: string[] = [];
+  /** Counts an admitted write, which will have one of these effects. */
+  add(effects: readonly Effect[]): void {
+    const puts = this.#sizesOf({ puts: effects.flatMap((effect) => effect.puts) });
     let grows = false;
-    for (const [key, size] of this.#sizesOf(effect)) {
-      const stored = this.#storedSize(key);
-      const claimed = this.#claimed.get(key) ?? 0;
-      const largest = Math.max(stored, claimed);
+    for (const [key, size] of puts) {
+      const largest = Math.max(this.#storedSize(key), this.#claimed.get(key) ?? 0);
       if (largest === 0) this.total.keys++;
       this.total.bytes += Math.max(0, size - largest);
-      this.#claimed.set(key, Math.max(size, claimed));
-      if (size < stored) shrunk.push(key);
       grows ||= size > largest;
     }
-    if (!grows) return;
-    for (const key of shrunk) this.#spent.addKey(key);
-    for (const span of this.#deletedSpans(effect)) this.#spent.add(span);
+    if (!grows || (this.total.keys <= this.#limit.keys && this.total.bytes <= this.#limit.bytes)) {
+      for (const [key, size] of puts) this.#claimed.set(key, Math.max(size, this.#claimed.get(key) ?? 0));
+      return;
+    }
+    // The room for this growth depends on the branch that is taken, so no later write may count on it.
+    for (const effect of effects) {
+      for (const [key, size] of this.#sizesOf(effect))
+        if (size < this.#storedSize(key)) this.#spend(spanOf(keyFromLatin1(key)));
+      for (const span of this.#deletedSpans(effect)) this.#spend(span);
+    }
+  }
+
+  /** Earlier claims on these keys end too, because a later write could otherwise take their room back. */
+  #spend(span: Span): void {
+    this.#spent.add(span);
+    for (const key of isOneKey(span) ? [span.start] : this.#claimed.keys())
+      if (span.start <= key && key < span.end) this.#claimed.delete(key);
   }
 
   #storedSize(key: string): number {
     return this.#spent.has(key) ? 0 : this.#usage.sizeOf(keyFromLatin1(key));
   }
 
-  #sizesOf({ puts }: Effect): Map<string, number> {
+  #sizesOf({ puts }: Pick<Effect, 'puts'>): Map<string, number> {
     const sizes = new Map<string, number>();
     for (const { key, value, ignoreValue } of puts) {
       // With ignore_value, a put keeps the size or fails.
