@@ -12,6 +12,8 @@ export type Claim =
   | { readonly by: 'own addition'; readonly isLearner: boolean }
   /** `leadsHere`: this process has responded at the URL, or the cluster has dialled it. */
   | { readonly by: 'peer URL'; readonly leadsHere: boolean }
+  /** This process has that member's own data directory, and not a copy, so the member cannot restart elsewhere. */
+  | { readonly by: 'own disk' }
   /** Never enough: that member may be restarting, however long it takes. */
   | { readonly by: 'name' };
 
@@ -100,6 +102,8 @@ function objectionToRemoval(id: string, claim: Claim): string | undefined {
     case 'peer URL':
       if (claim.leadsHere) return undefined;
       return `member ${id} has this member's peer URL, but nothing shows that the URL leads to this process; check --initial-advertise-peer-urls and --listen-peer-urls`;
+    case 'own disk':
+      return undefined;
     case 'name':
       return (
         `member ${id} has this member's name and another peer URL, and may only be restarting. If it will return, change --name. ` +

@@ -90,7 +90,7 @@ test('does not choose between two clusters', () => {
   assert.match(outcome(seeing(member(), member({ clusterId: 7n }))), /^wait.*different clusters/);
 });
 
-test('a new member removes nobody, and a namesake is removed only if its URL leads to this process', () => {
+test('a new member removes nobody, and a namesake is removed only for its own URL or disk', () => {
   const others = plan.members.filter(({ name }) => name !== 'a');
   assert.equal(outcome(seeing(member({ members: others }), silent)), 'join, replacing []');
   const moved = member({ members: [...others, { ...plan.local, peerURLs: url('old') }] });
@@ -98,6 +98,8 @@ test('a new member removes nobody, and a namesake is removed only if its URL lea
   assert.equal(outcome(seeing(moved, moved)), 'survey again');
   assert.match(outcome(seeing(moved, moved, {}, old(silent))), /^wait.*may only be restarting/);
   assert.equal(outcome(seeing(moved, moved, {}, old(empty('a')))), REPLACES_A);
+  const ownDisk = { unusable: damaged, diskOwner: plan.local.id };
+  assert.equal(outcome(seeing(moved, moved, ownDisk, old(silent))), REPLACES_A);
   // The damaged files may be a copy.
   assert.match(
     outcome(seeing(moved, moved, { unusable: damaged }, old(silent))),

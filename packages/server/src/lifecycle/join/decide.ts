@@ -32,6 +32,8 @@ export interface Observation {
   readonly unusable: UnusableData | undefined;
   /** The history of that data, if it is known. */
   readonly history: History | undefined;
+  /** The member that last served in that directory. Undefined for a copy. */
+  readonly diskOwner?: bigint | undefined;
   /** The file that shows that data to be a copy. */
   readonly homePath?: string;
   /** The clusters whose members have dialled this process. */
@@ -261,7 +263,7 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
     if (asked.some((peer) => peer.standing.kind !== 'silent' && !isSelf(seen, peer))) {
       return wait(`member ${hex64(id)} at ${peerURLs} is running and has this member's name; change --name`);
     }
-    const removal: Removal = { step: 'remove a member', id, claim: claimTo(seen, clusterId, asked) };
+    const removal: Removal = { step: 'remove a member', id, claim: claimTo(seen, id, clusterId, asked) };
     const objection = objectionTo(removal);
     if (objection !== undefined)
       return removal.claim.by === 'name' || seen.hasListened ? wait(objection) : AGAIN;
@@ -271,10 +273,10 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
 }
 
 /** @param asked what was found at that member's peer URLs */
-function claimTo(seen: Observation, clusterId: bigint, asked: readonly Peer[]): Claim {
+function claimTo(seen: Observation, id: bigint, clusterId: bigint, asked: readonly Peer[]): Claim {
   // Also a URL that this process does not advertise, such as a host name that now leads here.
   const own = asked.find((peer) => isSelf(seen, peer));
-  if (own === undefined) return { by: 'name' };
+  if (own === undefined) return { by: seen.diskOwner === id ? 'own disk' : 'name' };
   const leadsHere = own.standing.kind === 'waiting' || seen.dialledBy?.includes(clusterId) === true;
   return { by: 'peer URL', leadsHere };
 }

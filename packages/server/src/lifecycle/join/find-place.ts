@@ -12,7 +12,7 @@ import type { HealParts, Seeds } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import { type Decision, decide, type Observation, type Peer, sharesUrl } from './decide.ts';
 import { addLearner } from './engine.ts';
-import { homePath } from './home.ts';
+import { homePath, isCopy } from './home.ts';
 import { knownPeers, rememberPeers } from './known-peers.ts';
 
 export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
@@ -154,6 +154,7 @@ class Search {
       token: this.#token,
       unusable: this.#unusable,
       history: this.#stored?.history,
+      diskOwner: isCopy(this.#parts) ? undefined : this.#stored?.memberId,
       homePath: homePath(this.#parts.paths),
       hasWaited: this.#pacer.waitedMs >= FOREIGN_DATA_WAIT_MS,
       dialledBy: [...this.#dialledBy],
