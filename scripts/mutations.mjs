@@ -71,6 +71,15 @@ async function bundleWith(mutation, outfile) {
   if (mutation && !isApplied) throw new Error(`its target text must occur exactly once in ${mutation.file}`);
 }
 
+/** A clock that stands still while the process waits for a core, as it mostly does at CI's low priority. Only Linux reports that. */
+function ownTimeMs(pid) {
+  try {
+    return performance.now() - Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[1]) / 1e6;
+  } catch {
+    return performance.now();
+  }
+}
+
 /** A process with the simulator, and with the mutation if one is given. A run stops at its first violation. */
 async function startSimulator(mutation) {
   const file = join(mkdtempSync(join(scratch, 'run-')), 'simulator.mjs');
@@ -82,10 +91,11 @@ async function startSimulator(mutation) {
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   let queue = Promise.resolve();
   const runNow = async (seed, settings) => {
-    const timer = setTimeout(() => child.kill('SIGKILL'), RUN_TIMEOUT_MS);
+    const deadlineMs = ownTimeMs(child.pid) + RUN_TIMEOUT_MS;
+    const timer = setInterval(() => ownTimeMs(child.pid) > deadlineMs && child.kill('SIGKILL'), 1000);
     child.stdin.write(`${JSON.stringify({ seed, settings })}\n`);
     const { value } = await lines.next();
-    clearTimeout(timer);
+    clearInterval(timer);
     if (value === undefined) throw new Error(`seed ${seed} crashed the simulator, or did not end`);
     return JSON.parse(value);
   };
