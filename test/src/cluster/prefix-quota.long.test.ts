@@ -106,10 +106,16 @@ test('locks and elections fail at once, in the services and in the client', { ti
 
 test('counts are exact after an expiry, a snapshot, a crash, a compaction, a defragmentation and a restore', async () => {
   await m3.end('SIGKILL');
-  await cluster.leader();
+  const leader = await cluster.leader();
+  const missedFrom = (await leader.status()).raftIndex + 1;
   await burst([m1]);
   await client.kv.deleteRange({ key: Buffer.from('/jobs/0-1'), rangeEnd: Buffer.from('/jobs/0-2') });
   for (let n = 0; n < 60; n++) await m1.put(`/jobs/new-${n % 3}`, 'x'.repeat((n * 37) % 500));
+  await eventually('the leader to compact what m3 has missed', 30_000, async () => {
+    await m1.put('/jobs/new-0', 'again');
+    const compactions = [...leader.log.matchAll(/"compact-index":(\d+)/g)];
+    return compactions.some(([, index]) => Number(index) > missedFrom) || undefined;
+  });
   const { ID: lease } = await m1.call('lease/grant', { TTL: 2 });
   await m1.call('kv/put', { key: btoa('/jobs/brief'), value: btoa('soon gone'), lease });
   cluster.startMember(m3, 'existing');
