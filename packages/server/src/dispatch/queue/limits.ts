@@ -26,7 +26,7 @@ export const maxWindowUnits = 16_384;
 /** The window is sized so that a write takes this multiple of the lowest recent latency, plus the slack. */
 export const targetLatencyFactor = 3;
 export const targetLatencySlackMs = 15;
-/** The lowest latency is measured anew in each such period. */
+/** The lowest latency is measured again in each such period. */
 export const latencyPeriodMs = 10_000;
 /** A full window shrinks to this size for that, until so many writes have been timed or their latencies add up to this. */
 export const probeUnits = 32;
