@@ -1,5 +1,5 @@
 // Draws the summary of docs/reference/BENCHMARKS.md: how many times better or worse than Go etcd each headline figure is.
-import { advantageOf, type Results } from './results.ts';
+import { advantageOf, findSeries, type Results } from './results.ts';
 
 /** Label, section, and a pattern for `row: figure`. Figures that are not measured are left out. */
 const HEADLINES: readonly (readonly [string, string, RegExp])[] = [
@@ -48,7 +48,7 @@ function bar(label: string, advantage: number, y: number): string {
 
 export function renderChart(results: Results): string {
   const bars = HEADLINES.flatMap(([label, id, pattern]) => {
-    const series = results[id]?.series.find(({ row, name }) => pattern.test(`${row}: ${name}`));
+    const series = findSeries(results, id, pattern);
     return series === undefined ? [] : [{ label, advantage: advantageOf(series) }];
   });
   const bottom = TOP_Y + bars.length * ROW_HEIGHT;

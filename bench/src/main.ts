@@ -24,7 +24,7 @@ Sections: ${sections.map(({ id, onDemand }) => (onDemand ? `${id}*` : id)).join(
 Those marked * run only when named. The results of other sections are kept.
 
   --seconds S, --rounds R   Length of a timed run (2), and number of rounds (3)
-  --render                  Regenerate docs/reference/BENCHMARKS.md and the README's table without measuring
+  --render                  Regenerate docs/reference/BENCHMARKS.md and the README's tables without measuring
   BENCH_GIGABYTES           Store size of huge-store (20), which needs 2.5 times that on disk, and of archive (2)
   BENCH_MILLIONS            Store sizes of scale (1,2,5,10)
   BENCH_PORT                First port (27100)

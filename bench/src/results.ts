@@ -44,6 +44,11 @@ export function saveResult(id: string, result: SectionResult): void {
   writeFileSync(FILE, `${compact}\n`);
 }
 
+/** The first figure of a section whose `row: name` matches. */
+export function findSeries(results: Results, id: string, pattern: RegExp): Series | undefined {
+  return results[id]?.series.find(({ row, name }) => pattern.test(`${row}: ${name}`));
+}
+
 /** Quorate ÷ Go etcd, or NaN if one was not measured. */
 export function ratioOf({ quorate, go }: Series): number {
   return median(quorate) / median(go);

@@ -5,7 +5,7 @@ import { brief, median } from './statistics.ts';
 /** With fewer cells filled, figures are listed in one column instead. */
 const MIN_FILLED_SHARE = 0.6;
 
-function table(head: readonly string[], rows: readonly string[][]): string {
+export function table(head: readonly string[], rows: readonly string[][]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
 }

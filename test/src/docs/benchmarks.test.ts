@@ -13,16 +13,21 @@ test('the benchmark page and its chart match the recorded results', () => {
   assert.equal(read('benchmarks.svg'), renderChart(readResults()), 'run: npm run bench -- --render');
 });
 
-test("the README's incidents match the recorded results, and new results replace them", () => {
+test("the README's figures match the recorded results, and new results replace them", () => {
   const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
   assert.equal(readme, renderReadme(readme, readResults()), 'run: npm run bench -- --render');
   const series = [
-    { row: 'a disk hangs', name: 'failed', unit: '%', quorate: [1, 9, 2], go: [30] },
+    { row: 'a disk hangs', name: 'failed', unit: '%', quorate: [0.01, 9, 0.0996], go: [30.4] },
     { row: 'a disk hangs', name: 'p99', unit: 'ms', quorate: [3], go: [1] },
   ];
   const incidents = { series, date: '', commit: '', software: '', machine: '', command: '', workloads: [] };
-  const rendered = renderReadme(readme, { incidents });
-  assert.match(rendered, /\|---\|\n\| A disk hangs \| 2 % \| 30 % \|\n\n<!-- end of incidents/);
+  const cold = [
+    { row: 'first puts', name: 'throughput', unit: '/s', quorate: [704], go: [1000] },
+    { row: 'first puts', name: 'p99', unit: 'ms', quorate: [1], go: [3] },
+  ];
+  const rendered = renderReadme(readme, { incidents, 'cold-start': { ...incidents, series: cold } });
+  assert.match(rendered, /\|---\|\n\| [^|]+ new members \| \*\*0\.70×\*\* \| 0\.33× \|\n\n/);
+  assert.match(rendered, /\|---\|\n\| A disk hangs \| 0\.1 % \| 30 % \|\n\n<!-- end of incidents/);
   assert.equal(renderReadme(rendered, readResults()), readme);
 });
 
