@@ -1,9 +1,8 @@
 // Runs the load generator in bench/loadgen, which uses etcd's official Go client.
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createInterface } from 'node:readline';
+import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { tlsFiles } from './certificates.ts';
+import { startDialogue } from './dialogue.ts';
 import { buildGo } from './programs.ts';
 import { findLeader, type RunningCluster, type RunningServer } from './servers.ts';
 
@@ -62,38 +61,14 @@ export interface BackgroundLoad {
   stop(): void;
 }
 
-interface Dialogue {
-  /** Sends a line and returns the result that the generator prints for it. */
-  ask<Result>(line: string): Promise<Result>;
-  stop(): Promise<unknown>;
-}
-
-function startDialogue([program, args]: [string, string[]]): Dialogue {
-  const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
-  const exited = once(child, 'exit');
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  return {
-    ask: async (line) => {
-      child.stdin.write(`${line}\n`);
-      const { done, value } = await lines.next();
-      if (done === true) throw new Error('the load generator has exited');
-      return JSON.parse(value);
-    },
-    stop: () => {
-      child.stdin.end();
-      return exited;
-    },
-  };
-}
-
 /** Runs a job with a `rate` until it is stopped. */
 export async function backgroundLoad(
   cluster: Pick<RunningCluster, 'members'>,
   job: Job,
   members = cluster.members,
 ): Promise<BackgroundLoad> {
-  const { ask, stop } = startDialogue(await command(cluster, { ...job, phased: true }, members));
-  return { take: () => ask(''), stop: () => void stop() };
+  const { ask, stop } = startDialogue(...(await command(cluster, { ...job, phased: true }, members)));
+  return { take: () => ask(), stop: () => void stop() };
 }
 
 export interface KubeLoad {
@@ -104,6 +79,6 @@ export interface KubeLoad {
 /** Acts as the kube-apiserver of a cluster with this many nodes. The first run also creates their objects. */
 export async function kubeLoad(cluster: Pick<RunningCluster, 'members'>, nodes: number): Promise<KubeLoad> {
   const job = { operation: 'kube', nodes, connections: 3, clients: 1, phased: true } as const;
-  const { ask, stop } = startDialogue(await command(cluster, job, cluster.members));
+  const { ask, stop } = startDialogue(...(await command(cluster, job, cluster.members)));
   return { run: (perSecond, seconds) => ask(`${perSecond} ${seconds}`), stop };
 }

@@ -1,7 +1,6 @@
 // What a quiet client notices of another client's flood. Each of the two is a process of its own.
-import { spawn } from 'node:child_process';
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Dialogue, startDialogue } from '../dialogue.ts';
 import { buildGo } from '../programs.ts';
 import { findLeader, type RunningCluster, type RunningServer } from '../servers.ts';
 import type { ClusterWorkload, Figure } from '../workload.ts';
@@ -58,27 +57,8 @@ const SCENARIOS: readonly Scenario[] = [
   { name: 'noisy-logins', row: '512 logins', flood: { role: 'login', connections: 8, clients: 512 } },
 ];
 
-interface Neighbour {
-  read<Line>(): Promise<Line>;
-  /** Sends a line, and reads the response. */
-  ask<Line>(): Promise<Line>;
-  stop(): void;
-}
-
-function startNeighbour(job: object): Neighbour {
-  const program = buildGo('bench/loadgen/neighbour', 'neighbour') as string;
-  const child = spawn(program, [JSON.stringify(job)], { stdio: ['pipe', 'pipe', 'inherit'] });
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const read = async <Line>(): Promise<Line> => {
-    const { done, value } = await lines.next();
-    if (done === true) throw new Error('the load generator has exited');
-    return JSON.parse(value) as Line;
-  };
-  const ask = <Line>(): Promise<Line> => {
-    child.stdin.write('\n');
-    return read();
-  };
-  return { read, ask, stop: () => child.kill() };
+function startNeighbour(job: object): Dialogue {
+  return startDialogue(buildGo('bench/loadgen/neighbour', 'neighbour') as string, [JSON.stringify(job)]);
 }
 
 async function enableAuth({ url }: RunningServer): Promise<void> {
@@ -105,7 +85,7 @@ async function run(
     ...(hasAuth && { user, password: PASSWORD }),
   });
   const quiet = startNeighbour({ role: 'quiet', seconds, ...access('quiet', 'root') });
-  let noisy: Neighbour | undefined;
+  let noisy: Dialogue | undefined;
   try {
     await quiet.read();
     noisy = startNeighbour({ ...flood, ...access('flood', 'noisy') });
@@ -115,7 +95,7 @@ async function run(
     const startedMs = performance.now();
     const { p50Ms, p99Ms, failed } = await quiet.ask<Record<'p50Ms' | 'p99Ms' | 'failed', number>>();
     const perSecond = ((await noisy.ask<number>()) * 1000) / (performance.now() - startedMs);
-    noisy.stop();
+    noisy.kill();
     return [
       { row, name: 'p50', unit: 'ms', value: p50Ms },
       { row, name: 'p99', unit: 'ms', value: p99Ms },
@@ -124,8 +104,8 @@ async function run(
       { row, name: 'flood', unit: '/s', value: perSecond },
     ];
   } finally {
-    quiet.stop();
-    noisy?.stop();
+    quiet.kill();
+    noisy?.kill();
   }
 }
 
