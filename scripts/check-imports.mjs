@@ -106,26 +106,37 @@ function checkLayers(name, where, file, imported) {
   }
 }
 
-/** The names in a package's deprecated.ts, by the package's import specifier. */
+/** The names in a package's deprecated.ts, by the package's folder. */
 const deprecatedNames = new Map(
   readdirSync(join(root, 'packages'))
-    .map((name) => [`@quorate/${name}`, join(root, 'packages', name, 'src', 'deprecated.ts')])
+    .map((name) => [name, join(root, 'packages', name, 'src', 'deprecated.ts')])
     .filter(([, file]) => existsSync(file))
-    .map(([specifier, file]) => [
-      specifier,
+    .map(([name, file]) => [
+      name,
       [...readFileSync(file, 'utf8').matchAll(/^export (?:const (\w+)|(?:type )?\{([^}]*)\})/gm)].flatMap(
         ([, constant, list]) => constant ?? list.match(/\w+(?=\s*(?:,|$))/g),
       ),
     ]),
 );
 
+/** The package whose index or deprecated.ts an import names, by any route. */
+function entryPointOf(where, target) {
+  const path = target.startsWith('.') ? join(dirname(where), target).replaceAll(sep, '/') : target;
+  const [, byName, byPath, file] =
+    /^@?quorate\/(\w+)$|^packages\/(\w+)\/(?:src|dist)\/(index|deprecated)\.[jt]s$/.exec(path) ?? [];
+  return { name: byName ?? byPath, isDeprecatedFile: file === 'deprecated' };
+}
+
 function checkDeprecated(where, text) {
-  for (const [statement, target] of text.matchAll(importPattern)) {
-    if (target?.endsWith('/deprecated.ts') && !where.endsWith(`src${sep}index.ts`)) {
-      problems.push(`${where}: only index.ts may import '${target}'`);
+  for (const [statement, target, dynamicTarget] of text.matchAll(importPattern)) {
+    const { name, isDeprecatedFile } = entryPointOf(where, target ?? dynamicTarget);
+    if (isDeprecatedFile && where !== join('packages', name, 'src', 'index.ts')) {
+      problems.push(`${where}: only index.ts may import deprecated.ts`);
     }
-    const name = statement.match(/\w+/g).find((word) => deprecatedNames.get(target)?.includes(word));
-    if (name !== undefined) problems.push(`${where}: ${name} is deprecated; use '${target}/internal'`);
+    // A namespace or a dynamic import does not list what it takes.
+    const scope = dynamicTarget !== undefined || statement.includes('* as') ? text : statement;
+    const used = deprecatedNames.get(name)?.find((word) => new RegExp(`\\b${word}\\b`).test(scope));
+    if (used !== undefined) problems.push(`${where}: ${used} is deprecated; use '@quorate/${name}/internal'`);
   }
 }
 
@@ -192,7 +203,9 @@ for (const name of readdirSync(join(root, 'packages'))) {
   }
 }
 
-for (const file of ['test', 'bench'].flatMap((project) => filesUnder(join(root, project, 'src')))) {
+const otherFolders = ['test/src', 'test/package', 'bench/src', 'examples', 'scripts'];
+for (const file of otherFolders.flatMap((folder) => filesUnder(join(root, folder)))) {
+  if (!/\.[cm]?[jt]s$/.test(file)) continue;
   const [where, text] = [relative(root, file), readFileSync(file, 'utf8')];
   checkDeprecated(where, text);
   if (where.startsWith('test')) checkSeeded(where, text);
