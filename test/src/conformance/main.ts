@@ -33,6 +33,22 @@ const { values: options, positionals: wanted } = parseArgs({
     jobs: { type: 'string', default: '2' },
   },
 });
+const SUITES = [
+  'etcdctl',
+  'random',
+  'clients',
+  'http',
+  'h2spec',
+  'e2e',
+  'etcd37',
+  'robustness',
+  ...Object.keys(SCENARIO_SUITES),
+];
+const unknown = wanted.find((suite) => !SUITES.includes(suite));
+if (unknown !== undefined) {
+  console.error(`unknown suite '${unknown}'; the suites are ${SUITES.join(', ')}`);
+  process.exit(2);
+}
 const wants = (suite: string): boolean => wanted.length === 0 || wanted.includes(suite);
 const results: SuiteResult[] = [];
 
