@@ -101,7 +101,7 @@ async function startSimulator(mutation) {
   };
   return {
     run: (seed, settings) => (queue = queue.then(() => runNow(seed, settings))),
-    end: () => child.stdin.end(),
+    end: () => child.kill(),
   };
 }
 

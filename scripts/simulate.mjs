@@ -94,7 +94,7 @@ async function runSeeds() {
   for (const [name, number] of [...totals].sort()) console.log(`  ${name.padEnd(40)} ${number}`);
   for (const failure of failures) await tellFailure(failure.seed, settings, failure);
   for (const { seed: failed, violation } of failures)
-    console.log(`FAILED: seed ${failed}: ${violation.checker}`);
+    console.log(`FAILED: seed ${failed}: ${violation.checker}\n${violation.message.replace(/^/gm, '    ')}`);
   process.exitCode = failures.length > 0 ? 1 : 0;
 }
 

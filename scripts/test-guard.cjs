@@ -1,5 +1,5 @@
-// Preloaded into each test file's process: fails a file that runs past TEST_TIMEOUT_SECONDS, and kills the child
-// processes that it leaves behind, so that a failed test can neither hang the run nor leak members.
+// Preloaded into each test file's process: fails a file that runs past TEST_TIMEOUT_SECONDS or exits early, and kills the
+// child processes that it leaves behind, so that a failed test can neither hang the run nor leak members.
 'use strict';
 const { subscribe } = require('node:diagnostics_channel');
 const { isMainThread } = require('node:worker_threads');
@@ -9,6 +9,14 @@ if (isMainThread && process.env.NODE_TEST_CONTEXT !== undefined) {
   subscribe('child_process', (message) => children.push(message.process));
   process.on('exit', () => {
     for (const child of children) if (child.pid !== undefined) child.kill('SIGKILL');
+  });
+  // The runner would take `process.exit(0)` for a pass. A process that a test forks inherits this file, and may exit as it likes.
+  let mayExit = process.send !== undefined;
+  process.once('beforeExit', () => (mayExit = true));
+  process.on('exit', (code) => {
+    if (code !== 0 || mayExit) return;
+    console.error('process.exit(0) was called before the tests had finished');
+    process.exitCode = 1;
   });
   const seconds = Number(process.env.TEST_TIMEOUT_SECONDS);
   setTimeout(() => {

@@ -1,14 +1,23 @@
-// A second reporter for Node's test runner: lists the failed and skipped tests by name, in the form that
-// scripts/ci-summary.mjs reads, and the files that took longest.
-import { relative } from 'node:path';
+// A second reporter for Node's test runner: lists the failed tests with their errors and the skipped tests, in the form that
+// scripts/ci-summary.mjs reads, and the files that took longest. It also fails a file that defines no test.
+import { relative, resolve } from 'node:path';
 import { root } from './setup.mjs';
 
 const SLOW_FILE_MS = 30_000;
+const MAX_ERROR_LINES = 30;
 
 const sourceOf = (file = root) =>
   relative(root, file)
     .replaceAll('\\', '/')
     .replace(/\/dist\/(.*)\.js$/, '/src/$1.ts');
+
+/** The runner wraps what a test threw in an error of its own. */
+function textOf(error) {
+  const thrown = error?.code === 'ERR_TEST_FAILURE' ? (error.cause ?? error.message) : error;
+  return String(thrown?.stack?.includes(thrown.message) ? thrown.stack : (thrown?.message ?? thrown));
+}
+
+const failure = (name, lines) => [`FAILED: ${name}`, ...lines].join('\n    ');
 
 // biome-ignore lint/style/noDefaultExport: Node.js loads a reporter's default export.
 export default async function* report(events) {
@@ -16,14 +25,33 @@ export default async function* report(events) {
   const elapsedMs = new Map();
   /** The names of the suites around the current test. The runner reports one file at a time. */
   const path = [];
+  /** The end of each file's standard error, which says why its process died. */
+  const lastOutput = new Map();
+  /** Errors thrown after their test had ended. The runner names no file for them, but fails it next. */
+  const lateErrors = [];
   for await (const { type, data } of events) {
+    if (type === 'test:diagnostic' && data.message.includes('asynchronous activity'))
+      lateErrors.push(data.message);
+    if (type === 'test:stderr') {
+      const file = sourceOf(data.file);
+      const output = [...(lastOutput.get(file) ?? []), ...data.message.trimEnd().split('\n')];
+      lastOutput.set(file, output.slice(-MAX_ERROR_LINES));
+    }
     if (type === 'test:start') path.splice(data.nesting, path.length, data.name);
     if (type !== 'test:pass' && type !== 'test:fail') continue;
     const file = sourceOf(data.file);
     const name = `${file}: ${[...path.slice(0, data.nesting), data.name].join(' > ')}`.replaceAll('\n', ' ');
     const reason = data.skip ?? data.todo;
-    if (type === 'test:fail' && data.details.error?.failureType !== 'subtestsFailed')
-      lines.push(`FAILED: ${name}`);
+    const { error } = data.details;
+    // The runner reports a file as a test only if its process failed, or if it reported no test itself.
+    const isWholeFile = data.nesting === 0 && resolve(data.name) === data.file;
+    if (isWholeFile) {
+      const ending = error?.signal ?? (error?.exitCode ? `exit code ${error.exitCode}` : textOf(error));
+      const cause = type === 'test:pass' ? 'it defines no test' : ending;
+      lines.push(failure(`${file}: ${cause}`, [...lateErrors.splice(0), ...(lastOutput.get(file) ?? [])]));
+      process.exitCode = 1;
+    } else if (type === 'test:fail' && error?.failureType !== 'subtestsFailed')
+      lines.push(failure(name, textOf(error).split('\n').slice(0, MAX_ERROR_LINES)));
     else if (reason !== undefined)
       lines.push(`SKIPPED: ${name} # ${reason === true ? 'no reason given' : reason}`);
     if (data.nesting === 0) elapsedMs.set(file, (elapsedMs.get(file) ?? 0) + data.details.duration_ms);

@@ -98,16 +98,15 @@ function tell({
     ...[...counts].sort().map(([name, number]) => `  ${name.padEnd(34)} ${number}`),
     `longest time without a write while there was a quorum: ${worstGap.ms.toFixed(0)} ms (at ${(worstGap.atMs / 1000).toFixed(1)} s, this process up to ${worstGap.lateMs.toFixed(0)} ms late itself); ${gapsOverThreeSeconds} over 3 s on a machine that kept up`,
   ];
-  if (rest.violation !== undefined) {
+  if (rest.violation !== undefined) lines.push(...rest.timeline.slice(-TIMELINE_LINES), '');
+  if (rest.kept !== undefined) lines.push(`timeline, logs and data: ${rest.kept}`);
+  if (rest.violation === undefined) lines.push(`passed: seed ${rest.seed}`);
+  else {
     const { checker, message, atMs } = rest.violation;
     lines.push(
-      ...rest.timeline.slice(-TIMELINE_LINES),
-      '',
-      `seed ${rest.seed}: ${checker} at ${(atMs / 1000).toFixed(3)} s`,
-      message,
+      `FAILED: seed ${rest.seed}: ${checker} at ${(atMs / 1000).toFixed(3)} s`,
+      message.replace(/^/gm, '    '),
     );
   }
-  if (rest.kept !== undefined) lines.push(`timeline, logs and data: ${rest.kept}`);
-  lines.push(`${rest.violation === undefined ? 'passed' : 'FAILED'}: seed ${rest.seed}`);
   process.stdout.write(`${lines.join('\n')}\n`);
 }

@@ -9,5 +9,10 @@ const scenario = Object.values(SCENARIO_SUITES)
 // Scenarios add addresses and mounts, which must not reach the host.
 const isIsolated = process.ppid === 1 && Object.keys(networkInterfaces()).join() === 'lo';
 assert.ok(scenario && isIsolated, 'start scenarios with `npm run conformance`');
+// Node.js would begin with a line of source code, and reports show only the first lines.
+process.on('uncaughtException', (error) => {
+  console.error(error);
+  process.exit(1);
+});
 await scenario.run();
 process.exit(0);

@@ -1,0 +1,68 @@
+// CI must notice every way in which a test file can fail, and its summary must say why.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { projectRoot, temporaryDirectory } from '../harness/process.ts';
+
+const directory = temporaryDirectory();
+after(directory.dispose);
+
+function node(...args: readonly string[]): { status: number | null; stdout: string } {
+  // With the variable, Node.js would refuse to start a test run within this one.
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined, TEST_TIMEOUT_SECONDS: '600' };
+  return spawnSync(process.execPath, args, { cwd: projectRoot, env, encoding: 'utf8' });
+}
+
+function write(name: string, text: string): string {
+  writeFileSync(join(directory.path, name), text);
+  return join(directory.path, name);
+}
+
+/** The summary of a run with one step, which must count as failed. */
+function summaryOf(log: string, exitCode: number | null): string {
+  write('started', 'step\n');
+  write('step.ended', `${exitCode} 1\n`);
+  write('step.log', log);
+  const { status, stdout } = node('scripts/ci-summary.mjs', directory.path, directory.path, 'true');
+  assert.equal(status, 1, stdout);
+  assert.match(stdout, /\n\d+ passed, [1-9]\d* failed(, \d+ skipped)?\n$/);
+  return stdout;
+}
+
+test('a test file that fails, dies, exits early, skips or defines no test is reported with the cause', () => {
+  const files = Object.entries({
+    fails: `test('adds', () => { throw new Error('wrong sum'); });`,
+    dies: `throw new Error('no fixture');`,
+    late: `test('leaks', () => void setTimeout(() => { throw new Error('too late'); }, 200));`,
+    exits: `test('exits', () => process.exit(0));`,
+    skips: `test('later', { skip: 'no tool' });`,
+    empty: '',
+  }).map(([name, code]) => write(`${name}.test.mjs`, `import { test } from 'node:test';\n${code}`));
+  const { status, stdout } = node(
+    '--require=./scripts/test-guard.cjs',
+    '--test',
+    '--test-reporter=./scripts/test-reporter.mjs',
+    ...files,
+  );
+  const summary = summaryOf(stdout, status);
+  assert.match(summary, /fails\.test\.mjs: adds\n +Error: wrong sum\n/);
+  assert.match(summary, /dies\.test\.mjs: exit code 1\n( {6}.*\n)* +Error: no fixture\n/);
+  assert.match(summary, /late\.test\.mjs: exit code 1\n.*Error: too late/);
+  assert.match(summary, /exits\.test\.mjs: exit code 1\n +process\.exit\(0\) was called/);
+  assert.match(summary, /allowed-skips\.txt: .*skips\.test\.mjs: later # no tool\n/);
+  assert.match(summary, /empty\.test\.mjs: it defines no test\n/);
+});
+
+test('a step that exits with an error fails despite its counts, and the end of its log is shown', () => {
+  const summary = summaryOf(`${'working\n'.repeat(100)}5 passed, 0 failed\nout of disk\n`, 3);
+  assert.match(summary, /failed: exit code 3\n.* out of disk\n\n5 passed, 1 failed\n$/s);
+});
+
+test('the summary stays short however much fails', () => {
+  const error = `    ${'x'.repeat(1000)}\n`.repeat(50);
+  const summary = summaryOf(`FAILED: a check\n${error}`.repeat(100), 1);
+  assert.match(summary, /and 90 more\n\n0 passed, 100 failed\n$/);
+  assert.ok(summary.length < 16_000, `${summary.length} characters`);
+});
