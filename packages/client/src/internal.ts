@@ -1,5 +1,6 @@
 // `@quorate/client/internal`: what the other workspaces use beyond the public API. `quorate` does not export it.
+export { type ChannelSettings, logIn, openChannel } from './connection/channel.ts';
 export { type Evict, HealthMonitor } from './connection/health-monitor.ts';
-export { isTransient, ROLLED_BACK } from './connection/request-error.ts';
+export { ROLLED_BACK } from './connection/request-error.ts';
 export { advance, isRolledBack, type WatchPosition } from './connection/watch-position.ts';
 export { askForOrderedProgress } from './connection/watch-progress.ts';

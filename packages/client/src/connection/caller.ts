@@ -1,8 +1,9 @@
 /** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
 import { GrpcCode, systemClock } from '@quorate/base';
-import { type AnyMethodInfo, type AuthenticateRequest, type MethodInfo, services } from '@quorate/proto';
+import type { AnyMethodInfo, MethodInfo } from '@quorate/proto';
 import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
 import { MAX_ATTEMPTS, MAX_LOGINS, RESEND_AFTER_MS, RETRY_PAUSE_MS } from '../common/limits.ts';
+import { logIn } from './channel.ts';
 import { type Connection, sleep } from './connection.ts';
 import { hasCode, withNoSpaceAdvice } from './errors.ts';
 import { type RequestTrace, traceRequest } from './events.ts';
@@ -352,7 +353,7 @@ export class Caller {
           this.#lastChannel = channel;
         }
         const token = await this.#tokens.get(
-          (name, password) => this.#login(channel, { name, password }, deadlineMs),
+          (name, password) => this.#login(channel, name, password, deadlineMs),
           deadlineMs,
           settings.signal,
         );
@@ -374,10 +375,15 @@ export class Caller {
     return this.#usualMetadata;
   }
 
-  async #login(channel: GrpcChannel, user: AuthenticateRequest, deadlineMs: number): Promise<string> {
-    const { path, request, response } = services.Auth.Authenticate;
-    const sent = this.#send({ channel, metadata: {} }, path, request.encode(user), deadlineMs);
-    return response.decode(await this.#firstResponse(channel, sent, [])).token;
+  #login(
+    channel: GrpcChannel,
+    name: string,
+    password: string,
+    deadlineMs: number,
+  ): Promise<string | undefined> {
+    const send = (path: string, request: Uint8Array): Promise<Uint8Array> =>
+      this.#firstResponse(channel, this.#send({ channel, metadata: {} }, path, request, deadlineMs), []);
+    return logIn(send, name, password);
   }
 }
 

@@ -20,7 +20,6 @@ import {
 } from '@quorate/wire';
 import {
   FAILOVER_WAIT_MS,
-  KEEPALIVE_TIME_MIN_MS,
   LEAVING_ROUND_MS,
   MAX_RECEIVE_BYTES,
   NO_DEADLINE_CONNECT_MS,
@@ -30,6 +29,7 @@ import {
 } from '../common/limits.ts';
 import { manyListeners } from '../common/many-listeners.ts';
 import { type Address, AddressBook, isSameAddress } from './addresses.ts';
+import { openChannel } from './channel.ts';
 import { type Dialed, dialAny, type Search } from './dial-any.ts';
 import { parseEndpoint } from './endpoint.ts';
 import { describeError } from './errors.ts';
@@ -413,21 +413,15 @@ export class Connection {
   }
 
   #openTo({ endpoint, ip }: Address, timeLeftMs: number): GrpcChannel {
-    const { tls, dialTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs, userAgent } = this.#options;
-    const secure = endpoint.secure ?? tls !== undefined;
+    const { dialTimeoutMs, userAgent } = this.#options;
     const limit = dialTimeoutMs > 0 ? dialTimeoutMs : Number.POSITIVE_INFINITY;
     const timeout = Math.min(limit, Math.max(1, timeLeftMs));
-    const channel = this.#dial(endpoint.target, {
-      tls: secure ? (tls ?? {}) : undefined,
+    const channel = openChannel(this.#dial, endpoint, this.#options, {
       address: ip,
       unref: this.#options.unref,
       userAgent,
       maxReceiveBytes: MAX_RECEIVE_BYTES,
       connectTimeoutMs: Number.isFinite(timeout) ? timeout : undefined,
-      limits:
-        keepaliveTimeMs > 0
-          ? { keepaliveIntervalMs: Math.max(KEEPALIVE_TIME_MIN_MS, keepaliveTimeMs), keepaliveTimeoutMs }
-          : undefined,
     });
     this.#open.add(channel);
     channel.onClose = (reason) => {

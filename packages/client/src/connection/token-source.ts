@@ -3,7 +3,7 @@ import { GrpcCode, systemClock } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
 import { TOKEN_RENEWAL_WAIT_MS } from '../common/limits.ts';
-import { errorReason, hasReason } from './request-error.ts';
+import { errorReason } from './request-error.ts';
 
 /** A user name and password, or a token issued elsewhere. */
 export interface Credentials {
@@ -12,8 +12,8 @@ export interface Credentials {
   readonly token?: string | undefined;
 }
 
-/** Sends an Authenticate request and returns the token. */
-type Login = (name: string, password: string) => Promise<string>;
+/** Sends an Authenticate request and returns the token, or undefined while auth is disabled. */
+type Login = (name: string, password: string) => Promise<string | undefined>;
 
 export class TokenSource {
   readonly #credentials: Credentials;
@@ -80,7 +80,7 @@ export class TokenSource {
     this.#shouldRenew = this.#token !== undefined && this.#token.split('.').length < 3;
   }
 
-  #renew(login: Promise<string>, deadlineMs: number): void {
+  #renew(login: ReturnType<Login>, deadlineMs: number): void {
     this.#shouldRenew = false;
     const pending = this.#store(login);
     this.#pending = pending;
@@ -96,11 +96,9 @@ export class TokenSource {
     });
   }
 
-  async #store(login: Promise<string>): Promise<string | undefined> {
+  async #store(login: ReturnType<Login>): Promise<string | undefined> {
     try {
-      this.#token = await login;
-    } catch (error) {
-      if (!hasReason(error, 'authNotEnabled')) throw error;
+      this.#token = (await login) ?? this.#token;
     } finally {
       this.#pending = undefined;
     }

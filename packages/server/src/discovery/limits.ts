@@ -19,9 +19,6 @@ export const MAX_ANSWER_BYTES = 1024 * 1024;
 /** More members than any cluster has: a size beyond it is a mistake. */
 export const MAX_CLUSTER_SIZE = 1000;
 
-/** v3: pings more often than this would be answered with GOAWAY (as grpc-go, whose clients have the same floor). */
-export const SHORTEST_KEEPALIVE_TIME_MS = 10_000;
-
 /** Host names that do not resolve are retried at this interval, and for as long as in etcd. */
 export const RESOLVE_RETRY_MS = 1000;
 export const RESOLVE_TIMEOUT_MS = 30_000;

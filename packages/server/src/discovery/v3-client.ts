@@ -1,12 +1,12 @@
-// The v3 calls of a member that is still looking for its cluster: discovery, --join and --self-heal. A call tries each
-// endpoint once and reports every failure. Its callers decide when to try again, which `EtcdClient` would do by itself.
+// The v3 calls of a member that is still looking for its cluster: discovery, --join and --self-heal. It dials and logs in
+// with the client's code, but has another retry policy: a call tries each endpoint once and reports every failure.
 import { type Clock, errors, GrpcCode } from '@quorate/base';
 import { type Endpoint, EndpointError, parseEndpoint } from '@quorate/client/endpoint';
-import { type MethodInfo, services } from '@quorate/proto';
+import { type ChannelSettings, logIn, openChannel } from '@quorate/client/internal';
+import type { MethodInfo } from '@quorate/proto';
 import {
   type CallOptions,
   type ClientStream,
-  type ClientTlsOptions,
   type ConnectOptions,
   connectGrpc,
   type GrpcChannel,
@@ -14,21 +14,15 @@ import {
   type Target,
 } from '@quorate/wire';
 import { DiscoveryFailure, RegistryUnavailable } from './failures.ts';
-import { MAX_ANSWER_BYTES, SHORTEST_KEEPALIVE_TIME_MS } from './limits.ts';
+import { MAX_ANSWER_BYTES } from './limits.ts';
 
 /** What is needed of a connection. */
 export type V3Channel = Pick<GrpcChannel, 'state' | 'ready' | 'unary' | 'stream' | 'close'>;
 
-export interface V3ClientOptions {
+export interface V3ClientOptions extends ChannelSettings {
   readonly endpoints: readonly string[];
   readonly dialTimeoutMs: number;
   readonly requestTimeoutMs: number;
-  readonly keepaliveTimeMs: number;
-  readonly keepaliveTimeoutMs: number;
-  /** TLS for endpoints that ask for it. */
-  readonly tls: ClientTlsOptions;
-  /** Whether endpoints that do not say which are spoken to in TLS. */
-  readonly secure: boolean;
   /** Empty: nobody logs in. */
   readonly user: string;
   readonly password: string;
@@ -111,42 +105,30 @@ export class V3Client {
     if (this.#connection !== undefined && this.#connection.channel.state === 'ready') return this.#connection;
     this.#drop();
     const settings = this.#options;
-    const { target, secure } = this.#endpoints[this.#next] as Endpoint;
-    const channel = (settings.connect ?? connectGrpc)(target, {
-      clock: settings.clock,
-      connectTimeoutMs: settings.dialTimeoutMs,
-      maxReceiveBytes: MAX_ANSWER_BYTES,
-      limits: {
-        keepaliveIntervalMs: Math.max(settings.keepaliveTimeMs, SHORTEST_KEEPALIVE_TIME_MS),
-        keepaliveTimeoutMs: settings.keepaliveTimeoutMs,
+    const { user, password, requestTimeoutMs: timeoutMs } = settings;
+    const channel = openChannel(
+      settings.connect ?? connectGrpc,
+      this.#endpoints[this.#next] as Endpoint,
+      settings,
+      {
+        clock: settings.clock,
+        connectTimeoutMs: settings.dialTimeoutMs,
+        maxReceiveBytes: MAX_ANSWER_BYTES,
       },
-      ...((secure ?? settings.secure) ? { tls: settings.tls } : {}),
-    });
+    );
     try {
       await channel.ready();
-      const token = await this.#logIn(channel);
-      const options: CallOptions = {
-        timeoutMs: settings.requestTimeoutMs,
-        ...(token === undefined ? {} : { metadata: { token } }),
+      const token =
+        user === ''
+          ? undefined
+          : await logIn((path, request) => channel.unary(path, request, { timeoutMs }), user, password);
+      this.#connection = {
+        channel,
+        options: token === undefined ? { timeoutMs } : { timeoutMs, metadata: { token } },
       };
-      this.#connection = { channel, options };
       return this.#connection;
     } catch (error) {
       channel.close({ force: true });
-      throw error;
-    }
-  }
-
-  /** @returns the token of the calls to come; undefined when the service has no users */
-  async #logIn(channel: V3Channel): Promise<string | undefined> {
-    const { user, password, requestTimeoutMs } = this.#options;
-    if (user === '') return undefined;
-    const { path, request, response } = services.Auth.Authenticate;
-    const message = request.encode({ name: user, password });
-    try {
-      return response.decode(await channel.unary(path, message, { timeoutMs: requestTimeoutMs })).token;
-    } catch (error) {
-      if (error instanceof GrpcError && error.message === errors.authNotEnabled.message) return undefined;
       throw error;
     }
   }
