@@ -7,6 +7,7 @@ import type { ActivityRecorder } from './activity/recorder.ts';
 import { V2Meter } from './activity/v2-meter.ts';
 import type { Caller } from './caller.ts';
 import type { Category, Complete, KeyRange, RequestObserver, Subject } from './completion.ts';
+import { peerLookup } from './http-peer.ts';
 import type { V2Permission, V2Route } from './v2-routes.ts';
 
 /** What v2 handlers use of a response. The status can be set only through `writeHead`, where observers see it. */
@@ -120,18 +121,7 @@ export class V2Call implements Caller {
   }
 }
 
-/** One object for each connection, because the fair queues tell connections apart by it. */
-const peers = new WeakMap<HttpRequest['socket'], PeerInfo>();
-
-function peerOf(request: HttpRequest): PeerInfo {
-  let peer = peers.get(request.socket);
-  if (peer === undefined) {
-    const { remoteAddress = '', remotePort = 0, encrypted = false } = request.socket;
-    peer = { remoteAddress, remotePort, encrypted, tlsCommonName: peerCommonName(request) };
-    peers.set(request.socket, peer);
-  }
-  return peer;
-}
+const peerOf = peerLookup(peerCommonName);
 
 function observed(response: HttpResponse, complete: Complete): V2Response {
   return {

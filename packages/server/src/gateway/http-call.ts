@@ -15,6 +15,7 @@ import {
   type UnaryCall,
 } from '@quorate/wire';
 import { answersFull } from '../api/v3/response-memory/response-memory.ts';
+import { peerLookup } from '../dispatch/http-peer.ts';
 import { errorBody, httpStatus, streamErrorLine } from './http-status.ts';
 import { type JsonWork, JsonWriter } from './json-writer.ts';
 import { JSON_AT_ONCE_BYTES, STREAM_HIGH_WATER_BYTES } from './limits.ts';
@@ -29,19 +30,8 @@ function metadata(request: HttpRequest, name: string): string | undefined {
   return Array.isArray(value) ? value[0] : value;
 }
 
-/** One object for each connection, because the fair queues tell connections apart by it. */
-const peers = new WeakMap<HttpRequest['socket'], PeerInfo>();
-
-function peerOf({ socket }: HttpRequest): PeerInfo {
-  let peer = peers.get(socket);
-  if (peer === undefined) {
-    const { remoteAddress = '', remotePort = 0, encrypted = false } = socket;
-    // Certificates do not name users over the gateway.
-    peer = { remoteAddress, remotePort, encrypted, tlsCommonName: undefined };
-    peers.set(socket, peer);
-  }
-  return peer;
-}
+/** Certificates do not name users over the gateway. */
+const peerOf = peerLookup(() => undefined);
 
 function oneBuffer(message: MessageBytes): Uint8Array {
   return message instanceof Uint8Array ? message : Buffer.concat(message);

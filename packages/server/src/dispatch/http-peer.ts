@@ -1,0 +1,18 @@
+// The connection behind an HTTP request, described as gRPC calls describe theirs.
+import type { HttpRequest, PeerInfo } from '@quorate/wire';
+
+/** Makes a lookup that returns one object for each connection, because the fair queues tell connections apart by it. */
+export function peerLookup(
+  commonNameOf: (request: HttpRequest) => string | undefined,
+): (request: HttpRequest) => PeerInfo {
+  const peers = new WeakMap<HttpRequest['socket'], PeerInfo>();
+  return (request) => {
+    let peer = peers.get(request.socket);
+    if (peer === undefined) {
+      const { remoteAddress = '', remotePort = 0, encrypted = false } = request.socket;
+      peer = { remoteAddress, remotePort, encrypted, tlsCommonName: commonNameOf(request) };
+      peers.set(request.socket, peer);
+    }
+    return peer;
+  };
+}
