@@ -1,9 +1,9 @@
 // Durable file replacement: write under a temporary name, fsync, rename, then fsync the directory. After a crash, the
 // final name holds either its old contents or all of the new ones.
 //
-// The synchronous functions take a `Disk`, so the simulator can run them. The asynchronous ones use the real file system.
+// The simulator can run the functions that take a `Disk`. The others use the real file system.
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
-import { type Disk, DiskError, isDirectorySyncUnsupported, parentPath } from './disk.ts';
+import { type Disk, type DiskCallback, DiskError, isDirectorySyncUnsupported, parentPath } from './disk.ts';
 import { nodeDisk } from './disk-node.ts';
 
 export interface DurableRenameOptions {
@@ -43,6 +43,11 @@ export async function syncFileAsync(path: string): Promise<void> {
   }
 }
 
+/** Makes the names in a directory durable, off the event loop. @throws DiskError (rejects) */
+export function syncDirectoryAsync(disk: Disk, path: string): Promise<void> {
+  return completion((done) => disk.syncDirectoryAsync(path, done));
+}
+
 /** Renames an already synced file or directory, and syncs its new parent. @throws DiskError */
 export function renameDurably(
   disk: Disk,
@@ -65,10 +70,11 @@ export async function renameDurablyAsync(
   options: DurableRenameOptions = {},
 ): Promise<void> {
   await rename(from, to);
-  const error = await new Promise<DiskError | undefined>((resolve) =>
-    nodeDisk.syncDirectoryAsync(parentPath(to), resolve),
-  );
-  if (error !== undefined && !isAllowed(error, options)) throw error;
+  try {
+    await syncDirectoryAsync(nodeDisk, parentPath(to));
+  } catch (error) {
+    if (!isAllowed(error, options)) throw error;
+  }
 }
 
 /** Replaces `path` with the chunks, in mode 0600. A failure removes the temporary file. @throws DiskError */
@@ -120,6 +126,28 @@ export async function writeFileDurablyAsync(
     await rm(temporary, { force: true }).catch(() => {});
     throw error;
   }
+}
+
+/**
+ * `writeFileDurably` with only the syncs off the event loop. A failure may leave the temporary file.
+ * @throws DiskError (rejects)
+ */
+export async function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
+  const file = disk.open(`${path}.tmp`, 'replace');
+  try {
+    file.write(bytes, 0, bytes.length, 0);
+    await completion((done) => file.dataSyncAsync(done));
+  } finally {
+    file.close();
+  }
+  disk.rename(file.path, path);
+  await syncDirectoryAsync(disk, parentPath(path));
+}
+
+function completion(start: (done: DiskCallback) => void): Promise<void> {
+  return new Promise((resolve, reject) =>
+    start((error) => (error === undefined ? resolve() : reject(error))),
+  );
 }
 
 function isAllowed(error: unknown, options: DurableRenameOptions): boolean {

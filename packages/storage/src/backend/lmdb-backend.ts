@@ -5,7 +5,7 @@
 import { renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { assert, type Clock, nodeDisk } from '@quorate/base';
+import { assert, type Clock, nodeDisk, syncDirectoryAsync } from '@quorate/base';
 import { checkStoreFile } from '../pages/scan.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import type { IndexPortion } from './index-portion.ts';
@@ -475,9 +475,7 @@ export class LmdbBackend implements Backend {
       renameSync(copy, this.directory);
       if (mustClose) this.layers.environment = this.openEnvironment();
       // The writer commits nothing to the copy before its name is durable.
-      await new Promise<void>((resolve, reject) =>
-        nodeDisk.syncDirectoryAsync(dirname(this.directory), (error) => (error ? reject(error) : resolve())),
-      );
+      await syncDirectoryAsync(nodeDisk, dirname(this.directory));
       const reply = await this.writer.ask({ kind: mustClose ? 'reopen' : 'adopt' });
       if (reply.size !== undefined) this.lastSize = reply.size;
     } catch (error) {

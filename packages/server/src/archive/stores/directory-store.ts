@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, opendir, readdir, readFile, rm, rmdir, stat, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { nodeDisk, renameDurablyAsync } from '@quorate/base';
+import { nodeDisk, renameDurablyAsync, syncDirectoryAsync } from '@quorate/base';
 import { ArchiveError } from '../archive-error.ts';
 import { ABANDONED_FILE_MS, LIST_PAGE_NAMES, SPARE_DISK_BYTES } from '../limits.ts';
 import type { ObjectStore } from './object-store.ts';
@@ -95,10 +95,6 @@ export class DirectoryStore implements ObjectStore {
 async function makeDirectory(path: string): Promise<void> {
   const first = await mkdir(path, { recursive: true, mode: 0o700 });
   for (let made = path; first !== undefined && made.length >= first.length; made = dirname(made)) {
-    await new Promise<void>((resolve, reject) =>
-      nodeDisk.syncDirectoryAsync(dirname(made), (error) =>
-        error === undefined ? resolve() : reject(error),
-      ),
-    );
+    await syncDirectoryAsync(nodeDisk, dirname(made));
   }
 }

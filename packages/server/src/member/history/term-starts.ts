@@ -3,11 +3,10 @@
 import {
   crc32c,
   type Disk,
-  type DiskCallback,
   DiskError,
   joinPath,
-  parentPath,
   readWholeFile,
+  replaceSmallFile,
   utf8Bytes,
   utf8Text,
 } from '@quorate/base';
@@ -108,7 +107,8 @@ export class TermStarts {
     const text = JSON.stringify(this.#starts);
     this.#isSaved = true;
     try {
-      await replaceFile(this.#disk, this.#path, utf8Bytes(`${headerOf(historyId, text)}\n${text}\n`));
+      // A hung disk must not block the member's thread in the syncs.
+      await replaceSmallFile(this.#disk, this.#path, utf8Bytes(`${headerOf(historyId, text)}\n${text}\n`));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#isSaved = false;
@@ -128,21 +128,6 @@ export class TermStarts {
       return [];
     }
   }
-}
-
-/** Like `writeFileDurably`, but a hung disk must not block the member's thread in the syncs. @throws DiskError */
-async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
-  const completed = (start: (done: DiskCallback) => void): Promise<void> =>
-    new Promise((resolve, reject) => start((error) => (error === undefined ? resolve() : reject(error))));
-  const file = disk.open(`${path}.tmp`, 'replace');
-  try {
-    file.write(bytes, 0, bytes.length, 0);
-    await completed((done) => file.dataSyncAsync(done));
-  } finally {
-    file.close();
-  }
-  disk.rename(file.path, path);
-  await completed((done) => disk.syncDirectoryAsync(parentPath(path), done));
 }
 
 const headerOf = (historyId: string, text: string): string => `${historyId} ${crc32c(utf8Bytes(text))}`;
