@@ -1,24 +1,27 @@
-/** The delays between retries: each is twice the one before, up to a limit. */
+/** The delay after `retries` earlier ones, of which each was twice the one before, up to a limit. */
+export function backoffMs(firstMs: number, maxMs: number, retries: number): number {
+  // An infinite factor would turn a first delay of 0 into NaN.
+  return Math.min(firstMs * 2 ** Math.min(retries, 64), maxMs);
+}
+
+/** The delays of `backoffMs`, for a caller that does not count its retries. */
 export class Backoff {
   readonly #firstMs: number;
   readonly #maxMs: number;
-  #nextMs: number;
+  #retries = 0;
 
   constructor(firstMs: number, maxMs: number) {
     this.#firstMs = firstMs;
     this.#maxMs = maxMs;
-    this.#nextMs = firstMs;
   }
 
   /** The delay after one more failure. */
   nextMs(): number {
-    const delayMs = this.#nextMs;
-    this.#nextMs = Math.min(2 * delayMs, this.#maxMs);
-    return delayMs;
+    return backoffMs(this.#firstMs, this.#maxMs, this.#retries++);
   }
 
   /** Call after a success. */
   reset(): void {
-    this.#nextMs = this.#firstMs;
+    this.#retries = 0;
   }
 }

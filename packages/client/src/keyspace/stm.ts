@@ -1,4 +1,5 @@
 /** Software transactional memory: read at one revision, buffer the writes, commit if nothing that was read has changed. */
+import { backoffMs } from '@quorate/base';
 import {
   CompareTarget,
   type KeyValue,
@@ -60,7 +61,7 @@ export async function runStm<T, Input, Result>(
       if (!hasReason(error, 'compacted')) throw error;
     }
     if (count === maxAttempts) throw new ConflictError(count);
-    await sleep(Math.random() * Math.min(2 ** count, STM_BACKOFF_MAX_MS));
+    await sleep(Math.random() * backoffMs(2, STM_BACKOFF_MAX_MS, count - 1));
   }
 }
 

@@ -1,5 +1,6 @@
 /** Runs a handler on a queue's jobs, and decides what becomes of a job that fails. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { backoffMs } from '@quorate/base';
 import { linkedController, waitBriefly } from '../../common/abort.ts';
 import { JOB_CANDIDATES, JOB_RETRY_DELAY_MS, MAX_CONCURRENCY, MAX_TIMER_MS } from '../../common/limits.ts';
 import { duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
@@ -153,7 +154,7 @@ class Consumer<T> {
   async #fail(delivery: Delivery, deliveries: number, error: unknown, stopping: AbortSignal): Promise<void> {
     const { claim } = delivery;
     report(this.#options, 'a job failed', error);
-    const delayMs = Math.min(this.#retryDelayMs * 2 ** Math.min(deliveries - 1, 64), this.#maxRetryDelayMs);
+    const delayMs = backoffMs(this.#retryDelayMs, this.#maxRetryDelayMs, deliveries - 1);
     try {
       if (deliveries >= this.#maxDeliveries)
         await bury(this.#scope, delivery, deliveries, describe(error), claim.signal);

@@ -1,7 +1,7 @@
 // Sends a snapshot to a lagging follower: the v2 store inside the MsgSnap, then the key-value store as a bbolt file, or
 // as pages if the follower accepts them. Both are the current state, not the older snapshot that Raft chose.
 import type { ClientRequest } from 'node:http';
-import { type Clock, hex64 } from '@quorate/base';
+import { backoffMs, type Clock, hex64 } from '@quorate/base';
 import type { Message, Snapshot } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
@@ -111,9 +111,10 @@ export class SnapshotSender {
       receiver.reportSnapshot(peer.id, false);
       return;
     }
-    const delayMs = Math.min(
-      SNAPSHOT_RETRY_MIN_MS * 2 ** (retries - SNAPSHOT_PROMPT_RETRIES),
+    const delayMs = backoffMs(
+      SNAPSHOT_RETRY_MIN_MS,
       SNAPSHOT_RETRY_MAX_MS,
+      retries - SNAPSHOT_PROMPT_RETRIES,
     );
     clock.setTimer(delayMs, () => {
       if (!this.#stopped) receiver.reportSnapshot(peer.id, false);
