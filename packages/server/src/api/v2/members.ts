@@ -1,5 +1,5 @@
 // /v2/members: the list, the leader, and changes of the membership.
-import { type EtcdError, errors, FatalError, hex64 } from '@quorate/base';
+import { type EtcdError, errors, FatalError, hex64, parseHex64 } from '@quorate/base';
 import { jsonString } from '@quorate/v2store';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
@@ -78,11 +78,8 @@ export class MembersApi {
       sendTextError(response, 405, 'Method Not Allowed', { 'X-Etcd-Cluster-Id': this.#clusterId });
       return undefined;
     }
-    const id = /^[0-9a-f]+$/i.test(rest) ? BigInt(`0x${rest.replace(/^0+(?=.)/, '').slice(0, 17)}`) : -1n;
-    if (id < 0n || id >= 2n ** 64n) {
-      this.#send(response, 404, `No such member: ${rest}`);
-      return undefined;
-    }
+    const id = parseHex64(rest.replace(/^0+(?=.)/, ''));
+    if (id === undefined) this.#send(response, 404, `No such member: ${rest}`);
     return id;
   }
 
