@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
 
 const LIMIT_KIB = 2.25 * 2 ** 20;
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 test('a store grows, is defragmented and is saved within a small address space', {
   skip: process.platform !== 'linux',
@@ -24,12 +24,12 @@ test('a store grows, is defragmented and is saved within a small address space',
   await cluster.healthy([member]);
   const value = 'x'.repeat(1_000_000);
   for (let at = 0; at < 100; at++) await member.put(`key${at}`, value);
-  await member.call('maintenance/defragment', {}, PATIENCE_MS);
+  await member.call('maintenance/defragment', {}, TIMEOUT_MS);
   assert.equal(await member.get('key99'), value);
   const from = member.log.length;
   await eventually(
     'a backup',
-    PATIENCE_MS,
+    TIMEOUT_MS,
     async () => member.log.includes('saved backup', from) || undefined,
   );
 });

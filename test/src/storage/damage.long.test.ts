@@ -14,7 +14,7 @@ import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { overwrite, storeFile } from './store-file.ts';
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 function flipBalance(member: TestMember): void {
   overwrite(storeFile(member.dataDir), 'balance=1000', 'balance=9000');
@@ -25,7 +25,7 @@ async function hasAlarm(member: TestMember): Promise<boolean> {
 }
 
 function resynced(member: TestMember, times: number): Promise<true> {
-  return eventually(`resync ${times}`, PATIENCE_MS, async () => {
+  return eventually(`resync ${times}`, TIMEOUT_MS, async () => {
     assert.equal(member.log.split('resynced the key-value store').length - 1, times, member.log.slice(-3000));
     assert.equal(await hasAlarm(member), false);
     return true as const;
@@ -50,7 +50,7 @@ test('a member resyncs, whether its start, a read or an applied entry finds the 
   assert.match(leader.log, /alarm raised.*CORRUPT/);
 
   flipBalance(member);
-  await leader.call('kv/put', { key: btoa('account'), ignore_value: true }, PATIENCE_MS);
+  await leader.call('kv/put', { key: btoa('account'), ignore_value: true }, TIMEOUT_MS);
   await resynced(member, 3);
   assert.equal(await member.get('account'), 'balance=1000');
   await cluster.equalHashes();
@@ -65,14 +65,14 @@ test('a single member raises CORRUPT, reports unhealthy, and does not start agai
   await member.hashKv(0); // commits the store
   flipBalance(member);
   await assert.rejects(member.hashKv(0), /corrupt cluster/);
-  await eventually('the alarm', PATIENCE_MS, async () => (await hasAlarm(member)) || undefined);
+  await eventually('the alarm', TIMEOUT_MS, async () => (await hasAlarm(member)) || undefined);
   assert.equal((await fetch(`${member.clientURL}/health`)).status, 503);
   await member.end('SIGTERM');
   cluster.startMember(member, 'new');
   await member.ended();
   await eventually(
     'the advice',
-    PATIENCE_MS,
+    TIMEOUT_MS,
     async () =>
       /data\.mdb is damaged: checksum mismatch in revision 2\.0.*snapshot restore/.test(member.log) ||
       undefined,
@@ -81,7 +81,7 @@ test('a single member raises CORRUPT, reports unhealthy, and does not start agai
 
 /** Writes until the member has a snapshot file. @returns the names of those files */
 function snapshotted(member: TestMember): Promise<string[]> {
-  return eventually('a snapshot', PATIENCE_MS, async () => {
+  return eventually('a snapshot', TIMEOUT_MS, async () => {
     await member.put('account', 'balance=1000');
     const names = snapFiles(member);
     return names.length > 0 ? names : undefined;

@@ -19,7 +19,7 @@ export function jointIndexOf(voters: JointVoters, acked: AckedIndex): number {
   return Math.min(majorityIndexOf(voters.incoming, acked), majorityIndexOf(voters.outgoing, acked));
 }
 
-/** Standing of a vote in both majorities. */
+/** The result of a vote in both majorities. */
 export function jointVoteOf(voters: JointVoters, cast: CastVote): VoteResult {
   return jointVote(majorityVoteOf(voters.incoming, cast), majorityVoteOf(voters.outgoing, cast));
 }

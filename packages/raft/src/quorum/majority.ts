@@ -3,7 +3,7 @@
 /** The index or outcome is not bounded by this quorum: an empty set of voters agrees to everything. */
 export const UNBOUNDED_INDEX = Number.POSITIVE_INFINITY;
 
-/** Standing of a vote. */
+/** The result of a vote. */
 export const VoteResult = { pending: 1, lost: 2, won: 3 } as const;
 export type VoteResult = (typeof VoteResult)[keyof typeof VoteResult];
 
@@ -36,7 +36,7 @@ export function majorityIndex(indexes: number[]): number {
   return indexes[count - majorityOf(count)] as number;
 }
 
-/** Standing of a vote among `voters` of whom `granted` said yes and `rejected` no. */
+/** The result of a vote among `voters` of whom `granted` said yes and `rejected` no. */
 export function majorityVote(voters: number, granted: number, rejected: number): VoteResult {
   if (voters === 0) return VoteResult.won;
   const needed = majorityOf(voters);

@@ -10,26 +10,23 @@ import type { MemberOptions } from '../member/options.ts';
 import { encodeMember, encodePromotion, sortedIds } from '../membership/cluster-member.ts';
 import type { OpenedLog } from './open-log.ts';
 
-type Standing = 'voter' | 'learner' | 'removed';
+type Role = 'voter' | 'learner' | 'removed';
 
 /** The status of every member that the committed log has ever added. */
-export function standings(
-  confState: ConfState | undefined,
-  entries: readonly Entry[],
-): Map<bigint, Standing> {
+export function rolesOf(confState: ConfState | undefined, entries: readonly Entry[]): Map<bigint, Role> {
   const { voters, learners } = confState ?? { voters: [], learners: [] };
-  const standing = new Map<bigint, Standing>();
-  for (const id of voters) standing.set(id, 'voter');
-  for (const id of learners) standing.set(id, 'learner');
+  const roles = new Map<bigint, Role>();
+  for (const id of voters) roles.set(id, 'voter');
+  for (const id of learners) roles.set(id, 'learner');
   for (const entry of entries) {
     if (entry.type !== EntryType.EntryConfChange) continue;
     const { type, nodeID } = ConfChange.decode(entry.data);
-    if (type === ConfChangeType.ConfChangeRemoveNode) standing.set(nodeID, 'removed');
-    else if (type === ConfChangeType.ConfChangeAddLearnerNode) standing.set(nodeID, 'learner');
-    else if (type === ConfChangeType.ConfChangeAddNode) standing.set(nodeID, 'voter');
+    if (type === ConfChangeType.ConfChangeRemoveNode) roles.set(nodeID, 'removed');
+    else if (type === ConfChangeType.ConfChangeAddLearnerNode) roles.set(nodeID, 'learner');
+    else if (type === ConfChangeType.ConfChangeAddNode) roles.set(nodeID, 'voter');
   }
-  standing.delete(0n);
-  return standing;
+  roles.delete(0n);
+  return roles;
 }
 
 /**
@@ -54,8 +51,8 @@ export function forceNewCluster(
       'number-of-discarded-entries': contents.entries.length - kept.length,
     });
   }
-  const standing = standings(log.snapshot?.metadata.confState, kept);
-  const own = standing.get(memberId);
+  const roles = rolesOf(log.snapshot?.metadata.confState, kept);
+  const own = roles.get(memberId);
   if (wasRemoved || own === 'removed') {
     throw new FatalError(
       `member ${hex64(memberId)} has been removed from its cluster and cannot start a new one. To keep its data, run "etcdutl export", then "etcdutl snapshot restore"`,
@@ -78,8 +75,8 @@ export function forceNewCluster(
     const context = utf8Bytes(encodePromotion(memberId));
     changes.push(ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeID: memberId, context }));
   }
-  for (const nodeID of sortedIds(standing.keys())) {
-    if (nodeID !== memberId && standing.get(nodeID) !== 'removed') {
+  for (const nodeID of sortedIds(roles.keys())) {
+    if (nodeID !== memberId && roles.get(nodeID) !== 'removed') {
       changes.push(ConfChange.create({ type: ConfChangeType.ConfChangeRemoveNode, nodeID }));
     }
   }

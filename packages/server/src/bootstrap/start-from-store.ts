@@ -3,7 +3,7 @@
 import { ConfState } from '@quorate/proto';
 import { type Backend, readPosition, type Snapshotter } from '@quorate/storage';
 import { storedMembers } from '../membership/cluster.ts';
-import { standings } from './force-new-cluster.ts';
+import { rolesOf } from './force-new-cluster.ts';
 import type { OpenedLog } from './open-log.ts';
 import { openReplayState } from './replay-state.ts';
 import type { Startup } from './startup.ts';
@@ -19,8 +19,8 @@ export async function startFromStore(
   const store = readPosition((key) => backend.get('meta', key));
   const last = contents.entries.at(-1) ?? log.snapshot?.metadata;
   if (last === undefined || store.index <= last.index || store.term < last.term) return log;
-  const inLog = [...standings(log.snapshot?.metadata.confState, contents.entries)].flatMap(
-    ([id, standing]) => (standing === 'removed' ? [] : [id]),
+  const inLog = [...rolesOf(log.snapshot?.metadata.confState, contents.entries)].flatMap(([id, standing]) =>
+    standing === 'removed' ? [] : [id],
   );
   const inStore = storedMembers(backend).map(({ id }) => id);
   if (String(inLog) !== `${memberId}` || String(inStore) !== `${memberId}`) return log;

@@ -11,7 +11,7 @@ import type { World } from './world.ts';
 
 /** How often, and how long, a chain of leader changes looks for the next leader. */
 const SUCCESSOR_POLL_MS = 100;
-const SUCCESSOR_PATIENCE_MS = 8000;
+const SUCCESSOR_TIMEOUT_MS = 8000;
 /** A returning leader needs one campaign to learn the term and another to ask for votes; a rival would always be first. */
 const HEAD_START_MS = 4500;
 
@@ -233,7 +233,7 @@ export class Faults {
     const request = DeleteRangeRequest.create({ key: Buffer.from('never written') });
     for (let left = draw.pick([20, 50, 200]); left > 0; left--)
       this.#propose(leader, () => op('deleteRange', request));
-    const untilMs = world.scheduler.nowMs + SUCCESSOR_PATIENCE_MS;
+    const untilMs = world.scheduler.nowMs + SUCCESSOR_TIMEOUT_MS;
     // The logs conflict only once a later leader has committed an entry.
     let hasSuccessor = false;
     const done = (): void => {

@@ -104,8 +104,8 @@ export class Operator {
       if (hasStrayed) await this.#pause(draw.between(100, 3000));
       if (draw.chance(0.5)) node.kill();
       else if (node.state !== 'down') node.losePower();
-      const patienceMs = world.scheduler.nowMs + draw.between(2000, 20_000);
-      while (node.inService && world.scheduler.nowMs < patienceMs) await this.#pause(RETRY_MS);
+      const deadlineMs = world.scheduler.nowMs + draw.between(2000, 20_000);
+      while (node.inService && world.scheduler.nowMs < deadlineMs) await this.#pause(RETRY_MS);
       world.count(node.inService ? 'rot was not met with' : 'rot ended a process');
       while (!(await this.#remove(node, draw))) await this.#pause(RETRY_MS);
       await this.#gone(node, draw);
@@ -155,14 +155,14 @@ export class Operator {
   /** Waits for a removed member to stop by itself; after a while, it is made to. */
   async #gone(node: SimNode, draw: Draw): Promise<void> {
     const { scheduler } = this.#world;
-    let patienceMs = scheduler.nowMs + draw.between(500, 30_000);
+    let deadlineMs = scheduler.nowMs + draw.between(500, 30_000);
     let wasCalm = false;
     while (node.inService) {
       if (this.#calm && !wasCalm) {
         wasCalm = true;
-        patienceMs = scheduler.nowMs + REMOVED_STOP_MS;
+        deadlineMs = scheduler.nowMs + REMOVED_STOP_MS;
       }
-      if (scheduler.nowMs > patienceMs) {
+      if (scheduler.nowMs > deadlineMs) {
         if (wasCalm && this.#knowsMembers(node))
           this.#world.report('removed-stops', `${node.name} was removed and goes on`);
         break;

@@ -45,7 +45,7 @@ export function processSettings(
   const electionMs = heartbeatMs * draw.pick([5, 10, 15]);
   const preVote = draw.chance(0.8);
   // Timeouts that differ need pre-votes everywhere: a hasty member with an older log that raises the term at each attempt
-  // keeps one with the newer log, and more patience, from ever standing itself, as in etcd.
+  // keeps one with the newer log, and a longer timeout, from ever standing itself, as in etcd.
   const timing = settings.preVote ? { heartbeatMs, electionMs } : {};
   return {
     ...timing,

@@ -43,7 +43,7 @@ import { Watchers } from './watchers.ts';
 const RECOVERY_MS = 60_000;
 const RECOVERY_LOOK_MS = 500;
 /** A supervisor waits so many times longer at most. */
-const MAX_RESTART_PATIENCE = 64;
+const MAX_RESTART_BACKOFF = 64;
 const TRACE_LINES = 4000;
 const MAX_EVENTS = 20_000_000;
 /** Type number for what is not a raft message. */
@@ -383,8 +383,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   wentDown(node: SimNode): void {
     this.#raft.stopped(node);
     this.#logDrivers.delete(node);
-    const patience = Math.min(2 ** node.failedLives, MAX_RESTART_PATIENCE);
-    const afterMs = this.#calm ? 100 : this.#restarts.exponential(this.settings.restartMeanMs) * patience;
+    const backoff = Math.min(2 ** node.failedLives, MAX_RESTART_BACKOFF);
+    const afterMs = this.#calm ? 100 : this.#restarts.exponential(this.settings.restartMeanMs) * backoff;
     const loss = this.#restarts.random.nextBelow(4);
     this.scheduler.after(afterMs, () => {
       if (node.state !== 'down' || !node.inService) return;

@@ -2,7 +2,7 @@
 import { type Disk, FatalError } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import { compareHistories, type History, readHistory, readMemberLog } from '@quorate/storage';
-import { standings } from '../../bootstrap/force-new-cluster.ts';
+import { rolesOf } from '../../bootstrap/force-new-cluster.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
 
@@ -30,7 +30,7 @@ export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Surv
   const { nodeID: memberId, clusterID: clusterId } = WalMetadata.decode(metadata);
   const stored = readHistory(disk, paths.memberDir);
   const last = entries.at(-1) ?? log.snapshot?.metadata ?? { index: 0, term: 0 };
-  const members = standings(log.snapshot?.metadata?.confState, entries);
+  const members = rolesOf(log.snapshot?.metadata?.confState, entries);
   return {
     dataDir,
     memberId,

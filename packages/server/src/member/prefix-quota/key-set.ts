@@ -3,7 +3,7 @@ import { latin1Key } from '@quorate/base';
 import { isFromKey } from '../../apply/key-range.ts';
 
 /** `start` ≤ key < `end`. */
-export interface Span {
+export interface KeyInterval {
   readonly start: string;
   readonly end: string;
 }
@@ -11,37 +11,37 @@ export interface Span {
 /** Sorts after every key, because a key has no character above U+00FF. */
 export const NO_END = '\u0100';
 
-export function spanOf(key: Uint8Array, rangeEnd?: Uint8Array): Span {
+export function intervalOf(key: Uint8Array, rangeEnd?: Uint8Array): KeyInterval {
   const start = latin1Key(key);
   if (rangeEnd === undefined || rangeEnd.length === 0) return { start, end: `${start}\0` };
   return { start, end: isFromKey(rangeEnd) ? NO_END : latin1Key(rangeEnd) };
 }
 
 /** Undefined if they have no key in common. */
-export function intersection(a: Span, b: Span): Span | undefined {
+export function intersection(a: KeyInterval, b: KeyInterval): KeyInterval | undefined {
   const start = a.start > b.start ? a.start : b.start;
   const end = a.end < b.end ? a.end : b.end;
   return start < end ? { start, end } : undefined;
 }
 
-export const isOneKey = ({ start, end }: Span): boolean => end === `${start}\0`;
+export const isOneKey = ({ start, end }: KeyInterval): boolean => end === `${start}\0`;
 
 export class KeySet {
   readonly #keys = new Set<string>();
-  readonly #ranges: Span[] = [];
+  readonly #ranges: KeyInterval[] = [];
 
-  add(span: Span): void {
-    if (isOneKey(span)) this.#keys.add(span.start);
-    else this.#ranges.push(span);
+  add(interval: KeyInterval): void {
+    if (isOneKey(interval)) this.#keys.add(interval.start);
+    else this.#ranges.push(interval);
   }
 
   has(key: string): boolean {
     return this.#keys.has(key) || this.#ranges.some(({ start, end }) => start <= key && key < end);
   }
 
-  overlaps(span: Span): boolean {
-    if (isOneKey(span)) return this.has(span.start);
-    for (const key of this.#keys) if (span.start <= key && key < span.end) return true;
-    return this.#ranges.some((range) => intersection(range, span) !== undefined);
+  overlaps(interval: KeyInterval): boolean {
+    if (isOneKey(interval)) return this.has(interval.start);
+    for (const key of this.#keys) if (interval.start <= key && key < interval.end) return true;
+    return this.#ranges.some((range) => intersection(range, interval) !== undefined);
   }
 }

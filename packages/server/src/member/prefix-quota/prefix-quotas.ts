@@ -9,7 +9,7 @@ import { PrefixQuotaError, type PrefixQuotaState } from '../../contracts/prefix-
 import type { Proposals } from '../requests/proposals.ts';
 import type { MemberSettings } from '../settings.ts';
 import { type Effect, effectsOf, isKeyWrite, type KeyWrite, unpredictable, visitWrites } from './effects.ts';
-import { KeySet, type Span, spanOf } from './key-set.ts';
+import { intervalOf, type KeyInterval, KeySet } from './key-set.ts';
 import { Projection } from './projection.ts';
 
 /** The least time between two warnings about one prefix. */
@@ -31,7 +31,7 @@ export interface PrefixQuotasOptions {
 interface Quota {
   readonly limit: PrefixLimits;
   readonly used: CountedPrefix;
-  readonly span: Span;
+  readonly interval: KeyInterval;
   /** All puts since the last projection and those in flight then, each taken for a new key. It errs high. */
   readonly estimate: { keys: number; bytes: number };
   exceededWrites: number;
@@ -66,9 +66,9 @@ export class PrefixQuotas {
     this.#quotas = new Map(
       parsePrefixQuotas(settings.prefixQuota).map((limit) => {
         const used = usage.find(limit.prefix) as CountedPrefix;
-        const span = spanOf(limit.prefix, prefixRangeEnd(limit.prefix));
+        const interval = intervalOf(limit.prefix, prefixRangeEnd(limit.prefix));
         const estimate = { keys: 0, bytes: 0 };
-        return [used, { limit, used, span, estimate, exceededWrites: 0, nextWarningMs: -Infinity }];
+        return [used, { limit, used, interval, estimate, exceededWrites: 0, nextWarningMs: -Infinity }];
       }),
     );
   }
@@ -177,7 +177,7 @@ export class PrefixQuotas {
   #projectionOf(quota: Quota): Projection {
     const cached = this.#projections.get(quota);
     if (cached !== undefined) return cached;
-    const projection = new Projection(this.#usage, quota.used, quota.span, quota.limit);
+    const projection = new Projection(this.#usage, quota.used, quota.interval, quota.limit);
     quota.estimate.keys = 0;
     quota.estimate.bytes = 0;
     for (const op of this.#options.proposals.unappliedOps()) {
@@ -202,7 +202,7 @@ export class PrefixQuotas {
     const written = this.#writtenKeys;
     const settled = compares.filter(
       ({ key, rangeEnd }) =>
-        !written.overlaps(spanOf(key, rangeEnd)) &&
+        !written.overlaps(intervalOf(key, rangeEnd)) &&
         (rangeEnd.length === 0 || kv.count(key, rangeEnd) <= MAX_PREDICTED_KEYS),
     );
     if (!comparesHold(kv, settled)) return false;
@@ -243,8 +243,8 @@ export class PrefixQuotas {
 function addWrittenKeys(written: KeySet, op: KeyWrite): void {
   visitWrites(
     op,
-    ({ key }) => written.add(spanOf(key)),
-    ({ key, rangeEnd }) => written.add(spanOf(key, rangeEnd)),
+    ({ key }) => written.add(intervalOf(key)),
+    ({ key, rangeEnd }) => written.add(intervalOf(key, rangeEnd)),
   );
 }
 

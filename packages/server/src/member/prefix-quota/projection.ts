@@ -3,25 +3,25 @@ import { keyFromLatin1, latin1Key } from '@quorate/base';
 import type { CountedPrefix, PrefixUsage } from '@quorate/storage';
 import type { Amount } from '../../contracts/prefix-quota.ts';
 import type { Effect } from './effects.ts';
-import { intersection, isOneKey, KeySet, NO_END, type Span, spanOf } from './key-set.ts';
+import { intersection, intervalOf, isOneKey, type KeyInterval, KeySet, NO_END } from './key-set.ts';
 
 export class Projection {
   /** Only growth is added: a delete or a smaller value makes room when it is applied. */
   readonly total: { keys: number; bytes: number };
   readonly #usage: PrefixUsage;
   readonly #counted: CountedPrefix;
-  readonly #span: Span;
+  readonly #interval: KeyInterval;
   readonly #limit: Amount;
   /** The size up to which each key has room, whichever writes in flight succeed. */
   readonly #claimed = new Map<string, number>();
   /** Keys whose room a txn in flight uses for other keys. They count as absent, so that the room is not used twice. */
   readonly #spent = new KeySet();
 
-  constructor(usage: PrefixUsage, counted: CountedPrefix, span: Span, limit: Amount) {
+  constructor(usage: PrefixUsage, counted: CountedPrefix, interval: KeyInterval, limit: Amount) {
     this.total = { keys: counted.keys, bytes: counted.bytes };
     this.#usage = usage;
     this.#counted = counted;
-    this.#span = span;
+    this.#interval = interval;
     this.#limit = limit;
   }
 
@@ -37,7 +37,7 @@ export class Projection {
       else if (size < stored && effect.isCertain) growth.bytes -= stored - size;
     }
     const deleted = new Set<string>();
-    for (const { start, end } of this.#deletedSpans(effect)) {
+    for (const { start, end } of this.#deletedIntervals(effect)) {
       const endKey = end === NO_END ? undefined : keyFromLatin1(end);
       for (const [bytes, size] of this.#usage.sizes(keyFromLatin1(start), endKey)) {
         if (growth.keys <= 0 && growth.bytes <= 0) return growth;
@@ -68,16 +68,16 @@ export class Projection {
     // The room for this growth depends on the branch that is taken, so no later write may count on it.
     for (const effect of effects) {
       for (const [key, size] of this.#sizesOf(effect))
-        if (size < this.#storedSize(key)) this.#spend(spanOf(keyFromLatin1(key)));
-      for (const span of this.#deletedSpans(effect)) this.#spend(span);
+        if (size < this.#storedSize(key)) this.#spend(intervalOf(keyFromLatin1(key)));
+      for (const interval of this.#deletedIntervals(effect)) this.#spend(interval);
     }
   }
 
   /** Earlier claims on these keys end too, because a later write could otherwise take their room back. */
-  #spend(span: Span): void {
-    this.#spent.add(span);
-    for (const key of isOneKey(span) ? [span.start] : this.#claimed.keys())
-      if (span.start <= key && key < span.end) this.#claimed.delete(key);
+  #spend(interval: KeyInterval): void {
+    this.#spent.add(interval);
+    for (const key of isOneKey(interval) ? [interval.start] : this.#claimed.keys())
+      if (interval.start <= key && key < interval.end) this.#claimed.delete(key);
   }
 
   #storedSize(key: string): number {
@@ -95,7 +95,9 @@ export class Projection {
     return sizes;
   }
 
-  #deletedSpans({ deletes }: Effect): Span[] {
-    return deletes.flatMap(({ key, rangeEnd }) => intersection(spanOf(key, rangeEnd), this.#span) ?? []);
+  #deletedIntervals({ deletes }: Effect): KeyInterval[] {
+    return deletes.flatMap(
+      ({ key, rangeEnd }) => intersection(intervalOf(key, rangeEnd), this.#interval) ?? [],
+    );
   }
 }

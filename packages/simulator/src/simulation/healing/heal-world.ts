@@ -22,7 +22,7 @@ import { Troubles } from './troubles.ts';
 
 const MACHINES = 5;
 /** Virtual time within which a cluster without trouble must have healed. */
-const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 const POLL_MS = 250;
 const WRITE_MEAN_MS = 200;
 /** As often as the real transport redials. */
@@ -124,7 +124,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
 
   /** Waits until there is no problem. If it stays, the checker reports it. */
   async until(checker: string, problem: () => string | undefined): Promise<void> {
-    const deadlineMs = this.scheduler.nowMs + PATIENCE_MS;
+    const deadlineMs = this.scheduler.nowMs + TIMEOUT_MS;
     for (let found = problem(); found !== undefined; found = problem()) {
       if (this.scheduler.nowMs > deadlineMs) this.report(checker, found);
       await this.pause(POLL_MS);
