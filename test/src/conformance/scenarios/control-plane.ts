@@ -26,6 +26,28 @@ interface Container {
   readonly readinessProbe: Probe;
 }
 
+export interface Resource {
+  readonly metadata: {
+    readonly name: string;
+    readonly uid: string;
+    readonly resourceVersion: string;
+    readonly continue?: string;
+  };
+  readonly items?: readonly Resource[];
+  readonly data?: Readonly<Record<string, string>>;
+}
+
+/** A request to the API server, as the administrator. @throws Error with the status and the body of a refusal */
+export async function request(method: string, path: string, body?: object): Promise<Resource> {
+  const response = await fetch(API_URL + path, {
+    method,
+    headers: { 'content-type': 'application/json' },
+    body: body === undefined ? null : JSON.stringify(body),
+  });
+  if (!response.ok) throw new Error(`status ${response.status}: ${method} ${path}: ${await response.text()}`);
+  return (await response.json()) as Resource;
+}
+
 export function kubectl(...args: readonly string[]): Promise<string> {
   return run('kubectl', [...KUBECTL_FLAGS, ...args]);
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { SyncTracer } from '../../robustness/sync-trouble.ts';
-import { API_URL, KUBERNETES_PROGRAMS, startControlPlane } from './control-plane.ts';
+import { API_URL, KUBERNETES_PROGRAMS, type Resource, request, startControlPlane } from './control-plane.ts';
 import { check, retry, type Scenario, whenOk } from './scenario.ts';
 
 const EVENTS = '/api/v1/namespaces/kube-system/events';
@@ -17,17 +17,6 @@ const HANG_MS = 60_000;
 const STORE_FLAGS = ['--election-timeout=25000'];
 /** Granting the events' lease would wait for the disk, and the API server would hold the flood back itself. */
 const API_SERVER_FLAGS = ['--event-ttl=0'];
-
-interface Resource {
-  readonly metadata: { readonly resourceVersion: string };
-}
-
-async function request(method: string, path: string, body: object): Promise<Resource> {
-  const headers = { 'content-type': 'application/json' };
-  const response = await fetch(API_URL + path, { method, headers, body: JSON.stringify(body) });
-  if (!response.ok) throw new Error(`status ${response.status}: ${method} ${path}: ${await response.text()}`);
-  return (await response.json()) as Resource;
-}
 
 async function metric(series: string): Promise<number> {
   const lines = (await whenOk('http://127.0.0.1:2381/metrics')).split('\n');

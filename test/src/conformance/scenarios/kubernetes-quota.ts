@@ -1,6 +1,6 @@
 // A runaway custom resource under kube-apiserver hits its prefix quota, and the rest of the cluster keeps working.
 import assert from 'node:assert/strict';
-import { API_URL, KUBERNETES_PROGRAMS, startControlPlane, startStore } from './control-plane.ts';
+import { API_URL, KUBERNETES_PROGRAMS, request, startControlPlane, startStore } from './control-plane.ts';
 import { check, retry, type Scenario, stop, whenOk } from './scenario.ts';
 
 const REPORTS = '/apis/quorate.test/v1/reports';
@@ -15,16 +15,6 @@ const WRITERS = 16;
 const REPORTS_PER_WRITER = 32;
 const REFUSAL =
   /status 500: .*prefix quota exceeded: \\"\/registry\/quorate.test\/reports\/\\" is limited to 2 MiB/;
-
-async function request(method: string, path: string, body?: object): Promise<object> {
-  const response = await fetch(API_URL + path, {
-    method,
-    headers: { 'content-type': 'application/json' },
-    body: body === undefined ? null : JSON.stringify(body),
-  });
-  if (!response.ok) throw new Error(`status ${response.status}: ${method} ${path}: ${await response.text()}`);
-  return (await response.json()) as object;
-}
 
 function createReport(name: string): Promise<object> {
   const report = { apiVersion: 'quorate.test/v1', kind: 'Report', text: 'a'.repeat(REPORT_BYTES) };

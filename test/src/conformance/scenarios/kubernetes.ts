@@ -5,7 +5,14 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { command, projectRoot } from '../../harness/process.ts';
-import { API_URL, KUBERNETES_PROGRAMS, startControlPlane, startStore } from './control-plane.ts';
+import {
+  API_URL,
+  KUBERNETES_PROGRAMS,
+  type Resource,
+  request,
+  startControlPlane,
+  startStore,
+} from './control-plane.ts';
 import { check, retry, run, type Scenario, stop, whenOk } from './scenario.ts';
 
 const CONFIG_MAPS = '/api/v1/namespaces/test/configmaps';
@@ -18,27 +25,6 @@ const API_SERVER_FLAGS = [
   '--etcd-compaction-interval=10s',
 ];
 const NAMES = Array.from({ length: 100 }, (_, at) => `object-${100 + at}`);
-
-interface Resource {
-  readonly metadata: {
-    readonly name: string;
-    readonly uid: string;
-    readonly resourceVersion: string;
-    readonly continue?: string;
-  };
-  readonly items?: readonly Resource[];
-  readonly data?: Readonly<Record<string, string>>;
-}
-
-async function request(method: string, path: string, body?: object): Promise<Resource> {
-  const response = await fetch(API_URL + path, {
-    method,
-    headers: { 'content-type': 'application/json' },
-    body: body === undefined ? null : JSON.stringify(body),
-  });
-  if (!response.ok) throw new Error(`status ${response.status}: ${method} ${path}: ${await response.text()}`);
-  return (await response.json()) as Resource;
-}
 
 const create = (path: string, name: string, fields: object = {}): Promise<Resource> =>
   request('POST', path, { metadata: { name }, ...fields });
