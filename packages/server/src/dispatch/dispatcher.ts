@@ -158,7 +158,7 @@ export class Dispatcher {
       const takeTurn = (): void => {
         if (stream.cancelled) return;
         if (access.caller.authError === tryElsewhere) {
-          endWith(stream, tryElsewhere);
+          this.admission.shedding.endUnread(stream, tryElsewhere);
           return;
         }
         open();
@@ -205,7 +205,7 @@ export class Dispatcher {
       const refusal = diversion?.error ?? this.admission.refuse(method, stream);
       if (refusal === undefined) return open(stream);
       meterOf(this.#metered(method), stream, 0);
-      const end = (): void => endWith(stream, this.#reported(method, stream, refusal));
+      const end = (): void => shedding.endUnread(stream, this.#reported(method, stream, refusal));
       if (diversion === undefined || !shedding.pause(diversion, 0, end)) end();
     });
   }

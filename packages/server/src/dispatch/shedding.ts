@@ -1,7 +1,7 @@
 // Sends the clients of a sick member elsewhere. Only a call that has not been proposed is ever refused, so that a retry cannot
 // apply it twice. See member/fitness/DESIGN.md.
 import { type Clock, crc32c, EtcdError, errors, GrpcCode } from '@quorate/base';
-import type { CallContext } from '@quorate/wire';
+import type { CallContext, ServerStream } from '@quorate/wire';
 import { type Fitness, type Sickness, sickText } from '../contracts/fitness.ts';
 import {
   goClientAttempts,
@@ -129,6 +129,27 @@ export class Shedding {
   }
 
   /**
+   * Ends a stream that has received no request yet. The Go client's `KeepAliveOnce` fails with `EOF`, and does not retry, if its
+   * stream ends before it has sent the request. So a new keep-alive stream gets a moment for that.
+   */
+  endUnread(stream: ServerStream, { code, message }: EtcdError, openedMs?: number): void {
+    const { clock } = this.#options;
+    const waitMs = maxRefusalPauseMs - (openedMs === undefined ? 0 : clock.nowMs() - openedMs);
+    if (stream.path !== KEEP_ALIVE || code !== GrpcCode.Unavailable || !retries(stream) || waitMs <= 0) {
+      stream.end(code, message);
+      return;
+    }
+    const end = (): void => {
+      timer.cancel();
+      stream.onMessage = stream.onHalfClose = ignore;
+      stream.end(code, message);
+    };
+    const timer = clock.setTimer(waitMs, end);
+    stream.onMessage = stream.onHalfClose = end;
+    stream.resume();
+  }
+
+  /**
    * For a login, or the wait for one to be applied here, which a client can safely repeat elsewhere.
    * @returns the outcome of `work`, or `tryElsewhere` if this member cannot finish it
    */
@@ -243,3 +264,5 @@ function isResumable({ path }: CallContext): boolean {
 function sickError(reason: Sickness['reason']): EtcdError {
   return new EtcdError(GrpcCode.Unavailable, sickText(reason));
 }
+
+function ignore(): void {}

@@ -10,7 +10,7 @@ import { GrpcRouter } from '@quorate/wire';
 import { registerV3 } from '../../api/v3/register.ts';
 import { FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
 import { sickText } from '../../contracts/fitness.ts';
-import { refusalsBeforeServing } from '../../dispatch/limits.ts';
+import { maxRefusalPauseMs, refusalsBeforeServing } from '../../dispatch/limits.ts';
 import { tryElsewhere } from '../../dispatch/shedding.ts';
 import { checkHealth } from '../../ops/health.ts';
 import type { Member } from '../member.ts';
@@ -125,6 +125,23 @@ test('followers that reach each other keep their keep-alive streams while they r
   );
 });
 
+test('a new keep-alive stream is not ended before the Go client has sent its renewal', async (t) => {
+  const { trio, follower } = await startTrio(t);
+  const { router } = apiOf(follower, trio.clock);
+  const open = () => new FakeStream(router, Lease.LeaseKeepAlive, GO);
+  trio.cutOff.add(follower.memberId);
+  let admitted = open();
+  for (await trio.clock.advance(50); !follower.fitness.isOutOfTouch; await trio.clock.advance(50))
+    admitted = open();
+  const [refused, silent] = [open(), open()];
+  const codes = () => [admitted, refused, silent].map(({ status }) => status?.code);
+  assert.deepEqual(codes(), [undefined, undefined, undefined]);
+  for (const stream of [admitted, refused]) stream.write({ ID: 1n });
+  assert.deepEqual(codes(), [GrpcCode.Unavailable, GrpcCode.Unavailable, undefined]);
+  await trio.clock.advance(maxRefusalPauseMs);
+  assert.equal(silent.status?.code, GrpcCode.Unavailable);
+});
+
 test('a stopping leader passes on the writes that a Go member forwarded during the handover', async (t) => {
   const { trio, leader, follower, other } = await startTrio(t);
   trio.capabilities = [];
@@ -227,6 +244,7 @@ for (const fault of ['partition', 'hung disk'] as const) {
     }
     await trio.clock.advance(2.5 * ELECTION_MS);
     const late = new FakeStream(sick.router, Lease.LeaseKeepAlive, headers);
+    late.write({ ID: 1n });
     const outcomes = await sick.states(200, ...calls, patient);
     release?.();
     assert.deepEqual(outcomes, [refused, refused, 'pending']);

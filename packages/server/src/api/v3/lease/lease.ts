@@ -164,6 +164,8 @@ class KeepAliveStream implements LeaderBound {
   #reading: 'on' | 'paused' | 'resuming' = 'on';
   /** While set, requests are only queued. The code that set it starts their renewals. */
   #deferRenewals = false;
+  /** When the stream was opened, until its first request arrives. */
+  #unreadSinceMs: number | undefined;
   #halfClosed = false;
   #blocked = false;
   #ended = false;
@@ -172,6 +174,7 @@ class KeepAliveStream implements LeaderBound {
     this.#access = access;
     this.#context = context;
     this.#stream = stream;
+    this.#unreadSinceMs = context.options.clock.nowMs();
     stream.onMessage = (bytes) => this.#receive(bytes);
     stream.onHalfClose = () => {
       this.#halfClosed = true;
@@ -204,11 +207,13 @@ class KeepAliveStream implements LeaderBound {
   abort(error: EtcdError): void {
     if (this.#ended) return;
     this.#close();
-    this.#stream.end(error.code, error.message);
+    if (this.#unreadSinceMs === undefined) this.#stream.end(error.code, error.message);
+    else this.#context.admission.shedding.endUnread(this.#stream, error, this.#unreadSinceMs);
   }
 
   #receive(bytes: Uint8Array): void {
     if (this.#ended) return;
+    this.#unreadSinceMs = undefined;
     let request: LeaseKeepAliveRequest;
     try {
       request = LeaseKeepAliveRequest.decode(bytes);
