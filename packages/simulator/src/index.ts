@@ -2,12 +2,6 @@ export * from './sim-disk.ts';
 export { SIM_SECTOR_BYTES, type SimLoss } from './sim-disk-content.ts';
 export { AnswerJudge, type RangeAnswer, type RangeQuestion } from './simulation/checkers/answers.ts';
 export { LeaseChecker, type TrackedLease } from './simulation/checkers/leases.ts';
-export {
-  checkRegister,
-  type RegisterOperation,
-  type RegisterResult,
-  type Verdict,
-} from './simulation/checkers/linearizability.ts';
 export { checkRegisters } from './simulation/checkers/registers.ts';
 export { WatchJudge } from './simulation/checkers/watches.ts';
 export { checkWrites } from './simulation/checkers/writes.ts';

@@ -1,14 +1,14 @@
 // Reads and writes a few shared keys through every client, and judges the recorded history.
 import assert from 'node:assert/strict';
-import { checkRegister, type RegisterOperation } from '@quorate/simulator';
+import { contradiction, type Operation } from './applied-order.ts';
 import type { Client } from './clients.ts';
 
 const REQUEST_GAP_MS = 40;
-/** Short histories keep the search for a linearization fast. */
+/** Short histories keep a failure readable. */
 const OPERATIONS_PER_KEY = 40;
 
 export class Traffic {
-  readonly #histories = new Map<string, RegisterOperation[]>();
+  readonly #histories = new Map<string, Operation[]>();
   readonly #acknowledged: string[] = [];
   readonly #running: Promise<unknown>[] = [];
   readonly #timer: NodeJS.Timeout;
@@ -33,12 +33,11 @@ export class Traffic {
     const value = kind === 'write' ? `value-${number}` : undefined;
     const history = this.#histories.get(key) ?? [];
     this.#histories.set(key, history);
-    const begun = { kind, value, expected: undefined, invoked: this.#order++, text: client.name };
-    const at = history.push({ ...begun, completed: Number.POSITIVE_INFINITY, result: undefined }) - 1;
-    let seen: string | undefined;
-    if (value === undefined) seen = await client.get(key);
+    const begun = { kind, client: client.name, value, invoked: this.#order++ };
+    const at = history.push({ ...begun, completed: Number.POSITIVE_INFINITY }) - 1;
+    if (value === undefined) begun.value = await client.get(key);
     else await client.put(key, value).then(() => this.#acknowledged.push(value));
-    history[at] = { ...begun, completed: this.#order++, result: { ok: true, seen } };
+    history[at] = { ...begun, completed: this.#order++ };
   }
 
   async stop(): Promise<void> {
@@ -53,7 +52,8 @@ export class Traffic {
     const lost = this.#acknowledged.filter((value) => !values.has(value));
     assert.deepEqual({ repeated, lost }, { repeated: [], lost: [] });
     for (const [key, history] of this.#histories) {
-      assert.equal(checkRegister(history), 'linearizable', `${key}: ${JSON.stringify(history)}`);
+      const culprits = contradiction(history, applied);
+      assert.deepEqual(culprits, [], `${key} is not linearizable: ${JSON.stringify({ culprits, history })}`);
     }
   }
 }
