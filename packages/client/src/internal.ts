@@ -2,5 +2,6 @@
 export { type ChannelSettings, logIn, openChannel } from './connection/channel.ts';
 export { type Evict, HealthMonitor } from './connection/health-monitor.ts';
 export { ROLLED_BACK } from './connection/request-error.ts';
+export { WatchCreations } from './connection/watch-creations.ts';
 export { advance, isRolledBack, type WatchPosition } from './connection/watch-position.ts';
 export { askForOrderedProgress } from './connection/watch-progress.ts';

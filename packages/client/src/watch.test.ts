@@ -4,6 +4,7 @@ import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { Relay, until } from '@quorate/base/testing';
 import { Event, KeyValue, ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
 import { type CallStatus, type ConnectOptions, connectGrpc, type GrpcChannel } from '@quorate/wire';
+import { FIRST_WATCH_ID } from './connection/watch-creations.ts';
 import { Election, EtcdClient, hasMessage, Mutex, prefixRange, Session, type WatchOptions } from './index.ts';
 import { FakeMember } from './testing/fake-member.ts';
 
@@ -50,6 +51,29 @@ test('a watch delivers what happens to its keys, from now or from a revision on'
   assert.deepEqual(now.values, ['2']);
   assert.equal(server.store.streams.size, 1, 'all watches share a stream');
 });
+
+for (const reordersWatches of [false, true]) {
+  for (const deniedWatchKey of [undefined, 'a', 'b']) {
+    const order = reordersWatches ? 'out of order' : 'in order';
+    test(`each watch gets its own events if they are created ${order} and ${deniedWatchKey ?? 'none'} is denied`, async () => {
+      const { server, client } = await setUp();
+      Object.assign(server, { reordersWatches, deniedWatchKey });
+      const keys = ['a', 'b', 'c'];
+      const watches = keys.map((key) => {
+        const collector = new Collector();
+        client.watch({ key: Buffer.from(key) }, collector);
+        return collector;
+      });
+      await until(() => watches.every(({ created, responses }) => created + responses.length > 0));
+      for (const key of keys) await client.kv.put(key, key);
+      await until(() => watches.every(({ responses }) => responses.length > 0));
+      assert.deepEqual(
+        watches.map(({ values }) => values),
+        keys.map((key) => (key === deniedWatchKey ? [] : [key])),
+      );
+    });
+  }
+}
 
 test('no event is lost or repeated over broken streams and restarts', async () => {
   const { server, client } = await setUp();
@@ -228,7 +252,7 @@ test('progress says nothing of a watch that the server does not know yet', async
   const { client, opened, asked, say, breakFirst } = setUpStreams();
   client.watch({ key: Buffer.from('known') }, new Collector());
   await opened(1);
-  say({ created: true });
+  say({ created: true, watchId: FIRST_WATCH_ID });
   client.requestProgress();
   client.watch({ key: Buffer.from('new'), startRevision: 5 }, new Collector());
   say({ watchId: -1 });

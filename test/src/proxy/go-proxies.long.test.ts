@@ -42,6 +42,21 @@ for (const { kind, name, skip } of releases) {
       await until('the events', () => watch.keys.length >= 3);
       assert.deepEqual(watch.keys, [`${prefix}first`, `${prefix}leased`, `${prefix}leased`]);
 
+      const keys = Array.from({ length: 20 }, (_, at) => `${prefix}own/${at}`);
+      const seen = new Map<string, string>();
+      for (const key of keys) await client.put(key, 'v');
+      for (const key of keys) {
+        client.watch(
+          { key, startRevision },
+          { onResponse: ({ events }) => void seen.set(key, text(events[0]?.kv?.key)) },
+        );
+      }
+      await until('an event for each watch', () => seen.size === keys.length);
+      assert.deepEqual(
+        keys.map((key) => seen.get(key)),
+        keys,
+      );
+
       let holders = 0;
       const hold = async (): Promise<number> => {
         const count = ++holders;

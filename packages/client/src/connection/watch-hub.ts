@@ -24,6 +24,7 @@ import {
 import type { Caller } from './caller.ts';
 import { isTransient, ROLLED_BACK } from './request-error.ts';
 import type { Watch } from './watch.ts';
+import { WatchCreations } from './watch-creations.ts';
 import { advance, isRolledBack } from './watch-position.ts';
 import { askForOrderedProgress } from './watch-progress.ts';
 
@@ -49,8 +50,10 @@ export class WatchHub {
   #followedMs = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
   readonly #watches = new Set<Watch>();
-  /** Watches whose creation was asked for on the present stream, in order: answers come in the same order. */
-  #pending: Watch[] = [];
+  /** Requests overlap from the start, so that a write which follows them is not sent first. */
+  readonly #creations = new WatchCreations<Watch>((watch, watchId) => this.#create(watch, watchId), {
+    expectsOrder: true,
+  });
   readonly #byId = new Map<number, Watch>();
   /** Watches that wait for a rollback check before they resume on the current stream. */
   #unchecked: Watch[] = [];
@@ -127,7 +130,7 @@ export class WatchHub {
     this.#timer = undefined;
     const stream = this.#stream;
     this.#stream = undefined;
-    this.#pending = [];
+    this.#creations.reset();
     this.#byId.clear();
     this.#unchecked = [];
     this.#runningChecks = 0;
@@ -227,7 +230,7 @@ export class WatchHub {
 
   #resume(stream: ClientStream, watch: Watch): void {
     watch.watchId = undefined;
-    if (watch.position === undefined) this.#create(stream, watch);
+    if (watch.position === undefined) this.#creations.add(watch);
     else {
       this.#unchecked.push(watch);
       if (this.#runningChecks < CONCURRENT_ROLLBACK_CHECKS) void this.#checkAndCreate(stream);
@@ -249,16 +252,15 @@ export class WatchHub {
         this.#failed(result);
       }
       // If the read is denied, the server denies the watch too, in its own words.
-      else if (!watch.done) this.#create(stream, watch);
+      else if (!watch.done) this.#creations.add(watch);
       if (this.#stream !== stream) return;
     }
     if (--this.#runningChecks === 0 && this.#progressWanted) this.requestProgress();
   }
 
-  #create(stream: ClientStream, watch: Watch): void {
-    this.#pending.push(watch);
-    const createRequest = WatchCreateRequest.create({ ...watch.request, startRevision: watch.nextRevision });
-    this.#send(stream, { createRequest });
+  #create({ request, nextRevision }: Watch, watchId: number): void {
+    const createRequest = WatchCreateRequest.create({ ...request, watchId, startRevision: nextRevision });
+    if (this.#stream !== undefined) this.#send(this.#stream, { createRequest });
   }
 
   #send(stream: ClientStream, request: Partial<WatchRequest>): void {
@@ -267,8 +269,15 @@ export class WatchHub {
 
   #received(response: WatchResponse): void {
     this.#backoff.reset();
+    if (response.created && this.#creations.isAmbiguous(response)) {
+      this.#dropStream();
+      this.#open();
+      return;
+    }
     if (response.created) {
       this.#createdResponse(response);
+      // A progress request that was sent earlier does not cover these watches.
+      if (this.#creations.sendQueued() && this.#progressWanted) this.requestProgress();
       return;
     }
     const watch = this.#byId.get(response.watchId);
@@ -288,7 +297,7 @@ export class WatchHub {
   }
 
   #createdResponse(response: WatchResponse): void {
-    const watch = this.#pending.shift();
+    const watch = this.#creations.take(response);
     if (watch === undefined) return;
     if (watch.done) {
       if (!response.canceled && this.#stream !== undefined) {

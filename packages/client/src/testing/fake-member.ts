@@ -18,6 +18,7 @@ import {
   services,
   type TxnRequest,
   TxnResponse,
+  type WatchCreateRequest,
   WatchRequest,
   WatchResponse,
 } from '@quorate/proto';
@@ -156,6 +157,10 @@ export class FakeMember {
   /** A renewal of this lease ends its stream, as a missing permission does. */
   deniedLease: bigint | undefined;
   keepAliveStreams = 0;
+  /** Ignores the client's watch IDs, and responds to the latest of several creations first, as Go etcd's gRPC proxy may. */
+  reordersWatches = false;
+  /** Watches of this key are refused. */
+  deniedWatchKey: string | undefined;
   #server: WireServer | undefined;
   #listener: Listener | undefined;
 
@@ -316,6 +321,19 @@ export class FakeMember {
     const send = (response: Partial<WatchResponse>): void => {
       stream.send(WatchResponse.encode(WatchResponse.create({ header: store.header(), ...response })));
     };
+    const create = ({ key, rangeEnd, startRevision }: WatchCreateRequest, id: number): void => {
+      const watch = { id, key, rangeEnd };
+      send({ watchId: id, created: true });
+      if (startRevision !== 0 && startRevision <= store.compacted) {
+        send({ watchId: id, canceled: true, compactRevision: store.compacted });
+        return;
+      }
+      watches.set(id, watch);
+      if (startRevision === 0) return;
+      const past = store.history.filter((event) => (event.kv?.modRevision ?? 0) >= startRevision);
+      store.deliver(stream, watch, past);
+    };
+    const delayed: (() => void)[] = [];
     stream.onCancel = () => store.streams.delete(stream);
     stream.onMessage = (message) => {
       const { createRequest, cancelRequest, progressRequest } = WatchRequest.decode(Buffer.from(message));
@@ -324,19 +342,13 @@ export class FakeMember {
         send({ watchId: cancelRequest.watchId, canceled: true });
       }
       if (createRequest === undefined) return;
-      const watch = { id: nextId++, key: createRequest.key, rangeEnd: createRequest.rangeEnd };
-      send({ watchId: watch.id, created: true });
-      if (createRequest.startRevision !== 0 && createRequest.startRevision <= store.compacted) {
-        send({ watchId: watch.id, canceled: true, compactRevision: store.compacted });
-        return;
-      }
-      watches.set(watch.id, watch);
-      if (createRequest.startRevision !== 0) {
-        const past = store.history.filter(
-          (event) => (event.kv?.modRevision ?? 0) >= createRequest.startRevision,
-        );
-        store.deliver(stream, watch, past);
-      }
+      if (`${createRequest.key}` === this.deniedWatchKey) {
+        send({ watchId: -1, created: true, canceled: true, cancelReason: errors.permissionDenied.message });
+      } else if (this.reordersWatches) {
+        const id = nextId++;
+        delayed.push(() => create(createRequest, id));
+        setTimeout(() => delayed.pop()?.(), 5);
+      } else create(createRequest, createRequest.watchId || nextId++);
     };
   }
 }

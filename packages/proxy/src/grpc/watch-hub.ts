@@ -1,7 +1,7 @@
 // Coalesces the watches of one identity. Every new watcher first gets its own feed, so the member validates it, checks
 // its permission and fixes its start revision. It then moves to an equivalent feed that has not passed its position.
 import { GrpcCode } from '@quorate/base';
-import { ROLLED_BACK } from '@quorate/client/internal';
+import { ROLLED_BACK, WatchCreations } from '@quorate/client/internal';
 import { type ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
 import { COALESCE_LAG_REVISIONS } from '../limits.ts';
@@ -29,8 +29,9 @@ export class WatchHub implements Hub, SessionHub {
   readonly #clients = new Set<WatchClient>();
   readonly #progress = new ProgressRequests(() => this.#send({ progressRequest: {} }));
   readonly #continuity: WatchContinuity;
-  /** Feeds whose create request is in flight. Members respond in request order. */
-  #creating: Feed[] = [];
+  readonly #creations = new WatchCreations<Feed>((feed, watchId) => this.#create(feed, watchId), {
+    expectsOrder: false,
+  });
   readonly #feeds = new Map<number, Feed>();
   /** For each selector, the feed that others merge into. */
   readonly #shared = new Map<string, Feed>();
@@ -68,26 +69,18 @@ export class WatchHub implements Hub, SessionHub {
     for (const watcher of watchers) {
       const { selector, nextRevision, request } = watcher;
       const key = `${nextRevision}${selector}`;
-      let feed = created.get(key);
-      if (feed === undefined) {
-        feed = { selector, nextRevision, id: undefined, watchers: new Set() };
-        created.set(key, feed);
-        this.#creating.push(feed);
-        // Progress notifications keep the position of an idle feed ahead of compaction.
-        this.#send({
-          createRequest: {
-            ...request,
-            startRevision: nextRevision,
-            watchId: 0,
-            fragment: false,
-            progressNotify: true,
-          },
-        });
-      }
+      const feed = created.get(key) ?? {
+        selector,
+        request,
+        nextRevision,
+        id: undefined,
+        watchers: new Set(),
+      };
+      created.set(key, feed);
       feed.watchers.add(watcher);
       watcher.feed = feed;
-      this.#progress.defer(watcher.client);
     }
+    for (const feed of created.values()) this.#creations.add(feed);
   }
 
   detach(watcher: Watcher): void {
@@ -106,8 +99,9 @@ export class WatchHub implements Hub, SessionHub {
   }
 
   onOpen(): void {
-    const watchers = [...this.#feeds.values(), ...this.#creating].flatMap((feed) => [...feed.watchers]);
-    this.#creating = [];
+    const watchers = [...this.#feeds.values(), ...this.#creations.reset()].flatMap((feed) => [
+      ...feed.watchers,
+    ]);
     this.#feeds.clear();
     this.#shared.clear();
     this.attach(watchers);
@@ -119,7 +113,7 @@ export class WatchHub implements Hub, SessionHub {
 
   onMessage(message: Uint8Array): void {
     const response = WatchResponse.decode(this.#options.namespace.response(WatchResponse, message));
-    const feed = response.created ? this.#creating.shift() : this.#feeds.get(response.watchId);
+    const feed = response.created ? this.#creations.take(response) : this.#feeds.get(response.watchId);
     this.header = response.header;
     this.#continuity.onResponse(response);
     if (feed === undefined) {
@@ -127,6 +121,21 @@ export class WatchHub implements Hub, SessionHub {
     } else if (response.created) this.#onCreated(feed, response);
     else if (response.canceled || response.compactRevision !== 0) this.#onCanceled(feed, response);
     else this.#onEvents(feed, response);
+    if (response.created) this.#creations.sendQueued();
+  }
+
+  #create({ request, nextRevision, watchers }: Feed, watchId: number): void {
+    // Progress notifications keep the position of an idle feed ahead of compaction.
+    this.#send({
+      createRequest: {
+        ...request,
+        startRevision: nextRevision,
+        watchId,
+        fragment: false,
+        progressNotify: true,
+      },
+    });
+    for (const { client } of watchers) this.#progress.defer(client);
   }
 
   #onCreated(feed: Feed, response: WatchResponse): void {

@@ -36,6 +36,8 @@ export interface Watcher {
 
 export interface Feed {
   readonly selector: string;
+  /** The request of its first watcher. */
+  readonly request: Watcher['request'];
   readonly watchers: Set<Watcher>;
   /** The member's watch ID; undefined until it has responded to the create request. */
   id: number | undefined;
