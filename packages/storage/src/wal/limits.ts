@@ -19,8 +19,10 @@ export const INITIAL_WRITE_BUFFER_BYTES = 256 * 1024;
 export const READ_CHUNK_BYTES = 1024 * 1024;
 /** Zeros written synchronously at the start of a segment that could not be prepared ahead of time. */
 export const INITIAL_ZERO_BYTES = 4 * 1024 * 1024;
-/** Zeros written and synced at a time when a segment is prepared. A larger flush delays the WAL's own fsync. */
-export const ZERO_CHUNK_BYTES = 1024 * 1024;
+/** Zeros written at a time. Linux caches each write as one folio, and ext4 walks all of it for every later append and sync. */
+export const ZERO_CHUNK_BYTES = 256 * 1024;
+/** Zeros synced at a time when a segment is prepared. A larger flush delays the WAL's own fsync. */
+export const ZERO_SYNC_BYTES = 4 * ZERO_CHUNK_BYTES;
 /** The next segment is prepared when the current one is this full. */
 export const PREPARE_AT_FRACTION = 0.5;
 /** With saves of this average size, writing zeros first costs more than the metadata updates that it avoids. */

@@ -2,7 +2,13 @@
 // temporary name (`0.tmp`, `1.tmp` in turn, as etcd's) until a cut takes it. Node cannot fallocate; zeros really
 // reserve the space, and later appends then change no metadata of the file.
 import { type Disk, type DiskError, type DiskFile, joinPath } from '@quorate/base';
-import { INITIAL_ZERO_BYTES, LARGE_SAVE_BYTES, SAVE_AVERAGE_WEIGHT, ZERO_CHUNK_BYTES } from './limits.ts';
+import {
+  INITIAL_ZERO_BYTES,
+  LARGE_SAVE_BYTES,
+  SAVE_AVERAGE_WEIGHT,
+  ZERO_CHUNK_BYTES,
+  ZERO_SYNC_BYTES,
+} from './limits.ts';
 import { checkRoom } from './read.ts';
 import type { WalWarn } from './types.ts';
 
@@ -117,6 +123,7 @@ export class SegmentAllocator {
       const next = from + length;
       if (writeError !== undefined) this.#failed(writeError);
       else if (this.#closed) this.#failed(undefined);
+      else if (next < this.#segmentBytes && next % ZERO_SYNC_BYTES !== 0) this.#fill(file, next);
       else {
         file.dataSyncAsync((syncError) => {
           if (syncError !== undefined) this.#failed(syncError);
