@@ -121,7 +121,8 @@ export const sections: readonly Section[] = [
     note:
       'A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes and 6250 for 50000: compare-and-swap updates ' +
       'of node leases and of pods of 1 to 8 KiB, events with a TTL, paged lists, three prefix watches with `prev_kv`, and compactions. ' +
-      `The watch delay runs from sending a write until its event arrives. The highest rate is the last with a p99 under 100 ms.`,
+      'The watch delay runs from sending a write until its event arrives. The highest rate is the last whose p99 stayed under 100 ms ' +
+      'in one of two short runs, so a member may not sustain it.',
     baseline,
     needs: 'go',
     onDemand: true,
@@ -145,8 +146,9 @@ export const sections: readonly Section[] = [
         'the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.',
       "The kernel can drop mapped files under pressure, so the private memory is what a container's limit must hold. Threads for snapshots, " +
         'backups and encryption, and the libraries for metrics, tracing, JWT, YAML and the console, are loaded on first use and are not included.',
-      "The `etcd` command lets V8's young generation grow beyond 8 MiB only while it is collected more than ten times a second. After a full " +
-        'collection it returns free memory to the system, unless it is busy. An embedded member does neither.',
+      "The `etcd` command lets V8's young generation grow beyond 8 MiB only while it is collected more than ten times a second. While full " +
+        'collections are under a second apart, as with many large values, it gives the old generation more room. After a full collection it ' +
+        'returns free memory to the system, unless it is busy. An embedded member does none of this.',
     ].join('\n\n'),
     baseline,
     needs: 'go',

@@ -23,14 +23,20 @@ async function inTunedProcess(body: string): Promise<number> {
   return Number(stdout);
 }
 
-/** The observer gets collections with these times between them, however fast the machine is. */
+/** The observer gets collections of each kind with these times between them, however fast the machine is. */
+const collectionsEvery = (intervalMs: number): string => `
+  const counts = {};
+  const { getEntries } = PerformanceObserverEntryList.prototype;
+  PerformanceObserverEntryList.prototype.getEntries = function () {
+    return getEntries.call(this).map(({ detail }) => {
+      counts[detail.kind] = (counts[detail.kind] ?? 0) + 1;
+      return { detail, startTime: counts[detail.kind] * ${intervalMs} };
+    });
+  };`;
+
 function youngGenerationAfterScavenges(intervalMs: number): Promise<number> {
   return inTunedProcess(`
-    let count = 0;
-    const { getEntries } = PerformanceObserverEntryList.prototype;
-    PerformanceObserverEntryList.prototype.getEntries = function () {
-      return getEntries.call(this).map(({ detail }) => ({ detail, startTime: count++ * ${intervalMs} }));
-    };
+    ${collectionsEvery(intervalMs)}
     tuneMemory();
     for (let round = 0; round < 100; round++) {
       allocate();
@@ -43,6 +49,25 @@ test('the young generation grows beyond 8 MiB only if it is collected often', as
   const [rarely, often] = await Promise.all([1000, 10].map(youngGenerationAfterScavenges));
   assert.ok(Number(rarely) <= 8 * MIB, `${rarely} bytes`);
   assert.ok(Number(often) > 8 * MIB, `${often} bytes`);
+});
+
+/** A changed flag changes the tag of V8's code cache, which is the only way to read the flags. */
+function flagChangesAfterFullCollections(intervalMs: number): Promise<number> {
+  return inTunedProcess(`
+    const { cachedDataVersionTag } = await import('node:v8');
+    ${collectionsEvery(intervalMs)}
+    tuneMemory();
+    const tags = new Set();
+    for (let round = 0; round < 8; round++) {
+      tags.add(cachedDataVersionTag());
+      gc();
+      for (let turn = 0; turn < 3; turn++) await nextTurn();
+    }
+    console.log(tags.size - 1);`);
+}
+
+test('the old generation gets more room only if full collections are frequent', async () => {
+  assert.deepEqual(await Promise.all([2000, 100].map(flagChangesAfterFullCollections)), [0, 1]);
 });
 
 const skip = process.platform !== 'linux' && 'only glibc keeps freed memory';
