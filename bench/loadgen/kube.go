@@ -32,6 +32,8 @@ const (
 	// Events share an etcd lease for this long.
 	eventLeaseReuse = 2 * time.Second
 	creators        = 64
+	// The API server's default limit. Further requests wait, and that counts as their latency.
+	maxInFlight = 600
 )
 
 // A resource is a kind of object under one prefix.
@@ -42,6 +44,8 @@ type resource struct {
 	// The revision of each object's last update, which the next one compares.
 	revisions []atomic.Int64
 	updates   atomic.Int64
+	// The revision of the watch's last event.
+	delivered atomic.Int64
 }
 
 func (r *resource) key(n int) string { return fmt.Sprintf("%sobject-%08d", r.prefix, n) }
@@ -51,6 +55,7 @@ type apiServer struct {
 	started              time.Time
 	requests, revision   atomic.Int64
 	eventLease           atomic.Int64
+	inFlight             chan struct{}
 	// Writes whose event has not arrived.
 	undelivered sync.WaitGroup
 	watchDelays recorder
@@ -63,7 +68,7 @@ type apiServer struct {
 
 // startAPIServer creates a lease and a pod for each node. Each of the three resources takes one of the connections.
 func startAPIServer(nodes int, connections []*clientv3.Client) *apiServer {
-	s := &apiServer{started: time.Now()}
+	s := &apiServer{started: time.Now(), inFlight: make(chan struct{}, maxInFlight)}
 	newResource := func(name string, client *clientv3.Client, bytes func(int) int) *resource {
 		r := &resource{prefix: "/registry/" + name + "/", client: client, bytes: bytes, revisions: make([]atomic.Int64, nodes)}
 		s.watch(r)
@@ -79,14 +84,22 @@ func startAPIServer(nodes int, connections []*clientv3.Client) *apiServer {
 
 	s.grantEventLease()
 	go every(eventLeaseReuse, s.grantEventLease)
-	previous := s.revision.Load()
-	go every(compactionInterval, func() {
-		if current := s.revision.Load(); current > previous {
-			must(s.pods.client.Compact(ctx, previous))
-			previous = current
+	go s.compactPeriodically()
+	return s
+}
+
+// compactPeriodically keeps one interval of history, and what a watch has yet to deliver. With so short an interval, an
+// overloaded server would otherwise cancel the watches.
+func (s *apiServer) compactPeriodically() {
+	compacted, previous := int64(0), s.revision.Load()
+	every(compactionInterval, func() {
+		target := min(previous, s.leases.delivered.Load(), s.pods.delivered.Load(), s.events.delivered.Load())
+		previous = s.revision.Load()
+		if target > compacted {
+			must(s.pods.client.Compact(ctx, target))
+			compacted = target
 		}
 	})
-	return s
 }
 
 func every(interval time.Duration, work func()) {
@@ -97,6 +110,8 @@ func every(interval time.Duration, work func()) {
 
 // request sends the next request of the mix.
 func (s *apiServer) request() {
+	s.inFlight <- struct{}{}
+	defer func() { <-s.inFlight }()
 	switch n := s.requests.Add(1); {
 	case n%requestsPerPage == 0:
 		s.listPage()
@@ -123,6 +138,7 @@ func (s *apiServer) watch(r *resource) {
 	go func() {
 		for response := range responses {
 			for _, event := range response.Events {
+				r.delivered.Store(event.Kv.ModRevision)
 				if event.Type == clientv3.EventTypePut {
 					s.watchDelays.add(time.Since(s.started) - time.Duration(binary.BigEndian.Uint64(event.Kv.Value)))
 					s.undelivered.Done()

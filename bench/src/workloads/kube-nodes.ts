@@ -9,14 +9,15 @@ const REQUESTS_PER_NODE_AND_SECOND = 1 / 8;
 const STEADY_LENGTH_FACTOR = 10;
 const WARM_UP_SHARE = 0.5;
 const MAX_P99_MS = 100;
-/** The search for the highest rate starts with large steps. */
-const RATE_FACTORS = [1.5, 1.1];
+/** The search for the highest rate climbs by this factor, and then halves the last step until it is under 10 %. */
+const RATE_STEP = 2;
+const BISECTIONS = 3;
 const FIRST_RATE = 500;
 
 const WHAT =
   'mutual TLS, and a lease of 512 B and a pod of 1 to 8 KiB for each node. Of the requests, 80 % are compare-and-swap ' +
   'updates of leases, 12 % of pods, and 8 % create events with a TTL of 10 s; one in 2000 lists a page of 500 pods. Three ' +
-  'prefix watches have prev_kv, and a compaction runs every 5 s. CPU is the sum over the members, and RSS their mean';
+  'prefix watches have prev_kv, a compaction runs every 5 s, and at most 600 requests are in flight. CPU is the sum over the members, and RSS their mean';
 
 /** Each rate gets a second try, so that one stall does not end the search. */
 async function highestRate(load: KubeLoad, seconds: number): Promise<number> {
@@ -25,7 +26,11 @@ async function highestRate(load: KubeLoad, seconds: number): Promise<number> {
   const holds = async (rate: number): Promise<boolean> => (await meetsLimit(rate)) || meetsLimit(rate);
   if (!(await holds(FIRST_RATE))) return 0;
   let rate = FIRST_RATE;
-  for (const factor of RATE_FACTORS) while (await holds(rate * factor)) rate *= factor;
+  while (await holds(rate * RATE_STEP)) rate *= RATE_STEP;
+  for (let bisection = 1; bisection <= BISECTIONS; bisection++) {
+    const between = rate * RATE_STEP ** (1 / 2 ** bisection);
+    if (await holds(between)) rate = between;
+  }
   return rate;
 }
 
