@@ -1,7 +1,14 @@
 // Findings about members that do not work, and about the quorum.
 import { formatCount, plural } from '../format.ts';
 import { AS_TABLE, atCluster, checkAgain, statusTable, topAt } from './commands.ts';
-import { type Condition, conditionOf, countsTowardsQuorum, toleranceOf, working } from './condition.ts';
+import {
+  type Condition,
+  conditionOf,
+  countsTowardsQuorum,
+  spaceShortageOf,
+  toleranceOf,
+  working,
+} from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -252,7 +259,7 @@ export function* checkAvailability(facts: ClusterFacts): Generator<Finding> {
   const isOutage = responding(facts).length === 0 || toleranceOf(facts).tone === 'bad';
   const failed = facts.members.filter((member) => !member.isLearner && !countsTowardsQuorum(facts, member));
   const absent =
-    isOutage && responding(facts).length > 0
+    isOutage && responding(facts).length > 0 && spaceShortageOf(facts) === undefined
       ? failed.filter((member) => ABSENT.includes(conditionOf(facts, member)))
       : [];
   if (!isOutage) yield* checkSize(facts);

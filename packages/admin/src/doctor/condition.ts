@@ -120,17 +120,36 @@ export function countsTowardsQuorum(facts: ClusterFacts, member: MemberFacts): b
   return VOTING.includes(condition);
 }
 
+/** The count of a verdict, without its advice. */
+const countOf = ({ detail }: Verdict): string => detail.split(/(?<=\.) /)[0] ?? '';
+
+function assess(facts: ClusterFacts, isUp: (member: MemberFacts) => boolean): Verdict {
+  const members = facts.members.map((member) => ({ isLearner: member.isLearner, isUp: isUp(member) }));
+  return assessQuorum(members, { hasLeader: hasLeader(facts) });
+}
+
+/** The verdict on a cluster that has a quorum only with the members whose disks are full. Otherwise undefined. */
+export function spaceShortageOf(facts: ClusterFacts): Verdict | undefined {
+  const counts = (member: MemberFacts): boolean => countsTowardsQuorum(facts, member);
+  if (assess(facts, counts).tone !== 'bad') return undefined;
+  const withFull = assess(
+    facts,
+    (member) => counts(member) || (conditionOf(facts, member) === 'disk-full' && !hasFailedRead(member)),
+  );
+  if (withFull.tone === 'bad') return undefined;
+  const title = 'The cluster serves reads, but too few members have disk space for writes';
+  return { tone: 'bad', title, detail: countOf(withFull) };
+}
+
 /** How many failures the cluster can survive. */
 export function toleranceOf(facts: ClusterFacts): Verdict {
-  const members = facts.members.map((member) => ({
-    isLearner: member.isLearner,
-    isUp: countsTowardsQuorum(facts, member),
-  }));
-  const verdict = assessQuorum(members, { hasLeader: hasLeader(facts) });
+  const verdict = assess(facts, (member) => countsTowardsQuorum(facts, member));
   if (!hasLeader(facts)) return verdict;
-  const [count = ''] = verdict.detail.split(/(?<=\.) /);
+  const count = countOf(verdict);
   if (!servesReads(facts)) return { tone: 'bad', title: 'The cluster serves no reads', detail: count };
   if (verdict.tone !== 'bad') return verdict;
+  const shortage = spaceShortageOf(facts);
+  if (shortage !== undefined) return shortage;
   // A leader proves a quorum, so some of the unlisted members must be learners.
   if (facts.members.some((member) => member.isUnlisted && !countsTowardsQuorum(facts, member))) {
     const detail = 'Without the member list, it is unknown which of them vote.';

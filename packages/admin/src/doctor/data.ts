@@ -1,6 +1,6 @@
 // Findings about members that disagree: different clusters, histories or data.
 import { alarmed } from './alarms.ts';
-import { AS_TABLE, atCluster, atMembers, LONG_TIMEOUT, statusTable } from './commands.ts';
+import { AS_TABLE, atCluster, atMembers, checkAgain, LONG_TIMEOUT, statusTable } from './commands.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -93,7 +93,25 @@ function* checkAgreement(facts: ClusterFacts): Generator<Finding> {
   yield* checkDigests(facts);
 }
 
+/** A member keeps serving from deleted files that it has open. Only a hash opens the store again by its name. */
+function* checkFiles(facts: ClusterFacts): Generator<Finding> {
+  for (const { name, hashError = '' } of facts.members) {
+    const [cause] = /\bENOENT: .*/.exec(hashError) ?? [];
+    if (cause === undefined) continue;
+    yield {
+      check: 'member-files',
+      severity: 'critical',
+      members: [name],
+      problem: `The files of ${name} were deleted or moved while it runs (${cause}).`,
+      advice:
+        'It loses its data when it stops. If the files were moved, move them back. Otherwise make sure that a quorum of the others has its files, and then replace it like a member with a lost disk.',
+      command: checkAgain(facts),
+    };
+  }
+}
+
 export function* checkData(facts: ClusterFacts): Generator<Finding> {
+  yield* checkFiles(facts);
   yield* checkHistories(facts);
   const members = alarmed(facts, 'CORRUPT');
   // The alarm is the cluster's own report of a difference.

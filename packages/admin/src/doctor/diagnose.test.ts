@@ -78,6 +78,13 @@ test('hashes from either side of a compaction are not compared', () => {
   assert.deepEqual(findings(member('c', {}, { hash: { scope: '7', value: 2 } })), []);
 });
 
+test('a member that cannot open its store for a hash is named, and one that refuses the request is not', () => {
+  const failing = (hashError: string) => findings(member('c', {}, { hash: undefined, hashError }));
+  const missing = "rpc error: code = Unknown desc = ENOENT: no such file or directory, open '/d/data.mdb'";
+  assert.deepEqual(failing(missing), ['member-files:c']);
+  assert.deepEqual(failing('etcdserver: permission denied'), []);
+});
+
 test('a member that only the observer cannot reach still counts towards the quorum', () => {
   const leader = member('a', { 'etcd_network_active_peers{Remote="c"}': 1 });
   assert.deepEqual(findings(member('c', {}, { metrics: undefined }), leader), ['member-unreachable:c']);
@@ -128,6 +135,28 @@ test('a member counts only if it works, and its fault is told from the others', 
     'overload 3',
   );
   assert.equal(judge(member('c', { grpc_server_started_total: 5000 }, { ...busy, read: { ms: 9 } })), ' 3');
+});
+
+test('members with a full disk that serve reads are up, and no reason for a recovery', () => {
+  const full = { ...QUORATE, 'quorate_member_sick{reason="disk-full"}': 1 };
+  const summary = (...members: MemberFacts[]): string => {
+    const { tone, title, detail } = toleranceOf({ members, nowMs: 0, connection });
+    return `${tone}: ${title}. ${detail}`;
+  };
+  const refuses = 'bad: The cluster serves reads, but too few members have disk space for writes.';
+  assert.equal(summary(member('a', full)), `${refuses} 1 of 1 voting member is up, and a quorum needs 1.`);
+  assert.match(summary(member('a', full, TIMED_OUT)), /serves no reads/);
+
+  const members = [
+    member('a', { ...QUORATE, ...lacks('c') }),
+    member('b', { ...full, ...lacks('c') }),
+    member('c', {}, { metrics: undefined }),
+  ];
+  assert.equal(summary(...members), `${refuses} 2 of 3 voting members are up, and a quorum needs 2.`);
+  assert.deepEqual(
+    report(...members).map(({ check }) => check),
+    ['member-down', 'disk-space'],
+  );
 });
 
 test('a stalled leader is the one finding, although reads fail everywhere', () => {
@@ -239,6 +268,32 @@ test('a suggested compaction discards history, and is never one that would fail'
   assert.deepEqual(commands(5100, 5000), ['compaction --physical 5050 && defrag']);
   assert.deepEqual(commands(9000, 5000), ['compaction --physical 8000 && defrag']);
   assert.deepEqual(commands(5000, 5000, 1), ['endpoint status']);
+});
+
+test('no compaction is suggested if a scan shows that it would free next to nothing', () => {
+  const command = (historyBytes: number): string => {
+    const full = member('a', {
+      ...QUORATE,
+      etcd_debugging_mvcc_current_revision: 301,
+      etcd_server_quota_backend_bytes: 1000,
+      etcd_mvcc_db_total_size_in_use_in_bytes: 900,
+    });
+    const total = { name: 'total', keys: 1, revisions: 2, liveBytes: 900 - historyBytes, historyBytes };
+    const space = { revision: 301, total, prefixes: [], quotas: [] };
+    return diagnose({ members: [full], nowMs: 0, connection, space })[0]?.command ?? '';
+  };
+  assert.match(command(1), /top --space$/);
+  assert.match(command(90), /compaction/);
+});
+
+test('a prefix that shows only as a number comes with the way to its name', () => {
+  const advice = (prefix: string): string | undefined => {
+    const labels = `{prefix="${prefix}",resource="keys"}`;
+    const usage = { [`quorate_prefix_quota_limit${labels}`]: 5, [`quorate_prefix_quota_used${labels}`]: 5 };
+    return report(member('a', { ...QUORATE, ...usage }))[0]?.advice;
+  };
+  assert.match(advice('#1') ?? '', /numbered.* in that order\.$/);
+  assert.match(advice('/a/') ?? '', /on every member\.$/);
 });
 
 test('advice about a full store names a Quorate member to scan, because a proxy refuses --cluster', () => {

@@ -12,6 +12,7 @@ import { checkSpace } from './space.ts';
 /** Within a severity, these checks come first and in this order: lost data, then outages, then their precursors. */
 const WORST_FIRST = [
   'members-differ',
+  'member-files',
   'quorum',
   'alarm',
   'member-stalled',

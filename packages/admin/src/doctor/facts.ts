@@ -37,6 +37,8 @@ export interface MemberFacts {
   readonly clockOffsetMs?: readonly [least: number, most: number] | undefined;
   /** Hashes are comparable between members with the same `scope`. */
   readonly hash?: { readonly scope: string; readonly value: number } | undefined;
+  /** Why there is no hash, if one was requested. */
+  readonly hashError?: string | undefined;
   /** The `errors` of the member's status, which name the alarms. etcd 3.4 has no metric for those. */
   readonly statusErrors?: readonly string[] | undefined;
   readonly clusterId?: string | undefined;

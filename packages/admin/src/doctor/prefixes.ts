@@ -135,12 +135,15 @@ export function* checkPrefixQuotas(facts: ClusterFacts): Generator<Finding> {
       );
       const command = topAt(facts, member, '--space');
       if (used < NEARLY_FULL_SHARE * limit || command === undefined) continue;
+      const numbering = /^#\d+$/.test(prefix)
+        ? ' With authentication the quotas are numbered, and this command names them in that order.'
+        : '';
       yield {
         check: 'prefix-quota',
         severity: 'warning',
         members: [member.name],
         problem: `The prefix ${prefix.replace(/\\(.)/g, '$1')} uses ${formatPercent(used / limit)} of its quota of ${resource}.`,
-        advice: `${isEnforced ? 'Writes that exceed it fail.' : 'In warn mode, writes that exceed it succeed.'} Delete keys, or raise --prefix-quota on every member.`,
+        advice: `${isEnforced ? 'Writes that exceed it fail.' : 'In warn mode, writes that exceed it succeed.'} Delete keys, or raise --prefix-quota on every member.${numbering}`,
         command,
       };
     }

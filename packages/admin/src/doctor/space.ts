@@ -21,6 +21,8 @@ const QUOTA_WARNING_SHARE = 0.8;
 const UNCOMPACTED_REVISIONS = 10_000;
 /** How much of the history the suggested compaction keeps, for watchers that lag. */
 const KEPT_REVISIONS = 1000;
+/** A compaction makes undo impossible, so it is not suggested for a smaller share of the data. */
+const WORTHWHILE_HISTORY_SHARE = 0.01;
 
 function usageOf(member: RespondingMember): { quota: number; counted: number; inUse: number } {
   const { metrics } = member;
@@ -53,6 +55,12 @@ function compaction(
   if (history <= 0) return undefined;
   const target = revision - Math.min(keptRevisions, Math.floor(history / 2));
   return atCluster(facts, ['compaction', '--physical', `${target}`], LONG_TIMEOUT);
+}
+
+function hasNegligibleHistory({ space }: ClusterFacts): boolean {
+  if (space === undefined) return false;
+  const { liveBytes, historyBytes } = space.total;
+  return historyBytes < WORTHWHILE_HISTORY_SHARE * (liveBytes + historyBytes);
 }
 
 /** Only a Quorate member can rank the prefixes. */
@@ -89,8 +97,12 @@ function remedy(
   const compact = compaction(facts, witness, isAlarmed ? 0 : KEPT_REVISIONS);
   const grow = 'delete keys that are not needed and run doctor again, or raise --quota-backend-bytes.';
   const cap = describeDominantPrefix(facts).advice;
-  if (compact === undefined)
-    return { advice: `There is no history to discard, so ${grow}${cap}`, command: top ?? statusTable(facts) };
+  // Go etcd also counts free pages, which the defragmentation returns.
+  if (compact === undefined || (hasNegligibleHistory(facts) && full.every(isQuorate)))
+    return {
+      advice: `There is no history worth discarding, so ${grow}${cap}`,
+      command: top ?? statusTable(facts),
+    };
   return {
     advice: `This command discards ${isAlarmed ? 'the' : 'old'} history for good, and frees its space. If that is not enough, ${grow}${cap}${preventionAdvice(facts)}${top ? ` To see what fills the store, run: ${top}` : ''}`,
     command: [compact, defragment, ...disarm].join(' && '),

@@ -72,15 +72,15 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
       .catch(() => undefined);
     return { statusErrors: status?.errors, clusterId: status?.header?.clusterId.toString(16) };
   };
-  const hashAt = async (url: string, revision: number): Promise<MemberFacts['hash']> => {
+  const hashAt = async (url: string, revision: number): Promise<Pick<MemberFacts, 'hash' | 'hashError'>> => {
     try {
       const client = await clientAt(url);
       const { hash, compactRevision } = await client.maintenance.hashKv(url, revision, context.limited);
       // At the compacted revision itself, the hash depends on whether a member has finished compacting.
-      return compactRevision >= revision ? undefined : { scope: `${compactRevision}`, value: hash };
+      return compactRevision >= revision ? {} : { hash: { scope: `${compactRevision}`, value: hash } };
     } catch (error) {
       unchecked.add(`whether the members hold the same data: ${describeError(error)}`);
-      return undefined;
+      return { hashError: describeError(error) };
     }
   };
 
@@ -140,7 +140,7 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
         findOpenPorts(context, member, settings.timeoutMs),
         readCommandLine(url, metrics, settings),
       ]);
-      return { ...member, hash, openPorts, commandLine, ...status };
+      return { ...member, ...hash, openPorts, commandLine, ...status };
     };
     const members = await Promise.all(observed.map(examine));
     const unmeasured = members.filter(
