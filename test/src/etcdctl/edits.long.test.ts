@@ -118,6 +118,7 @@ for (const kind of ['ours', 'go', 'newer-go'] as const) {
       await client.kv.compact({ revision: until });
       assert.match((await etcdctl(1, ['undo', '/s/', `--rev=${good}`])).all, /has been compacted/);
       assert.match((await etcdctl(0, ['undo', '/s/'])).all, new RegExp(`in revisions ${until + 1} to`));
+      assert.match((await etcdctl(0, ['undo', '/none/'])).all, /not searched.* --archive-url/);
     });
   });
 }

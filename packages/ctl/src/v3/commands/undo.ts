@@ -100,6 +100,9 @@ async function listRecentChanges({ live, prefix, matches }: Undo): Promise<void>
   const largest = changes.largest(LISTED_PAST_CHANGES);
   printHeading(largest, [{ first, last }]);
   printChanges(largest);
+  // The first write has revision 2.
+  if (first > 2)
+    stdout.write('Earlier revisions were not searched. If the cluster has an archive, pass --archive-url.\n');
 }
 
 async function listArchivedChanges({ prefix, matches }: Undo, archive: ArchiveHistory): Promise<void> {
