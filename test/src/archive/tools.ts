@@ -46,7 +46,8 @@ export async function restored(t: TestContext, args: readonly string[]): Promise
   const cluster = new TestCluster([]);
   t.after(() => cluster.dispose());
   const member = await cluster.make('ours');
-  await run('etcdutl', ['archive', 'restore', ...args, ...identityOf(member)]);
+  const printed = await run('etcdutl', ['archive', 'restore', ...args, ...identityOf(member)]);
+  assert.doesNotMatch(printed, /^\{/m, 'a restore prints sentences, not JSON log lines');
   cluster.startMember(member, 'new');
   await cluster.healthy();
   return member;
