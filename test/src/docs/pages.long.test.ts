@@ -19,6 +19,8 @@ interface Page {
 }
 
 const START_MEMBER = 'etcd --data-dir data 2>etcd.log &';
+/** A member that joins opens its client port while it is still a learner. */
+const UNTIL_PROMOTED = `until etcdctl member list 2>&1 | grep -q 'started, m2, .*false$'; do sleep 0.1; done`;
 
 const PAGES: readonly Page[] = [
   {
@@ -41,6 +43,7 @@ const PAGES: readonly Page[] = [
     ],
   },
   { path: 'docs/MIGRATION.md', setUp: () => [START_MEMBER, 'etcdctl set /app/color blue'] },
+  { path: 'docs/reference/LIFECYCLE.md' },
   {
     path: 'docs/reference/STORAGE.md',
     setUp: () => [START_MEMBER, 'etcdctl put planet mars', 'kill $!; wait'],
@@ -99,6 +102,7 @@ for (const { path, section, needs = [], setUp } of PAGES) {
     const type = async (command: string): Promise<string> => {
       const printed = await shell.run(command);
       for (const address of serversOf(command)) await shell.run(untilHealthy(address));
+      if (command.includes('--name m2 --join')) await shell.run(UNTIL_PROMOTED);
       return printed;
     };
 
