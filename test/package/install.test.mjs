@@ -151,6 +151,13 @@ test("the examples and the docs' programs compile under --strict and run", { ski
   }
 });
 
+test('the program of the scheduled job compiles', () => {
+  const page = readFileSync(join(clone, 'docs/SCHEDULED-JOB.md'), 'utf8');
+  // It needs a TLS cluster, so test/src/docs runs it.
+  writeFileSync(join(app, 'job.ts'), /^```ts\n(.*?)^```/ms.exec(page)[1]);
+  compile(app, ['--noEmit', 'job.ts']);
+});
+
 test('a local installation runs, through npx too', { skip }, () => {
   for (const node of Object.values(nodes))
     assertCommandsWork(app, [binOf(app), node], 'npx --offline quorate');

@@ -102,6 +102,22 @@ async function install(hosts: Hosts, host: string): Promise<void> {
       await hosts.type({ ...example, host });
 }
 
+/** Runs two instances of the guide's program, which is also valid JavaScript. test/package checks its types. */
+async function runScheduledJob(hosts: Hosts): Promise<void> {
+  const page = readFileSync(join(projectRoot, 'docs', 'SCHEDULED-JOB.md'), 'utf8');
+  const [, program = ''] = /^```ts\n(.*?)^```/ms.exec(page) ?? [];
+  const script = `mkdir -p job/node_modules && cp pki/{ca.crt,app.crt,app.key} job && cd job &&
+    ln -s /run/checkout node_modules/quorate && printf %s ${quote(program)} >job.mjs || exit
+    untilTick() { until grep -qs '^wrote the report of' $1.log; do kill -0 $2 || { cat $1.log; exit 1; }; sleep 0.1; done; }
+    node job.mjs >first.log 2>&1 & first=$!
+    untilTick first $first
+    node job.mjs >second.log 2>&1 & second=$!
+    kill $first; wait $first || exit
+    untilTick second $second
+    kill $second; wait $second && [ -z "$(grep -h ^wrote *.log | sort | uniq -d)" ]`;
+  await hosts.run(['admin'], `(${script})`);
+}
+
 const LOSE_DISK = 'systemctl crash && rm -r /var/lib/quorate';
 const UNTIL_PROMOTED = 'until members=$(etcdctl member list) && ! grep true$ <<<$members; do sleep 0.2; done';
 
@@ -164,4 +180,6 @@ test('the commands of the operations guides print what they show', { skip, timeo
     await hosts.run(['admin'], UNTIL_PROMOTED);
     t.diagnostic(`${guide}: ${Math.round((performance.now() - began) / 1000)} s`);
   }
+  // This comes last, because the guides show revisions and the job writes an unknown number of them.
+  await runScheduledJob(hosts);
 });
