@@ -10,7 +10,7 @@ export interface Example {
 
 const PROMPT = /^(?:\$|\[(\w+)\][#$]) /m;
 /** A here-document, a function, or lines that a backslash joins. */
-const COMMAND = /^(?:.*<<'?EOF'?\n[\s\S]*?\nEOF|.*\{\n[\s\S]*?\n *\}|(?:.*\\\n)*.*)/;
+const COMMAND = /^(?:.*<<'?EOF'?.*\n[\s\S]*?\nEOF|.*\{\n[\s\S]*?\n *\}|(?:.*\\\n)*.*)/;
 
 /** All commands of a page, in their order. */
 export function consoleExamples(markdown: string): Example[] {
