@@ -1,34 +1,23 @@
 // The shell in which a test types the commands of a page.
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-
-const COMMAND_TIMEOUT_MS = 60_000;
+import { Child } from '../harness/child.ts';
 
 /** A shell that runs one command after the other. */
 export class Shell {
-  readonly #process: ChildProcessWithoutNullStreams;
-  #output = '';
+  readonly #child: Child;
   #serial = 0;
 
   constructor(directory: string, [file, args]: [file: string, args: string[]] = ['bash', []]) {
-    this.#process = spawn(file, args, { cwd: directory, stdio: 'pipe', detached: true });
-    for (const stream of [this.#process.stdout, this.#process.stderr]) {
-      stream.on('data', (chunk: Buffer) => {
-        this.#output += chunk.toString();
-      });
-    }
+    this.#child = new Child([file, ...args], { cwd: directory, isInteractive: true });
   }
 
   /** Runs a command. @returns what it printed, job messages of the shell left out */
   async run(command: string): Promise<string> {
     const marker = `--done-${this.#serial++}--`;
-    this.#output = '';
-    this.#process.stdin.write(`${command}\necho ${marker}\n`);
-    const deadline = performance.now() + COMMAND_TIMEOUT_MS;
-    while (!this.#output.includes(marker)) {
-      if (performance.now() > deadline) throw new Error(`no end of: ${command}\n${this.#output}`);
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
-    return this.#output
+    const start = this.#child.output.length;
+    this.#child.type(`${command}\necho ${marker}\n`);
+    await this.#child.waitFor(`the end of: ${command}`, () => this.#child.output.includes(marker, start));
+    return this.#child.output
+      .slice(start)
       .replace(`${marker}\n`, '')
       .split('\n')
       .filter((line) => !/^\[\d+\]|^bash: line \d+: .*(Killed|Terminated)/.test(line))
@@ -37,8 +26,13 @@ export class Shell {
 
   /** Ends the shell and everything that it started. */
   async end(): Promise<void> {
-    process.kill(-(this.#process.pid as number), 'SIGKILL');
-    await new Promise((resolve) => this.#process.once('exit', resolve));
+    try {
+      process.kill(-this.#child.pid, 'SIGKILL');
+    } catch (error) {
+      // Nothing may be left after a command has timed out.
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    }
+    await this.#child.ended;
   }
 }
 

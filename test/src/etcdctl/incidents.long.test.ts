@@ -1,12 +1,10 @@
 // Stages the incidents of incidents/table.ts. Each run has namespaces of its own, because it needs the default port.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { hasGoEtcd } from '../harness/cluster.ts';
 import { isolated, noIsolation } from '../harness/isolation.ts';
+import { launch } from '../harness/launch.ts';
 import { temporaryDirectory } from '../harness/process.ts';
 import { hasCommands } from '../robustness/commands.ts';
 
@@ -20,17 +18,9 @@ for (const kind of ['ours', 'go'] as const) {
   }, async (t) => {
     const directory = temporaryDirectory();
     t.after(() => directory.dispose());
-    const child = spawn(...isolated(process.execPath, [RUNNER, kind]), {
-      env: { ...process.env, TMPDIR: directory.path },
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    t.after(() => child.kill('SIGKILL'));
-    const [log, errors, [code]] = await Promise.all([
-      text(child.stdout),
-      text(child.stderr),
-      once(child, 'exit'),
-    ]);
-    for (const line of log.trimEnd().split('\n')) t.diagnostic(line);
-    assert.equal(code, 0, errors);
+    const child = launch(t, ...isolated(process.execPath, [RUNNER, kind]), { TMPDIR: directory.path });
+    await child.exited;
+    for (const line of child.stdout.trimEnd().split('\n')) t.diagnostic(line);
+    assert.equal(await child.ended, 0, child.stderr);
   });
 }

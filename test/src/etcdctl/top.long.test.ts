@@ -1,12 +1,12 @@
 // etcdctl top on one cluster: what it counts, who may see it, and members that cannot respond.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { after, test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
 import { services, WatchCreateRequest, WatchRequest } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
 import { runCommand } from '../conformance/run-command.ts';
+import { Child } from '../harness/child.ts';
 import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
@@ -158,18 +158,14 @@ test('a proxy passes the reports on, unless it has a namespace', async (t) => {
 });
 
 test('the live view follows its keys, and restores the terminal', { skip: noTerminal }, async (t) => {
-  const child = spawn(
-    'script',
-    onTerminal([process.execPath, command('etcdctl'), `--endpoints=${m1.clientURL}`, 'top']),
-  );
-  t.after(() => child.kill());
-  let screen = '';
-  child.stdout.on('data', (chunk) => {
-    screen += chunk;
-  });
-  await eventually('the first view', 30_000, async () => screen.includes('PREFIX') || undefined);
-  child.stdin.write('s2q');
-  assert.deepEqual(await once(child, 'close'), [0, null]);
+  const program = onTerminal([process.execPath, command('etcdctl'), `--endpoints=${m1.clientURL}`, 'top']);
+  const child = new Child(['script', ...program], { isInteractive: true });
+  t.after(() => child.end('SIGTERM'));
+  await child.prints('PREFIX', 30_000);
+  child.type('s2q');
+  assert.equal(await child.ended, 0);
+  await child.exited;
+  const screen = child.stdout;
   const last = screen.slice(screen.lastIndexOf('\x1b[H'));
   assert.ok(
     /sort \(writes\).*USER/s.test(last) && !last.includes('PREFIX') && last.endsWith('\x1b[?1049l'),

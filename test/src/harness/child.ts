@@ -1,4 +1,5 @@
 // A program that a test runs in the background. If the test file fails, the output of each is kept in .cache/test-logs.
+import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -14,6 +15,8 @@ export interface ChildOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
   readonly onOutput?: (text: string) => void;
+  /** Keeps standard input open for `type`, and gives the program a process group of its own, as a terminal would. */
+  readonly isInteractive?: boolean;
 }
 
 const children: Child[] = [];
@@ -41,14 +44,18 @@ export class Child {
   readonly #process: ChildProcess;
   #isClosed = false;
 
-  constructor([file, ...args]: readonly string[], { env, cwd, onOutput }: ChildOptions = {}) {
+  constructor(
+    [file, ...args]: readonly string[],
+    { env, cwd, onOutput, isInteractive = false }: ChildOptions = {},
+  ) {
     const child = spawn(file as string, args, {
       cwd,
       env: { ...process.env, ...env },
-      stdio: ['ignore', 'pipe', 'pipe'],
+      stdio: [isInteractive ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+      detached: isInteractive,
     });
     for (const stream of ['stdout', 'stderr'] as const) {
-      child[stream].setEncoding('utf8').on('data', (text: string) => {
+      child[stream]?.setEncoding('utf8').on('data', (text: string) => {
         this.output += text;
         this[stream] += text;
         onOutput?.(text);
@@ -74,6 +81,11 @@ export class Child {
 
   get running(): boolean {
     return this.#process.exitCode === null && this.#process.signalCode === null;
+  }
+
+  type(text: string): void {
+    assert.ok(this.#process.stdin, `not interactive: ${this.commandLine}`);
+    this.#process.stdin.write(text);
   }
 
   signal(signal: NodeJS.Signals): void {
