@@ -1,24 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Clock } from '@quorate/base';
+import { FakeClock } from '@quorate/base/testing';
 import { responseChunkBytes } from '../limits.ts';
 import { ChunkPool } from './chunk-pool.ts';
 import { AnswerMemory } from './response-memory.ts';
 
 test('chunks are reused, and freed after a period without use', () => {
-  const due: (() => void)[] = [];
-  const clock: Clock = {
-    nowMs: () => 0,
-    wallMs: () => 0,
-    setTimer: (_delayMs, fn) => {
-      due.push(fn);
-      return { cancel: () => {} };
-    },
-    defer: () => {},
-  };
+  const clock = new FakeClock();
   const answers = new AnswerMemory(0);
   const pool = new ChunkPool(clock, answers);
-  const tick = (): void => due.shift()?.();
+  const tick = (): boolean => clock.step(Number.POSITIVE_INFINITY);
   const chunks = [pool.take(1), pool.take(2), pool.take(responseChunkBytes)];
   assert.equal(answers.heldBytes, 3 * responseChunkBytes);
   assert.equal(new Set(chunks).size, 3);
@@ -34,7 +25,7 @@ test('chunks are reused, and freed after a period without use', () => {
   pool.give(kept);
   tick();
   tick();
-  assert.deepEqual(due, [], 'an empty pool has no timer');
+  assert.equal(clock.pendingTimers, 0, 'an empty pool has no timer');
   assert.ok(!kept.includes(pool.take(1)));
 
   const long = pool.take(responseChunkBytes + 1);
