@@ -46,8 +46,7 @@ export async function restored(t: TestContext, args: readonly string[]): Promise
   const cluster = new TestCluster([]);
   t.after(() => cluster.dispose());
   const member = await cluster.make('ours');
-  const printed = await run('etcdutl', ['archive', 'restore', ...args, ...identityOf(member)]);
-  assert.doesNotMatch(printed, /^\{/m, 'a restore prints sentences, not JSON log lines');
+  await run('etcdutl', ['archive', 'restore', ...args, ...identityOf(member)]);
   cluster.startMember(member, 'new');
   await cluster.healthy();
   return member;

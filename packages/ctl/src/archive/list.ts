@@ -4,7 +4,7 @@ import { type ReadSpan, restorableRanges } from '@quorate/server/internal';
 import { localAdvice } from '../cli/advice.ts';
 import type { Invocation } from '../cli/command.ts';
 import { stdout } from '../cli/output.ts';
-import { printWarning } from '../etcdutl/log.ts';
+import { logWarning } from '../etcdutl/log.ts';
 import { type Column, checkFormat, printRecord } from '../etcdutl/print.ts';
 import { formatTable } from '../go/table.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
@@ -32,10 +32,10 @@ export function listArchive(invocation: Invocation): Promise<void> {
 
 function rowsOf(span: ReadSpan, url: string): (string | number)[][] {
   const ranges = restorableRanges(span);
-  if (ranges.length === 0) printWarning('span has no complete base', { span: span.id });
+  if (ranges.length === 0) logWarning('span has no complete base', { span: span.id });
   else if ((ranges[0]?.last.index ?? 0) < span.end.index) {
     const command = localAdvice('etcdutl', ['archive', 'verify', url, '--span', span.id]);
-    printWarning('span lacks objects; the command names them', { span: span.id, command });
+    logWarning('span lacks objects; the command names them', { span: span.id, command });
   }
   return ranges.map(({ first, last }) => [
     span.id,

@@ -13,7 +13,7 @@ import {
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
-import { printWarning } from '../etcdutl/log.ts';
+import { logWarning } from '../etcdutl/log.ts';
 
 const RETRY_WARNING_INTERVAL_MS = 10_000;
 
@@ -60,7 +60,7 @@ function retryingStore(url: string): ReturnType<typeof openObjectStore> {
   const onRetry = (reason: string): void => {
     if (performance.now() - warnedAtMs < RETRY_WARNING_INTERVAL_MS) return;
     warnedAtMs = performance.now();
-    printWarning(`a request to the archive failed; retrying for up to ${RESTORE_RETRY_MS / 60_000} minutes`, {
+    logWarning(`a request to the archive failed; retrying for up to ${RESTORE_RETRY_MS / 60_000} minutes`, {
       reason,
     });
   };

@@ -25,7 +25,7 @@ import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { Flags } from '../cli/flag-set.ts';
 import { stdout } from '../cli/output.ts';
 import { confStateOf, writeSnapshotFile } from '../etcdutl/export.ts';
-import { printWarning, warningsOnly } from '../etcdutl/log.ts';
+import { logWarning } from '../etcdutl/log.ts';
 import { restoreFlags } from '../etcdutl/restore-flags.ts';
 import { bumpOf, planSnapshotRestore, snapshotRestore } from '../etcdutl/snapshot-restore.ts';
 import { BUMP_STEP, defaultBump } from './bump.ts';
@@ -67,8 +67,7 @@ export function restoreArchive(invocation: Invocation): Promise<void> {
       const snapshotFlags = snapshotFlagsOf(flags, String(bump));
       const file = output || workspace.path('snapshot.db');
       await saveSnapshot(playback, workspace, file, output === '' ? 0 : bump);
-      if (output === '')
-        await snapshotRestore({ ...invocation, args: [file], flags: snapshotFlags }, warningsOnly);
+      if (output === '') await snapshotRestore({ ...invocation, args: [file], flags: snapshotFlags });
       if (hasPeers)
         stdout.write(`Restore every other member with ${flagsForPeers(playback.span, target, bump)}\n`);
     } finally {
@@ -170,7 +169,7 @@ function chooseBump(
   const bump = flags.int('bump-revision');
   if (revision + bump <= highest) {
     const exception = hasPeers ? ' on every host, unless the other members already run with this one' : '';
-    printWarning(
+    logWarning(
       `the bumped revision is not above all that clients may have seen; pass a larger --bump-revision${exception}`,
       {
         'bumped-revision': revision + bump,

@@ -11,7 +11,7 @@ import {
 import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { stderr, stdout } from '../cli/output.ts';
-import { printWarning } from '../etcdutl/log.ts';
+import { logWarning } from '../etcdutl/log.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
 import { type Playback, replay, Workspace } from './workspace.ts';
 
@@ -19,7 +19,7 @@ export function verifyArchive(invocation: Invocation): Promise<void> {
   return reportingErrors(async () => {
     const { reader, spans } = await openArchive(urlOf(invocation), invocation.flags);
     if (reader.unknown.length > 0) {
-      printWarning('ignoring unknown objects', {
+      logWarning('ignoring unknown objects', {
         count: reader.unknown.length,
         first: reader.unknown.slice(0, 5),
       });

@@ -16,7 +16,7 @@ import { type Backend, LmdbBackend, readEtcdSnapshot } from '@quorate/storage';
 import { ExitCode } from '../cli/exit.ts';
 import { Progress } from '../cli/progress.ts';
 import { loadStore } from '../etcdutl/load.ts';
-import { printWarning } from '../etcdutl/log.ts';
+import { logWarning } from '../etcdutl/log.ts';
 import { humanBytes } from '../go/bytes-size.ts';
 
 export interface LoadedState extends ReplayState {
@@ -51,7 +51,7 @@ export class Workspace {
   open(reader: ArchiveReader, plan: Pick<RestorePlan, 'span' | 'bases'>): Promise<Playback> {
     return ArchivePlayback.open(reader, plan, {
       load: (base) => this.#load(base),
-      onBadBase: ({ message }) => printWarning('replaying from an earlier base', { reason: message }),
+      onBadBase: ({ message }) => logWarning('replaying from an earlier base', { reason: message }),
     });
   }
 

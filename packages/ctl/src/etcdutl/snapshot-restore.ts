@@ -17,7 +17,7 @@ import {
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
-import { jsonLog, type Log } from './log.ts';
+import { logInfo, logWarning } from './log.ts';
 import { clusterFromFlags } from './members.ts';
 import { openRestoreSource, type RestoreSource } from './restore-source.ts';
 import { fillRestoreTarget, findRestoreTarget, type RestoreTarget } from './restore-target.ts';
@@ -28,19 +28,19 @@ const FIRST_TERM = 1;
 /** What belongs to the members of the old cluster. Nobody would lower their alarms. */
 const foreignBuckets = ['members', 'members_removed', 'alarm'] as const;
 
-export async function snapshotRestore({ args, flags }: Invocation, log: Log = jsonLog): Promise<void> {
+export async function snapshotRestore({ args, flags }: Invocation): Promise<void> {
   const [path] = args;
   if (path === undefined || args.length > 1) throw badArgs('snapshot restore requires exactly one argument');
   const bump = bumpOf(flags);
   const { cluster, target } = planSnapshotRestore(flags);
   const { dataDir, snapDir, walDir } = target;
   const fields = { path, 'wal-dir': walDir, 'data-dir': dataDir, 'snap-dir': snapDir };
-  log.info('restoring snapshot', fields);
+  logInfo('restoring snapshot', fields);
   const source = openRestoreSource(path, flags);
   try {
     const v2 = encodeV2Store(cluster.members, source.v2());
     await fillRestoreTarget(target, async () => {
-      const { records, revision } = await makeStore(source, join(snapDir, 'db.lmdb'), cluster, bump, log);
+      const { records, revision } = await makeStore(source, join(snapDir, 'db.lmdb'), cluster, bump);
       // From the contents, not the file's bytes: each host may replay an archive, or copy a store file, by itself.
       const origin = historyHash('restored', source.lineage[0] ?? '', records, revision, bump, v2);
       writeHistory(nodeDisk, dirname(snapDir), {
@@ -50,17 +50,16 @@ export async function snapshotRestore({ args, flags }: Invocation, log: Log = js
         originIndex: cluster.members.length,
       });
       makeLog(walDir, snapDir, cluster, v2);
-      logMembers(cluster, log);
     });
   } finally {
     source.close();
   }
   if (bump === 0) {
-    log.warning(
+    logWarning(
       'revisions go back to that of the snapshot, so watchers that are still running will miss events without an error; restart them, or restore with --bump-revision and --mark-compacted',
     );
   }
-  log.info('restored snapshot', fields);
+  logInfo('restored snapshot', fields);
 }
 
 /** The new cluster and the member's directories; writes nothing. @throws ExitError */
@@ -92,7 +91,6 @@ async function makeStore(
   directory: string,
   cluster: FoundedCluster,
   bump: number,
-  log: Log,
 ): Promise<LoadedFile> {
   const building = `${directory}.building`;
   const position = { index: cluster.members.length, term: FIRST_TERM };
@@ -103,16 +101,16 @@ async function makeStore(
     if (bump === 0) return;
     const revision = found.revision + bump;
     bumpRevision(builder, revision);
-    log.info('bumping latest revision', {
+    logInfo('bumping latest revision', {
       'latest-revision': found.revision,
       'bump-amount': bump,
       'new-latest-revision': revision,
     });
-    log.info('marking revision compacted', { revision });
+    logInfo('marking revision compacted', { revision });
   });
   renameSync(building, directory);
   nodeDisk.syncDirectory(dirname(directory));
-  log.info('restored the key-value store', { records: loaded.records, revision: loaded.revision + bump });
+  logInfo('restored the key-value store', { records: loaded.records, revision: loaded.revision + bump });
   return loaded;
 }
 
@@ -125,6 +123,14 @@ function makeLog(walDir: string, snapDir: string, cluster: FoundedCluster, v2: U
     const data = ConfChange.encode(change);
     return { type: EntryType.EntryConfChange, term: FIRST_TERM, index: at + 1, data };
   });
+  for (const member of members) {
+    logInfo('added member', {
+      'cluster-id': hex64(cluster.clusterId),
+      'local-member-id': hex64(0n),
+      'added-peer-id': hex64(member.id),
+      'added-peer-peer-urls': member.peerURLs,
+    });
+  }
   const mark = {
     index: members.length,
     term: FIRST_TERM,
@@ -137,16 +143,5 @@ function makeLog(walDir: string, snapDir: string, cluster: FoundedCluster, v2: U
     wal.saveSnapshot(mark);
   } finally {
     wal.close();
-  }
-}
-
-function logMembers(cluster: FoundedCluster, log: Log): void {
-  for (const member of cluster.members) {
-    log.info('added member', {
-      'cluster-id': hex64(cluster.clusterId),
-      'local-member-id': hex64(0n),
-      'added-peer-id': hex64(member.id),
-      'added-peer-peer-urls': member.peerURLs,
-    });
   }
 }
