@@ -6,7 +6,7 @@
 // legal here. One form of it, however, makes a Go member panic in apply: a put with ignore_value or ignore_lease
 // behind a from-key delete that takes its key away. That one is refused.
 
-import { type EtcdError, errors, latin1Key } from '@quorate/base';
+import { crc32c, type EtcdError, errors, latin1Key } from '@quorate/base';
 import type { DeleteRangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
 import { isFromKey } from '../../apply/key-range.ts';
 import { IntervalSet } from './interval-set.ts';
@@ -18,9 +18,23 @@ export function checkOverlaps(request: TxnRequest): EtcdError | undefined {
 
 function checkBranch(ops: readonly RequestOp[]): EtcdError | undefined {
   if (ops.length < 2 && ops[0]?.requestTxn === undefined) return undefined;
+  if (putsDistinctKeysOnly(ops)) return undefined;
   return writesOf(ops) === undefined || ignoresDeleted(ops, new FromKeyDeletes())
     ? errors.duplicateKey
     : undefined;
+}
+
+/** Proves the common case by checksums, which cost far less than a string for each key. False means that it is not known. */
+function putsDistinctKeysOnly(ops: readonly RequestOp[]): boolean {
+  const checksums = new Set<number>();
+  for (const { requestPut, requestDeleteRange, requestTxn } of ops) {
+    if (requestDeleteRange !== undefined || requestTxn !== undefined) return false;
+    if (requestPut === undefined) continue;
+    const checksum = crc32c(requestPut.key) | 0;
+    if (checksums.has(checksum)) return false;
+    checksums.add(checksum);
+  }
+  return true;
 }
 
 /** What one branch writes, nested txns included. */
