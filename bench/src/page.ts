@@ -14,7 +14,8 @@ Tables give Quorate's figure and, in parentheses, Quorate ÷ Go etcd. **Bold** m
 
 const METHOD = `## Method
 
-Each round starts new servers on loopback, with fsync enabled, and the two systems alternate. Figures are medians, and vary by about a quarter between runs;
+Each round starts new servers on loopback, with fsync enabled, and the two systems alternate. Figures are medians, and vary by about a quarter between runs.
+Those of a single client vary by up to a factor of two on this virtual machine, for both systems.
 \`bench/results.json\` has every round, the commit and each workload's parameters. A failed request aborts the run. Clients wait for each
 response, except at a steady rate, where a request is timed from its scheduled start. Clusters are driven by etcd's Go client,
 single members by Quorate's. Resident memory (RSS) includes mapped files.
