@@ -165,7 +165,7 @@ export const sections: readonly Section[] = [
   {
     id: 'large-store',
     title: 'Large stores',
-    note: 'One member with 4 KiB values; the page cache is not controlled. The new member is timed from its start until it has all keys.',
+    note: 'One member with 4 KiB values; the page cache is not controlled. The new member is timed from its start until it has all keys. It restarts with the received store, and often waits 7 s more, because its first proposal is lost and is repeated only after the request timeout.',
     omits: ['RSS without mapped files'],
     baseline,
     workloads: largeStores,
