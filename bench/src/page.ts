@@ -14,13 +14,14 @@ Tables give Quorate's figure and, in parentheses, Quorate ÷ Go etcd. **Bold** m
 
 const METHOD = `## Method
 
-Each round starts new servers on loopback, with fsync enabled, and the two systems alternate. Figures are medians, and vary by about a quarter between runs.
+Each round starts new servers on loopback, with fsync enabled, and the two systems alternate. Figures are medians of the rounds, and vary by about a quarter between runs.
 Those of a single client vary by up to a factor of two on this virtual machine, for both systems.
 \`bench/results.json\` has every round, the commit and each workload's parameters. A failed request aborts the run. Clients wait for each
 response, except at a steady rate, where a request is timed from its scheduled start. Clusters are driven by etcd's Go client,
 single members by Quorate's. Resident memory (RSS) includes mapped files.
 
-\`npm run bench -- SECTION...\` measures the named sections on Linux and regenerates this page. \`--help\` lists sections and options.`;
+\`npm run bench -- SECTION...\` measures the named sections on Linux and regenerates this page. \`--help\` lists sections and options.
+The first run downloads the Node.js of the release archives. The lists below give each section's number of rounds in parentheses.`;
 
 type Measured = readonly [Section, SectionResult];
 
@@ -35,10 +36,12 @@ function renderSection([{ title, note, omits = [], withoutRatios = false }, { se
 function conditions(measured: readonly Measured[]): string[] {
   const distinct = (values: string[]): string[] => [...new Set(values)];
   const run = ([, { date, software }]: Measured): string => `${date}, ${software}`;
+  const name = ([{ id }, { series }]: Measured): string =>
+    `\`${id}\` (${Math.max(...series.map(({ quorate }) => quorate.length))})`;
   return distinct(measured.map(([, { machine }]) => machine)).map((machine) => {
     const here = measured.filter(([, result]) => result.machine === machine);
     const items = distinct(here.map(run)).map((label) => {
-      const ids = here.filter((one) => run(one) === label).map(([{ id }]) => `\`${id}\``);
+      const ids = here.filter((one) => run(one) === label).map(name);
       return `- ${label}: ${ids.join(', ')}`;
     });
     return `Measured on ${machine}:\n\n${items.join('\n')}`;

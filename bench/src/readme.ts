@@ -59,7 +59,8 @@ function speedParagraphs(results: Results): string[] {
   const memory = findSeries(results, 'kubernetes', /: peak RSS$/);
   const disk = findSeries(results, 'large-store', /^2\.0 GB: database$/);
   const costs = [
-    cpu && `Under kube-apiserver, a member takes ${ratio(cpu)} the CPU time and ${ratio(memory)} the memory.`,
+    cpu &&
+      `Under a lightly loaded kube-apiserver, a sole member takes ${ratio(cpu)} the CPU time and ${ratio(memory)} the memory.`,
     disk && `With 4 KiB values, its database is ${ratio(disk)} the size.`,
   ].filter((sentence) => sentence !== undefined);
   return [table(['Three members', 'Throughput', 'p99 latency'], rows), costs.join(' ')];

@@ -122,7 +122,8 @@ export const sections: readonly Section[] = [
       'A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes and 6250 for 50000: compare-and-swap updates ' +
       'of node leases and of pods of 1 to 8 KiB, events with a TTL, paged lists, three prefix watches with `prev_kv`, and compactions. ' +
       'The watch delay runs from sending a write until its event arrives. The highest rate is the last whose p99 stayed under 100 ms ' +
-      'in one of two short runs, so a member may not sustain it.',
+      'in one of two short runs, so a member may not sustain it. The search has coarse steps, and 50000 nodes overload Go etcd on this machine. ' +
+      'RSS without mapped files is the private memory at the end of the run. It is not a peak, and varies with garbage collection.',
     baseline,
     needs: 'go',
     onDemand: true,
@@ -244,7 +245,7 @@ export const sections: readonly Section[] = [
   {
     id: 'node-20',
     title: 'On Node.js 20',
-    note: 'Some of the workloads above, on the oldest Node.js that the npm package supports.',
+    note: 'Some of the workloads above, on the oldest Node.js that the npm package supports. Put and get are those of one plaintext member.',
     baseline,
     nodeMajor: 20,
     needs: 'go',
