@@ -1,8 +1,8 @@
-// `npm run simulate -- --mutations`: shows that the simulator's checkers can fail. Each deliberate bug must be caught by its pinned seed,
-// and that seed must pass without the bug.
+// `npm run simulate -- --mutations`: shows that the simulator's checkers can fail. Some seed must catch each deliberate bug, and pass
+// without it. The recorded seed is a hint: it is tried first, and if a change has shifted its run, the search goes on.
 //   NAME …       only the mutations whose name contains one of these
-//   --search     pin a new seed for each mutation that its own no longer catches, after a change has shifted the timelines
-//   --seeds N    with --search: the most seeds to try for one mutation
+//   --refresh    record the seeds that were found, so that later runs need not search
+//   --seeds N    the most seeds to try for one mutation
 //   --rate N     run N seeds of each mutation and print how many catch it, to tune its settings
 //   --jobs N     processes (default: one per core)
 import { spawn } from 'node:child_process';
@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
 import { root, setUp } from './setup.mjs';
 
-const PINS = join(root, 'test', 'simulation', 'mutation-seeds.json');
+const HINTS = join(root, 'test', 'simulation', 'mutation-seeds.json');
 const SEARCH_SEEDS = 100;
 /** A mutation can make a member loop forever. */
 const RUN_TIMEOUT_MS = 180_000;
@@ -23,7 +23,7 @@ const { values: options, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
     mutations: { type: 'boolean' },
-    search: { type: 'boolean', default: false },
+    refresh: { type: 'boolean', default: false },
     seeds: { type: 'string' },
     rate: { type: 'string' },
     jobs: { type: 'string', default: String(availableParallelism()) },
@@ -124,16 +124,9 @@ function candidateSeeds({ profile, provoke }, count) {
 async function check(mutation, simulator) {
   const { name, provoke } = mutation;
   const settings = provoke?.settings ?? {};
-  const pinned = name in pins ? [pins[name]] : [];
-  const seeds = [
-    ...new Set([
-      ...pinned,
-      ...candidateSeeds(
-        mutation,
-        options.search ? Number(options.seeds ?? provoke?.seeds ?? SEARCH_SEEDS) : 0,
-      ),
-    ]),
-  ];
+  const hinted = name in hints ? [hints[name]] : [];
+  const budget = Number(options.seeds ?? provoke?.seeds ?? SEARCH_SEEDS);
+  const seeds = [...new Set([...hinted, ...candidateSeeds(mutation, budget)])];
   for (const [tried, seed] of seeds.entries()) {
     const violation = await simulator.run(seed, settings);
     if (violation === null) continue;
@@ -144,13 +137,11 @@ async function check(mutation, simulator) {
       const replay = `npm run simulate -- --seed ${seed} --seeds 1 --settings '${JSON.stringify(settings)}'`;
       throw new Error(`seed ${seed} fails without it too (${unsound.checker}): ${replay}`);
     }
-    pins[name] = seed;
+    if (hints[name] !== seed) stale++;
+    hints[name] = seed;
     return `${violation.checker} at seed ${seed}${tried > 0 ? `, after ${tried} other seeds` : ''}`;
   }
-  if (options.search) throw new Error(`${seeds.length} seeds miss it; give it settings that provoke it`);
-  throw new Error(
-    `${pinned.length > 0 ? `seed ${pinned} misses it` : 'it has no seed'}; run npm run simulate -- --mutations --search`,
-  );
+  throw new Error(`${seeds.length} seeds miss it; give it settings that provoke it`);
 }
 
 async function measureRate(mutation, simulator) {
@@ -162,22 +153,23 @@ async function measureRate(mutation, simulator) {
   return `by ${caught.length} of ${options.rate} seeds (${caught.join(', ')})`;
 }
 
-function savePins() {
-  const current = MUTATIONS.filter(({ name }) => name in pins).map(({ name }) => [name, pins[name]]);
-  writeFileSync(PINS, `${JSON.stringify(Object.fromEntries(current), null, 2)}\n`);
+function saveHints() {
+  const current = MUTATIONS.filter(({ name }) => name in hints).map(({ name }) => [name, hints[name]]);
+  writeFileSync(HINTS, `${JSON.stringify(Object.fromEntries(current), null, 2)}\n`);
 }
 
 const chosen = MUTATIONS.filter(
   ({ name }) => names.length === 0 || names.some((part) => name.includes(part)),
 );
 if (chosen.length === 0) throw new Error(`no mutation has a name that contains ${names.join(' or ')}`);
-const pins = JSON.parse(readFileSync(PINS, 'utf8'));
+const hints = JSON.parse(readFileSync(HINTS, 'utf8'));
 mkdirSync(join(root, '.cache'), { recursive: true });
 const scratch = mkdtempSync(join(root, '.cache', 'mutations-'));
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 const unmutated = await startSimulator();
 const waiting = chosen.values();
 let failed = 0;
+let stale = 0;
 
 async function work() {
   for (const mutation of waiting) {
@@ -189,7 +181,7 @@ async function work() {
       console.log(
         `caught ${mutation.name}: ${how}, ${((performance.now() - startedMs) / 1000).toFixed(1)} s`,
       );
-      if (options.search) savePins();
+      if (options.refresh) saveHints();
     } catch (error) {
       failed++;
       console.log(`FAILED: ${mutation.name}: ${error.message}`);
@@ -201,5 +193,7 @@ async function work() {
 
 await Promise.all(Array.from({ length: Number(options.jobs) }, work));
 unmutated.end();
+if (stale > 0 && !options.refresh)
+  console.log(`${stale} hints are stale; to save the search, run npm run simulate -- --refresh`);
 console.log(`${chosen.length - failed} passed, ${failed} failed`);
 process.exitCode = failed > 0 ? 1 : 0;

@@ -3,13 +3,13 @@
 //   --minutes M    a time limit instead                  --trace      print each timeline as it runs
 //   --settings J   JSON that overrides drawn settings    --no-shrink  do not minimize a failure
 //   --keep-going   do not stop at the first failure      --profile P  of the seeds, only those with this profile
-//   --jobs N       processes (default: one per core)     --mutations  see mutations.mjs
+//   --jobs N       processes (default: one per core)     --mutations, --refresh  see mutations.mjs
 import { fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { setUp } from './setup.mjs';
 
-if (process.argv.includes('--mutations')) {
+if (process.argv.includes('--mutations') || process.argv.includes('--refresh')) {
   await import('./mutations.mjs');
   process.exit();
 }
