@@ -1,7 +1,7 @@
 // Builds deploy/Dockerfile from the release's archive with buildah, and runs it. No registry of images is contacted: the
 // base is a stand-in that mmdebstrap makes from this machine's apt sources. Needs root, on Debian.
 import assert from 'node:assert/strict';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { filesUnder, root } from '../../scripts/setup.mjs';
@@ -68,4 +68,12 @@ test('the image has a numeric user other than root, and no Node.js on its PATH',
   assert.match(config.User, /^[1-9]\d*:\d+$/);
   assert.deepEqual(Object.keys(config.Volumes), [config.WorkingDir]);
   assert.equal(await buildah('run', container, '--', 'sh', '-c', 'command -v node || true'), '');
+});
+
+test('the image has the license and the notice', async () => {
+  for (const name of ['LICENSE', 'NOTICE'])
+    assert.equal(
+      await buildah('run', container, '--', 'cat', `/opt/quorate/${name}`),
+      readFileSync(join(root, name), 'utf8').trim(),
+    );
 });

@@ -76,6 +76,11 @@ function installAsDocumented(name, pattern) {
   return project;
 }
 
+function assertHasLegalFiles(installed) {
+  for (const name of ['LICENSE', 'NOTICE'])
+    assert.equal(readFileSync(join(installed, name), 'utf8'), readFileSync(join(clone, name), 'utf8'));
+}
+
 const binOf = (project) => join(project, 'node_modules', '.bin');
 
 /** Runs a shell script beside a new member on the default ports. */
@@ -181,6 +186,10 @@ test('an installation by pnpm runs, and can be repeated from its lock file', { s
   assertCommandsWork(project, [binOf(project)]);
 });
 
+test('the license and the notice are installed', () => {
+  assertHasLegalFiles(join(app, 'node_modules', 'quorate'));
+});
+
 test('the OpenTelemetry SDK is not installed', () => {
   assert.deepEqual(readdirSync(join(app, 'node_modules', '@opentelemetry')), ['api']);
 });
@@ -205,6 +214,7 @@ test('the client packs alone, with its types and no native addon', { skip }, () 
     join(clone, `quorate-client-${version}.tgz`),
     '@types/node@20',
   );
+  assertHasLegalFiles(join(project, 'node_modules', '@quorate', 'client'));
   assert.deepEqual(
     filesUnder(project).filter((file) => /\.node$|@quorate.*\.test\./.test(file)),
     [],

@@ -68,6 +68,8 @@ for (const [architecture, machine] of Object.entries(ELF_MACHINES)) {
       assert.ok(notices.includes(`===== ${name}`) && listed.some((id) => id.startsWith(name)), name);
     for (const text of ['Node.js is licensed for use', 'The OpenLDAP Public License'])
       assert.ok(notices.includes(text), text);
+    for (const name of ['LICENSE', 'NOTICE'])
+      assert.equal(readFileSync(join(lib, '..', name), 'utf8'), readFileSync(join(root, name), 'utf8'));
   });
 }
 
