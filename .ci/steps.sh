@@ -33,6 +33,20 @@ go_tools() {
   ln -sfn "$(go list -C test/peers/go -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$tools/raft"
 }
 
+# An early and the last patch release of etcd 3.5 and 3.6, each with the dependencies that it was released with.
+go_releases() {
+  export GOTOOLCHAIN=local GOFLAGS='-mod=mod -modcacherw -buildvcs=false'
+  local version module
+  for version in 3.5.5 3.5.37 3.6.0 3.6.18; do
+    module=$tools/go-releases/$version
+    [ ! -x "$module/etcd" ] || continue
+    mkdir -p "$module"
+    cp test/peers/go/main.go "$module"
+    printf 'module release\ngo 1.26.0\nrequire go.etcd.io/etcd/server/v3 v%s\n' "$version" >"$module/go.mod"
+    go build -C "$module" -ldflags=-s -o etcd .
+  done
+}
+
 conda_tools() {
   if command -v micromamba >/dev/null; then
     micromamba create -y -q -p "$tools/conda" --override-channels -c conda-forge \
