@@ -4,6 +4,7 @@
  */
 
 export { jsonString } from '@quorate/base';
+export { isCanonical } from './canonical.ts';
 export { exactWatch } from './exact-watch.ts';
 export * from './gen/index.ts';
 export { fromJson, fromJsonValue, isOmitted, toJson } from './json.ts';

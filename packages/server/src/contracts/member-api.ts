@@ -53,7 +53,7 @@ export interface Requester {
 
 /**
  * What can be put into the log by a request. `raw` is the encoded `request` exactly as the client sent it: the entry
- * is built around it without encoding again. With `raw` undefined the member encodes `request` itself.
+ * is built around it if it is canonical. Otherwise, and with `raw` undefined, the member encodes `request` itself.
  * `request` must not be changed after `propose`. `requester` is undefined while auth is off.
  *
  * Checked by the caller: shape of the request (empty key, txn limits, duplicate keys, sort options, known alarm action).

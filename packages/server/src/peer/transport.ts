@@ -23,6 +23,8 @@ interface Remote {
   readonly pipeline: Pipeline;
 }
 
+import { withCanonicalEntries } from './raft/canonical-append.ts';
+
 export interface TransportOptions {
   readonly identity: Identity;
   readonly receiver: PeerReceiver;
@@ -71,9 +73,12 @@ export class EtcdTransport implements PeerTransport {
 
   send(messages: readonly Message[], when: SendTime): void {
     if (this.#stopped) return;
-    for (const message of messages) {
-      if (message.to === 0n) continue;
-      const peer = this.#peers.get(message.to);
+    for (const original of messages) {
+      if (original.to === 0n) continue;
+      const peer = this.#peers.get(original.to);
+      // A peer that is not connected may come back as Go etcd.
+      const isQuorate = peer?.status.software?.isOurs === true && peer.status.activeSinceMs !== undefined;
+      const message = isQuorate ? original : withCanonicalEntries(original);
       if (peer !== undefined) peer.send(message);
       else if (message.type === MessageType.MsgSnap) this.#receiver.reportSnapshot(message.to, false);
       else this.#remotes.get(message.to)?.pipeline.send(message);

@@ -25,6 +25,7 @@ import {
   DeleteRangeRequest,
   DowngradeInfoSetRequest,
   InternalAuthenticateRequest,
+  isCanonical,
   LeaseCheckpointRequest,
   LeaseGrantRequest,
   LeaseRevokeRequest,
@@ -76,11 +77,11 @@ const TAG_ID = 0x08;
 const TAG_USERNAME = 0x12;
 const TAG_AUTH_REVISION = 0x18;
 
-/** The encoded request of an op: as it came, or encoded now. */
-function requestBytes(op: LogOp): Uint8Array {
-  if (op.raw !== undefined) return op.raw;
+/** The request as it came, if that is how Go etcd would log it. Go members can read any other encoding differently. */
+function requestBytes({ kind, request, raw }: LogOp): Uint8Array {
   // Codec and request come from the same kind, which the compiler cannot see.
-  return (codecs[op.kind] as MessageType<unknown>).encode(op.request);
+  const codec = codecs[kind] as MessageType<unknown>;
+  return raw !== undefined && isCanonical(codec, raw) ? raw : codec.encode(request);
 }
 
 /** Builds the payload of a request; the id is the one that `ids` made last. */
