@@ -16,6 +16,7 @@ export * from './errors.ts';
 export * from './go-bool.ts';
 export * from './host-port.ts';
 export * from './json-string.ts';
+export * from './probes.ts';
 export * from './queue.ts';
 export * from './random.ts';
 export * from './redact.ts';

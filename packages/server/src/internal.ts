@@ -1,5 +1,4 @@
 // `@quorate/server/internal`: what the other workspaces use beyond the public API. The package does not export it.
-export { registerV3 } from './api/v3/register.ts';
 export { ArchiveError } from './archive/archive-error.ts';
 export { isSameHistory, restorableRanges, uploadedBases } from './archive/catalog.ts';
 export { describeMark, type Mark } from './archive/format/names.ts';
@@ -16,6 +15,7 @@ export { EntryBuffer } from './archive/upload/entry-buffer.ts';
 export { objectWriter } from './archive/upload/object-writer.ts';
 export { Uploader } from './archive/upload/uploader.ts';
 export { openReplayState, type ReplayState } from './bootstrap/replay-state.ts';
+export { withFlagDefaults } from './config/flag-fields.ts';
 export { flagTable } from './config/flag-table.ts';
 export { helpText, usage } from './config/help.ts';
 export { flagsPage } from './config/index.ts';
@@ -24,7 +24,10 @@ export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.t
 export { startChecks } from './corruption/checks.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
 export { findPeerUrls, isClusterFull } from './discovery/find-peers.ts';
+export { RunningInstance } from './lifecycle/instance/instance.ts';
 export { listenAll } from './lifecycle/instance/listeners.ts';
+export type { InstanceNetwork, InstancePorts, Platform } from './lifecycle/instance/platform.ts';
+export { createShared } from './lifecycle/instance/shared.ts';
 export { archivedMember } from './lifecycle/instance/start-archive.ts';
 export type { RunningPeer } from './lifecycle/join/decide.ts';
 export { HealRoute } from './lifecycle/join/heal-route.ts';
@@ -40,6 +43,7 @@ export { LifecycleState } from './lifecycle/state.ts';
 export { Supervisor } from './lifecycle/supervisor.ts';
 export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
 export { createGuard, restrictsOrigins } from './ops/http-guard.ts';
+export { createMetrics } from './ops/metrics.ts';
 export { notifySystemd } from './ops/systemd-notify.ts';
 export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
 export { changeRoster, standingOf } from './peer/requests/healing-service.ts';

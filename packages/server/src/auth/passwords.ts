@@ -2,7 +2,15 @@
 import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import type * as Bcrypt from '@node-rs/bcrypt';
-import { BoundedQueue, EtcdError, errors, FatalError, GrpcCode, withSmallArenas } from '@quorate/base';
+import {
+  BoundedQueue,
+  EtcdError,
+  errors,
+  FatalError,
+  GrpcCode,
+  tunable,
+  withSmallArenas,
+} from '@quorate/base';
 import { DEFAULT_BCRYPT_COST, MAX_PASSWORD_BYTES, MAX_RUNNING_HASHES, MAX_WAITING_HASHES } from './limits.ts';
 
 export const passwordTooLong = new EtcdError(
@@ -43,12 +51,25 @@ function bcrypt(): typeof Bcrypt {
   return loaded;
 }
 
+/** The work that runs on other threads. */
+export interface PasswordHasher {
+  hash(password: Uint8Array, cost: number, salt?: Uint8Array): Promise<string>;
+  verify(password: Uint8Array, hash: string): Promise<boolean>;
+}
+
+export const bcryptHasher: PasswordHasher = {
+  hash: (password, cost, salt) => bcrypt().hash(password, cost, salt),
+  verify: (password, hash) => bcrypt().verify(password, hash),
+};
+
 export class Passwords {
+  readonly #hasher: PasswordHasher;
   readonly #cost: number;
   readonly #waiting = new BoundedQueue<() => void>(MAX_WAITING_HASHES);
-  #freeThreads = HASH_THREADS;
+  #freeThreads = tunable('hashThreads', HASH_THREADS);
 
-  constructor(cost: number = DEFAULT_BCRYPT_COST) {
+  constructor(cost: number = DEFAULT_BCRYPT_COST, hasher: PasswordHasher = bcryptHasher) {
+    this.#hasher = hasher;
     this.#cost = cost;
   }
 
@@ -56,7 +77,7 @@ export class Passwords {
   async hash(password: string | Uint8Array): Promise<string> {
     if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) throw passwordTooLong;
     const bytes = significantBytes(password);
-    return this.#run(() => bcrypt().hash(bytes, this.#cost), undefined);
+    return this.#run(() => this.#hasher.hash(bytes, this.#cost), undefined);
   }
 
   /**
@@ -67,8 +88,8 @@ export class Passwords {
     const bytes = significantBytes(password);
     const check = (): Promise<boolean> =>
       this.#run(async () => {
-        if (isBcryptHash(hash)) return bcrypt().verify(bytes, hash);
-        await bcrypt().hash(bytes, this.#cost);
+        if (isBcryptHash(hash)) return this.#hasher.verify(bytes, hash);
+        await this.#hasher.hash(bytes, this.#cost);
         return false;
       }, request);
     return request?.inTurn === undefined ? check() : request.inTurn(check);
@@ -76,7 +97,7 @@ export class Passwords {
 
   /** For a committed entry, which can neither be refused nor wait behind logins. One call at a time; `salt` has 16 bytes. */
   async hashCommitted(password: string, salt: Uint8Array): Promise<string> {
-    return bcrypt().hash(significantBytes(password), this.#cost, salt);
+    return this.#hasher.hash(significantBytes(password), this.#cost, salt);
   }
 
   /** The same result, on the calling thread. @throws FatalError, because skipping the entry would make members diverge */

@@ -12,7 +12,7 @@ import {
   MAX_BCRYPT_COST,
   MIN_BCRYPT_COST,
 } from '../auth/limits.ts';
-import { Passwords } from '../auth/passwords.ts';
+import { type PasswordHasher, Passwords } from '../auth/passwords.ts';
 import type { AuthBackend } from '../auth/records.ts';
 import type { LeaseKeys, RuleSet } from '../auth/rules.ts';
 import { SimpleTokens } from '../auth/simple-tokens.ts';
@@ -24,6 +24,7 @@ import { parseVersion, type Version } from '../membership/version.ts';
 
 export interface AuthOptions {
   readonly settings: AuthSettings;
+  readonly hasher?: PasswordHasher | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -46,7 +47,10 @@ export interface MemberAuth {
 export function createAuth(options: AuthOptions): MemberAuth {
   const { settings, clock, random, logger, kv, lessor, cluster, log } = options;
   const store = new AuthStore(options.backend);
-  const passwords = new Passwords(validCost(settings.bcryptCost ?? DEFAULT_BCRYPT_COST, logger));
+  const passwords = new Passwords(
+    validCost(settings.bcryptCost ?? DEFAULT_BCRYPT_COST, logger),
+    options.hasher,
+  );
   const tokens =
     settings.jwt === undefined
       ? new SimpleTokens(clock, settings.simpleTokenTtlMs ?? DEFAULT_TOKEN_TTL_MS)

@@ -87,6 +87,7 @@ export function createApplier(
   }
   const auth = createAuth({
     settings: options.authSettings ?? {},
+    hasher: options.passwordHasher,
     clock,
     random,
     logger,

@@ -1,4 +1,5 @@
 // The state of one start, shared by its steps.
+import type { PasswordHasher } from '../auth/passwords.ts';
 import type { PeerTransport } from '../contracts/transport.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
 import type { Member } from '../member/member.ts';
@@ -6,7 +7,7 @@ import type { MemberOptions } from '../member/options.ts';
 import type { MemberSettings } from '../member/settings.ts';
 
 export interface Startup {
-  readonly options: MemberOptions;
+  readonly options: StartupOptions;
   readonly settings: MemberSettings;
   readonly paths: DataPaths;
   /** Run in reverse order if the start fails. */
@@ -14,4 +15,9 @@ export interface Startup {
   /** Created last; the callbacks of earlier parts find them here. */
   member?: Member;
   transport?: PeerTransport;
+}
+
+/** The public options, and those that only an instance passes. */
+export interface StartupOptions extends MemberOptions {
+  readonly passwordHasher?: PasswordHasher;
 }

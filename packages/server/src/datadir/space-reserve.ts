@@ -1,6 +1,14 @@
 // A file that holds disk space for the member, and is deleted when the disk is full. It contains no data.
 import { randomBytes } from 'node:crypto';
-import { type Disk, DiskError, type DiskFile, type DiskSpace, joinPath, parentPath } from '@quorate/base';
+import {
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type DiskSpace,
+  joinPath,
+  parentPath,
+  tunable,
+} from '@quorate/base';
 import type { DataPaths } from './data-dir.ts';
 
 const MAX_RESERVE_BYTES = 32 * 1024 * 1024;
@@ -29,7 +37,7 @@ export class SpaceReserve {
   }
 
   sizeFor({ totalBytes }: DiskSpace): number {
-    return Math.min(MAX_RESERVE_BYTES, Math.floor(MAX_SHARE_OF_DISK * totalBytes));
+    return Math.min(tunable('reserveBytes', MAX_RESERVE_BYTES), Math.floor(MAX_SHARE_OF_DISK * totalBytes));
   }
 
   /** Fills the file in the background, unless it exists. @throws DiskError */
@@ -39,7 +47,7 @@ export class SpaceReserve {
     if (this.#disk.stat(this.#path)?.size === sizeBytes) return;
     this.#file = this.#disk.open(this.#path, 'replace');
     // A file system that compresses would store no zeros.
-    this.#fill(this.#file, randomBytes(CHUNK_BYTES), 0, sizeBytes);
+    this.#fill(this.#file, randomBytes(Math.min(CHUNK_BYTES, sizeBytes)), 0, sizeBytes);
   }
 
   /** @returns whether the file may have existed @throws DiskError */

@@ -6,12 +6,12 @@ import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import type { Logger } from '../log/logger.ts';
 import { createMetrics } from '../ops/metrics.ts';
-import { SnapshotReceiveCounters } from '../peer/snapshot/receive-counters.ts';
-import { memberTls } from '../tls/tls.ts';
+import { type MemberTls, memberTls } from '../tls/tls.ts';
 import { RunningInstance } from './instance/instance.ts';
 import { logStart } from './instance/log-start.ts';
+import { nodePlatform } from './instance/node-platform.ts';
 import { startRequestObservers } from './instance/request-observers.ts';
-import type { Shared } from './instance/shared.ts';
+import { createShared, type Shared } from './instance/shared.ts';
 import { flagsRoute } from './join/flags-route.ts';
 import { RealHealNetwork } from './join/heal-network.ts';
 import { HealRoute } from './join/heal-route.ts';
@@ -42,16 +42,16 @@ export async function assembleServer(
   metrics.bindSettings(config);
   const route = chooseRoute(config, { logger, tls, metrics, state });
   const observers = await startRequestObservers(config, metrics.audit, logger);
-  const host = createHost(config, {
-    logger,
-    tls,
-    metrics,
-    state,
-    requestObserver: observers.observer,
-    snapshots: new SnapshotReceiveCounters(),
-    resyncs: { count: 0 },
-    callers: new Set(),
-  });
+  const host = createHost(
+    config,
+    createShared({
+      logger,
+      platform: nodePlatform(tls),
+      metrics,
+      state,
+      requestObserver: observers.observer,
+    }),
+  );
   return { supervisor: new Supervisor({ host, route, state, onFatal }), close: observers.close };
 }
 
@@ -76,7 +76,7 @@ function createHost(config: ServerConfig, shared: Shared): Host<RunningInstance>
 
 function chooseRoute(
   config: ServerConfig,
-  shared: Pick<Shared, 'logger' | 'tls' | 'metrics' | 'state'>,
+  shared: Pick<Shared, 'logger' | 'metrics' | 'state'> & { readonly tls: MemberTls },
 ): Route<RunningInstance> {
   const { selfHeal, join, archive } = config;
   const { logger, state } = shared;

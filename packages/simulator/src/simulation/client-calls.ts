@@ -90,7 +90,7 @@ export class ClientCalls {
   /** Carries the request to the member: it may come too late, or never. */
   deliver(asked: ClientCall, draw: Draw, arrive: (member: Member) => void) {
     const { node } = asked;
-    if (!node.isUp) return asked.settle('refused', 'connection refused');
+    if (!node.isUp || node.router === undefined) return asked.settle('refused', 'connection refused');
     const delayMs = draw.chance(0.5) ? 0 : draw.exponential(2);
     this.#world.onNode(
       node,

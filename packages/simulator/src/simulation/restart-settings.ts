@@ -1,25 +1,24 @@
-// The flags of a process that is started again: what may be changed from one start to the next, and differ between members.
-import type { MemberOptions } from '@quorate/server';
+// The flags of a process: the server's defaults, what the run has drawn, and what may change from one start to the next.
+import { assert } from '@quorate/base';
+import { loadCommand, type MemberOptions, type ServerConfig } from '@quorate/server';
 import { Draw } from './draw.ts';
 import type { SimSettings } from './settings.ts';
 
-export type ProcessSettings = Pick<
-  MemberOptions,
-  | 'preVote'
-  | 'snapshotCount'
-  | 'snapshotCatchUpEntries'
-  | 'maxWalFiles'
-  | 'maxSnapshotFiles'
-  | 'walSegmentBytes'
-  | 'backendCommitIntervalMs'
-  | 'leaseCheckpointIntervalMs'
-  | 'leaseCheckpoints'
-  | 'strictReconfigCheck'
-  | 'heartbeatMs'
-  | 'electionMs'
-  | 'compactionBatchLimit'
-  | 'compactionSleepIntervalMs'
->;
+const ARCHIVE = { url: 'file:///archive', retentionMs: 60_000, recipients: [] };
+
+export interface ProcessSettings {
+  readonly config: ServerConfig;
+  readonly sizes: Pick<MemberOptions, 'deleteStepKeys' | 'walSegmentBytes' | 'leaseCheckpointIntervalMs'>;
+}
+
+let defaults: ServerConfig | undefined;
+
+function loadDefaults(): ServerConfig {
+  const command = loadCommand(['--data-dir=/data', '--initial-cluster-token=simulation'], {});
+  assert(command.kind === 'serve', 'the flags start a server');
+  const { config } = command;
+  return { ...config, showBanner: false, clientTls: { ...config.clientTls, clientCertAuth: true } };
+}
 
 /** Those of the `starts`-th start of a machine. */
 export function processSettings(
@@ -28,38 +27,51 @@ export function processSettings(
   machine: number,
   starts: number,
 ): ProcessSettings {
-  const usual: ProcessSettings = {
+  const { deleteStepKeys, walSegmentBytes, leaseCheckpointIntervalMs, corruptCheckMs } = settings;
+  defaults ??= loadDefaults();
+  const config: ServerConfig = {
+    ...defaults,
+    ...(settings.archive ? { archive: ARCHIVE } : {}),
+    ...(corruptCheckMs > 0
+      ? {
+          corruptCheckTimeMs: corruptCheckMs,
+          compactHashCheck: true,
+          compactHashCheckTimeMs: corruptCheckMs / 2,
+        }
+      : {}),
+    quotaBackendBytes: settings.quotaBytes,
     preVote: settings.preVote,
     snapshotCount: settings.snapshotCount,
-    snapshotCatchUpEntries: settings.snapshotCatchUpEntries,
-    maxWalFiles: 3,
-    maxSnapshotFiles: 2,
-    walSegmentBytes: settings.walSegmentBytes,
-    backendCommitIntervalMs: settings.backendCommitIntervalMs,
-    leaseCheckpointIntervalMs: settings.leaseCheckpointIntervalMs,
-    strictReconfigCheck: true,
+    snapshotCatchupEntries: settings.snapshotCatchUpEntries,
+    maxWals: 3,
+    maxSnapshots: 2,
+    backendBatchIntervalMs: settings.backendCommitIntervalMs,
   };
   const draw = new Draw(seed, `process ${machine}`, starts);
-  if (starts === 1 || !draw.chance(settings.otherSettings)) return usual;
-  const heartbeatMs = draw.pick([50, 100, 200]);
-  const electionMs = heartbeatMs * draw.pick([5, 10, 15]);
-  const preVote = draw.chance(0.8);
-  // Timeouts that differ need pre-votes everywhere: a hasty member with an older log that raises the term at each attempt
-  // keeps one with the newer log, and a longer timeout, from ever standing itself, as in etcd.
-  const timing = settings.preVote ? { heartbeatMs, electionMs } : {};
+  if (starts === 1 || !draw.chance(settings.otherSettings))
+    return { config, sizes: { deleteStepKeys, walSegmentBytes, leaseCheckpointIntervalMs } };
+  const heartbeatIntervalMs = draw.pick([50, 100, 200]);
+  const electionTimeoutMs = heartbeatIntervalMs * draw.pick([5, 10, 15]);
   return {
-    ...timing,
-    preVote: settings.preVote || preVote,
-    snapshotCount: draw.pick([10, 50, 300, 10_000]),
-    snapshotCatchUpEntries: draw.pick([1, 10, 100, 5000]),
-    maxWalFiles: draw.pick([1, 3, 5]),
-    maxSnapshotFiles: draw.pick([1, 2, 5]),
-    walSegmentBytes: draw.pick([4096, 16_384, 262_144]),
-    backendCommitIntervalMs: draw.pick([10, 100, 1000]),
-    leaseCheckpointIntervalMs: draw.pick([2000, 10_000, 300_000]),
-    leaseCheckpoints: draw.chance(0.8),
-    strictReconfigCheck: draw.chance(0.8),
-    compactionBatchLimit: draw.pick([1, 10, 1000]),
-    compactionSleepIntervalMs: draw.pick([1, 10]),
+    config: {
+      ...config,
+      // Timeouts that differ need pre-votes everywhere: a member with an older log that raises the term at each attempt keeps
+      // one with the newer log, and a longer timeout, from ever campaigning, as in etcd.
+      ...(settings.preVote ? { heartbeatIntervalMs, electionTimeoutMs } : { preVote: draw.chance(0.8) }),
+      snapshotCount: draw.pick([10, 50, 300, 10_000]),
+      snapshotCatchupEntries: draw.pick([1, 10, 100, 5000]),
+      maxWals: draw.pick([1, 3, 5]),
+      maxSnapshots: draw.pick([1, 2, 5]),
+      backendBatchIntervalMs: draw.pick([10, 100, 1000]),
+      leaseCheckpoints: draw.chance(0.8),
+      strictReconfigCheck: draw.chance(0.8),
+      compactionBatchLimit: draw.pick([1, 10, 1000]),
+      compactionSleepIntervalMs: draw.pick([1, 10]),
+    },
+    sizes: {
+      deleteStepKeys,
+      walSegmentBytes: draw.pick([4096, 16_384, 262_144]),
+      leaseCheckpointIntervalMs: draw.pick([2000, 10_000, 300_000]),
+    },
   };
 }

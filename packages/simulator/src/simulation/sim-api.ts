@@ -2,16 +2,7 @@
 // admission, validation, authorization, the read index and the service's handler.
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { MethodInfo } from '@quorate/proto';
-import type { Member } from '@quorate/server';
-import { registerV3 } from '@quorate/server/internal';
-import {
-  GrpcRouter,
-  type MessageBytes,
-  type PeerInfo,
-  type ServerStream,
-  type UnaryCall,
-} from '@quorate/wire';
-import { Draw } from './draw.ts';
+import type { MessageBytes, PeerInfo, ServerStream, UnaryCall } from '@quorate/wire';
 import type { SimNode } from './sim-node.ts';
 import type { Report } from './violation.ts';
 
@@ -99,17 +90,14 @@ class SimCall implements UnaryCall, ServerStream {
 
 /** One per process. */
 export class SimApi {
-  readonly #router = new GrpcRouter();
   readonly #node: SimNode;
   readonly #life: number;
   readonly #report: Report;
 
-  constructor(seed: number, node: SimNode, report: Report) {
+  constructor(node: SimNode, report: Report) {
     this.#node = node;
     this.#life = node.clock.life;
     this.#report = report;
-    const { random } = new Draw(seed, `api${node.index}`, node.starts);
-    registerV3(this.#router, node.member as Member, { clock: node.clock, random, clientCertAuth: true });
   }
 
   /** `respond` is not called once the process is gone. @returns the function that cancels the call */
@@ -127,7 +115,7 @@ export class SimApi {
         this.#report('exception', `${method.path}: ${outcome.message}`);
       else respond(outcome);
     });
-    const route = this.#router.find(method.path);
+    const route = this.#node.router?.find(method.path);
     const bytes = method.request.encode(request);
     route?.unary?.(call, bytes);
     route?.stream?.(call);

@@ -1,17 +1,26 @@
 // One simulated machine: disk, clock, backend, and the process on it, which may be down. Crashes come in two kinds: the
 // power goes (what was not synced is lost or torn) or the process ends (what it wrote is in the page cache).
+
 import { assert, type FatalError } from '@quorate/base';
 import type { Config, RawNode } from '@quorate/raft';
-import {
-  type ClusterInquirer,
-  createMember,
-  type Member,
-  type MemberLogger,
-  type MemberObserver,
-  type MemberOptions,
-  type PeerReceiver,
-  type TransportCluster,
+import type {
+  ClusterInquirer,
+  Member,
+  MemberLogger,
+  MemberOptions,
+  PeerReceiver,
+  ServerConfig,
+  TransportCluster,
 } from '@quorate/server';
+import {
+  createMetrics,
+  createShared,
+  type InstanceEvents,
+  LifecycleState,
+  type MemoryStore,
+  RunningInstance,
+  withFlagDefaults,
+} from '@quorate/server/internal';
 import {
   type BackendOptions,
   MemoryBackend,
@@ -19,6 +28,7 @@ import {
   Snapshotter,
   Wal,
 } from '@quorate/storage';
+import type { GrpcRouter } from '@quorate/wire';
 import { SimDisk, type SimOperation } from '../sim-disk.ts';
 import type { SimLoss } from '../sim-disk-content.ts';
 import { Draw } from './draw.ts';
@@ -27,16 +37,18 @@ import type { RevisionLog } from './revision-log.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimSettings } from './settings.ts';
 import { SimClock } from './sim-clock.ts';
+import type { InquirerWorld } from './sim-inquirer.ts';
+import { type AskStanding, simPlatform } from './sim-platform.ts';
 import { keepFigures } from './store-figures.ts';
 
 /** What a machine needs of its world. */
-export interface NodeWorld {
+export interface NodeWorld extends InquirerWorld {
   readonly seed: number;
   readonly settings: SimSettings;
   readonly scheduler: Scheduler;
   readonly log: Pick<RevisionLog, 'attach'>;
   readonly initialCluster: string;
-  readonly archive: { onApplied(node: SimNode): MemberOptions['onApplied'] } | undefined;
+  readonly archive: { openStore(clock: SimClock): MemoryStore } | undefined;
   inquirer(node: SimNode): ClusterInquirer;
   createTransport(
     node: SimNode,
@@ -66,6 +78,12 @@ export interface DiskImage {
   readonly staged: { readonly index: number; readonly store: MemoryBackend } | undefined;
 }
 
+/** What a supervisor adds to a start. */
+export interface Supervision {
+  readonly signal: AbortSignal;
+  readonly askStanding: AskStanding;
+}
+
 export type NodeState = 'down' | 'starting' | 'up' | 'stopping';
 
 export class SimNode {
@@ -87,6 +105,9 @@ export class SimNode {
   joining: (() => string) | undefined;
   state: NodeState = 'down';
   member: Member | undefined;
+  instance: RunningInstance | undefined;
+  /** Set while the client port is open. */
+  router: GrpcRouter | undefined;
   receiver: PeerReceiver | undefined;
   /** Members that have sent something in this life of the process: they can be answered before the log names them. */
   readonly heard = new Set<bigint>();
@@ -173,7 +194,7 @@ export class SimNode {
     return this.#backend;
   }
 
-  start(overrides: Partial<MemberOptions> = {}) {
+  start(overrides: Partial<ServerConfig> = {}, supervision?: Supervision) {
     assert(this.state === 'down', 'a process starts once');
     const { settings, seed, initialCluster } = this.#world;
     const { joining } = this;
@@ -185,38 +206,29 @@ export class SimNode {
     this.diskErrors = 0;
     const life = this.clock.life;
     const current = (): boolean => life === this.clock.life;
-    const options: MemberOptions = {
-      dataDir: '/data',
+    const { config: flags, sizes } = processSettings(seed, settings, this.index, this.starts);
+    const config = withFlagDefaults<ServerConfig>({
+      ...flags,
       name: this.name,
-      peerURLs: [this.url],
-      clientURLs: [this.url.replace('2380', '2379')],
+      initialAdvertisePeerUrls: [this.url],
+      advertiseClientUrls: [this.url.replace('2380', '2379')],
       initialCluster: joining === undefined ? initialCluster : joining(),
-      initialClusterToken: 'simulation',
       initialClusterState: joining === undefined ? 'new' : 'existing',
-      ...(joining === undefined ? {} : { inquirer: this.#world.inquirer(this) }),
-      deleteStepKeys: settings.deleteStepKeys,
-      quotaBackendBytes: settings.quotaBytes,
-      ...processSettings(seed, settings, this.index, this.starts),
-      clock: this.clock,
-      random: new Draw(seed, `member${this.index}`, this.starts).random,
-      disk: this.disk,
-      logger: this.logger,
-      observer: {
-        ...IGNORING_OBSERVER,
-        applied: () => {
-          if (current() && !this.disk.crashed) this.#world.applied(this);
-        },
-        walSynced: () => {
-          if (current() && !this.disk.crashed) this.#world.walSynced(this);
-        },
-      },
-      onApplied: this.#world.archive?.onApplied(this),
-      createRaftNode: (config) => this.#world.createRaftNode(this, config),
-      openBackend: (path, backendOptions) => this.openBackend(path, backendOptions),
-      createTransport: (receiver, cluster) => {
-        this.receiver = receiver;
-        return this.#world.createTransport(this, receiver, cluster);
-      },
+      ...overrides,
+    });
+    const metrics = createMetrics();
+    metrics.memberObserver.applied = () => {
+      if (current() && !this.disk.crashed) this.#world.applied(this);
+    };
+    metrics.memberObserver.walSynced = () => {
+      if (current() && !this.disk.crashed) this.#world.walSynced(this);
+    };
+    const logger = { ...this.logger, named: () => logger };
+    const platform = simPlatform(this.#world, this, sizes, supervision?.askStanding);
+    const state = new LifecycleState(logger);
+    const shared = createShared({ logger, platform, metrics, state, requestObserver: undefined });
+    const events: InstanceEvents = {
+      signal: (supervision ?? new AbortController()).signal,
       onReplaced: () => {
         if (!current()) return;
         this.#replaced = true;
@@ -227,11 +239,13 @@ export class SimNode {
         this.fatal = error;
         this.#world.unsettled();
       },
-      ...overrides,
     };
-    createMember(options).then(
-      (member) => {
+    RunningInstance.open({ ...shared, config }, events, undefined).then(
+      (instance) => {
         if (!current()) return;
+        const { member } = instance;
+        instance.serve(events.signal).catch(events.onFatal);
+        this.instance = instance;
         this.member = member;
         slowDownSlicedWrites(member, this.clock);
         this.memberId = member.memberId;
@@ -316,7 +330,7 @@ export class SimNode {
       if (life !== this.clock.life) return;
       this.kill();
     };
-    (this.member as Member).stop().then(ended, (error: unknown) => {
+    (this.instance as RunningInstance).stop().then(ended, (error: unknown) => {
       if (life !== this.clock.life || this.disk.crashed) return;
       this.#end(error);
     });
@@ -336,6 +350,8 @@ export class SimNode {
   #reset(): void {
     this.clock.kill();
     this.state = 'down';
+    this.instance = undefined;
+    this.router = undefined;
     this.member = undefined;
     this.receiver = undefined;
     this.fatal = undefined;
@@ -406,18 +422,6 @@ function appliedIndexOf(backend: MemoryBackend): number {
   const value = backend.get('meta', Buffer.from('consistent_index', 'latin1'));
   return value === undefined ? 0 : Number(Buffer.from(value).readBigUInt64BE());
 }
-
-const ignore = (): void => {};
-
-const IGNORING_OBSERVER: MemberObserver = {
-  walSynced: ignore,
-  walWritten: ignore,
-  snapshotSaved: ignore,
-  snapshotMarshalled: ignore,
-  snapshotSynced: ignore,
-  applied: ignore,
-  leaseTtlGranted: ignore,
-};
 
 function fieldsText(fields: Readonly<Record<string, unknown>>): string {
   return JSON.stringify(fields, (_key, value: unknown) =>

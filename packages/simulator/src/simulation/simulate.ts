@@ -1,4 +1,5 @@
 // One run: a seed in, a result out.
+import { withProbes } from '@quorate/base';
 import { HealWorld } from './healing/heal-world.ts';
 import { inMacrotask } from './microtasks.ts';
 import { drawSettings, type GivenSettings } from './settings.ts';
@@ -25,6 +26,7 @@ export const SIMULATION_NODE_OPTIONS: readonly string[] = [
 /** Simulates a cluster under a seed. Runs in one turn of the event loop. */
 export async function simulate(seed: number, options: SimulateOptions = {}): Promise<SimResult> {
   const settings = drawSettings(seed, options.settings);
+  const probes = { limits: { reserveBytes: 32 * 1024, hashThreads: 1 }, marks: new Set<string>() };
   const strays: unknown[] = [];
   const onStray = (reason: unknown): void => {
     strays.push(reason);
@@ -32,7 +34,9 @@ export async function simulate(seed: number, options: SimulateOptions = {}): Pro
   process.on('unhandledRejection', onStray);
   try {
     const result = await inMacrotask(() =>
-      new (settings.selfHeal ? HealWorld : World)(seed, settings, options.onTrace).run(),
+      withProbes(probes, () =>
+        new (settings.selfHeal ? HealWorld : World)(seed, settings, options.onTrace).run(),
+      ),
     );
     // Rejections that nobody handled are told at the end of the turn.
     await new Promise((resolve) => setImmediate(resolve));

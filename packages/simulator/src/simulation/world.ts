@@ -28,7 +28,6 @@ import { RevisionLog } from './revision-log.ts';
 import { Scheduler } from './scheduler.ts';
 import type { SimSettings } from './settings.ts';
 import { SimApi } from './sim-api.ts';
-import { startSimChecks } from './sim-checks.ts';
 import { SimClock } from './sim-clock.ts';
 import { type InquirerWorld, SimInquirer } from './sim-inquirer.ts';
 import { SimNetwork } from './sim-network.ts';
@@ -304,18 +303,18 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     if (node.member !== undefined) this.#logDriverOf(node)?.applied(node.member.appliedIndex());
     this.#states.applied(node);
     this.quota.applied(node);
-    if (this.settings.corruptCheckMs > 0 && hasAlarm(node, AlarmType.CORRUPT))
+    if (node.member?.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT))
       this.report('false-corruption', `${node.name} has the alarm CORRUPT, and nothing is corrupt`);
   }
 
   started(node: SimNode): void {
     this.count('start');
-    this.#apis.set(node, new SimApi(this.seed, node, this.report));
+    this.#apis.set(node, new SimApi(node, this.report));
     this.#states.follow(node);
-    this.archive?.follow(node);
     this.#v2Watchers?.follow(node);
-    const { corruptCheckMs } = this.settings;
-    if (corruptCheckMs > 0) startSimChecks(this, node, corruptCheckMs, node.logger);
+    // Clients cannot connect yet, but the member's own services and an embedding program may read.
+    const ready = this.readArrived(node);
+    node.member?.readBarrier({ cancelled: false, ready, failed() {} });
     this.trace(
       node.name,
       `started, applied ${node.member?.appliedIndex()}, revision ${node.member?.revision()}`,

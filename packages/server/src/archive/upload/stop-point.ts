@@ -1,20 +1,18 @@
 // The point at which a member last stopped, in its data directory. Without it, a restart may begin a new span.
-import { readFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { type Disk, joinPath, readWholeFile, replaceSmallFile } from '@quorate/base';
 import { seal, unseal } from '../format/envelope.ts';
 import type { Point } from '../format/records.ts';
 
 const NAME = 'archive-point';
 
-export function readStopPoint(memberDir: string): Point | undefined {
+export function readStopPoint(disk: Disk, memberDir: string): Point | undefined {
   try {
-    return JSON.parse(unseal(NAME, readFileSync(join(memberDir, NAME))).toString()) as Point;
+    return JSON.parse(unseal(NAME, readWholeFile(disk, joinPath(memberDir, NAME))).toString()) as Point;
   } catch {
     return undefined;
   }
 }
 
-export function writeStopPoint(memberDir: string, point: Point): Promise<void> {
-  return writeFile(join(memberDir, NAME), seal(NAME, [Buffer.from(JSON.stringify(point))]), { mode: 0o600 });
+export function writeStopPoint(disk: Disk, memberDir: string, point: Point): Promise<void> {
+  return replaceSmallFile(disk, joinPath(memberDir, NAME), seal(NAME, [Buffer.from(JSON.stringify(point))]));
 }

@@ -1,5 +1,4 @@
 // The client side of an instance: the v3 services, and the ports that serve them with the v2 API and the HTTP pages.
-import { systemClock, systemRandom } from '@quorate/base';
 import { GrpcRouter } from '@quorate/wire';
 import { registerV3, type V3Server } from '../../api/v3/register.ts';
 import type { Member } from '../../member/member.ts';
@@ -8,7 +7,7 @@ import { banner } from './banner.ts';
 import { clientPages } from './client-pages.ts';
 import { clientUrlsOf } from './console-pages.ts';
 import { warnAboutOpenApi } from './open-api-warning.ts';
-import type { Ports } from './ports.ts';
+import type { InstancePorts } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
 export class ClientApi {
@@ -19,12 +18,12 @@ export class ClientApi {
   #isListening = false;
 
   constructor(parts: InstanceParts, member: Member) {
-    const { config, logger, metrics, requestObserver } = parts;
+    const { config, logger, metrics, platform, requestObserver } = parts;
     this.#parts = parts;
     this.#member = member;
     this.#v3 = registerV3(this.#router, member, {
-      clock: systemClock,
-      random: systemRandom,
+      clock: platform.clock,
+      random: platform.random,
       clientCertAuth: config.clientTls.clientCertAuth,
       requestObserver,
       maxTxnOps: config.maxTxnOps,
@@ -35,7 +34,7 @@ export class ClientApi {
       observer: metrics.v3Observer,
       slowRequestLog: slowRequestLog({
         thresholdMs: config.warningUnaryRequestDurationMs,
-        clock: systemClock,
+        clock: platform.clock,
         logger: logger.named('v3rpc'),
       }),
     });
@@ -46,11 +45,11 @@ export class ClientApi {
   }
 
   /** The member must be ready. @throws FatalError (rejects) */
-  async listen(ports: Ports): Promise<void> {
-    const { config, logger, metrics, requestObserver } = this.#parts;
+  async listen(ports: InstancePorts): Promise<void> {
+    const { config, logger, metrics, platform } = this.#parts;
     const [member, router] = [this.#member, this.#router];
-    if (config.enableV2) warnAboutOpenApi(member, systemClock, logger.named('server/auth'));
-    const http = clientPages(config, member, metrics, router, this.#v3, logger, requestObserver);
+    if (config.enableV2) warnAboutOpenApi(member, platform.clock, logger.named('server/auth'));
+    const http = clientPages(this.#parts, member, router, this.#v3);
     const listeners = await ports.openToClients(http, router, () => clientUrlsOf(member));
     this.#isListening = true;
     metrics.bindQueues(this.#v3.queues.heldBack);

@@ -1,28 +1,21 @@
 // What HTTP clients find on the client port: the v2 API, health and metrics, the gateway.
 
-import { systemClock } from '@quorate/base';
 import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { createV2Handler } from '../../api/v2/index.ts';
 import type { V3Server } from '../../api/v3/register.ts';
-import type { ServerConfig } from '../../config/index.ts';
-import type { RequestObserver } from '../../dispatch/completion.ts';
 import { COMMON_NAME_IGNORED, reliesOnCommonName } from '../../gateway/common-name.ts';
 import { createGateway } from '../../gateway/gateway.ts';
-import type { Logger } from '../../log/logger.ts';
 import type { Member } from '../../member/member.ts';
 import { createGuard, openAccessHeaders } from '../../ops/http-guard.ts';
-import type { Metrics } from '../../ops/metrics.ts';
 import { createOpsHandler, respond, serveDebugVars } from '../../ops/ops-http.ts';
 import { clientUrlsOf, consolePages } from './console-pages.ts';
+import type { InstanceParts } from './shared.ts';
 
 export function clientPages(
-  config: ServerConfig,
+  { config, metrics, logger, platform, requestObserver }: InstanceParts,
   member: Member,
-  metrics: Metrics,
   router: GrpcRouter,
   { answers, activity, queues, screen }: V3Server,
-  logger: Logger,
-  requestObserver: RequestObserver | undefined,
 ): HttpHandler {
   const guard = createGuard(config, () => clientUrlsOf(member));
   const ops = createOpsHandler(member, {
@@ -33,7 +26,7 @@ export function clientPages(
   });
   const openAccess = openAccessHeaders(config);
   const v2 = config.enableV2
-    ? createV2Handler(member, systemClock, {
+    ? createV2Handler(member, platform.clock, {
         auth: member.auth,
         clientCertAuth: config.clientTls.clientCertAuth,
         requestObserver,
@@ -44,7 +37,7 @@ export function clientPages(
       })
     : undefined;
   const gateway = config.enableGrpcGateway
-    ? createGateway(router, systemClock, answers, { ...config, screen })
+    ? createGateway(router, platform.clock, answers, { ...config, screen })
     : undefined;
   const ui = consolePages(config, member);
   return (request, response) => {

@@ -1,7 +1,6 @@
 // --root-password-file: enables v3 authentication before the client port opens, so that it is never open without it.
 import { readFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { errors, FatalError } from '@quorate/base';
+import { type Clock, errors, FatalError } from '@quorate/base';
 import { ROOT } from '../../auth/auth-store.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
@@ -27,7 +26,12 @@ export function readRootPassword(file: string): string | undefined {
 }
 
 /** Resolves once authentication is enabled or the member stops. Several members may run this at once. */
-export async function ensureAuth(member: Member, password: string, logger: Logger): Promise<void> {
+export async function ensureAuth(
+  member: Member,
+  password: string,
+  clock: Clock,
+  logger: Logger,
+): Promise<void> {
   const propose = (op: WithoutEnvelope<RaftOp>): Promise<unknown> =>
     new Promise((done, failed) =>
       member.propose({ ...op, raw: undefined, requester: undefined }, { cancelled: false, done, failed }),
@@ -49,7 +53,7 @@ export async function ensureAuth(member: Member, password: string, logger: Logge
     } catch (error) {
       if (!isPending()) return;
       logger.warn('failed to enable authentication; retrying', { error: (error as Error).message });
-      await sleep(RETRY_INTERVAL_MS);
+      await new Promise<void>((resolve) => clock.setTimer(RETRY_INTERVAL_MS, resolve));
     }
   }
 }

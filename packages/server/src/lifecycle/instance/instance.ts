@@ -1,6 +1,7 @@
 // One run of a member, from opening its ports to closing them. It owns everything that it opens, in this order: the archive,
-// the ports, the lock on the data directory, the member, its services and the client API.
-import { type DiskLock, type FatalError, hex64, nodeDisk, systemClock } from '@quorate/base';
+// the ports, the lock on the data directory, the member, its services and the client API. The simulator runs this class too, on
+// another `Platform`.
+import { type DiskLock, type FatalError, hex64 } from '@quorate/base';
 import { type DataPaths, dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
 import type { Member } from '../../member/member.ts';
 import { enabledFeatures } from '../../ops/features.ts';
@@ -14,8 +15,7 @@ import { ClientApi } from './client-api.ts';
 import { ensureAuth, readRootPassword } from './initial-auth.ts';
 import { warnAboutMembership } from './membership-warning.ts';
 import { openMember } from './open-member.ts';
-import { PeerNetwork } from './peer-network.ts';
-import { Ports } from './ports.ts';
+import type { InstanceNetwork, InstancePorts } from './platform.ts';
 import { startServices } from './services.ts';
 import type { InstanceParts } from './shared.ts';
 import { type Archiving, prepareArchive } from './start-archive.ts';
@@ -30,8 +30,8 @@ export class RunningInstance implements Instance {
   readonly #events: InstanceEvents;
   readonly #paths: DataPaths;
   readonly #rootPassword: string | undefined;
-  readonly #ports: Ports;
-  readonly #network: PeerNetwork;
+  readonly #ports: InstancePorts;
+  readonly #network: InstanceNetwork;
   readonly #damage: DamageResponse;
   /** Aborted when the member has failed or must restart, and so will not become ready. */
   readonly #over = new AbortController();
@@ -66,15 +66,15 @@ export class RunningInstance implements Instance {
   }
 
   private constructor(parts: InstanceParts, events: InstanceEvents) {
-    const { config, logger, tls, resyncs } = parts;
+    const { config, logger, platform, state, resyncs } = parts;
     this.#parts = parts;
     this.#events = events;
     this.#paths = dataPaths(config.dataDir, config.walDir);
     this.#rootPassword = readRootPassword(config.rootPasswordFile);
-    this.#ports = new Ports(parts);
-    this.#network = new PeerNetwork(config, tls.toPeers, systemClock, logger);
+    this.#ports = platform.createPorts(config, logger, state);
+    this.#network = platform.createNetwork(config, logger);
     this.#damage = new DamageResponse({
-      clock: systemClock,
+      clock: platform.clock,
       logger: logger.named('server/corruption'),
       attempts: resyncs,
       restart: config.refillCorruptMember ? () => this.#replace() : undefined,
@@ -120,19 +120,19 @@ export class RunningInstance implements Instance {
   }
 
   async #openMember(pages: StartPages, replaced: RunningInstance | undefined): Promise<void> {
-    const { config, logger, metrics, callers } = this.#parts;
+    const { config, logger, platform, callers } = this.#parts;
     const network = this.#network;
     // A member without data that joins gets all of it from the leader, and there is nothing else to do while it starts.
-    if (config.initialClusterState === 'existing' && nodeDisk.stat(this.#paths.walDir) === undefined)
+    if (config.initialClusterState === 'existing' && platform.disk.stat(this.#paths.walDir) === undefined)
       network.expectStore();
     if (config.archive !== undefined)
-      this.#archive = await prepareArchive(config, config.archive, metrics, logger.named('server/archive'));
+      this.#archive = await prepareArchive(this.#parts, config.archive, logger.named('server/archive'));
     await this.#ports.open((request, response) => {
       if (request.url?.startsWith('/raft/stream/') && callers.size < MAX_CALLERS)
         callers.add(String(request.headers['x-server-from']));
       network.handler(request, response);
     }, pages.handler);
-    this.#lock = lockDataDir(nodeDisk, this.#paths);
+    this.#lock = lockDataDir(platform.disk, this.#paths);
     this.#member = await openMember(this.#parts, {
       network,
       damage: this.#damage,
@@ -176,7 +176,8 @@ export class RunningInstance implements Instance {
   /** @returns false if the member stopped before --root-password-file took effect */
   async #enableAuth(): Promise<boolean> {
     if (this.#rootPassword === undefined) return true;
-    await ensureAuth(this.#member, this.#rootPassword, this.#parts.logger.named('server/auth'));
+    const { platform, logger } = this.#parts;
+    await ensureAuth(this.#member, this.#rootPassword, platform.clock, logger.named('server/auth'));
     return this.#member.auth.enabled;
   }
 

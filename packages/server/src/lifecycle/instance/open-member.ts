@@ -1,7 +1,7 @@
-// Verifies or resyncs the store, and starts the member on the real disk and network.
-import { nodeDisk, systemClock, systemRandom } from '@quorate/base';
-import { LmdbBackend } from '@quorate/storage';
+// Verifies or resyncs the store, and starts the member.
+
 import { createMember } from '../../bootstrap/create-member.ts';
+import type { StartupOptions } from '../../bootstrap/startup.ts';
 import { checkInitially } from '../../corruption/initial-check.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { createDiscovery } from '../../discovery/discover.ts';
@@ -11,14 +11,13 @@ import { requestTimeoutMs } from '../../member/settings.ts';
 import type { StagedIndex } from '../../snapshot/index.ts';
 import { checkFirstStart } from '../recover/first-start.ts';
 import type { DamageResponse } from '../resync/damage-response.ts';
-import { readyStore } from '../resync/ready-store.ts';
 import { memberOptions } from './member-options.ts';
 import { listedIn } from './membership-warning.ts';
-import type { PeerNetwork } from './peer-network.ts';
+import type { InstanceNetwork } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
 export interface MemberWiring extends Pick<MemberOptions, 'onApplied' | 'onFatal'> {
-  readonly network: PeerNetwork;
+  readonly network: InstanceNetwork;
   readonly damage: DamageResponse;
   /** The index of a store that the previous instance has received. */
   readonly received: StagedIndex | undefined;
@@ -28,11 +27,12 @@ export interface MemberWiring extends Pick<MemberOptions, 'onApplied' | 'onFatal
 
 /** The caller has locked the data directory. @throws FatalError (rejects) */
 export async function openMember(
-  { config, logger, metrics, resyncs, state }: InstanceParts,
+  { config, logger, metrics, platform, resyncs, state }: InstanceParts,
   { network, damage, received, signal, ...callbacks }: MemberWiring,
 ): Promise<Member> {
+  const { clock, random, disk, store, passwordHasher, sizes } = platform;
   const hashing = { ask: network.askHash, timeoutMs: requestTimeoutMs(config.electionTimeoutMs) };
-  const stagedIndex = await readyStore(
+  const stagedIndex = await store.ready(
     {
       ...hashing,
       resyncs: config.refillCorruptMember,
@@ -41,8 +41,8 @@ export async function openMember(
       attempts: resyncs,
       dataDir: config.dataDir,
       walDir: config.walDir,
-      disk: nodeDisk,
-      clock: systemClock,
+      disk,
+      clock,
       logger: logger.named('server/store'),
       fetch: (memberId, clusterId, url, path) => {
         state.enter('resyncing', `fetching the store from ${url}`);
@@ -51,29 +51,30 @@ export async function openMember(
     },
     received,
   );
-  const discover = createDiscovery(config, { clock: systemClock, logger: logger.named('server/discovery') });
-  return createMember({
+  const discover = createDiscovery(config, { clock, logger: logger.named('server/discovery') });
+  const options: StartupOptions = {
     ...memberOptions(config),
     ...(discover === undefined ? {} : { discover }),
     ...callbacks,
-    stagedIndex,
+    ...sizes?.member,
+    ...(stagedIndex === undefined ? {} : { stagedIndex }),
+    passwordHasher,
     distrustsWal: true,
-    clock: systemClock,
-    random: systemRandom,
-    disk: nodeDisk,
+    clock,
+    random,
+    disk,
     logger: logger.named('server/member'),
     observer: metrics.memberObserver,
     createTransport: (receiver, cluster) => network.createTransport(receiver, cluster),
     inquirer: network.inquirer,
-    openBackend: (directory, options) =>
-      new LmdbBackend({ ...options, directory, isVerified: true, onDamage: (error) => damage.found(error) }),
+    openBackend: (directory, options) => store.open(directory, options, (error) => damage.found(error)),
     beforeStart: async (starting) => {
       await checkFirstStart(
         {
-          disk: nodeDisk,
+          disk,
           paths: dataPaths(config.dataDir, config.walDir),
           inquirer: network.inquirer,
-          clock: systemClock,
+          clock,
           logger: logger.named('server/lifecycle'),
           signal,
           ask: (urls) => network.askStanding(urls),
@@ -84,5 +85,6 @@ export async function openMember(
       if (config.initialCorruptCheck)
         await checkInitially(starting, { ...hashing, logger: logger.named('server/corruption') });
     },
-  });
+  };
+  return createMember(options);
 }

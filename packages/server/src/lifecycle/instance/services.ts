@@ -1,6 +1,5 @@
 // The background work beside a running member: backups, compaction, corruption checks, the quarantine, and the search for
 // other recovered survivors.
-import { nodeDisk, systemClock } from '@quorate/base';
 import type { Asking } from '../../corruption/ask-all.ts';
 import { startChecks } from '../../corruption/checks.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
@@ -8,22 +7,23 @@ import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';
 import { Quarantine } from '../resync/quarantine.ts';
-import { orderPath, writeOrder } from '../resync/resync-order.ts';
-import type { PeerNetwork } from './peer-network.ts';
+import { orderPath } from '../resync/resync-order.ts';
+import type { InstanceNetwork } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 import { startBackups } from './start-backups.ts';
 import { startCompactor } from './start-compactor.ts';
 
 /** @param restart called when a resync has been ordered @returns the function that stops them */
 export function startServices(
-  { config, logger, metrics, resyncs }: InstanceParts,
+  { config, logger, metrics, platform, resyncs }: InstanceParts,
   member: Member,
-  network: PeerNetwork,
+  network: InstanceNetwork,
   restart: () => void,
 ): () => void {
+  const { clock, disk, store } = platform;
   const paths = dataPaths(config.dataDir, config.walDir);
-  startBackups(config, member, metrics, logger.named('server/backup'));
-  const compactor = startCompactor(config, member, logger.named('server/compactor'));
+  startBackups(config, member, metrics, clock, logger.named('server/backup'));
+  const compactor = startCompactor(config, member, clock, logger.named('server/compactor'));
   const asking: Asking = {
     member,
     ask: network.askHash,
@@ -36,23 +36,23 @@ export function startServices(
       intervalMs: config.corruptCheckTimeMs,
       compactionIntervalMs: config.compactHashCheck ? config.compactHashCheckTimeMs : 0,
     },
-    systemClock,
+    clock,
   );
   const quarantine = config.refillCorruptMember
     ? new Quarantine({
         ...asking,
-        clock: systemClock,
+        clock,
         resyncs: resyncs.count,
         resync: (order) => {
-          writeOrder(orderPath(paths.memberDir), order);
+          store.orderResync(orderPath(paths.memberDir), order);
           restart();
         },
       })
     : undefined;
   const stopWatch = watchSiblings(
     {
-      disk: nodeDisk,
-      clock: systemClock,
+      disk,
+      clock,
       logger: logger.named('server/lifecycle'),
       paths,
       ask: (urls) => network.askStanding(urls),

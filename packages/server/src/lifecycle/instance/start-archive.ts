@@ -1,10 +1,9 @@
 // Connects the archive's uploader to a member.
 
-import { type Clock, systemClock, systemRandom } from '@quorate/base';
+import type { Clock } from '@quorate/base';
 import { ConfState } from '@quorate/proto';
 import type { ApplySettings } from '../../archive/format/manifest.ts';
 import { NO_HISTORY } from '../../archive/format/names.ts';
-import { openObjectStore } from '../../archive/stores/open-store.ts';
 import type { ArchivedMember } from '../../archive/upload/archived-member.ts';
 import { EncryptionThread } from '../../archive/upload/encryption-thread.ts';
 import { EntryBuffer } from '../../archive/upload/entry-buffer.ts';
@@ -14,7 +13,6 @@ import { readStopPoint, writeStopPoint } from '../../archive/upload/stop-point.t
 import { Uploader } from '../../archive/upload/uploader.ts';
 import type { ArchiveSettings } from '../../config/archive-settings.ts';
 import { memberFields } from '../../config/flag-fields.ts';
-import type { ServerConfig } from '../../config/index.ts';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
@@ -22,9 +20,9 @@ import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../corruption/alarm.ts';
 import { readBarrier } from '../../corruption/ask-all.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import type { MemberOptions } from '../../member/options.ts';
-import type { Metrics } from '../../ops/metrics.ts';
 import { votersOf } from '../../snapshot/conf-state.ts';
 import { SnapshotProvider } from '../../snapshot/provider.ts';
+import type { InstanceParts } from './shared.ts';
 
 export interface Archiving {
   /** For `createMember`, so that the entries that a restart replays are seen too. */
@@ -37,16 +35,19 @@ export interface Archiving {
 
 /** @throws FatalError (rejects) for an invalid recipient */
 export async function prepareArchive(
-  config: ServerConfig,
+  { config, metrics, platform }: InstanceParts,
   { url, retentionMs, recipients }: ArchiveSettings,
-  metrics: Metrics,
   logger: Logger,
 ): Promise<Archiving> {
+  const { clock, random, disk, sizes } = platform;
   const { memberDir } = dataPaths(config.dataDir, config.walDir);
   const closing = new AbortController();
-  const store = openObjectStore(url, closing.signal);
+  const store = platform.openObjectStore(url, closing.signal);
   const thread = recipients.length === 0 ? undefined : await EncryptionThread.start(recipients);
-  const buffer = new EntryBuffer(systemClock, { stoppedAt: readStopPoint(memberDir) });
+  const buffer = new EntryBuffer(clock, {
+    ...sizes?.archiveBuffer,
+    stoppedAt: readStopPoint(disk, memberDir),
+  });
   const counters = metrics.bindArchive();
   const { maxLearners, heartbeatIntervalMs, electionTimeoutMs } = memberFields(config);
   const settings = {
@@ -60,15 +61,15 @@ export async function prepareArchive(
     onApplied: (entry, revision) => buffer.add(entry, revision),
     start(member) {
       uploader = new Uploader({
-        member: archivedMember(member, settings, systemClock),
+        member: archivedMember(member, settings, clock),
         buffer,
         store,
         write: objectWriter(store, thread?.encrypt, counters),
         recipients: recipientsDigest(recipients),
         retentionMs,
         counters,
-        clock: systemClock,
-        random: systemRandom,
+        clock,
+        random,
         logger,
       });
       member.onReady(() => uploader?.start());
@@ -80,7 +81,7 @@ export async function prepareArchive(
       await thread?.close();
       const point = buffer.pointAt(buffer.lastIndex);
       if (point === undefined) return;
-      await writeStopPoint(memberDir, point).catch((error: Error) =>
+      await writeStopPoint(disk, memberDir, point).catch((error: Error) =>
         logger.warn('cannot record the archive position', { error: error.message }),
       );
     },

@@ -1,5 +1,5 @@
 // Connects scheduled backups to a member.
-import { hex64, systemClock } from '@quorate/base';
+import { type Clock, hex64 } from '@quorate/base';
 import { BackupDirectory } from '../../backup/backup-directory.ts';
 import { BackupScheduler } from '../../backup/scheduler.ts';
 import type { ServerConfig } from '../../config/index.ts';
@@ -15,6 +15,7 @@ export function startBackups(
   config: ServerConfig,
   member: MemberApi,
   metrics: Metrics,
+  clock: Clock,
   logger: Logger,
 ): void {
   const settings = config.backup;
@@ -26,9 +27,9 @@ export function startBackups(
       config.dataDir,
       config.walDir || config.dataDir,
     ]),
-    openSnapshot: () => openSoundSnapshot(member),
+    openSnapshot: () => openSoundSnapshot(member, clock),
     counters: metrics.bindBackups(settings.intervalMs),
-    clock: systemClock,
+    clock,
     logger,
   });
   member.onReady(() => scheduler.start());
@@ -36,10 +37,10 @@ export function startBackups(
 }
 
 /** Stale or suspect data must not count as a success, nor push good backups out. */
-async function openSoundSnapshot(member: MemberApi): Promise<StoreFile> {
+async function openSoundSnapshot(member: MemberApi, clock: Clock): Promise<StoreFile> {
   await readBarrier(member);
   if (hasCorruptAlarm(member, member.memberId) || hasCorruptAlarm(member, UNKNOWN_MEMBER)) {
     throw new Error('a CORRUPT alarm is active for this member');
   }
-  return openMaintenanceSnapshot(member, { member, clock: systemClock, isAllowed: () => true });
+  return openMaintenanceSnapshot(member, { member, clock, isAllowed: () => true });
 }

@@ -1,5 +1,5 @@
 // Automatic compaction for a member.
-import { type EtcdError, errors, systemClock } from '@quorate/base';
+import { type Clock, type EtcdError, errors } from '@quorate/base';
 import { CompactionRequest } from '@quorate/proto';
 import type { Compactor, CompactorHost } from '../../compactor/compactor.ts';
 import { createCompactor } from '../../compactor/create-compactor.ts';
@@ -11,10 +11,11 @@ import type { Logger } from '../../log/logger.ts';
 export function startCompactor(
   config: ServerConfig,
   member: MemberApi,
+  clock: Clock,
   logger: Logger,
 ): Compactor | undefined {
   const host: CompactorHost = {
-    clock: systemClock,
+    clock,
     revision: () => member.revision(),
     compact: (revision, done) => {
       const request = CompactionRequest.create({ revision });

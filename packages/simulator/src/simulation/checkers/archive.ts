@@ -1,19 +1,14 @@
 // The archive: every member runs the product's uploader against one store that is slow and sometimes fails. In the end the
 // archive must reach the last entry, and a restore to any index must equal what the members were at that index.
 import { type Clock, systemClock } from '@quorate/base';
-import type { Member, MemberOptions } from '@quorate/server';
 import {
   ArchiveError,
   ArchiveReader,
-  archivedMember,
   type BaseContents,
-  EntryBuffer,
   MemoryStore,
-  objectWriter,
   openReplayState,
   Playback,
   restorableRanges,
-  Uploader,
 } from '@quorate/server/internal';
 import {
   bucketNames,
@@ -25,21 +20,17 @@ import {
 } from '@quorate/storage';
 import { SimDisk } from '../../sim-disk.ts';
 import { Draw } from '../draw.ts';
-import type { SimNode } from '../sim-node.ts';
 import type { Report } from '../violation.ts';
 import { dataMarkOf, type StateChecker } from './states.ts';
 import { StoredHash } from './stored-hash.ts';
 import { TreeHash } from './tree-hash.ts';
 
 const RESTORES_PER_RANGE = 4;
-const RETENTION_MS = 60_000;
 const FAILURE_CHANCE = 0.03;
 const MEAN_LATENCY_MS = 30;
-const SETTINGS = { maxLearners: 1, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 };
 
 export class ArchiveChecker {
   readonly #objects = new Map<string, Uint8Array>();
-  readonly #buffers = new Map<SimNode, EntryBuffer>();
   readonly #draw: Draw;
   readonly #states: StateChecker;
   readonly #report: Report;
@@ -53,35 +44,12 @@ export class ArchiveChecker {
     this.#report = report;
   }
 
-  /** For a process that starts. Its buffer is small, so that gaps occur. */
-  onApplied(node: SimNode): MemberOptions['onApplied'] {
-    const buffer = new EntryBuffer(node.clock, { limitBytes: 256 * 1024, segmentBytes: 4096 });
-    this.#buffers.set(node, buffer);
-    return (entry, revision) => buffer.add(entry, revision);
-  }
-
-  follow(node: SimNode): void {
-    const { clock } = node;
-    const member = node.member as Member;
-    const store = new MemoryStore(this.#objects, async () => {
+  openStore(clock: Clock): MemoryStore {
+    return new MemoryStore(this.#objects, async () => {
       await new Promise<void>((resolve) => clock.setTimer(this.#draw.exponential(MEAN_LATENCY_MS), resolve));
       if (!this.isCalm && this.#draw.chance(FAILURE_CHANCE))
         throw new ArchiveError('UNAVAILABLE', 'injected');
     });
-    const counters = { lagMs: 0, isUploading: false, failures: 0, uploadedBytes: 0 };
-    const uploader = new Uploader({
-      member: archivedMember(member, SETTINGS, clock),
-      buffer: this.#buffers.get(node) as EntryBuffer,
-      store,
-      write: objectWriter(store, undefined, counters),
-      retentionMs: RETENTION_MS,
-      counters,
-      clock,
-      random: this.#draw.random,
-      logger: node.logger,
-    });
-    member.onReady(() => uploader.start());
-    member.onStopping(() => uploader.stop());
   }
 
   /** @param lastIndex must have been archived @returns what judges the restores, once they have had time */

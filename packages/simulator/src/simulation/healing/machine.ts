@@ -1,9 +1,8 @@
 // A machine whose process is the product's `Supervisor`, under a service manager that restarts it. The member that the process starts
 // is a `SimNode`, which may end and start again while the process lives.
 import { AssertionError, type FatalError } from '@quorate/base';
-import type { ClusterMember, Member, MemberLogger, MemberOptions } from '@quorate/server';
+import type { Member, MemberLogger, ServerConfig } from '@quorate/server';
 import {
-  checkFirstStart,
   type DataPaths,
   dataPaths,
   HealRoute,
@@ -14,11 +13,9 @@ import {
   type Reception,
   type Standing,
   Supervisor,
-  watchSiblings,
 } from '@quorate/server/internal';
 import type { SimDisk } from '../../sim-disk.ts';
 import { Draw } from '../draw.ts';
-import { op } from '../requests.ts';
 import { SimClock } from '../sim-clock.ts';
 import { SimNode } from '../sim-node.ts';
 import { SimHealNetwork } from './heal-network.ts';
@@ -54,7 +51,7 @@ export class Machine {
   /** Its --initial-advertise-peer-urls. Nothing responds at its other addresses. */
   url: string;
   /** Settings for its next starts, until the cluster has healed. */
-  flags: Partial<MemberOptions> = {};
+  flags: Partial<ServerConfig> = {};
   hasClients = true;
   /** What the process last waited for or exited with. */
   lastWords = '';
@@ -109,7 +106,6 @@ export class Machine {
   memberStarted(): void {
     const attempt = this.#attempt;
     attempt?.opened();
-    if (this.node.member !== undefined) watchSiblings(this.#recoveryParts(), this.node.member);
     this.node.member?.onReady(() => {
       if (this.mustNotServe) this.#world.report('wrong-side-serves', `${this.name} serves clients`);
       this.isServing = true;
@@ -188,18 +184,12 @@ export class Machine {
         origin,
         opened: () => {
           isOpen = true;
-          const member = node.member!;
+          const instance = node.instance!;
+          const { member } = instance;
           resolve({
             member,
             wasDialledBy: (id) => this.#world.nodeOf(id)?.isUp === true && this.isListedHere(member),
-            changePeerUrls: (peerURLs) =>
-              new Promise((done, failed) =>
-                member.propose(op('memberUpdate', { id: member.memberId, peerURLs }), {
-                  cancelled: false,
-                  done: () => done(),
-                  failed,
-                }),
-              ),
+            changePeerUrls: (peerURLs) => instance.changePeerUrls(peerURLs),
             serve: (signal) => {
               signal.addEventListener('abort', () => endWait(false));
               return signal.aborted ? Promise.resolve(false) : served;
@@ -219,33 +209,21 @@ export class Machine {
         failed: (error) => (isOpen ? events.onFatal(error as FatalError) : reject(error)),
       };
       this.#attempt = attempt;
-      node.start({
-        origin,
-        name: this.name,
-        distrustsWal: true,
-        peerURLs: [this.url],
-        ...this.flags,
-        beforeStart: ({ members }) => this.#checkFirstStart(members, events.signal),
-      });
+      node.start(
+        { origin, name: this.name, initialAdvertisePeerUrls: [this.url], ...this.flags },
+        { signal: events.signal, askStanding: (urls) => this.#askStanding(urls) },
+      );
     });
   }
 
-  #checkFirstStart(members: readonly ClusterMember[], signal: AbortSignal): Promise<void> {
-    const inquirer = this.#world.inquirer(this.node);
-    return checkFirstStart({ ...this.#recoveryParts(), inquirer, signal }, members, []);
-  }
-
-  #recoveryParts() {
-    const { node, paths } = this;
-    const { disk, clock, logger } = node;
-    const network = new SimHealNetwork(this.#world, this);
+  #askStanding(urls: readonly string[]): Promise<Standing> {
+    const { clock } = this.node;
     const { life } = clock;
+    const network = new SimHealNetwork(this.#world, this);
     // A member that has ended goes on with nothing.
-    const ask = (urls: readonly string[]): Promise<Standing> =>
-      new Promise((resolve) =>
-        network.ask(urls).then((standing) => clock.life === life && resolve(standing)),
-      );
-    return { disk, clock, logger, paths, ask };
+    return new Promise((resolve) =>
+      network.ask(urls).then((standing) => clock.life === life && resolve(standing)),
+    );
   }
 
   #logger(): MemberLogger {

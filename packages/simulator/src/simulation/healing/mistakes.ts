@@ -8,8 +8,8 @@ import { appendTornRecord } from './wal-tail.ts';
 
 /** A slow reboot. */
 const REBOOT_MS = 15_000;
-const SHORT_LOG = { snapshotCount: 3, snapshotCatchUpEntries: 1 };
-const WHOLE_LOG = { snapshotCount: 100_000, snapshotCatchUpEntries: 5000 };
+const SHORT_LOG = { snapshotCount: 3, snapshotCatchupEntries: 1 };
+const WHOLE_LOG = { snapshotCount: 100_000, snapshotCatchupEntries: 5000 };
 
 export class Mistakes {
   readonly #world: HealWorld;

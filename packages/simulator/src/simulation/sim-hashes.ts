@@ -1,6 +1,5 @@
-// The running comparisons of hashes, as the server starts them beside its member, over the simulated network.
-import type { MemberLogger } from '@quorate/server';
-import { type HashAnswer, startChecks } from '@quorate/server/internal';
+// A member's request for a peer's hash, over the simulated network.
+import type { HashAnswer } from '@quorate/server/internal';
 import { MvccError, MvccErrorKind } from '@quorate/storage';
 import type { InquirerWorld } from './sim-inquirer.ts';
 import { machineAt, type SimNode } from './sim-node.ts';
@@ -9,25 +8,12 @@ import { machineAt, type SimNode } from './sim-node.ts';
 const QUESTION = -1;
 const ANSWER_TIMEOUT_MS = 3000;
 
-/** Starts them for a member that is up; they end with the life of its process. */
-export function startSimChecks(
+export function askHash(
   world: InquirerWorld,
   node: SimNode,
-  intervalMs: number,
-  logger: MemberLogger,
-): void {
-  const { member } = node;
-  if (member === undefined) return;
-  const ask = ({ urls, revision }: { readonly urls: readonly string[]; readonly revision: number }) =>
-    askHash(world, node, urls[0] ?? '', revision);
-  startChecks(
-    { member, ask, timeoutMs: ANSWER_TIMEOUT_MS, logger },
-    { intervalMs, compactionIntervalMs: intervalMs / 2 },
-    node.clock,
-  );
-}
-
-function askHash(world: InquirerWorld, node: SimNode, url: string, revision: number): Promise<HashAnswer> {
+  url: string,
+  revision: number,
+): Promise<HashAnswer> {
   const { network } = world;
   const { life } = node.clock;
   return new Promise((resolve) => {

@@ -1,0 +1,29 @@
+// The platform of a server: the system's clock and disk, sockets, LMDB and bcrypt's threads.
+import { nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { LmdbBackend } from '@quorate/storage';
+import { openObjectStore } from '../../archive/stores/open-store.ts';
+import { bcryptHasher } from '../../auth/passwords.ts';
+import type { MemberTls } from '../../tls/tls.ts';
+import { readyStore } from '../resync/ready-store.ts';
+import { writeOrder } from '../resync/resync-order.ts';
+import { PeerNetwork } from './peer-network.ts';
+import type { Platform } from './platform.ts';
+import { Ports } from './ports.ts';
+
+export function nodePlatform(tls: MemberTls): Platform {
+  return {
+    clock: systemClock,
+    random: systemRandom,
+    disk: nodeDisk,
+    store: {
+      ready: readyStore,
+      open: (directory, options, onDamage) =>
+        new LmdbBackend({ ...options, directory, isVerified: true, onDamage }),
+      orderResync: writeOrder,
+    },
+    passwordHasher: bcryptHasher,
+    createPorts: (config, logger, state) => new Ports({ config, tls, logger, state }),
+    createNetwork: (config, logger) => new PeerNetwork(config, tls.toPeers, systemClock, logger),
+    openObjectStore,
+  };
+}

@@ -1,0 +1,45 @@
+// Everything outside the process that an instance touches. A server and the simulator differ in this and in nothing else.
+import type { Clock, Disk, Random } from '@quorate/base';
+import type { Backend, BackendOptions, StoreDamageError } from '@quorate/storage';
+import type { ObjectStore } from '../../archive/stores/object-store.ts';
+import type { PasswordHasher } from '../../auth/passwords.ts';
+import type { ServerConfig } from '../../config/index.ts';
+import type { LifecycleView } from '../../contracts/lifecycle.ts';
+import type { Logger } from '../../log/logger.ts';
+import type { MemberOptions } from '../../member/options.ts';
+import type { StagedIndex } from '../../snapshot/index.ts';
+import type { ReadyStoreOptions } from '../resync/ready-store.ts';
+import type { writeOrder } from '../resync/resync-order.ts';
+import type { PeerNetwork } from './peer-network.ts';
+import type { Ports } from './ports.ts';
+
+export type InstancePorts = Pick<Ports, keyof Ports>;
+export type InstanceNetwork = Omit<PeerNetwork, 'createTransport'> &
+  Required<Pick<MemberOptions, 'createTransport'>>;
+
+/** The key-value store, whose files do not go through `Disk`. */
+interface StoreFiles {
+  /** See `readyStore`. */
+  ready(options: ReadyStoreOptions, received: StagedIndex | undefined): Promise<StagedIndex | undefined>;
+  open(directory: string, options: BackendOptions, onDamage: (error: StoreDamageError) => void): Backend;
+  readonly orderResync: typeof writeOrder;
+}
+
+export interface Platform {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly disk: Disk;
+  readonly store: StoreFiles;
+  readonly passwordHasher: PasswordHasher;
+  createPorts(config: ServerConfig, logger: Logger, state: LifecycleView): InstancePorts;
+  createNetwork(config: ServerConfig, logger: Logger): InstanceNetwork;
+  openObjectStore(url: string, signal: AbortSignal): ObjectStore;
+  /** Sizes that have no flag. A server uses their defaults. */
+  readonly sizes?: {
+    readonly member: Pick<
+      MemberOptions,
+      'deleteStepKeys' | 'walSegmentBytes' | 'leaseCheckpointIntervalMs' | 'createRaftNode'
+    >;
+    readonly archiveBuffer: { readonly limitBytes: number; readonly segmentBytes: number };
+  };
+}

@@ -1,0 +1,95 @@
+// The platform of one simulated process. The product's `RunningInstance` builds everything else on it.
+import { createHash } from 'node:crypto';
+import type { Clock } from '@quorate/base';
+import type { InstanceNetwork, InstancePorts, Platform, Standing } from '@quorate/server/internal';
+import { Draw } from './draw.ts';
+import type { ProcessSettings } from './restart-settings.ts';
+import { askHash } from './sim-hashes.ts';
+import type { NodeWorld, SimNode } from './sim-node.ts';
+
+const HASH_MS = 60;
+/** Small, so that gaps occur. */
+const ARCHIVE_BUFFER = { limitBytes: 256 * 1024, segmentBytes: 4096 };
+
+export type AskStanding = (peerURLs: readonly string[]) => Promise<Standing>;
+
+export function simPlatform(
+  world: NodeWorld,
+  node: SimNode,
+  sizes: ProcessSettings['sizes'],
+  askStanding: AskStanding = notSimulated('a survey of the peers'),
+): Platform {
+  const { clock, disk } = node;
+  return {
+    clock,
+    disk,
+    random: new Draw(world.seed, `member${node.index}`, node.starts).random,
+    store: {
+      ready: async () => undefined,
+      open: (directory, options) => node.openBackend(directory, options),
+      orderResync: notSimulated('a resync'),
+    },
+    passwordHasher: simHasher(clock),
+    createPorts: () => simPorts(node),
+    createNetwork: () => simPeers(world, node, askStanding),
+    openObjectStore: () => world.archive?.openStore(clock) ?? notSimulated('an archive')(),
+    sizes: {
+      member: { ...sizes, createRaftNode: (config) => world.createRaftNode(node, config) },
+      archiveBuffer: ARCHIVE_BUFFER,
+    },
+  };
+}
+
+function simPorts(node: SimNode): InstancePorts {
+  const { life } = node.clock;
+  const close = (): void => {
+    if (node.clock.life === life) node.router = undefined;
+  };
+  return {
+    clientServers: [],
+    open: async () => {},
+    openToClients: async (_http, router) => {
+      if (node.clock.life === life) node.router = router;
+      return [];
+    },
+    drainClients: async () => close(),
+    close,
+  };
+}
+
+function simPeers(world: NodeWorld, node: SimNode, askStanding: AskStanding): InstanceNetwork {
+  return {
+    inquirer: world.inquirer(node),
+    createTransport: (receiver, cluster) => {
+      node.receiver = receiver;
+      return world.createTransport(node, receiver, cluster);
+    },
+    askHash: ({ urls, revision }) => askHash(world, node, urls[0] ?? '', revision),
+    askStanding,
+    handler: notSimulated('the peer HTTP protocol'),
+    fetchSnapshot: notSimulated('a resync'),
+    stagedIndex: undefined,
+    peers: () => [],
+    open() {},
+    expectStore() {},
+    expectNoStore() {},
+    close() {},
+  };
+}
+
+/** It has the format of a bcrypt hash. */
+function hashOf(password: Uint8Array | string): string {
+  return `$2a$10$${createHash('sha256').update(password).digest('hex').slice(0, 53)}`;
+}
+
+function simHasher(clock: Clock): Platform['passwordHasher'] {
+  const hash = (password: Uint8Array): Promise<string> =>
+    new Promise((resolve) => clock.setTimer(HASH_MS, () => resolve(hashOf(password))));
+  return { hash, verify: async (password, expected) => (await hash(password)) === expected };
+}
+
+function notSimulated(what: string): () => never {
+  return () => {
+    throw new Error(`this run does not simulate ${what}`);
+  };
+}
