@@ -1,18 +1,19 @@
-/** Sizes for people, in powers of 1000: `20 kB`, `1.2 MB`. */
+/** Formats sizes as etcdctl prints them, in powers of 1000: `512 B`, `1.2 MB`, `20 kB`. */
 
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB'] as const;
+const PREFIXES = 'kMGTPE';
 
-/** A number of bytes with its unit; one decimal below ten. */
+/** A number of bytes with its unit. Amounts below ten units have one decimal. */
 export function humanBytes(bytes: number): string {
-  if (bytes < 10) return `${bytes} B`;
-  const power = Math.floor(Math.log(bytes) / Math.log(1000));
-  const value = Math.floor((bytes / 1000 ** power) * 10 + 0.5) / 10;
-  return `${value < 10 ? value.toFixed(1) : roundHalfEven(value)} ${UNITS[power]}`;
-}
+  const digits = String(Math.round(bytes));
+  const groups = Math.min(Math.floor((digits.length - 1) / 3), PREFIXES.length);
+  if (groups === 0) return `${digits} B`;
 
-/** Without decimals, halves to the even neighbour, as C's and Go's formatting do. */
-function roundHalfEven(value: number): string {
-  const low = Math.floor(value);
-  if (value - low !== 0.5) return value.toFixed(0);
-  return String(low % 2 === 0 ? low : low + 1);
+  const unit = `${PREFIXES[groups - 1]}B`;
+  const tenths = Math.round(bytes / 10 ** (3 * groups - 1));
+  const whole = Math.floor(tenths / 10);
+  const decimal = tenths % 10;
+  if (whole < 10) return `${whole}.${decimal} ${unit}`;
+  // etcdctl prints 20.5 kB as 20 kB and 21.5 kB as 22 kB.
+  const roundsUp = decimal > 5 || (decimal === 5 && whole % 2 === 1);
+  return `${roundsUp ? whole + 1 : whole} ${unit}`;
 }

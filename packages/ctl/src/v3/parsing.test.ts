@@ -114,6 +114,7 @@ test('words of a line', () => {
     '"hi"',
   ]);
   assert.equal(splitWords('put "\\q"'), undefined);
+  assert.deepEqual(splitWords(`it's ""'a'b "open end`), ["it's", '', 'a', 'b', 'open', 'end']);
 });
 
 test('arguments of watch: key, range end, command, and the environment instead of them', () => {

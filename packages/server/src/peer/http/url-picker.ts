@@ -1,28 +1,29 @@
-// Rotates through a peer's URLs: one is used until it fails.
+// Chooses among a peer's URLs. Requests go to the one that has gone longest without a failure.
 
 export class UrlPicker {
-  #urls: readonly string[];
-  #picked = 0;
+  /** In the order that the peer advertises. */
+  urls: readonly string[] = [];
+  /** The same URLs in order of preference. */
+  #queue = new Set<string>();
 
   constructor(urls: readonly string[]) {
-    this.#urls = urls;
+    this.update(urls);
   }
 
-  get urls(): readonly string[] {
-    return this.#urls;
-  }
-
-  pick(): string {
-    return this.#urls[this.#picked] ?? '';
-  }
-
+  /** Replaces the URLs and forgets their failures. */
   update(urls: readonly string[]): void {
-    this.#urls = urls;
-    this.#picked = 0;
+    this.urls = urls;
+    this.#queue = new Set(urls);
   }
 
-  /** Moves to the next URL, unless another failure has already done so. */
+  /** The preferred URL; empty if the peer has none. */
+  pick(): string {
+    const [first = ''] = this.#queue;
+    return first;
+  }
+
+  /** Moves `url` to the end of the queue, if the peer still has it. */
   failed(url: string): void {
-    if (this.#urls.length > 0 && url === this.pick()) this.#picked = (this.#picked + 1) % this.#urls.length;
+    if (this.#queue.delete(url)) this.#queue.add(url);
   }
 }
