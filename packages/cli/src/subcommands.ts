@@ -148,12 +148,26 @@ const etcd: Command = {
     {
       name: 'gateway',
       summary: 'Forward TCP connections to a cluster.',
-      commands: [service('start', 'Start the gateway.', gatewayFlags, () => import('./gateway.ts'))],
+      commands: [
+        service(
+          'start',
+          'Run the TCP gateway until it is stopped.',
+          gatewayFlags,
+          () => import('./gateway.ts'),
+        ),
+      ],
     },
     {
       name: 'grpc-proxy',
       summary: 'Proxy the v3 API, with watch coalescing, a cache and namespaces.',
-      commands: [service('start', 'Start the gRPC proxy.', grpcProxyFlags, () => import('./grpc-proxy.ts'))],
+      commands: [
+        service(
+          'start',
+          'Run the gRPC proxy until it is stopped.',
+          grpcProxyFlags,
+          () => import('./grpc-proxy.ts'),
+        ),
+      ],
     },
     service(
       'discovery-service',

@@ -22,7 +22,10 @@ export async function startV2Proxy(
   const tls = await memberTls(config, logger);
   const saved = readClusterFile(dataDir);
   const peerUrls = saved.length > 0 ? saved : await findPeerUrls(config, { clock: systemClock, logger });
-  logger.info('proxy using peer URLs', { 'peer-urls': peerUrls, 'from-cluster-file': saved.length > 0 });
+  logger.info('the v2 proxy will ask these peers for the member list', {
+    'peer-urls': peerUrls,
+    'from-cluster-file': saved.length > 0,
+  });
 
   // As in etcd, the peer settings also serve for the client ports if there are no client settings.
   const { certFile, trustedCaFile, auto } = config.clientTls;
@@ -57,7 +60,7 @@ export async function startV2Proxy(
     onConnectionError: rejectionLog(logger),
   });
   await listenAll(server, listenClientUrls, tls.clients, 'http');
-  logger.info('v2 proxy started listening on client requests', {
+  logger.info('the v2 proxy accepts clients', {
     urls: listenClientUrls.map(({ url }) => url),
   });
   return {

@@ -99,7 +99,7 @@ export class EndpointPool {
     const nowMs = performance.now();
     if (slot === undefined || slot.retryAtMs > nowMs) return;
     slot.retryAtMs = nowMs + this.#retryDelayMs;
-    this.#logger.warn('marked endpoint unavailable', { endpoint: endpoint.text, error: error.message });
+    this.#logger.warn('avoiding an endpoint that failed', { endpoint: endpoint.text, error: error.message });
   }
 
   /** A member that refused a connection comes before one that hangs, because trying it costs no time. */

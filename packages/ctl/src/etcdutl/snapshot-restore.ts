@@ -101,12 +101,12 @@ async function makeStore(
     if (bump === 0) return;
     const revision = found.revision + bump;
     bumpRevision(builder, revision);
-    logInfo('bumping latest revision', {
+    logInfo('raising the revision of the restored store', {
       'latest-revision': found.revision,
       'bump-amount': bump,
       'new-latest-revision': revision,
     });
-    logInfo('marking revision compacted', { revision });
+    logInfo('compacting the restored store at its new revision', { revision });
   });
   renameSync(building, directory);
   nodeDisk.syncDirectory(dirname(directory));

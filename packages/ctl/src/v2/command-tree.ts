@@ -94,7 +94,7 @@ const keyCommands: readonly V2Command[] = [
   {
     name: 'rm',
     synopsis: '<key>',
-    summary: 'Remove a key or a directory.',
+    summary: 'Delete a key or directory.',
     flags: [
       bool(['dir'], 'Remove a key or an empty directory.'),
       bool(['recursive', 'r'], 'Remove a directory and its contents.'),
@@ -126,7 +126,7 @@ const keyCommands: readonly V2Command[] = [
   {
     name: 'set',
     synopsis: '<key> <value>',
-    summary: 'Set the value of a key.',
+    summary: 'Write a value to a key.',
     description: "If <value> starts with '-', put '--' before it: set -- <key> <value>",
     flags: [
       ttlFlag,
@@ -245,7 +245,7 @@ const roleCommand: V2Command = {
       summary: 'Show the permissions of a role.',
       load: auth((code) => code.roleGet),
     },
-    { name: 'list', summary: 'List all roles.', load: auth((code) => code.roleList) },
+    { name: 'list', summary: 'Print the name of every role.', load: auth((code) => code.roleList) },
     { name: 'remove', synopsis: '<role>', summary: 'Remove a role.', load: auth((code) => code.roleRemove) },
     {
       name: 'grant',

@@ -46,7 +46,7 @@ export function forceNewCluster(
   const committed = Math.max(applied, committedIndex(contents, log.snapshot?.metadata.confState));
   const kept = contents.entries.filter(({ index }) => index <= committed);
   if (kept.length < contents.entries.length) {
-    logger.info('discarding uncommitted WAL entries', {
+    logger.info('dropping the log after the commit index', {
       'commit-index-from-wal': committed,
       'number-of-discarded-entries': contents.entries.length - kept.length,
     });
@@ -101,7 +101,7 @@ export function forceNewCluster(
       'removed-member-ids': removed.map(({ nodeID }) => hex64(nodeID)),
     });
   }
-  logger.info('forcing restart member', {
+  logger.info('restarting as the only member of a new cluster', {
     'cluster-id': hex64(log.clusterId),
     'local-member-id': hex64(memberId),
     'commit-index': hardState.commit,

@@ -83,7 +83,7 @@ export function createApplier(
   const { backend, kv, lessor, cluster, alarms } = state;
   const quota = new Quota(settings.quotaBackendBytes, new BackendUsage(backend));
   if (Number.isFinite(quota.limitBytes) && quota.limitBytes > MAX_RECOMMENDED_QUOTA_BYTES) {
-    logger.warn('quota exceeds the maximum value', { 'quota-size-bytes': quota.limitBytes });
+    logger.warn('the quota is above the recommended limit', { 'quota-size-bytes': quota.limitBytes });
   }
   const auth = createAuth({
     settings: options.authSettings ?? {},

@@ -25,7 +25,7 @@ export async function askAll(asking: Asking, revision: number): Promise<Map<bigi
       answers.set(id, answer.found);
       return;
     }
-    logger.warn('failed hash kv request', {
+    logger.warn('a peer did not return its hash', {
       'remote-peer-id': hex64(id),
       'requested-revision': revision,
       error: answer.kind === 'failed' ? answer.error : `the revision is ${answer.kind}`,

@@ -26,7 +26,9 @@ export function startChecks(asking: Asking, settings: CheckSettings, clock: Cloc
     const failed = (error: Error): void => logger.warn(failure, { error: error.message });
     tasks.push(new LeaderTask({ member, clock, intervalMs, run, failed }));
   };
-  start('corruption checking', 'failed to check hash KV', settings.intervalMs, () => compareData(asking));
+  start('corruption checking', 'the corruption check did not complete', settings.intervalMs, () =>
+    compareData(asking),
+  );
   const compactions = new CompactionCheck(asking);
   start('compaction hash checking', 'failed to check compaction hashes', settings.compactionIntervalMs, () =>
     compactions.run(),

@@ -20,7 +20,7 @@ export async function checkInitially(member: StartingMember, options: InitialChe
   const { ask, logger } = options;
   const timeoutMs = hashTimeoutMs(options.timeoutMs, member.backend);
   const local = { 'local-member-id': hex64(memberId) };
-  logger.info('starting initial corruption check', { ...local, timeout: `${timeoutMs}ms` });
+  logger.info('comparing hashes with the peers before serving', { ...local, timeout: `${timeoutMs}ms` });
   const own = await kv.hashByRevision(0);
   const ownFields = {
     ...local,
@@ -37,11 +37,12 @@ export async function checkInitially(member: StartingMember, options: InitialChe
   let differing = 0;
   const report = (id: bigint, urls: readonly string[], answer: HashAnswer): void => {
     const fields = { ...ownFields, 'remote-peer-id': hex64(id), 'remote-peer-endpoints': urls };
-    if (answer.kind === 'future') logger.warn('cannot fetch hash from slow remote peer', fields);
+    if (answer.kind === 'future')
+      logger.warn('skipping the hash of a peer that has not reached this revision', fields);
     else if (answer.kind === 'compacted') {
-      logger.warn('cannot fetch hash from remote peer; local member is behind', fields);
+      logger.warn('skipping the hash of a peer that has compacted this revision', fields);
     } else if (answer.kind === 'failed') {
-      logger.warn('failed hash kv request', { ...fields, error: answer.error });
+      logger.warn('a peer did not return its hash', { ...fields, error: answer.error });
     } else if (answer.found.hash !== own.hash) {
       const both = {
         ...fields,
@@ -52,10 +53,10 @@ export async function checkInitially(member: StartingMember, options: InitialChe
       if (answer.found.compactRevision === own.compactRevision) {
         logger.warn('found different hash values from remote peer', both);
         differing++;
-      } else logger.warn('found different compact revision values from remote peer', both);
+      } else logger.warn('skipping the hash of a peer with another compact revision', both);
     }
   };
   for (const [at, { id, peerURLs }] of others.entries()) report(id, peerURLs, answers[at] as HashAnswer);
   if (differing > 0) throw new FatalError(`${hex64(memberId)} found data inconsistency with peers`);
-  logger.info('initial corruption checking passed; no corruption', local);
+  logger.info('the startup hash comparison found no corruption', local);
 }

@@ -25,7 +25,7 @@ export async function compareData(asking: Asking): Promise<readonly Difference[]
     members: member.membership.members().length,
   });
   for (const difference of found) report(asking, difference, own, answers.get(difference.id));
-  logger.info('finished peer corruption check', { 'number-of-peers-checked': answers.size });
+  logger.info('completed the periodic hash comparison', { 'number-of-peers-checked': answers.size });
   return found;
 }
 

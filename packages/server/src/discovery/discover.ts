@@ -53,7 +53,7 @@ async function discoverBySrv(member: DiscoveringMember, parts: DiscoveryParts): 
       return { result, unresolved: result.unknownHosts };
     });
     const initialCluster = usableCluster(members);
-    logger.info('got bootstrap from DNS for etcd-server', { 'initial-cluster': initialCluster });
+    logger.info('read the initial cluster from SRV records', { 'initial-cluster': initialCluster });
     return { initialCluster, initialClusterToken };
   } catch (error) {
     if (!(error instanceof DiscoveryFailure)) throw error;
@@ -106,12 +106,12 @@ function advise(error: DiscoveryFailure, member: DiscoveringMember, logger: Logg
   const token = member.discovery.kind === 'v3' ? member.discovery.token : 'of --discovery';
   const fields = { name: member.name, 'discovery-token': token, error: error.message };
   if (error.message === reasons.duplicateId) {
-    logger.warn('member has been registered with discovery service', fields);
-    logger.warn('check data dir if previous bootstrap succeeded');
-    logger.warn('or use a new discovery token if previous bootstrap failed');
+    logger.warn('the discovery service already lists this member', fields);
+    logger.warn('if this member has run before, start it with its original data directory');
+    logger.warn('if the cluster never formed, start all members with a new discovery token');
   } else if (error.message === reasons.duplicateName) {
-    logger.warn('member with duplicated name has already been registered', fields);
-    logger.warn('do not reuse discovery token; generate a new one to bootstrap a cluster');
+    logger.warn('the discovery service lists another member with this name', fields);
+    logger.warn('a discovery token forms one cluster only; create a new token');
   } else {
     logger.warn('failed to bootstrap by discovery', fields);
   }

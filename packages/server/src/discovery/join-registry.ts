@@ -82,12 +82,12 @@ class Joining {
   async run(): Promise<string> {
     const { logger } = this.#options;
     // A full cluster is left alone.
-    await this.#retried('cluster status check', () => this.#look());
+    await this.#retried('reading the registered members', () => this.#look());
     if (this.#self !== undefined) await this.#register(this.#self);
     for (;;) {
-      const look = await this.#retried('waiting for other nodes', () => this.#lookOrWait());
+      const look = await this.#retried('waiting for registrations', () => this.#lookOrWait());
       if (look === undefined) continue;
-      logger.info('found all needed peers from discovery server', {
+      logger.info('all members have registered for discovery', {
         'discovery-url': this.#registry.address,
         'found-peers': look.members.length,
       });
@@ -117,7 +117,7 @@ class Joining {
     });
     if (answer === 'registered') return;
     if (mayBeOurs) {
-      const { members } = await this.#retried('cluster status check', () => this.#registry.list());
+      const { members } = await this.#retried('reading the registered members', () => this.#registry.list());
       if (members.some(({ id, value }) => id === self.id && value === self.value)) return;
     }
     throw new DiscoveryFailure(reasons.duplicateId);
@@ -138,7 +138,7 @@ class Joining {
     this.#known = new Set(look.members.map(({ id }) => id));
     if (look.members.length >= look.size) return look;
     if (hasNews) {
-      logger.info('found peers from discovery server; waiting for more', {
+      logger.info('waiting for more members to register for discovery', {
         'discovery-url': address,
         'found-peers': look.members.length,
         'needed-peers': look.size - look.members.length,
@@ -160,7 +160,7 @@ class Joining {
       } catch (error) {
         if (!(error instanceof RegistryUnavailable)) throw error;
         const backoffMs = this.#backoff.nextMs();
-        logger.warn('retry connecting to discovery service', {
+        logger.warn('a discovery request failed and will be retried', {
           url: this.#registry.address,
           reason: step,
           error: error.message,

@@ -250,7 +250,7 @@ export class Member implements MemberApi {
   }
 
   async defragment(): Promise<void> {
-    this.#parts.logger.info('starting defragment');
+    this.#parts.logger.info('defragmenting the store');
     await this.backend.defragment();
     this.#parts.logger.info('finished defragment');
   }

@@ -9,7 +9,7 @@ export function notifySystemd(logger: Logger, environment: NodeJS.ProcessEnv): v
   if (!socket || process.platform !== 'linux') return;
   try {
     sendUnixDatagram(socket, 'READY=1');
-    logger.info('successfully notified init daemon');
+    logger.info('reported readiness to systemd');
   } catch (error) {
     logger.warn('failed to notify systemd for readiness', { error: (error as Error).message });
   }

@@ -51,7 +51,7 @@ export class PeerStatus {
     if (this.#activeSinceMs === undefined) {
       if (reason === this.#lastReason) return;
       this.#lastReason = reason;
-      this.#logger.debug('peer deactivated again', { 'peer-id': this.#peerId, action, error: reason });
+      this.#logger.debug('the peer is still unreachable', { 'peer-id': this.#peerId, action, error: reason });
       return;
     }
     this.#activeSinceMs = undefined;

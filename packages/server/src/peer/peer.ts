@@ -145,7 +145,7 @@ export class Peer {
   }
 
   start(): void {
-    this.#logger.info('starting remote peer', { 'remote-peer-id': hex64(this.id) });
+    this.#logger.info('connecting to a peer', { 'remote-peer-id': hex64(this.id) });
     this.#readers.msgapp.start();
     this.#readers.message.start();
   }
@@ -157,12 +157,12 @@ export class Peer {
     this.#writers.message.stop();
     this.#pipeline.stop();
     this.prober.stop();
-    this.#logger.info('stopped remote peer', { 'remote-peer-id': hex64(this.id) });
+    this.#logger.info('closed the connections to a peer', { 'remote-peer-id': hex64(this.id) });
   }
 
   update(peerURLs: readonly string[]): void {
     this.picker.update(peerURLs);
-    this.#logger.info('updated remote peer', {
+    this.#logger.info('changed the URLs of a peer', {
       'remote-peer-id': hex64(this.id),
       'updated-remote-peer-urls': peerURLs,
     });

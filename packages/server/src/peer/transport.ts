@@ -111,7 +111,7 @@ export class EtcdTransport implements PeerTransport {
     });
     this.#peers.set(id, peer);
     peer.start();
-    logger.info('added remote peer', {
+    logger.info('registered a peer', {
       'local-member-id': hex64(this.identity.id),
       'remote-peer-id': hex64(id),
       'remote-peer-urls': peerURLs,
@@ -218,7 +218,10 @@ export class EtcdTransport implements PeerTransport {
       removed: () => this.#removed(),
     });
     this.#remotes.set(id, { picker, pipeline });
-    logger.info('added new remote peer', { 'remote-peer-id': hex64(id), 'remote-peer-urls': peerURLs });
+    logger.info('registered a peer that is not in the member list yet', {
+      'remote-peer-id': hex64(id),
+      'remote-peer-urls': peerURLs,
+    });
   }
 
   /** Attaches an outbound stream. The caller has checked that `id` is a peer. */

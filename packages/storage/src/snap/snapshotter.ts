@@ -174,7 +174,7 @@ export class Snapshotter {
     return guard('cannot read the snapshots', () => {
       this.#removeLeftovers();
       return findNewestSnapshot(this.#disk, this.directory, positions, (path, error) => {
-        this.#warn('failed to read a snap file', { path, error: error.message });
+        this.#warn('skipping an unreadable snapshot file', { path, error: error.message });
         this.#setAside(path);
       });
     });
@@ -226,7 +226,7 @@ export class Snapshotter {
 
   #setAside(path: string): void {
     this.#disk.rename(path, `${path}${BROKEN_SUFFIX}`);
-    this.#warn('renamed to a broken snap file', { path, 'broken-path': `${path}${BROKEN_SUFFIX}` });
+    this.#warn('set the unreadable snapshot file aside', { path, 'broken-path': `${path}${BROKEN_SUFFIX}` });
   }
 
   #removeLeftovers(): void {

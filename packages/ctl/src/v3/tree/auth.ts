@@ -106,7 +106,7 @@ export const authCommands: readonly Command[] = [
         summary: 'Show the permissions of a role.',
         load: role((code) => code.roleGet),
       },
-      { name: 'list', summary: 'List all roles.', load: role((code) => code.roleList) },
+      { name: 'list', summary: 'Print the name of every role.', load: role((code) => code.roleList) },
       {
         name: 'grant-permission',
         synopsis: '[options] <role name> <permission type> <key> [endkey]',

@@ -24,7 +24,7 @@ export const keyCommands: readonly Command[] = [
   {
     name: 'put',
     synopsis: '[options] <key> <value> (<value> may also come from standard input)',
-    summary: 'Set the value of a key.',
+    summary: 'Write a value to a key.',
     description: `
 If <value> starts with '-', put '--' before it so that it is not parsed as a flag:
 

@@ -4,7 +4,11 @@ import { secret, section } from '../flag-spec.ts';
 const flag = section('Discovery');
 
 export const discoveryFlags = [
-  flag.text('discovery', '', 'Discovery URL used to bootstrap the cluster.'),
+  flag.text(
+    'discovery',
+    '',
+    'URL of the v2 discovery service through which the first members find each other.',
+  ),
   flag.choice(
     'discovery-fallback',
     ['exit', 'proxy'],

@@ -4,8 +4,8 @@ import { noop, section } from '../flag-spec.ts';
 const flag = section('Member');
 
 export const memberFlags = [
-  flag.text('name', 'default', 'Human-readable name for this member.'),
-  flag.text('data-dir', '', 'Path to the data directory.'),
+  flag.text('name', 'default', 'Name of this member in the initial cluster and the member list.'),
+  flag.text('data-dir', '', 'Directory in which this member stores its data.'),
   flag.text('wal-dir', '', 'Path to a dedicated directory for the write-ahead log.', { field: 'walDir' }),
   flag.int('snapshot-count', 100000, 'Number of applied entries that triggers a snapshot; 0 means 100000.', {
     min: 0,

@@ -4,8 +4,8 @@ import type { Logger } from '../../log/logger.ts';
 
 export function logStart(config: ServerConfig, logger: Logger): void {
   const urls = (list: ServerConfig['listenPeerUrls']): string[] => list.map(({ url }) => url);
-  logger.info('configuring peer listeners', { 'listen-peer-urls': urls(config.listenPeerUrls) });
-  logger.info('configuring client listeners', { 'listen-client-urls': urls(config.listenClientUrls) });
+  logger.info('peer listener settings', { 'listen-peer-urls': urls(config.listenPeerUrls) });
+  logger.info('client listener settings', { 'listen-client-urls': urls(config.listenClientUrls) });
   logger.info('starting an etcd server', {
     name: config.name,
     'data-dir': config.dataDir,

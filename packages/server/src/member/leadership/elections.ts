@@ -93,10 +93,10 @@ export class Elections {
     ) {
       tried.push(transferee);
       const fields = { 'local-member-id': hex64(cluster.localId), 'transferee-member-id': hex64(transferee) };
-      logger.info('leadership transfer starting', fields);
+      logger.info('handing over leadership', fields);
       const error = await this.#offer(transferee);
       if (error === undefined) return logger.info('leadership transfer finished', fields);
-      logger.warn('leadership transfer failed', { ...fields, error });
+      logger.warn('could not hand over leadership', { ...fields, error });
     }
   }
 

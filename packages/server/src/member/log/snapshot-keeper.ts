@@ -151,7 +151,7 @@ export class SnapshotKeeper {
   async #take(index: number, term: number, confState: ConfState): Promise<void> {
     const { clock, logger, v2, backend, kv, snapshotter } = this.#options;
     const startedMs = clock.nowMs();
-    logger.info('triggering snapshot', {
+    logger.info('a Raft snapshot is due', {
       'local-member-applied-index': index,
       'local-member-snapshot-index': this.#snapshotIndex,
       'local-member-snapshot-count': this.#options.settings.snapshotCount,

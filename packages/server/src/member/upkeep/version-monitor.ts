@@ -97,7 +97,9 @@ export class VersionMonitor {
     const { cluster, submit, logger } = this.#options;
     const ver = clusterVersionText(next);
     logger.info(
-      cluster.version === undefined ? 'setting up initial cluster version' : 'updating cluster version',
+      cluster.version === undefined
+        ? 'proposing the first cluster version'
+        : 'proposing a new cluster version',
       { 'cluster-version': ver },
     );
     this.#inFlight = true;

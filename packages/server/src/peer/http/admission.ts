@@ -21,7 +21,7 @@ export function admit(parts: PeerPortParts, request: HttpRequest, response: Http
     logger.warn(
       refusal === 'cluster ID mismatch'
         ? 'request cluster ID mismatch'
-        : 'failed to check version compatibility',
+        : 'refused a peer with an incompatible version',
       {
         'local-member-id': hex64(transport.identity.id),
         'local-member-cluster-id': hex64(transport.identity.clusterId),

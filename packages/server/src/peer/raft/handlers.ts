@@ -68,7 +68,7 @@ export function serveStream(
     // The sender may have been added by an entry that is not applied here yet. Responses must still reach it.
     const urls = headerText(request.headers, 'x-peerurls');
     if (urls !== '') transport.addRemote(from, urls.split(','));
-    logger.warn('failed to find remote peer in cluster', fields);
+    logger.warn('refused a stream from an unknown member', fields);
     fail(response, 404, 'error sender not found');
     return;
   }

@@ -98,7 +98,7 @@ export function servePromote(
       cancelled: false,
       done: () => respond(response, 200, JSON_TYPE, membersBody(member.membership.members())),
       failed: (error) => {
-        logger.warn('failed to promote a member', { 'member-id': hex64(id), error: error.message });
+        logger.warn('could not promote the learner', { 'member-id': hex64(id), error: error.message });
         fail(response, promotionStatus(error), error.message);
       },
     },

@@ -45,7 +45,10 @@ export function createInquirer(client: PeerHttpClient, logger: Logger): ClusterI
         try {
           return await fetchMembers(client, url, timeoutMs);
         } catch (error) {
-          logger.debug('failed to get cluster response', { address: url, error: (error as Error).message });
+          logger.debug('a peer did not return the member list', {
+            address: url,
+            error: (error as Error).message,
+          });
           throw error;
         }
       });
