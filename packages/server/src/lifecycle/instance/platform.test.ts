@@ -10,13 +10,6 @@ test('only the real platform and the audit log use the system clock, randomness 
     .filter((name) =>
       /systemClock|systemRandom|nodeDisk|node:timers/.test(readFileSync(new URL(name, SOURCES), 'utf8')),
     );
-  const allowed = [
-    'node-platform',
-    'peer-network',
-    'ports',
-    'listeners',
-    'client-server',
-    'request-observers',
-  ];
+  const allowed = ['node-platform', 'peer-network', 'ports', 'client-server', 'request-observers'];
   assert.deepEqual(users.sort(), allowed.map((name) => `${name}.ts`).sort());
 });
