@@ -85,13 +85,17 @@ export class VoteGuard {
 
   /** The truncated entries are on another voter if they were ever committed, so the best log of all voters has them. */
   #objectionAfterTruncation(last: LogPosition): string | undefined {
-    const { cluster, clock, transport } = this.#context;
+    const { cluster, clock, transport, history } = this.#context;
     // A power cut tears only entries that nobody has counted on, and must not leave a quorum waiting for ever.
     if (clock.nowMs() - this.#startedMs >= TORN_TAIL_WAIT_MS) return undefined;
     for (const { id } of cluster.votingMembers()) {
       if (id === cluster.localId) continue;
       const theirs = this.#last.get(id);
-      const isAbsent = theirs === undefined && transport?.activeSinceMs(id) === undefined;
+      // A connection says nothing about a log. It is enough only from a peer that will never report one.
+      const reports =
+        history.current?.id !== undefined &&
+        transport?.softwareOf(id)?.capabilities?.includes('history') === true;
+      const isAbsent = theirs === undefined && (reports || transport?.activeSinceMs(id) === undefined);
       if (isAbsent || (theirs !== undefined && comparePositions(theirs, last) > 0))
         return `this member has truncated its WAL, and member ${hex64(id)} may have the lost entries`;
     }
