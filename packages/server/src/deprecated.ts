@@ -95,7 +95,7 @@ export declare namespace healSupport {
   type RosterChange = import('./contracts/healing.ts').RosterChange;
   type Standing = import('./contracts/healing.ts').Standing;
   type DataPaths = import('./datadir/data-dir.ts').DataPaths;
-  type RunningPeer = import('./lifecycle/join/decide.ts').RunningPeer;
+  type RunningPeer = import('./lifecycle/join/observation.ts').RunningPeer;
   type Healer<S extends Started> = import('./lifecycle/healer.ts').Healer<S>;
   type Started = import('./lifecycle/healer.ts').Started;
   type HealNetwork = import('./lifecycle/parts.ts').HealNetwork;

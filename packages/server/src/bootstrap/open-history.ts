@@ -2,9 +2,9 @@
 
 import { DiskError, FatalError } from '@quorate/base';
 import { historyPath, readHistory, Wal } from '@quorate/storage';
-import { doubtPath } from '../datadir/log-doubt.ts';
 import { expectNoRecovery } from '../datadir/recovery-record.ts';
-import { expectNotSuperseded, supersededPath } from '../datadir/superseded.ts';
+import { sideFile, sideFilesOf } from '../datadir/side-files.ts';
+import { expectNotSuperseded } from '../datadir/superseded.ts';
 import { OwnHistory } from '../member/history/own-history.ts';
 import type { MemberOptions } from '../member/options.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -17,14 +17,8 @@ export function checkHistoryFiles({ options: { disk }, settings, paths }: Startu
     expectNoRecovery(disk, paths);
     const hasLog = Wal.exists(disk, walDir);
     if (hasLog && !settings.forceNewCluster) expectNotSuperseded(disk, memberDir);
-    const outdated = [
-      supersededPath(memberDir),
-      ...(hasLog ? [] : [historyPath(memberDir), doubtPath(memberDir)]),
-    ];
-    for (const path of outdated.filter((one) => disk.stat(one) !== undefined)) {
-      disk.remove(path);
-      disk.syncDirectory(memberDir);
-    }
+    for (const name of hasLog ? (['superseded'] as const) : sideFilesOf('log'))
+      sideFile(disk, paths, name).remove();
   });
 }
 

@@ -58,6 +58,8 @@ export interface MemberStanding {
   readonly memberId?: bigint | undefined;
   readonly committed?: LogPosition | undefined;
   readonly recovery?: SurvivorPosition | undefined;
+  /** The IDs of the removed members. Quorate 0.4 and earlier do not report them. */
+  readonly removed?: readonly bigint[] | undefined;
 }
 
 export type RosterChange =

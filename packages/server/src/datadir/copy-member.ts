@@ -1,4 +1,5 @@
 // Copies a stopped member's files into a new data directory.
+
 import {
   type Disk,
   FatalError,
@@ -9,6 +10,7 @@ import {
   writeFileDurably,
 } from '@quorate/base';
 import { type DataPaths, dataPaths } from './data-dir.ts';
+import { sideFilesOf, sidePath } from './side-files.ts';
 
 const CHUNK_BYTES = 2 ** 20;
 /** Locks, reserved space, and the WAL's preallocated segments. */
@@ -21,12 +23,7 @@ export function copyMember(disk: Disk, from: DataPaths, directory: string): void
   const files = [
     ...filesIn(disk, from.snapDir, to.snapDir),
     ...filesIn(disk, from.walDir, to.walDir),
-    // The history, and the files that keep a forked or doubtful member from starting or voting.
-    ...disk.list(from.memberDir).flatMap((name) => {
-      const source = joinPath(from.memberDir, name);
-      if (SKIPPED.test(name) || disk.stat(source)?.isDirectory !== false) return [];
-      return filesIn(disk, source, joinPath(to.memberDir, name));
-    }),
+    ...sideFilesOf('log', 'work').flatMap((name) => filesIn(disk, sidePath(from, name), sidePath(to, name))),
   ];
   const neededBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const { freeBytes } = disk.space(parentPath(directory));

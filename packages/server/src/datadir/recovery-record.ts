@@ -1,15 +1,9 @@
 // The file `member/recovering`, which exists while `etcdutl recover` changes a member. It keeps the member from starting half
 // recovered, and lets a second run continue the first.
-import {
-  type Disk,
-  FatalError,
-  joinPath,
-  readWholeFile,
-  utf8Bytes,
-  utf8Text,
-  writeFileDurably,
-} from '@quorate/base';
+
+import { type Disk, FatalError } from '@quorate/base';
 import type { DataPaths } from './data-dir.ts';
+import { sideFile } from './side-files.ts';
 
 export interface RecoveryRecord {
   /** The directory in the data directory that holds the earlier files. */
@@ -20,27 +14,19 @@ export interface RecoveryRecord {
   readonly revision?: number;
 }
 
-const recordPath = ({ memberDir }: DataPaths): string => joinPath(memberDir, 'recovering');
-
 /** @throws DiskError */
 export function readRecoveryRecord(disk: Disk, paths: DataPaths): RecoveryRecord | undefined {
-  if (disk.stat(recordPath(paths)) === undefined) return undefined;
-  return JSON.parse(utf8Text(readWholeFile(disk, recordPath(paths)))) as RecoveryRecord;
+  const text = sideFile(disk, paths, 'recovering').read();
+  return text === undefined ? undefined : (JSON.parse(text) as RecoveryRecord);
 }
 
 /** @throws DiskError */
 export function writeRecoveryRecord(disk: Disk, paths: DataPaths, record: RecoveryRecord): void {
-  writeFileDurably(disk, recordPath(paths), [utf8Bytes(`${JSON.stringify(record)}\n`)]);
-}
-
-/** @throws DiskError */
-export function removeRecoveryRecord(disk: Disk, paths: DataPaths): void {
-  disk.remove(recordPath(paths));
-  disk.syncDirectory(paths.memberDir);
+  sideFile(disk, paths, 'recovering').write(`${JSON.stringify(record)}\n`);
 }
 
 /** @throws FatalError, DiskError */
 export function expectNoRecovery(disk: Disk, paths: DataPaths): void {
-  if (disk.stat(recordPath(paths)) === undefined) return;
+  if (!sideFile(disk, paths, 'recovering').exists()) return;
   throw new FatalError(`the recovery of ${paths.dataDir} was interrupted: run "etcdutl recover" on it again`);
 }

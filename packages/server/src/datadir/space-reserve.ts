@@ -1,15 +1,9 @@
 // A file that holds disk space for the member, and is deleted when the disk is full. It contains no data.
+
 import { randomBytes } from 'node:crypto';
-import {
-  type Disk,
-  DiskError,
-  type DiskFile,
-  type DiskSpace,
-  joinPath,
-  parentPath,
-  tunable,
-} from '@quorate/base';
+import { type Disk, DiskError, type DiskFile, type DiskSpace, parentPath, tunable } from '@quorate/base';
 import type { DataPaths } from './data-dir.ts';
+import { sidePath } from './side-files.ts';
 
 const MAX_RESERVE_BYTES = 32 * 1024 * 1024;
 const MAX_SHARE_OF_DISK = 1 / 16;
@@ -28,7 +22,7 @@ export class SpaceReserve {
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#directory = directory;
-    this.#path = joinPath(directory, 'reserve');
+    this.#path = sidePath({ memberDir: directory }, 'reserve');
   }
 
   /** @throws DiskError */

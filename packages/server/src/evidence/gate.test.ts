@@ -17,9 +17,17 @@ test('a peer URL changes only if the old one is dead and the new one works', () 
     step: 'change the peer URL',
     silentMs: MOVE_SILENCE_MS,
     wasDialled: false,
+    hasMoved: true,
+    isConfigured: true,
     leadsHere: true,
   };
   assert.equal(objectionTo(move), undefined);
-  for (const doubt of [{ silentMs: 0 }, { wasDialled: true }, { leadsHere: false }])
+  for (const doubt of [
+    { silentMs: 0 },
+    { wasDialled: true },
+    { leadsHere: false },
+    { hasMoved: false },
+    { isConfigured: false },
+  ])
     assert.notEqual(objectionTo({ ...move, ...doubt }), undefined);
 });

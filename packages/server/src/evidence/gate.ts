@@ -23,6 +23,10 @@ export type Step =
       readonly step: 'change the peer URL';
       readonly silentMs: number;
       readonly wasDialled: boolean;
+      /** The flags have changed since they last agreed with the cluster. Otherwise an operator has changed the cluster's list. */
+      readonly hasMoved: boolean;
+      /** The settings name another member of the cluster, or it has none. */
+      readonly isConfigured: boolean;
       readonly leadsHere: boolean;
     }
   | {
@@ -57,6 +61,9 @@ export function objectionTo(step: Step): string | undefined {
       return objectionToRemoval(hex64(step.id), step.claim);
     case 'change the peer URL':
       if (step.wasDialled) return 'the other members reach this member at its listed peer URL';
+      if (!step.hasMoved) return 'the listed peer URL was set with "etcdctl member update"';
+      if (!step.isConfigured)
+        return '--initial-cluster names no other member, so this disk may be a clone from another cluster';
       if (step.silentMs < MOVE_SILENCE_MS) return 'a process at the listed peer URL may be restarting';
       return step.leadsHere ? undefined : 'this member does not respond at --initial-advertise-peer-urls';
     case 'set data aside': {

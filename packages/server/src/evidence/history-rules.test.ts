@@ -113,6 +113,8 @@ test('no stray member stops a healthy one', () => {
   assert.equal(verdict(member(1n, restored), member(2n, first), member(3n, first)), undefined);
   assert.equal(verdict(member(1n, restored), member(2n, restoredTwice, { leaderId: 2n })), undefined);
   assert.equal(verdict(member(1n, restoring), member(2n, restored), member(3n, restored)), undefined);
+  // A sole founder that is restored with its own flags gets the IDs of the cluster that grew from it.
+  assert.equal(verdict(member(1n, first), member(2n, restored, { leaderId: 2n, started: [2n] })), undefined);
   // An old image of a member that was recovered by mistake, and has been replaced since.
   const report = member(7n, restored);
   assert.equal(

@@ -94,7 +94,7 @@ export function verdictOf(
       if (exists && own.history?.kind === 'founded') return lostData(own.memberId);
       continue;
     }
-    if (isNamed && report.memberId === id && replaces(report, own)) return superseded(id);
+    if (isNamed && report.memberId === id && replaces(report, own, voters)) return superseded(id);
     const isOther = isNamed && (rejection === 'unrelated' || rejection === 'successor');
     // Followers trim their logs earlier than their leader, which may be the only one that can still tell.
     const leader = responses.get(report.leaderId);
@@ -117,8 +117,16 @@ function showsFork({
   return rejection === 'forked' || report.rejection === 'forked';
 }
 
-/** A restore is deliberate, so it also replaces an older history that its snapshot file did not name, once it has a leader. */
-function replaces({ history: other, leaderId }: PeerReport, { history: own }: PeerReport): boolean {
+/**
+ * A recovery replaces its predecessor at once, and a restore once most of the members have started in it. Both are deliberate, so with
+ * a leader they also replace an older history that the snapshot file did not name.
+ */
+function replaces(
+  { history: other, leaderId, started }: PeerReport,
+  { history: own }: PeerReport,
+  voters: number,
+): boolean {
+  if (other?.kind === 'restored' && 2 * started.length <= voters) return false;
   const relation = compareHistories(own, other);
   if (relation !== 'unrelated' || own?.id === undefined || other === undefined)
     return relation === 'successor';

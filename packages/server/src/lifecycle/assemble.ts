@@ -1,7 +1,8 @@
 // Builds the supervisor of a real server: what its members share, the host that runs them, and the route that the flags choose.
+
 import { type FatalError, nodeDisk, systemClock, systemRandom } from '@quorate/base';
-import { archiveHoldsData } from '../archive/holds-data.ts';
-import { forgetForce, recordForce } from '../bootstrap/forgotten-force.ts';
+import { inspectBeforeFounding } from '../archive/holds-data.ts';
+import { forcesNewCluster, recordForce } from '../bootstrap/forgotten-force.ts';
 import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import type { Logger } from '../log/logger.ts';
@@ -9,6 +10,7 @@ import { createMetrics } from '../ops/metrics.ts';
 import { type MemberTls, memberTls } from '../tls/tls.ts';
 import { RunningInstance } from './instance/instance.ts';
 import { logStart } from './instance/log-start.ts';
+import { listedUrls } from './instance/membership-warning.ts';
 import { nodePlatform } from './instance/node-platform.ts';
 import { startRequestObservers } from './instance/request-observers.ts';
 import { createShared, type Shared } from './instance/shared.ts';
@@ -58,8 +60,7 @@ export async function assembleServer(
 function createHost(config: ServerConfig, shared: Shared): Host<RunningInstance> {
   const paths = dataPaths(config.dataDir, config.walDir);
   // The flag is for the members from before the start. Those that are added later stay.
-  let forceNewCluster = config.forceNewCluster === true;
-  if (!forceNewCluster) forgetForce(nodeDisk, paths);
+  let forceNewCluster = forcesNewCluster(nodeDisk, paths, shared.logger, config);
   return {
     open: async (settings, events, replaced) => {
       config.beforeMemberStarts?.();
@@ -85,6 +86,7 @@ function chooseRoute(
   const parts: HealParts = {
     name: config.name,
     peerURLs: config.initialAdvertisePeerUrls,
+    listed: listedUrls(config.initialCluster),
     mayFound: config.initialClusterState === 'new',
     paths: dataPaths(config.dataDir, config.walDir),
     disk: nodeDisk,
@@ -94,7 +96,7 @@ function chooseRoute(
     state,
     network: new RealHealNetwork({ ...shared, config }, selfHeal.credentials),
     identifyDirectory,
-    archiveHoldsData: archive && ((cancel) => archiveHoldsData(archive.url, cancel)),
+    archiveHoldsData: archive && ((cancel) => inspectBeforeFounding(archive.url, cancel)),
   };
   return new HealRoute(parts, selfHeal.whenRemoved);
 }

@@ -25,3 +25,7 @@ export const MOVE_WATCH_INTERVAL_MS = 2000;
 export const FOREIGN_DATA_WAIT_MS = 30_000;
 /** While a recovered member is the only voter, it asks its former peers at this interval whether one was recovered too. */
 export const SIBLING_WATCH_INTERVAL_MS = 3000;
+/** A member that has started but does not serve yet updates its reason at this interval … */
+export const EXPLAIN_INTERVAL_MS = 500;
+/** … and logs a new reason at most this often, so that an ordinary start logs none. */
+export const QUIET_WAIT_MS = 5000;

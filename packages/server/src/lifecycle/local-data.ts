@@ -18,6 +18,11 @@ export function lacksStore(disk: Disk, paths: DataPaths): boolean {
   return hasSeparateWal(paths) && !hasStore(disk, paths);
 }
 
+/** Whether --wal-dir is absent, as opposed to empty. */
+export function lacksWalDirectory(disk: Disk, paths: DataPaths): boolean {
+  return hasSeparateWal(paths) && disk.stat(paths.walDir) === undefined;
+}
+
 function hasStore(disk: Disk, { snapDir }: DataPaths): boolean {
   return list(disk, snapDir).some((name) => /^db|\.snap/.test(name));
 }

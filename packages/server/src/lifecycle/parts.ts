@@ -5,7 +5,7 @@ import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { RosterChange, Standing, WaitingStanding } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
-import type { RunningPeer } from './join/decide.ts';
+import type { RunningPeer } from './join/observation.ts';
 import type { LifecycleState } from './state.ts';
 
 /** What the configuration says about the cluster. It may depend on DNS, so it is read for each survey. */
@@ -42,6 +42,8 @@ export interface HealParts {
   readonly name: string;
   /** --initial-advertise-peer-urls */
   readonly peerURLs: readonly string[];
+  /** The peer URLs of --initial-cluster, even if its entry for this member is outdated. */
+  readonly listed?: readonly string[];
   /** False with --initial-cluster-state existing. */
   readonly mayFound: boolean;
   readonly paths: DataPaths;

@@ -19,6 +19,7 @@ export class LifecycleState implements LifecycleView {
   readonly #logger: Pick<Logger, 'info'>;
   #name: LifecycleStateName = 'checking';
   #reason = 'reading the data directory';
+  #advice: string | undefined;
 
   constructor(logger: Pick<Logger, 'info'>) {
     this.#logger = logger;
@@ -29,7 +30,7 @@ export class LifecycleState implements LifecycleView {
   }
 
   get reason(): string {
-    return this.#reason;
+    return this.#advice === undefined ? this.#reason : `${this.#reason}. ${this.#advice}`;
   }
 
   enter(name: LifecycleStateName, reason: string): void {
@@ -42,10 +43,16 @@ export class LifecycleState implements LifecycleView {
       `no transition from ${from} to ${name}`,
     );
     this.#name = name;
+    this.#advice = undefined;
     this.explain(reason);
     // The caller reports a halt, at level fatal.
     if (name !== from)
       this.#logger.info('lifecycle state changed', { from, state: name, ...(isEnd ? {} : { reason }) });
+  }
+
+  /** Adds a sentence to the reason, until the next state is entered. */
+  advise(advice: string | undefined): void {
+    this.#advice = advice;
   }
 
   /** Changes only the reason. It is shown on one line, and may quote a peer. */

@@ -58,11 +58,14 @@ function simPorts(node: SimNode): InstancePorts {
 }
 
 function simPeers(world: NodeWorld, node: SimNode, askStanding: AskStanding): InstanceNetwork {
+  let transport: ReturnType<NodeWorld['createTransport']> | undefined;
   return {
+    links: { remotes: [], isConnected: (id) => transport?.activeSinceMs(id) !== undefined },
     inquirer: world.inquirer(node),
     createTransport: (receiver, cluster) => {
       node.receiver = receiver;
-      return world.createTransport(node, receiver, cluster);
+      transport = world.createTransport(node, receiver, cluster);
+      return transport;
     },
     askHash: ({ urls, revision }) => askHash(world, node, urls[0] ?? '', revision),
     askStanding,

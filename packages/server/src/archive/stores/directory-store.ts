@@ -92,7 +92,7 @@ export class DirectoryStore implements ObjectStore {
   }
 }
 
-async function makeDirectory(path: string): Promise<void> {
+export async function makeDirectory(path: string): Promise<void> {
   const first = await mkdir(path, { recursive: true, mode: 0o700 });
   for (let made = path; first !== undefined && made.length >= first.length; made = dirname(made)) {
     await syncDirectoryAsync(nodeDisk, dirname(made));

@@ -8,6 +8,7 @@ import { enabledFeatures } from '../../ops/features.ts';
 import { createOpsHandler } from '../../ops/ops-http.ts';
 import { StartPages } from '../../ops/start-pages.ts';
 import { exportForDowngrade } from '../../snapshot/downgrade-export.ts';
+import { explainWait } from '../explain-wait.ts';
 import { MAX_CALLERS } from '../limits.ts';
 import { DamageResponse } from '../resync/damage-response.ts';
 import type { Instance, InstanceEvents } from '../route.ts';
@@ -107,7 +108,13 @@ export class RunningInstance implements Instance {
   async serve(signal: AbortSignal): Promise<boolean> {
     const member = this.#member;
     const ready = new Promise<void>((resolve) => member.onReady(resolve)).then(() => this.#enableAuth());
-    this.#isReady = await unlessAborted(ready, [signal, this.#over.signal]);
+    const { logger, state, platform } = this.#parts;
+    const endWait = explainWait(
+      { clock: platform.clock, logger: logger.named('server/lifecycle'), state },
+      member,
+      this.#network.links,
+    );
+    this.#isReady = await unlessAborted(ready, [signal, this.#over.signal]).finally(endWait);
     this.#network.expectNoStore();
     if (member.failure !== undefined) throw member.failure;
     if (this.#isReady) await this.#api.listen(this.#ports);

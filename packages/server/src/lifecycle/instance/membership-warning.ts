@@ -48,8 +48,10 @@ export async function warnAboutMembership(
   }
 }
 
+export const listedUrls = (text: string): string[] => [...listedIn(text).values()].flat();
+
 /** A restart does not validate the flag. */
-export function listedIn(text: string): InitialCluster {
+function listedIn(text: string): InitialCluster {
   try {
     return parseInitialCluster(text);
   } catch {

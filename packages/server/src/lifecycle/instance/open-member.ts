@@ -12,7 +12,7 @@ import type { StagedIndex } from '../../snapshot/index.ts';
 import { checkFirstStart } from '../recover/first-start.ts';
 import type { DamageResponse } from '../resync/damage-response.ts';
 import { memberOptions } from './member-options.ts';
-import { listedIn } from './membership-warning.ts';
+import { listedUrls } from './membership-warning.ts';
 import type { InstanceNetwork } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
@@ -77,10 +77,11 @@ export async function openMember(
           clock,
           logger: logger.named('server/lifecycle'),
           signal,
+          peerURLs: config.initialAdvertisePeerUrls,
+          listed: listedUrls(config.initialCluster),
           ask: (urls) => network.askStanding(urls),
         },
         starting.members,
-        [...listedIn(config.initialCluster).values()].flat(),
       );
       if (config.initialCorruptCheck)
         await checkInitially(starting, { ...hashing, logger: logger.named('server/corruption') });

@@ -35,6 +35,7 @@ import {
   StoreIntake,
   stageSnapshot,
 } from '../../snapshot/index.ts';
+import type { PeerLinks } from '../explain-wait.ts';
 import { survivorPosition } from '../recover/survivor-position.ts';
 
 /**
@@ -197,6 +198,10 @@ export class PeerNetwork {
         };
       },
     };
+  }
+
+  get links(): PeerLinks {
+    return { remotes: this.#remotes, isConnected: (id) => this.#transport?.activeSinceMs(id) !== undefined };
   }
 
   /** For metrics. */

@@ -8,6 +8,7 @@ import { requestTimeoutMs } from '../../member/settings.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';
 import { Quarantine } from '../resync/quarantine.ts';
 import { orderPath } from '../resync/resync-order.ts';
+import { listedUrls } from './membership-warning.ts';
 import type { InstanceNetwork } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 import { startBackups } from './start-backups.ts';
@@ -55,6 +56,8 @@ export function startServices(
       clock,
       logger: logger.named('server/lifecycle'),
       paths,
+      peerURLs: config.initialAdvertisePeerUrls,
+      listed: listedUrls(config.initialCluster),
       ask: (urls) => network.askStanding(urls),
     },
     member,

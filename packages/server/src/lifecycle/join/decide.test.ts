@@ -3,16 +3,20 @@ import { test } from 'node:test';
 import { hex64 } from '@quorate/base';
 import { foundCluster, type History } from '@quorate/storage';
 import { type MemberStanding, RelocatedData, type Standing, UnusableData } from '../../contracts/healing.ts';
-import { decide, judgeStart, type Observation, type Peer } from './decide.ts';
+import { decide } from './decide.ts';
+import { judgeStart } from './judge-start.ts';
+import type { Observation, Peer } from './observation.ts';
 
 const url = (name: string): string[] => [`http://${name}:2380`];
 const plan = foundCluster(new Map(['a', 'b', 'c'].map((name) => [name, url(name)])), 'token', 'a');
+const started = plan.members.map((one) => ({ ...one, clientURLs: ['client'] }));
+const named = (...names: string[]) => started.filter(({ name }) => names.includes(name));
 const silent: Standing = { kind: 'silent', reason: 'refused' };
 const empty = (token: string, founds = plan.clusterId): Standing => ({ kind: 'waiting', token, founds });
 const member = (fields: Partial<MemberStanding> = {}): MemberStanding => ({
   kind: 'member',
   clusterId: plan.clusterId,
-  members: plan.members,
+  members: started,
   history: undefined,
   hasQuorum: true,
   isPristine: false,
@@ -208,9 +212,42 @@ test('a peer that has not learned its history yet does not prove that the cluste
   assert.match(outcome(seeing(member(), member(), own)), /^exit.*leaves it alone/);
 });
 
+const restored = (...names: string[]) =>
+  member({ clusterId: 7n, history: { ...next, kind: 'restored' }, members: named(...names) });
+
+test('an empty member does not give a restored minority its majority', () => {
+  assert.equal(outcome(seeing(member({ history: old }), restored('c'))), REPLACES_A);
+  const survivor = member({ history: old, hasQuorum: false });
+  assert.match(outcome(seeing(survivor, restored('c'))), /^wait: http:..c:2380 was restored from a backup/);
+  assert.equal(outcome(seeing(empty('b'), restored('c'))), 'join, replacing []');
+});
+
+test('a cluster that only stored data names is never joined', () => {
+  const source = (role: Peer['role']): Peer[] => [{ role, urls: url('d'), standing: member() }];
+  assert.equal(outcome(seeing(silent, silent, {}, source('learned'))), REPLACES_A);
+  assert.match(outcome(seeing(silent, silent, {}, source('hearsay'))), /^wait/);
+});
+
+test('a place that was added is taken, unless its member may have voted', () => {
+  const place = { ...plan.local, id: 5n, name: '' };
+  const listing = (hasQuorum: boolean, own = place) =>
+    member({ hasQuorum, members: [...named('b', 'c'), own] });
+  assert.equal(outcome(seeing(listing(true), silent)), 'take place');
+  assert.equal(outcome(seeing(listing(false), listing(false))), 'take place');
+  assert.match(outcome(seeing(listing(false), silent)), /^wait/);
+  assert.equal(outcome(seeing(listing(false), silent, { wasAdded: true })), 'take place');
+  const newer = listing(false, { ...place, clientURLs: ['client'] });
+  assert.match(outcome(seeing(listing(false), newer, { wasAdded: true })), /^wait/);
+  assert.equal(outcome(seeing(listing(true), silent, { unusable: damaged })), 'join, replacing [5]');
+  assert.equal(outcome(seeing(listing(true), silent, { unusable: damaged, formerId: 4n })), 'take place');
+  const learner = listing(true, { ...place, isLearner: true });
+  assert.equal(outcome(seeing(learner, silent)), 'take place');
+  assert.equal(outcome(seeing(learner, silent, { isJoining: true })), 'join, replacing [5]');
+});
+
 test('a member that does not become ready learns from a quorum that it never will', () => {
   const verdict = (standing: Standing, memberId = plan.local.id): string | undefined => {
-    const error = judgeStart({ memberId, clusterId: plan.clusterId, history: old, peerURLs: url('a') }, [
+    const error = judgeStart({ memberId, clusterId: plan.clusterId, history: old, members: started }, [
       standing,
     ]);
     return error instanceof UnusableData ? error.trouble : error && 'exit';
@@ -220,4 +257,10 @@ test('a member that does not become ready learns from a quorum that it never wil
   assert.equal(verdict(member({ history: old, hasQuorum: undefined }), 7n), undefined);
   assert.equal(verdict(member({ history: next })), 'superseded');
   assert.equal(verdict(member({ history: other }), 7n), 'exit');
+  assert.equal(verdict(member({ history: other, members: named('c') })), undefined);
+  assert.equal(verdict(restored('c')), undefined);
+  assert.equal(verdict(restored('b', 'c')), 'superseded');
+  assert.equal(verdict(member({ history: next, members: named('c') })), 'superseded');
+  assert.equal(verdict(member({ history: old, removed: [] }), 7n), undefined);
+  assert.equal(verdict(member({ history: old, removed: [7n] }), 7n), 'removed');
 });

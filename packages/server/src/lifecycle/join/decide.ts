@@ -1,84 +1,37 @@
 // What a member without usable data does next, as a pure function of what it has observed. DESIGN.md gives the reasons.
 
-import { FatalError, hex64 } from '@quorate/base';
-import { compareHistories, type FoundedCluster, type History } from '@quorate/storage';
+import { hex64 } from '@quorate/base';
+import { compareHistories, type History } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import { type MemberStanding, RelocatedData } from '../../contracts/healing.ts';
 import {
-  type MemberStanding,
-  type OpenedIdentity,
-  RelocatedData,
-  type Standing,
-  UnusableData,
-} from '../../contracts/healing.ts';
+  hasStarted,
+  isRestoredMinority,
+  overrules,
+  restoredMinorityAdvice,
+  sharesUrl,
+} from '../../evidence/authority.ts';
 import { type Claim, objectionTo, type Step } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
 import { shellWord } from '../../membership/replacement.ts';
-
-export interface Peer {
-  readonly urls: readonly string[];
-  /** `own`: this member's URLs. `founder`: in the configuration. `learned`: listed by a peer, or has dialled this member. */
-  readonly role: 'own' | 'founder' | 'learned';
-  readonly standing: Standing;
-}
-
-export interface RunningPeer extends Peer {
-  readonly standing: MemberStanding;
-}
-
-export interface Observation {
-  readonly name: string;
-  readonly token: string;
-  /** Why this member's data cannot be used. Undefined if it has none. */
-  readonly unusable: UnusableData | undefined;
-  /** The history of that data, if it is known. */
-  readonly history: History | undefined;
-  /** The member that last served in that directory. Undefined for a copy. */
-  readonly diskOwner?: bigint | undefined;
-  /** The file that shows that data to be a copy. */
-  readonly homePath?: string;
-  /** The clusters whose members have dialled this process. */
-  readonly dialledBy?: readonly bigint[];
-  /** The cluster that the configuration describes, or the reason why this member cannot found one. */
-  readonly plan: FoundedCluster | string;
-  readonly peers: readonly Peer[];
-  /** The survey that ended before this one began. */
-  readonly previous: readonly Peer[];
-  /** Whether the members of an existing cluster have had time to dial this one. */
-  readonly hasListened: boolean;
-  /** Whether members that were started together with this one have had time to elect a leader. */
-  readonly hasWaited?: boolean;
-  readonly archive: 'unknown' | 'empty' | 'holds data';
-}
-
-export type Removal = Extract<Step, { step: 'remove a member' }>;
-
-export type Decision =
-  | { readonly action: 'found'; readonly cluster: FoundedCluster; readonly foundedWith: readonly string[] }
-  /** Remove `replaces` through one of `via`, then join as a learner. */
-  | {
-      readonly action: 'join';
-      readonly via: readonly RunningPeer[];
-      readonly replaces: readonly Removal[];
-      readonly setAside: Step;
-    }
-  /** Start on the data again. */
-  | { readonly action: 'restart'; readonly proof?: Step }
-  | { readonly action: 'inspect archive' }
-  | { readonly action: 'survey again' }
-  | { readonly action: 'wait' | 'exit'; readonly reason: string };
+import {
+  type Decision,
+  type Observation,
+  ownUrlsOf,
+  type Peer,
+  type Removal,
+  type RunningPeer,
+} from './observation.ts';
+import { vacancyIn, vacancyWithoutQuorum } from './vacancy.ts';
 
 /** The name of members that were given none. It identifies nobody. */
 const DEFAULT_NAME = 'default';
-const UNRELATED =
+export const UNRELATED =
   'The running cluster does not continue the history of this data, so --self-heal leaves it alone. It may be the only copy of its writes. To join that cluster, move the data directory aside';
 const AGAIN: Decision = { action: 'survey again' };
 
 const wait = (reason: string): Decision => ({ action: 'wait', reason });
 const isRunning = (peer: Peer): peer is RunningPeer => peer.standing.kind === 'member';
-
-export function sharesUrl(these: readonly string[], those: readonly string[]): boolean {
-  return these.some((url) => those.includes(url));
-}
 
 export function decide(seen: Observation): Decision {
   const others = seen.peers.filter((peer) => !isSelf(seen, peer));
@@ -87,14 +40,16 @@ export function decide(seen: Observation): Decision {
   const running = others.filter(isRunning);
   const invitation = invitationToFound(seen, running);
   if (invitation !== undefined) return invitation;
-  // A cluster that has a successor is about to stop.
-  const quorate = withQuorum(running).filter(({ standing }) => !hasSuccessor(standing.history, running));
+  const { eligible, stray } = sortOut(seen, running);
+  const quorate = withQuorum(running).filter((peer) => eligible.includes(peer));
   const relocation = seen.unusable instanceof RelocatedData && relocate(seen, seen.unusable.member, quorate);
   if (relocation) return relocation;
   const joinable = quorate.filter(({ standing }) => objectionTo(settingAside(seen, standing)) === undefined);
   if (joinable.length > 0) return join(seen, joinable);
   if (quorate.length > 0 && !hasSuccessor(seen.history, running))
     return leaveDataAlone(seen, quorate, others);
+  const vacancy = vacancyWithoutQuorum(seen, eligible);
+  if (vacancy !== undefined) return vacancy;
   const { unusable } = seen;
   // If a majority was reverted, nobody can replace them. The member with the lost entries can still be elected.
   if (unusable?.trouble === 'reverted') return seen.hasListened ? { action: 'restart' } : AGAIN;
@@ -114,10 +69,29 @@ export function decide(seen: Observation): Decision {
       action: 'exit',
       reason: `${unusable.message}. It can be replaced only while the other members have a quorum`,
     };
+  if (stray !== undefined) return wait(restoredMinorityAdvice(stray.urls));
   const established = running.find(({ standing }) => !isFounding(seen, standing));
   if (established !== undefined) return wait(noQuorum(established));
   if (unusable !== undefined) return wait(`no peer has a cluster to join; ${describeAll(others)}`);
   return found(seen, others);
+}
+
+/** The peers whose cluster may be joined, and one that is left out because it is a restored minority. */
+function sortOut(seen: Observation, running: readonly RunningPeer[]) {
+  const trusted = running.filter(({ role }) => role !== 'hearsay');
+  // A cluster that is overruled is about to stop.
+  const lasting = trusted.filter(
+    (peer) => !trusted.some(({ standing }) => overrules(standing, peer.standing)),
+  );
+  const strays = lasting.filter(
+    (peer) =>
+      vacancyIn(seen, peer) === undefined &&
+      lasting.some(
+        ({ standing }) =>
+          standing.members.some(hasStarted) && isRestoredMinority(peer.standing, peer.urls, standing),
+      ),
+  );
+  return { eligible: lasting.filter((peer) => !strays.includes(peer)), stray: strays[0] };
 }
 
 /** The peers through which the membership can be changed. Those that need no credentials come first. */
@@ -133,34 +107,6 @@ export function withQuorum(peers: readonly Peer[]): RunningPeer[] {
   const quorate = running.filter(({ standing }) => standing.hasQuorum ?? majorityResponds(standing));
   const accepting = quorate.filter(({ standing }) => standing.acceptsChanges);
   return [...accepting, ...quorate.filter((peer) => !accepting.includes(peer))];
-}
-
-/** Why a member that is not ready never will be. Only a linearizable member list counts. */
-export function judgeStart(
-  own: OpenedIdentity & { readonly history: History | undefined; readonly peerURLs: readonly string[] },
-  standings: readonly Standing[],
-): FatalError | undefined {
-  for (const standing of standings) {
-    if (standing.kind !== 'member' || standing.hasQuorum !== true) continue;
-    const relation = compareHistories(own.history, standing.history);
-    const cluster = `cluster ${hex64(standing.clusterId)}`;
-    const isSameId = standing.clusterId === own.clusterId;
-    if (relation === 'successor')
-      return new UnusableData('superseded', `${cluster} was restored or recovered without this member`);
-    if (relation === 'unrelated') {
-      // A restored member without an ID may be waiting for its peers to be restored too.
-      const isExpected =
-        isSameId || standing.members.some(({ peerURLs }) => sharesUrl(peerURLs, own.peerURLs));
-      if (isExpected && own.history?.id !== undefined)
-        return new FatalError(`${cluster} has another history. ${UNRELATED}`);
-    } else if (
-      relation !== 'predecessor' &&
-      isSameId &&
-      !standing.members.some(({ id }) => id === own.memberId)
-    )
-      return new UnusableData('removed', `member ${hex64(own.memberId)} was removed from ${cluster}`);
-  }
-  return undefined;
 }
 
 /**
@@ -256,6 +202,15 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
   if (rival !== undefined) {
     return wait(`${quorate[0]!.urls} and ${rival.urls} belong to different clusters; stop the wrong one`);
   }
+  const setAside = settingAside(seen, quorate[0]!.standing);
+  const place = vacancyIn(seen, quorate[0]!);
+  // The lists of Go members are not linearizable, so one of them may lag.
+  if (place !== undefined || quorate.some((peer) => vacancyIn(seen, peer) !== undefined)) {
+    const isAgreed = place !== undefined && quorate.every((peer) => vacancyIn(seen, peer)?.id === place.id);
+    return isAgreed
+      ? { action: 'take place', via: quorate[0]!, place, setAside }
+      : wait('the peers do not agree yet on whether this member was just added');
+  }
   const replaces: Removal[] = [];
   for (const { id, peerURLs } of formerIdentities(seen, members)) {
     const asked = seen.peers.filter(({ urls }) => sharesUrl(urls, peerURLs));
@@ -269,7 +224,7 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
       return removal.claim.by === 'name' || seen.hasListened ? wait(objection) : AGAIN;
     replaces.push(removal);
   }
-  return { action: 'join', via: quorate, replaces, setAside: settingAside(seen, quorate[0]!.standing) };
+  return { action: 'join', via: quorate, replaces, setAside };
 }
 
 /** @param asked what was found at that member's peer URLs */
@@ -282,9 +237,9 @@ function claimTo(seen: Observation, id: bigint, clusterId: bigint, asked: readon
 }
 
 /** The members with this one's peer URL or, if it has moved, the only one with its name. */
-function formerIdentities({ name, peers }: Observation, members: readonly ClusterMember[]): ClusterMember[] {
-  const ownUrls = peers.flatMap(({ role, urls }) => (role === 'own' ? urls : []));
-  const atOwnUrl = members.filter(({ peerURLs }) => sharesUrl(peerURLs, ownUrls));
+function formerIdentities(seen: Observation, members: readonly ClusterMember[]): ClusterMember[] {
+  const { name } = seen;
+  const atOwnUrl = members.filter(({ peerURLs }) => sharesUrl(peerURLs, ownUrlsOf(seen)));
   if (atOwnUrl.length > 0) return atOwnUrl;
   const namesakes = members.filter((member) => member.name === name);
   return namesakes.length === 1 && name !== DEFAULT_NAME ? namesakes : [];

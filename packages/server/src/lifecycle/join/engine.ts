@@ -3,11 +3,11 @@
 import { assert, hex64 } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
+import { sharesUrl } from '../../evidence/authority.ts';
 import { parseMemberUrls } from '../../membership/urls.ts';
 import type { HealParts } from '../parts.ts';
 import type { RetryPacer } from '../retry-pacer.ts';
 import type { Learner } from '../route.ts';
-import { sharesUrl } from './decide.ts';
 
 /** A failure that may pass if the step is repeated. */
 export class NotYet extends Error {}

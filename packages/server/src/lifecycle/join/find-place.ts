@@ -2,18 +2,23 @@
 // After a crash at any step, the next start finds that step's result in the member list.
 
 import { AssertionError, assert, DiskError, FatalError, hex64 } from '@quorate/base';
-import { readHistory, type StoredHistory } from '@quorate/storage';
+import { readHistory, type StoredHistory, Wal } from '@quorate/storage';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
 import { diagnosisOf, RelocatedData } from '../../contracts/healing.ts';
+import { sidePath } from '../../datadir/side-files.ts';
+import { lists, sharesUrl } from '../../evidence/authority.ts';
 import { permit } from '../../evidence/gate.ts';
 import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
 import { checkRoomBeside, hasData, setAside } from '../local-data.ts';
 import type { HealParts, Seeds } from '../parts.ts';
+import { surveyMember } from '../recover/survey.ts';
 import { RetryPacer } from '../retry-pacer.ts';
-import { type Decision, decide, type Observation, type Peer, sharesUrl } from './decide.ts';
+import { decide } from './decide.ts';
 import { addLearner } from './engine.ts';
-import { homePath, isCopy } from './home.ts';
-import { knownPeers, rememberPeers } from './known-peers.ts';
+import { isCopy } from './home.ts';
+import { isJoining, knownPeers, rememberPeers } from './known-peers.ts';
+import type { Decision, Observation, Peer } from './observation.ts';
 
 export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
 
@@ -37,13 +42,20 @@ export async function findPlace(
     state.enter('checking', 'this member restarts on its data');
     return origin;
   }
-  const { founding, memberId } = origin.identity;
+  const { founding, memberId, remotes } = origin.identity;
   assert(founding === undefined || isBlank, 'a member with data never founds a cluster');
+  // A WAL without entries may still hold this member's vote.
+  const resumes =
+    isBlank &&
+    founding === undefined &&
+    Wal.exists(disk, paths.walDir) &&
+    surveyMember(disk, paths.dataDir, paths.walDir).memberId === memberId;
   // Only now, because adding the learner has proved that the others have a quorum.
-  if (hasData(disk, paths))
+  if (!resumes && hasData(disk, paths))
     logger.warn('self-heal: set the old data aside', { path: setAside(disk, paths, clock.wallMs()) });
-  assert(!hasData(disk, paths), 'a new identity starts without data');
-  if (founding === undefined) state.enter('joining', `catching up as the learner ${hex64(memberId)}`);
+  assert(resumes || !hasData(disk, paths), 'a new identity starts without data');
+  const role = remotes.find(({ id }) => id === memberId)?.isLearner ? 'learner' : 'member';
+  if (founding === undefined) state.enter('joining', `catching up as the ${role} ${hex64(memberId)}`);
   else state.enter('founding', 'waiting for the first election');
   return origin;
 }
@@ -59,7 +71,8 @@ class Search {
   /** The peer URLs of the members that peers have listed most recently. They are asked even when those peers fall silent. */
   #known: readonly (readonly string[])[];
   readonly #dialledBy = new Set<bigint>();
-  #remembered = '';
+  /** The peer URLs that the settings lead to, beyond those that they name. */
+  readonly #trusted: Set<string>;
   #seeds: Seeds | undefined;
   #peers: readonly Peer[] = [];
   #archive: Observation['archive'];
@@ -72,7 +85,8 @@ class Search {
     this.#unusable = unusable;
     this.#stored = unusable && readHistory(parts.disk, parts.paths.memberDir);
     const source = unusable instanceof RelocatedData ? [unusable.member.peerURLs] : [];
-    this.#known = [...knownPeers(parts.disk, parts.paths), ...source];
+    this.#known = [...knownPeers(parts), ...source];
+    this.#trusted = new Set(knownPeers(parts).flat());
     this.#token = Buffer.from(parts.random.fill(new Uint8Array(16))).toString('hex');
     this.#pacer = new RetryPacer(parts);
     this.#archive = parts.archiveHoldsData === undefined ? 'empty' : 'unknown';
@@ -139,13 +153,19 @@ class Search {
       if (clock.nowMs() - atMs > CALLER_MEMORY_MS) this.#callers.delete(key);
     const limit = targets.length + MAX_LEARNED_PEERS;
     for (const urls of [...this.#known, ...[...this.#callers.keys()].map((key) => key.split(','))]) {
+      const isTrusted = this.#callers.has(String(urls)) || this.#isTrusted(urls);
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
-        targets.push({ role: 'learned', urls });
+        targets.push({ role: isTrusted ? 'learned' : 'hearsay', urls });
     }
     const peers = await Promise.all(
       targets.map(async (target) => ({ ...target, standing: await network.ask(target.urls) })),
     );
     this.#peers = peers;
+    for (const { role, urls, standing } of peers) {
+      // A member that does not list the address at which it responds may run on a copy, with the list of its source.
+      if (role === 'hearsay' || standing.kind !== 'member' || !lists(standing, urls)) continue;
+      for (const url of standing.members.flatMap((one) => one.peerURLs)) this.#trusted.add(url);
+    }
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
     if (listed.length > 0)
       this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
@@ -155,12 +175,28 @@ class Search {
       unusable: this.#unusable,
       history: this.#stored?.history,
       diskOwner: isCopy(this.#parts) ? undefined : this.#stored?.memberId,
-      homePath: homePath(this.#parts.paths),
+      homePath: sidePath(this.#parts.paths, 'home'),
+      formerId: this.#stored?.memberId,
+      isJoining: isJoining(this.#parts),
+      wasAdded: !this.#parts.mayFound,
       hasWaited: this.#pacer.waitedMs >= FOREIGN_DATA_WAIT_MS,
       dialledBy: [...this.#dialledBy],
       plan: this.#plan(),
     };
     return { ...own, peers, previous, hasListened, archive: this.#archive };
+  }
+
+  #isTrusted(urls: readonly string[]): boolean {
+    return urls.some((url) => this.#trusted.has(url));
+  }
+
+  /** Makes the member promote itself. A learner that an operator has added and started in etcd's way is left to that operator. */
+  #recordJoin(place: ClusterMember | undefined): void {
+    if (place?.isLearner === true && !this.#parts.mayFound) return;
+    rememberPeers(
+      this.#parts,
+      this.#known.filter((urls) => this.#isTrusted(urls)),
+    );
   }
 
   async #act(decision: Decision, signal: AbortSignal): Promise<MemberOrigin | undefined> {
@@ -173,6 +209,8 @@ class Search {
       }
       case 'join':
         return this.#join(decision);
+      case 'take place':
+        return this.#takePlace(decision);
       case 'restart':
         if (decision.proof !== undefined) permit(this.#parts.logger, decision.proof);
         return RESTART;
@@ -202,6 +240,21 @@ class Search {
     }
   }
 
+  #takePlace({ via, place, setAside: keepsData }: Extract<Decision, { action: 'take place' }>): MemberOrigin {
+    const { logger, disk, paths } = this.#parts;
+    if (this.#unusable !== undefined) {
+      assert(keepsData !== undefined, 'data is set aside only for a quorum');
+      checkRoomBeside(disk, paths);
+      permit(logger, keepsData);
+    }
+    if (place.isLearner) this.#recordJoin(place);
+    logger.info('self-heal: taking the place that was added for this member', {
+      'local-member-id': hex64(place.id),
+    });
+    const { clusterId, members: remotes } = via.standing;
+    return { identity: { memberId: place.id, clusterId, founding: undefined, remotes }, foundedWith: [] };
+  }
+
   async #join({
     via,
     replaces,
@@ -214,8 +267,7 @@ class Search {
       throw new Error(`cannot ${what}: ${error.message}`);
     };
     if (this.#unusable !== undefined) checkRoomBeside(disk, paths);
-    if (this.#remembered !== String(this.#known)) rememberPeers(disk, paths, this.#known);
-    this.#remembered = String(this.#known);
+    this.#recordJoin(peer.standing.members.find(({ id }) => id === replaces[0]?.id));
     // First, so that the quorum never counts both identities.
     for (const removal of replaces) {
       const { id } = removal;

@@ -5,6 +5,7 @@ import type { JoinCredentials } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
 import { dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
+import { sharesUrl } from '../../evidence/authority.ts';
 import type { Metrics } from '../../ops/metrics.ts';
 import { StartPages } from '../../ops/start-pages.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
@@ -13,8 +14,8 @@ import { fail } from '../../peer/http/respond.ts';
 import { askStanding, requestChange, respondWithStanding } from '../../peer/requests/healing.ts';
 import { type PortParts, Ports } from '../instance/ports.ts';
 import type { HealNetwork, Reception } from '../parts.ts';
-import { type RunningPeer, sharesUrl } from './decide.ts';
 import { JoinClient } from './join-client.ts';
+import type { RunningPeer } from './observation.ts';
 import { readSeeds } from './seeds.ts';
 
 export class RealHealNetwork implements HealNetwork {

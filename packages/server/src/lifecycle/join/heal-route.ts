@@ -1,7 +1,9 @@
 // --self-heal: a member restarts on its data, or gets a new identity if it has none or cannot use it.
-import { type FatalError, hex64 } from '@quorate/base';
+
+import { FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
-import { asUnusable, hasData, lacksStore, setAsideDirectories } from '../local-data.ts';
+import { sharesUrl } from '../../evidence/authority.ts';
+import { asUnusable, hasData, lacksStore, lacksWalDirectory, setAsideDirectories } from '../local-data.ts';
 import type { HealParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
@@ -9,8 +11,8 @@ import { withQuorum } from './decide.ts';
 import { NotYet, promote } from './engine.ts';
 import { findPlace, RESTART } from './find-place.ts';
 import { followMove } from './follow-move.ts';
-import { isCopy, recordHome } from './home.ts';
-import { forgetPeers } from './known-peers.ts';
+import { homeUrls, isCopy, recordHome } from './home.ts';
+import { forgetPeers, isJoining } from './known-peers.ts';
 import { watchStart } from './watch-start.ts';
 
 export class HealRoute implements Route {
@@ -29,11 +31,12 @@ export class HealRoute implements Route {
   async next(context: AttemptContext<Instance>): Promise<Attempt> {
     const parts = this.#parts;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
-    const watch = watchStart(parts, context.fail);
+    const watch = watchStart(parts, context);
     let isFollowing = origin.identity !== undefined;
     const onOpened = (identity: OpenedIdentity): void => {
       watch.begin(identity);
-      if (!isFollowing) void followMove(parts, identity.memberId, context.instance, context.signal);
+      if (!isFollowing)
+        void followMove(parts, identity.memberId, homeUrls(parts), context.instance, context.signal);
       isFollowing = true;
     };
     return {
@@ -43,8 +46,8 @@ export class HealRoute implements Route {
       },
       complete: async (learner) => {
         watch.end();
-        forgetPeers(parts.disk, parts.paths);
-        recordHome(parts);
+        const listed = learner.member.membership.member(learner.member.memberId)?.peerURLs ?? [];
+        recordHome(parts, sharesUrl(listed, parts.peerURLs) ? parts.peerURLs : undefined);
         const paths = setAsideDirectories(parts.disk, parts.paths);
         if (paths.length > 0) {
           const { freeBytes } = parts.disk.space(parts.paths.dataDir);
@@ -53,11 +56,18 @@ export class HealRoute implements Route {
             'free-bytes': freeBytes,
           });
         }
-        if (!learner.member.isLearner()) return;
+        if (!learner.member.isLearner()) return forgetPeers(parts);
+        if (!isJoining(parts)) {
+          const command = `etcdctl member promote ${hex64(learner.member.memberId)}`;
+          return parts.logger.info(
+            `self-heal: this member was added as a learner, and stays one until "${command}"`,
+          );
+        }
         let requests = 0;
         await promote(parts, learner, new RetryPacer(parts), context.signal, () =>
           this.#requestPromotion(learner.member, requests++),
         );
+        forgetPeers(parts);
         parts.logger.info('self-heal: joined the cluster as a voting member', {
           'local-member-id': hex64(learner.member.memberId),
         });
@@ -79,6 +89,10 @@ export class HealRoute implements Route {
       if (this.#whenRemoved === 'wait') await this.#idle(signal);
       throw failure;
     }
+    if (unusable?.trouble === 'damaged log' && lacksWalDirectory(parts.disk, parts.paths))
+      throw new FatalError(
+        `the WAL directory ${parts.paths.walDir} is missing, and its disk may not be mounted; nothing was changed. If the WAL is lost, create the empty directory, and this member replaces itself`,
+      );
     if (unusable === undefined && hasData(parts.disk, parts.paths))
       return { ...RESTART, isCopy: isCopy(parts), lacksStore: lacksStore(parts.disk, parts.paths) };
     return findPlace(parts, unusable, signal);

@@ -1,31 +1,50 @@
-// The file `member/home`: how the file system identifies the directory in which this member last served. A directory that was
-// renamed, or mounted on another host, keeps that identity. A copy of its files does not, and its original may still be in use.
-import { statSync } from 'node:fs';
-import { DiskError, joinPath, readWholeFile, utf8Bytes, utf8Text, writeFileDurably } from '@quorate/base';
-import type { DataPaths } from '../../datadir/data-dir.ts';
+// The file `member/home`: where this member last served. Its first line is how the file system identifies the directory. One that
+// was renamed, or mounted on another host, keeps that identity. A copy does not, and its original may still be in use. The second
+// line has the peer URLs on which the flags and the cluster last agreed.
+import { type BigIntStats, statSync } from 'node:fs';
+import { DiskError, joinPath } from '@quorate/base';
+import { sideFile } from '../../datadir/side-files.ts';
 import type { HealParts } from '../parts.ts';
 
 type Parts = Pick<HealParts, 'disk' | 'paths' | 'logger' | 'identifyDirectory'>;
+type Stat = (path: string) => Pick<BigIntStats, 'ino' | 'birthtimeNs' | 'ctimeNs'> | undefined;
 
-export const homePath = ({ memberDir }: DataPaths): string => joinPath(memberDir, 'home');
+const UNKNOWN = '0';
 
-/** The device number is left out, because it changes when a disk is attached elsewhere. */
-export function identifyDirectory(path: string): string {
-  const found = statSync(path, { bigint: true, throwIfNoEntry: false });
-  return `${found?.ino} ${found?.birthtimeNs}`;
+/**
+ * The inode number and the birth time. Where there is no birth time, Node.js reports zero or the change time, and the inode number
+ * of `snap` stands in. The device number is left out, because it changes when a disk is attached elsewhere.
+ */
+export function identifyDirectory(
+  memberDir: string,
+  stat: Stat = (path) => statSync(path, { bigint: true, throwIfNoEntry: false }),
+): string {
+  const { ino = 0n, birthtimeNs = 0n, ctimeNs } = stat(memberDir) ?? {};
+  const birth = birthtimeNs > 0n && birthtimeNs !== ctimeNs ? birthtimeNs : UNKNOWN;
+  return `${ino} ${birth} ${stat(joinPath(memberDir, 'snap'))?.ino ?? UNKNOWN}`;
 }
 
-/** False for data of an earlier release, which has no record. */
+/** Compares the numbers that are known on both sides. False for data of 0.3 or earlier, which has no record. */
 export function isCopy(parts: Parts): boolean {
-  const recorded = recordedHome(parts);
-  return recorded !== undefined && recorded !== presentHome(parts);
+  const recorded = fileOf(parts).lines()[0]?.split(' ') ?? [];
+  const present = parts.identifyDirectory?.(parts.paths.memberDir).split(' ') ?? [];
+  return recorded.some(
+    (value, at) => value !== UNKNOWN && ![value, UNKNOWN].includes(present[at] ?? UNKNOWN),
+  );
 }
 
-export function recordHome(parts: Parts): void {
-  const home = presentHome(parts);
-  if (home === undefined || home === recordedHome(parts)) return;
+/** Empty if they are not recorded. */
+export function homeUrls(parts: Parts): string[] {
+  return fileOf(parts).lines()[1]?.split(',') ?? [];
+}
+
+/** @param agreedUrls undefined to keep the recorded ones */
+export function recordHome(parts: Parts, agreedUrls: readonly string[] | undefined): void {
+  const directory = parts.identifyDirectory?.(parts.paths.memberDir);
+  if (directory === undefined) return;
   try {
-    writeFileDurably(parts.disk, homePath(parts.paths), [utf8Bytes(`${home}\n`)]);
+    const text = `${directory}\n${agreedUrls ?? homeUrls(parts)}\n`;
+    if (text !== fileOf(parts).read()) fileOf(parts).write(text);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     parts.logger.warn('self-heal: cannot record the identity of the data directory', {
@@ -34,9 +53,4 @@ export function recordHome(parts: Parts): void {
   }
 }
 
-const presentHome = (parts: Parts): string | undefined => parts.identifyDirectory?.(parts.paths.memberDir);
-
-function recordedHome({ disk, paths }: Parts): string | undefined {
-  const path = homePath(paths);
-  return disk.stat(path) === undefined ? undefined : utf8Text(readWholeFile(disk, path)).trim();
-}
+const fileOf = ({ disk, paths }: Parts) => sideFile(disk, paths, 'home');

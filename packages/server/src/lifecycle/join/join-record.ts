@@ -1,9 +1,11 @@
 // The record of an unfinished --join: an empty file, `joining-<cluster ID>-<member ID>`, in the data directory. It is
 // created only where there is no member data, so while it exists, all data there belongs to that join.
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { hex64, nodeDisk } from '@quorate/base';
 import type { DataPaths } from '../../datadir/data-dir.ts';
+import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 
 export interface JoinRecord {
   readonly clusterId: bigint;
@@ -13,8 +15,8 @@ export interface JoinRecord {
 const RECORD_NAME = /^joining-([0-9a-f]+)-([0-9a-f]+)$/;
 
 const list = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : []);
-const recordPath = ({ dataDir }: DataPaths, { clusterId, memberId }: JoinRecord): string =>
-  join(dataDir, `joining-${hex64(clusterId)}-${hex64(memberId)}`);
+const fileOf = (paths: DataPaths, { clusterId, memberId }: JoinRecord): SideFile =>
+  sideFile(nodeDisk, paths, 'joining', `-${hex64(clusterId)}-${hex64(memberId)}`);
 
 export function readJoinRecord({ dataDir }: DataPaths): JoinRecord | undefined {
   const match = list(dataDir)
@@ -24,15 +26,12 @@ export function readJoinRecord({ dataDir }: DataPaths): JoinRecord | undefined {
 }
 
 export function writeJoinRecord(paths: DataPaths, record: JoinRecord): void {
-  writeFileSync(recordPath(paths, record), '', { mode: 0o600, flush: true });
-  nodeDisk.syncDirectory(paths.dataDir);
+  fileOf(paths, record).write('');
 }
 
 export function deleteJoinRecord(paths: DataPaths): void {
   const record = readJoinRecord(paths);
-  if (record === undefined) return;
-  rmSync(recordPath(paths, record));
-  nodeDisk.syncDirectory(paths.dataDir);
+  if (record !== undefined) fileOf(paths, record).remove();
 }
 
 export function hasStoredData({ snapDir }: DataPaths): boolean {

@@ -1,23 +1,32 @@
-// The file `self-heal-peers`: one line of peer URLs for each member of the cluster that this member is joining. Once the former
-// identity is removed, nobody dials this member, and after a crash its --initial-cluster alone might let it found a cluster.
-import { type Disk, joinPath, readWholeFile, utf8Bytes, utf8Text, writeFileDurably } from '@quorate/base';
-import type { DataPaths } from '../../datadir/data-dir.ts';
+// The file `self-heal-peers`, which exists from the first step of an automatic join until the promotion. It has a line of peer URLs
+// for this process and for each member. Once the former identity is removed, nobody dials this member, and after a crash its
+// --initial-cluster alone might let it found a cluster. Every function throws DiskError.
+import { sideFile } from '../../datadir/side-files.ts';
+import { sharesUrl } from '../../evidence/authority.ts';
+import type { HealParts } from '../parts.ts';
 
-const pathOf = ({ dataDir }: DataPaths): string => joinPath(dataDir, 'self-heal-peers');
+type Parts = Pick<HealParts, 'disk' | 'paths' | 'peerURLs'>;
 
-/** @throws DiskError */
-export function rememberPeers(disk: Disk, paths: DataPaths, peers: readonly (readonly string[])[]): void {
-  writeFileDurably(disk, pathOf(paths), [utf8Bytes(peers.map((urls) => `${urls}\n`).join(''))]);
+const fileOf = ({ disk, paths }: Parts) => sideFile(disk, paths, 'self-heal-peers');
+
+export function rememberPeers(parts: Parts, peers: readonly (readonly string[])[]): void {
+  const text = [parts.peerURLs, ...peers].map((urls) => `${urls}\n`).join('');
+  if (text !== fileOf(parts).read()) fileOf(parts).write(text);
 }
 
-/** @throws DiskError */
-export function knownPeers(disk: Disk, paths: DataPaths): string[][] {
-  if (disk.stat(pathOf(paths)) === undefined) return [];
-  const lines = utf8Text(readWholeFile(disk, pathOf(paths))).split('\n');
-  return lines.filter((line) => line !== '').map((line) => line.split(','));
+/** None if the file does not name this process, because it may then have been copied from another cluster. */
+export function knownPeers(parts: Parts): string[][] {
+  const peers = fileOf(parts)
+    .lines()
+    .map((line) => line.split(','));
+  return sharesUrl(peers.flat(), parts.peerURLs) ? peers : [];
 }
 
-/** @throws DiskError */
-export function forgetPeers(disk: Disk, paths: DataPaths): void {
-  if (disk.stat(pathOf(paths)) !== undefined) disk.remove(pathOf(paths));
+/** Whether a learner at this member's peer URL is its own addition, and not an operator's. */
+export function isJoining(parts: Parts): boolean {
+  return fileOf(parts).exists();
+}
+
+export function forgetPeers(parts: Parts): void {
+  fileOf(parts).remove();
 }

@@ -1,25 +1,41 @@
 // Asks the configured peers about a member that does not become ready. The members that its own log names may all have been
 // replaced, and then nobody would tell it that it was removed or superseded.
+
 import { readHistory } from '@quorate/storage';
 import type { OpenedIdentity } from '../../contracts/healing.ts';
+import { isRestoredMinority, restoredMinorityAdvice } from '../../evidence/authority.ts';
 import { START_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { HealParts } from '../parts.ts';
-import { judgeStart } from './decide.ts';
+import type { AttemptContext, Instance } from '../route.ts';
+import { judgeStart } from './judge-start.ts';
 
 export interface StartWatch {
   begin(identity: OpenedIdentity): void;
   end(): void;
 }
 
-export function watchStart(parts: HealParts, fail: (error: unknown) => void): StartWatch {
+export function watchStart(parts: HealParts, { fail, instance }: AttemptContext<Instance>): StartWatch {
   const { clock, disk, paths, network } = parts;
   let state: 'idle' | 'watching' | 'over' = 'idle';
   const look = async (identity: OpenedIdentity): Promise<void> => {
     const { others, ownUrls } = await network.seeds();
     const standings = await Promise.all(others.map((urls) => network.ask(urls)));
     const history = readHistory(disk, paths.memberDir)?.history;
-    const error = judgeStart({ ...identity, history, peerURLs: ownUrls }, standings);
-    if (error !== undefined && state === 'watching') fail(error);
+    if (state !== 'watching') return;
+    const stored = instance()?.member.membership.members() ?? [];
+    const configured = [ownUrls, ...others].map((peerURLs) => ({
+      peerURLs,
+      clientURLs: [],
+      isLearner: false,
+    }));
+    const own = { ...identity, history, members: stored.length > 0 ? stored : configured };
+    const error = judgeStart(own, standings);
+    if (error !== undefined) return fail(error);
+    const stray = others.find((urls, at) => {
+      const standing = standings[at];
+      return standing?.kind === 'member' && isRestoredMinority(standing, urls, own);
+    });
+    parts.state.advise(stray && restoredMinorityAdvice(stray));
   };
   const lookLater = (identity: OpenedIdentity): void => {
     clock.setTimer(START_WATCH_INTERVAL_MS, () => {

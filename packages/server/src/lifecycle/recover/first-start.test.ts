@@ -54,11 +54,13 @@ async function firstStart(t: TestContext, peer: Standing): Promise<string | unde
     clock: systemClock,
     logger: silentLogger,
     paths,
+    peerURLs: ['a'],
+    listed: [],
     signal: new AbortController().signal,
     inquirer: { members: async () => undefined },
     ask: async () => peer,
   };
-  return checkFirstStart(parts, members.slice(0, 1), []).then(
+  return checkFirstStart(parts, members.slice(0, 1)).then(
     () => undefined,
     ({ reason }) => {
       assert.throws(() => expectNotSuperseded(nodeDisk, paths.memberDir), { reason });

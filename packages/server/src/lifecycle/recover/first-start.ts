@@ -1,13 +1,16 @@
 // The first start after a recovery or a restore. The members of the old history give way to the new one, so it must not begin
 // while they hold more, or while another survivor has begun one too. A refusal is remembered, because a later start could
 // pass by luck, for example while one of them reboots.
-import { type Clock, type Disk, joinPath, readWholeFile, utf8Text } from '@quorate/base';
+
+import { type Clock, type Disk, joinPath } from '@quorate/base';
 import { type History, readHistory } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, describeMemberFiles, hasSeparateWal } from '../../datadir/data-dir.ts';
-import { markSuperseded, supersededPath } from '../../datadir/superseded.ts';
+import { sideFile, sidePath } from '../../datadir/side-files.ts';
+import { markSuperseded } from '../../datadir/superseded.ts';
+import { sharesUrl } from '../../evidence/authority.ts';
 import { objectionTo, permit, type Step } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
 import { comparePositions, mayHold } from '../../evidence/log-position.ts';
@@ -16,13 +19,17 @@ import { WrongHistoryError } from '../../membership/wrong-history.ts';
 import { rememberPeers } from '../join/known-peers.ts';
 import { SURVEY_INTERVAL_MS } from '../limits.ts';
 import { type Inquirer, runningQuorum, urlsOf } from './running-quorum.ts';
-import { formerPeersPath, survivorPosition } from './survivor-position.ts';
+import { survivorPosition } from './survivor-position.ts';
 
 export interface FirstStartParts {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly paths: DataPaths;
+  /** --initial-advertise-peer-urls */
+  readonly peerURLs: readonly string[];
+  /** The peer URLs of --initial-cluster, which are all that a restored member knows of the old cluster. */
+  readonly listed: readonly string[];
   readonly inquirer: Inquirer;
   readonly signal: AbortSignal;
   /** Never rejects. */
@@ -37,23 +44,22 @@ interface FormerPeer {
 /**
  * Does nothing unless the member was recovered or restored and has not run since. The peer port must already report this
  * member's `SurvivorPosition`: then at least one of two survivors that start together sees the other.
- * @param listed the peer URLs of --initial-cluster, which are all that a restored member knows of the old cluster
  * @throws WrongHistoryError, DiskError (rejects); the signal's reason
  */
 export async function checkFirstStart(
   parts: FirstStartParts,
   members: readonly ClusterMember[],
-  listed: readonly string[],
 ): Promise<void> {
-  const { disk, paths, logger } = parts;
-  const path = formerPeersPath(paths);
-  const isRecovered = disk.stat(path) !== undefined;
+  const { disk, paths, logger, listed } = parts;
+  const file = sideFile(disk, paths, 'former-peers');
+  const isRecovered = file.exists();
   const history = readHistory(disk, paths.memberDir)?.history;
   if (!isRecovered && (history?.kind !== 'restored' || history.id !== undefined)) return;
-  const own = urlsOf(members);
-  const former = isRecovered ? utf8Text(readWholeFile(disk, path)).split('\n').filter(Boolean) : [];
+  // A restore without its flags stores a default peer URL, by which the old cluster does not know this host.
+  const own = [...urlsOf(members), ...parts.peerURLs];
+  const former = file.lines();
   const position = survivorPosition(disk, paths);
-  const others = former.filter((url) => !own.includes(url));
+  const others = ownFormerPeers(parts, former).filter((url) => !own.includes(url));
   const [majority, peers] = await Promise.all([
     runningQuorum(parts.inquirer, own, [...former, ...listed]),
     position === undefined ? [] : surveyFormerPeers(parts, position, others),
@@ -66,9 +72,15 @@ export async function checkFirstStart(
   if (objection !== undefined) refuse(parts, isRecovered ? 'recovered' : 'restored', objection);
   if (position !== undefined) checkSiblings(parts, position, history, peers);
   permit(logger, step);
-  if (!isRecovered) return;
-  disk.remove(path);
-  disk.syncDirectory(paths.memberDir);
+  file.remove();
+}
+
+/** The stored peers that belong to this process's cluster. At another address, they may be those of a cluster that it was copied from. */
+export function ownFormerPeers(
+  { peerURLs, listed }: Pick<FirstStartParts, 'peerURLs' | 'listed'>,
+  former: readonly string[],
+): readonly string[] {
+  return sharesUrl(former, peerURLs) ? former : former.filter((url) => listed.includes(url));
 }
 
 /** Waits while a survivor with a worse log is still deciding: it either gives way, or has not seen this one and starts. */
@@ -128,12 +140,12 @@ function checkSiblings(
 
 /** Records that the survivor at `url` has every write of this one. @throws DiskError */
 export function giveWayTo(
-  parts: Pick<FirstStartParts, 'disk' | 'paths' | 'logger'>,
+  parts: Pick<FirstStartParts, 'disk' | 'paths' | 'logger' | 'peerURLs'>,
   url: string,
 ): WrongHistoryError {
   permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [url] });
   // --initial-cluster may not list it, and it dials nobody.
-  rememberPeers(parts.disk, parts.paths, [[url]]);
+  rememberPeers(parts, [[url]]);
   const error = new WrongHistoryError(
     'sibling',
     `another survivor was recovered too (${url}), and has every write of this one. This member's data is unchanged. To rejoin, start it with --self-heal, or move ${describeMemberFiles(parts.paths)} aside and use --join`,
@@ -160,7 +172,7 @@ function refuse({ disk, paths }: FirstStartParts, kind: 'recovered' | 'restored'
     'refused',
     `this member was ${kind}, but ${objection}. It will not start until you decide.${undo} ` +
       `To keep their data, move ${describeMemberFiles(paths)} aside and start this member with --self-heal, or remove it from the cluster and use --join. ` +
-      `To replace their data with this member's, stop them, delete ${supersededPath(memberDir)} and start this member first`,
+      `To replace their data with this member's, stop them, delete ${sidePath(paths, 'superseded')} and start this member first`,
   );
   markSuperseded(disk, memberDir, error);
   throw error;

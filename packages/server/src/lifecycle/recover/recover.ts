@@ -17,10 +17,9 @@ import { readLog } from '../../datadir/read-log.ts';
 import {
   type RecoveryRecord,
   readRecoveryRecord,
-  removeRecoveryRecord,
   writeRecoveryRecord,
 } from '../../datadir/recovery-record.ts';
-import { supersededPath } from '../../datadir/superseded.ts';
+import { sideFile } from '../../datadir/side-files.ts';
 import { contentsOf } from '../../evidence/sibling-rules.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { storedMembers } from '../../membership/cluster.ts';
@@ -82,8 +81,8 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery |
   } finally {
     read.wal.close();
   }
-  disk.removeTree(supersededPath(paths.memberDir));
-  removeRecoveryRecord(disk, paths);
+  sideFile(disk, paths, 'superseded').remove();
+  sideFile(disk, paths, 'recovering').remove();
   return { copy, revision };
 }
 

@@ -1,16 +1,17 @@
 // The members of an old history give way to a recovered or restored one, even if they have a quorum, and the writes that only
 // they acknowledged would vanish. So the new history must not begin while that quorum runs. See ../../member/history/DESIGN.md.
-import { type Disk, FatalError, utf8Bytes, utf8Text, writeFileDurably } from '@quorate/base';
+
+import { type Disk, FatalError, utf8Text } from '@quorate/base';
 import { clientTls } from '@quorate/tls';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { ClusterInquirer, RemoteCluster } from '../../contracts/remote-cluster.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
+import { sideFile } from '../../datadir/side-files.ts';
 import { parseMemberContext } from '../../membership/cluster-member.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
 import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { askStanding } from '../../peer/requests/healing.ts';
-import { formerPeersPath } from './survivor-position.ts';
 
 /** A frozen or unreachable member delays the check by this much. */
 const ASK_TIMEOUT_MS = 3000;
@@ -84,6 +85,6 @@ export async function checkQuorumIsLost(memberId: bigint, records: readonly Uint
 
 /** A recovery that continues keeps the first list, because it may have removed members since. @throws DiskError */
 export function recordFormerPeers(disk: Disk, paths: DataPaths, members: readonly ClusterMember[]): void {
-  const path = formerPeersPath(paths);
-  if (disk.stat(path) === undefined) writeFileDurably(disk, path, [utf8Bytes(urlsOf(members).join('\n'))]);
+  const file = sideFile(disk, paths, 'former-peers');
+  if (!file.exists()) file.write(urlsOf(members).join('\n'));
 }

@@ -1,20 +1,22 @@
 // Survivors that could not reach each other at their first starts both serve. Neither lists the other, so Raft never brings
 // them together. A recovered member therefore keeps asking its former peers for as long as it is the only voter.
+
 import { DiskError, type Timer } from '@quorate/base';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { describeMemberFiles } from '../../datadir/data-dir.ts';
-import { markSuperseded, supersededPath } from '../../datadir/superseded.ts';
+import { sidePath } from '../../datadir/side-files.ts';
+import { markSuperseded } from '../../datadir/superseded.ts';
 import { permit } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
 import { contentsOf, siblingVerdict } from '../../evidence/sibling-rules.ts';
 import { rescueAdvice, WrongHistoryError } from '../../membership/wrong-history.ts';
 import { rememberPeers } from '../join/known-peers.ts';
 import { SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
-import { type FirstStartParts, giveWayTo } from './first-start.ts';
+import { type FirstStartParts, giveWayTo, ownFormerPeers } from './first-start.ts';
 import { survivorPosition } from './survivor-position.ts';
 
-type Parts = Pick<FirstStartParts, 'disk' | 'clock' | 'logger' | 'paths' | 'ask'>;
+type Parts = Omit<FirstStartParts, 'inquirer' | 'signal'>;
 type Watched = MemberApi & HasAgreement & { reportFailure(cause: unknown): void };
 
 /** Does nothing unless a recovery of this data directory began the member's history. @returns the function that ends it */
@@ -30,7 +32,7 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
   const look = async (): Promise<void> => {
     if (!isAlone()) return;
     const listed = member.membership.members().flatMap(({ peerURLs }) => peerURLs);
-    const urls = position.peers.filter((url) => !listed.includes(url));
+    const urls = ownFormerPeers(parts, position.peers).filter((url) => !listed.includes(url));
     const peers = await Promise.all(urls.map(async (url) => ({ url, standing: await ask([url]) })));
     if (isOver || member.isStopping() || !isAlone()) return;
     // In the turn in which the member fails, so that no write comes in between.
@@ -74,15 +76,15 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
 }
 
 /** @throws DiskError */
-function stopFor({ disk, paths, logger }: Parts, url: string): WrongHistoryError {
+function stopFor({ disk, paths, logger, peerURLs }: Parts, url: string): WrongHistoryError {
   permit(logger, { step: 'give way', reason: 'refused', witnesses: [url] });
   const error = new WrongHistoryError(
     'refused',
     `another survivor was recovered too and is serving (${url}), and this member may have the only copy of acknowledged writes. ` +
       `This member's data is unchanged. ${rescueAdvice(paths)} Then move ${describeMemberFiles(paths)} aside, and start this member with --self-heal or --join. ` +
-      `To keep this member's data instead, stop the other cluster, move its data directories aside, and delete ${supersededPath(paths.memberDir)}`,
+      `To keep this member's data instead, stop the other cluster, move its data directories aside, and delete ${sidePath(paths, 'superseded')}`,
   );
-  rememberPeers(disk, paths, [[url]]);
+  rememberPeers({ disk, paths, peerURLs }, [[url]]);
   markSuperseded(disk, paths.memberDir, error);
   return error;
 }

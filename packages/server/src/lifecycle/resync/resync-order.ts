@@ -1,8 +1,8 @@
 // The record that tells the next start to resync the store, and from which members. It stays in the data directory from the
 // decision until the new store is in place. The file keeps its released name, refill.json.
-import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { FatalError, hex64, nodeDisk, writeFileDurably } from '@quorate/base';
+
+import { FatalError, hex64, nodeDisk } from '@quorate/base';
+import { SideFile, sidePath } from '../../datadir/side-files.ts';
 import { parseHexId } from '../../membership/cluster-member.ts';
 
 export interface ResyncOrder {
@@ -21,10 +21,8 @@ export interface OtherMember {
   readonly isSource: boolean;
 }
 
-const NAME = 'refill.json';
-
 export function orderPath(memberDir: string): string {
-  return join(memberDir, NAME);
+  return sidePath({ memberDir }, 'refill.json');
 }
 
 /** Durable when it returns. */
@@ -32,14 +30,15 @@ export function writeOrder(path: string, order: ResyncOrder): void {
   const text = JSON.stringify(order, (_key, value: unknown) =>
     typeof value === 'bigint' ? hex64(value) : value,
   );
-  writeFileDurably(nodeDisk, path, [Buffer.from(`${text}\n`)]);
+  new SideFile(nodeDisk, path).write(`${text}\n`);
 }
 
 /** Undefined when there is none. @throws FatalError when it cannot be read */
 export function readOrder(path: string): ResyncOrder | undefined {
-  if (!existsSync(path)) return undefined;
   try {
-    const value = JSON.parse(readFileSync(path, 'utf8')) as OrderFile;
+    const text = new SideFile(nodeDisk, path).read();
+    if (text === undefined) return undefined;
+    const value = JSON.parse(text) as OrderFile;
     return {
       memberId: parseHexId(value.memberId),
       clusterId: parseHexId(value.clusterId),
@@ -56,8 +55,7 @@ export function readOrder(path: string): ResyncOrder | undefined {
 }
 
 export function removeOrder(path: string): void {
-  rmSync(path, { force: true });
-  nodeDisk.syncDirectory(dirname(path));
+  new SideFile(nodeDisk, path).remove();
 }
 
 interface OrderFile {

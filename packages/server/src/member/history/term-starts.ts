@@ -1,18 +1,11 @@
 // Where each term of the committed log began. Unlike the entries, this outlives compaction, in the file `member/terms`. A reverted
 // majority must elect a leader, so every fork begins a term at an index where the other side has none, or with another request.
-import {
-  crc32c,
-  type Disk,
-  DiskError,
-  joinPath,
-  readWholeFile,
-  replaceSmallFile,
-  utf8Bytes,
-  utf8Text,
-} from '@quorate/base';
+
+import { crc32c, type Disk, DiskError, utf8Bytes } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import { type LogPosition, parseTermStarts, type TermStart } from '../../contracts/peer-report.ts';
+import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 import { fingerprintOf } from '../../evidence/log-position.ts';
 
 export const MAX_TERM_STARTS = 10_000;
@@ -21,8 +14,7 @@ const REPORTED = 4;
 const PASSED_ON = 256;
 
 export class TermStarts {
-  readonly #disk: Disk;
-  readonly #path: string;
+  readonly #file: SideFile;
   readonly #logger: Pick<Logger, 'warn'>;
   /** Ascending, and complete from the first one up to `#end`. */
   #starts: TermStart[] = [];
@@ -32,8 +24,7 @@ export class TermStarts {
   #saving = Promise.resolve();
 
   constructor(disk: Disk, memberDir: string, logger: Pick<Logger, 'warn'>) {
-    this.#disk = disk;
-    this.#path = joinPath(memberDir, 'terms');
+    this.#file = sideFile(disk, { memberDir }, 'terms');
     this.#logger = logger;
   }
 
@@ -107,8 +98,7 @@ export class TermStarts {
     const text = JSON.stringify(this.#starts);
     this.#isSaved = true;
     try {
-      // A hung disk must not block the member's thread in the syncs.
-      await replaceSmallFile(this.#disk, this.#path, utf8Bytes(`${headerOf(historyId, text)}\n${text}\n`));
+      await this.#file.writeInBackground(`${headerOf(historyId, text)}\n${text}\n`);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#isSaved = false;
@@ -119,8 +109,8 @@ export class TermStarts {
   /** A file that is damaged, or describes another history, must not accuse a peer. */
   #read(historyId: string | undefined): TermStart[] {
     try {
-      if (historyId === undefined || this.#disk.stat(this.#path) === undefined) return [];
-      const [header, text = ''] = utf8Text(readWholeFile(this.#disk, this.#path)).split('\n');
+      if (historyId === undefined) return [];
+      const [header, text = ''] = this.#file.lines();
       return header === headerOf(historyId, text) ? parseTermStarts(JSON.parse(text)) : [];
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

@@ -7,13 +7,14 @@ import type { MemberContext } from '../member-parts.ts';
 import { TORN_TAIL_WAIT_MS, VoteGuard } from './vote-guard.ts';
 
 /** Member 1 of three, whose log ends at index 10 of term 2. */
-function setUp(doubt: number | undefined) {
+function setUp(doubt: number | undefined, transport?: unknown) {
   const clock = { elapsedMs: 0, nowMs: () => clock.elapsedMs };
   const guard = new VoteGuard({
     clock,
     logger: silentLogger,
     storage: { lastIndex: () => 10, term: () => 2 },
-    history: { doubt: { index: doubt } },
+    history: { doubt: { index: doubt }, current: { id: 'history' } },
+    transport,
     cluster: { localId: 1n, votingMembers: () => [1n, 2n, 3n].map((id) => ({ id })) },
   } as unknown as MemberContext);
   return {
@@ -51,6 +52,12 @@ test('after truncating its WAL, a member waits for all voters and votes for the 
   assert.deepEqual([votesFor(10), mayWin()], [false, false]);
   hears(3n, 11);
   assert.deepEqual([votesFor(10), votesFor(11), mayWin()], [false, true, false]);
+});
+
+test('a connected voter counts only once it has reported its log, unless it never will', () => {
+  const connected = (capabilities: string[]) =>
+    setUp(0, { activeSinceMs: () => 0, softwareOf: () => ({ capabilities }) });
+  assert.deepEqual([connected(['history']).mayWin(), connected([]).mayWin()], [false, true]);
 });
 
 test('a power cut that tears every WAL, or takes one machine for good, leaves no cluster waiting', () => {

@@ -1,5 +1,5 @@
 // What a running member does for a peer that runs --self-heal. It knows no HTTP, so the simulator calls it too.
-import { type Clock, errors } from '@quorate/base';
+import { type Clock, emptyBytes, errors, parseHex64, utf8Text } from '@quorate/base';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type {
@@ -38,6 +38,9 @@ export async function standingOf(
     history: member.agreement?.history(),
     memberId: member.memberId,
     committed: member.agreement?.committed?.(),
+    removed: member.backend
+      .range('members_removed', emptyBytes, undefined, 0)
+      .flatMap(({ key }) => parseHex64(utf8Text(key)) ?? []),
     hasQuorum,
     isPristine: member.isPristine(),
     recovery: recovery && {

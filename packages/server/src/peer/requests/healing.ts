@@ -137,7 +137,7 @@ function jsonOf({ status, body }: PeerAnswer): unknown {
 }
 
 function parseStanding(value: Fields): Standing {
-  const { kind, token, founds, memberId } = value;
+  const { kind, token, founds, memberId, removed } = value;
   const recovery = parseSurvivorPosition(value['recovery']);
   if (kind === 'waiting' && typeof token === 'string')
     return {
@@ -159,6 +159,7 @@ function parseStanding(value: Fields): Standing {
     memberId: memberId === undefined ? undefined : idOf(memberId),
     committed: parsePosition(value['committed']),
     recovery,
+    removed: removed === undefined ? undefined : stringsOf(removed).map(idOf),
   };
 }
 

@@ -155,7 +155,7 @@ export class Machine {
       random: new Draw(world.seed, `healer ${node.name}`, this.#processes++).random,
       logger: this.#logger(),
       network: new SimHealNetwork(world, this),
-      identifyDirectory: () => `${node.name} ${this.#disks.indexOf(node.disk)}`,
+      identifyDirectory: () => `${node.name}:${this.#disks.indexOf(node.disk)}`,
       archiveHoldsData: async () => world.incidents.archiveHoldsData,
     };
     new Supervisor({

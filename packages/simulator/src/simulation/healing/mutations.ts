@@ -187,7 +187,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a refused recovery is not remembered',
     '../datadir/superseded',
-    'if (disk.stat(path) === undefined)',
+    'if (!file.exists())',
     'if (true)',
     'recoverTooEarly',
   ),

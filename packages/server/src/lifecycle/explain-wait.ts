@@ -1,0 +1,60 @@
+// Says for whom and for what a member waits between its start and serving. Its client ports are closed then, so the lifecycle's reason
+// and the log are all that an operator has.
+import { hex64, type Timer } from '@quorate/base';
+import type { HasAgreement } from '../contracts/agreement.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { MemberApi } from '../contracts/member-api.ts';
+import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
+import type { HealParts } from './parts.ts';
+
+type Waiter = Pick<MemberApi, 'memberId' | 'membership' | 'leaderId'> & HasAgreement;
+
+export interface PeerLinks {
+  /** The members that a joining member was told of, before its log names any. */
+  readonly remotes: readonly ClusterMember[];
+  isConnected(id: bigint): boolean;
+}
+
+const nameOf = ({ id, name, peerURLs }: ClusterMember): string => `${name || hex64(id)} (${peerURLs})`;
+
+export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks): string {
+  const stored = member.membership.members();
+  const members = stored.length > 0 ? stored : remotes;
+  if (member.leaderId() !== 0n) {
+    const leader = members.find(({ id }) => id === member.leaderId());
+    return `catching up with the leader ${leader ? nameOf(leader) : hex64(member.leaderId())}`;
+  }
+  if (members.length === 0) return 'waiting for a leader to connect to this member';
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const absent = voters.flatMap((voter) => {
+    if (member.agreement?.isForeign(voter.id)) return [`${nameOf(voter)} has another history`];
+    return voter.id === member.memberId || isConnected(voter.id) ? [] : [`${nameOf(voter)} is not connected`];
+  });
+  const quorum = (voters.length >> 1) + 1;
+  const what =
+    voters.length - absent.length < quorum
+      ? `a quorum of ${quorum} of the ${voters.length} voters`
+      : 'the election of a leader';
+  return [`waiting for ${what}`, ...absent].join('; ');
+}
+
+/** @returns the function that ends it */
+export function explainWait(
+  { clock, logger, state }: Pick<HealParts, 'clock' | 'logger' | 'state'>,
+  member: Waiter,
+  links: PeerLinks,
+): () => void {
+  const startedMs = clock.nowMs();
+  let logged = { reason: '', atMs: startedMs };
+  const explain = (): void => {
+    state.explain(describeWait(member, links));
+    const [{ reason }, atMs] = [state, clock.nowMs()];
+    if (atMs - logged.atMs >= (reason === logged.reason ? REMINDER_INTERVAL_MS : QUIET_WAIT_MS)) {
+      logger.warn('this member does not serve clients yet', { reason });
+      logged = { reason, atMs };
+    }
+    timer = clock.setTimer(EXPLAIN_INTERVAL_MS, explain);
+  };
+  let timer: Timer = clock.setTimer(EXPLAIN_INTERVAL_MS, explain);
+  return () => timer.cancel();
+}

@@ -1,0 +1,77 @@
+import type { FoundedCluster, History } from '@quorate/storage';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { MemberStanding, Standing, UnusableData } from '../../contracts/healing.ts';
+import type { Step } from '../../evidence/gate.ts';
+
+export interface Peer {
+  readonly urls: readonly string[];
+  /**
+   * `own`: this member's URLs. `founder`: in the configuration. `learned`: has dialled this member, or is listed by such a peer.
+   * `hearsay`: named only by data that may have been copied from another cluster. It is asked, but never joined.
+   */
+  readonly role: 'own' | 'founder' | 'learned' | 'hearsay';
+  readonly standing: Standing;
+}
+
+export interface RunningPeer extends Peer {
+  readonly standing: MemberStanding;
+}
+
+export interface Observation {
+  readonly name: string;
+  readonly token: string;
+  /** Why this member's data cannot be used. Undefined if it has none. */
+  readonly unusable: UnusableData | undefined;
+  /** The history of that data, if it is known. */
+  readonly history: History | undefined;
+  /** The member to which that data belongs, if it is known. */
+  readonly formerId?: bigint | undefined;
+  /** An automatic join of this data directory is unfinished. */
+  readonly isJoining?: boolean;
+  /** --initial-cluster-state is `existing`. */
+  readonly wasAdded?: boolean;
+  /** The member that last served in that directory. Undefined for a copy. */
+  readonly diskOwner?: bigint | undefined;
+  /** The file that shows that data to be a copy. */
+  readonly homePath?: string;
+  /** The clusters whose members have dialled this process. */
+  readonly dialledBy?: readonly bigint[];
+  /** The cluster that the configuration describes, or the reason why this member cannot found one. */
+  readonly plan: FoundedCluster | string;
+  readonly peers: readonly Peer[];
+  /** The survey that ended before this one began. */
+  readonly previous: readonly Peer[];
+  /** Whether the members of an existing cluster have had time to dial this one. */
+  readonly hasListened: boolean;
+  /** Whether members that were started together with this one have had time to elect a leader. */
+  readonly hasWaited?: boolean;
+  readonly archive: 'unknown' | 'empty' | 'holds data';
+}
+
+export type Removal = Extract<Step, { step: 'remove a member' }>;
+
+export type Decision =
+  | { readonly action: 'found'; readonly cluster: FoundedCluster; readonly foundedWith: readonly string[] }
+  /** Remove `replaces` through one of `via`, then join as a learner. */
+  | {
+      readonly action: 'join';
+      readonly via: readonly RunningPeer[];
+      readonly replaces: readonly Removal[];
+      readonly setAside: Step;
+    }
+  /** Start as a member that an operator has added. */
+  | {
+      readonly action: 'take place';
+      readonly via: RunningPeer;
+      readonly place: ClusterMember;
+      readonly setAside?: Step;
+    }
+  /** Start on the data again. */
+  | { readonly action: 'restart'; readonly proof?: Step }
+  | { readonly action: 'inspect archive' }
+  | { readonly action: 'survey again' }
+  | { readonly action: 'wait' | 'exit'; readonly reason: string };
+
+export function ownUrlsOf({ peers }: Observation): string[] {
+  return peers.flatMap(({ role, urls }) => (role === 'own' ? urls : []));
+}
