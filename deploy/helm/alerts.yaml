@@ -70,6 +70,13 @@ groups:
           summary: "{{ $labels.instance }} and a peer hold different data."
           description: Run etcdctl doctor, and replace the member that differs if it does not resync.
 
+      - alert: QuorateGoMemberDiffers
+        expr: quorate_go_member_differs{job=~"quorate.*"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} and the Go etcd member {{ $labels.member }} hold different keys."
+          description: Neither is proven right. Save a snapshot of each member before you replace one, and run etcdctl doctor.
+
       - alert: QuorateForeignHistory
         expr: quorate_history_foreign_peers{job=~"quorate.*"} > 0
         for: 5m

@@ -23,6 +23,7 @@ import type {
 import type { Lease } from '../lease/lease.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
+import type { GoRelease } from '../membership/go-release.ts';
 import { CHECKPOINT_PERSIST_VERSION } from '../membership/version.ts';
 import type { Alarms } from './alarms.ts';
 import type { LogOp } from './internal-op.ts';
@@ -46,6 +47,7 @@ export interface ApplierOptions {
   readonly alarms: Alarms;
   readonly cluster: Cluster;
   readonly quota: Quota;
+  readonly goRelease: GoRelease;
   readonly auth: AuthApplier;
   /** Keep lease checkpoints on disk whatever the cluster version. */
   readonly persistLeaseCheckpoints: boolean;
@@ -91,6 +93,7 @@ export class Applier {
   readonly #alarms: Alarms;
   readonly #cluster: Cluster;
   readonly #quota: Quota;
+  readonly #goRelease: GoRelease;
   readonly #auth: AuthApplier;
   readonly #persistLeaseCheckpoints: boolean;
   readonly #onAlarm: (alarm: AlarmMember, raised: boolean) => void;
@@ -102,6 +105,7 @@ export class Applier {
     this.#alarms = options.alarms;
     this.#cluster = options.cluster;
     this.#quota = options.quota;
+    this.#goRelease = options.goRelease;
     this.#auth = options.auth;
     this.#persistLeaseCheckpoints = options.persistLeaseCheckpoints;
     this.#onAlarm = options.onAlarm;
@@ -148,6 +152,7 @@ export class Applier {
         return done(this.#plain('leaseCheckpoint'));
       }
       case 'alarm':
+        this.#goRelease.apply(op.requester);
         return done(this.#alarm(op.request));
       case 'clusterVersionSet':
       case 'clusterMemberAttrSet':
@@ -180,7 +185,7 @@ export class Applier {
 
   #txn(request: TxnRequest, wantResult: boolean): ApplyOutcome {
     this.#refuseWhenCorrupt();
-    if (this.#alarms.noSpace && isCapped(request)) throw errors.noSpace;
+    if (this.#alarms.noSpace && isCapped(request, this.#goRelease.rules)) throw errors.noSpace;
     const exceededQuota = this.#charge(txnCost(request));
     try {
       if (!this.#largeDeletes.isLargeTxn(request)) {

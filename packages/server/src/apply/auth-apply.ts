@@ -5,6 +5,7 @@ import type { AuthStore } from '../auth/auth-store.ts';
 import { isValidRange } from '../auth/key-ranges.ts';
 import { type LeaseKeys, type RuleSet, Rules } from '../auth/rules.ts';
 import type { SimpleTokens } from '../auth/simple-tokens.ts';
+import type { ApplyRules } from '../contracts/apply-rules.ts';
 import type { AuthResult, Requester } from '../contracts/member-api.ts';
 import type { AuthApplier } from './applier.ts';
 import type { EntryPasswords } from './entry-passwords.ts';
@@ -18,6 +19,8 @@ export interface AuthApplyOptions {
   readonly leaseKeys: LeaseKeys;
   /** Follows the cluster version. */
   readonly ruleSet: () => RuleSet;
+  /** Follows the Go members' release. */
+  readonly applyRules: () => ApplyRules;
   readonly kvRevision: () => number;
   readonly onChange: (op: LogOp) => void;
 }
@@ -25,16 +28,13 @@ export interface AuthApplyOptions {
 export class AuthApply implements AuthApplier {
   readonly #options: AuthApplyOptions;
   readonly #store: AuthStore;
-  readonly #rules: Readonly<Record<RuleSet, Rules>>;
+  readonly #rules: Rules;
 
   constructor(options: AuthApplyOptions) {
     const { store, leaseKeys } = options;
     this.#options = options;
     this.#store = store;
-    this.#rules = {
-      current: new Rules(store, leaseKeys, 'current'),
-      '3.4': new Rules(store, leaseKeys, '3.4'),
-    };
+    this.#rules = new Rules(store, leaseKeys, options.applyRules);
   }
 
   check(op: LogOp, requester: Requester | undefined): void {
@@ -54,7 +54,7 @@ export class AuthApply implements AuthApplier {
   }
 
   #denial(op: LogOp, who: Requester | undefined): EtcdError | undefined {
-    const rules = this.#rules[this.#options.ruleSet()];
+    const rules = this.#rules;
     switch (op.kind) {
       case 'put':
         return rules.put(who, op.request);
@@ -90,7 +90,7 @@ export class AuthApply implements AuthApplier {
   }
 
   #change({ kind, request }: LogOp, index: number): void {
-    const { store, tokens, passwords, ruleSet } = this.#options;
+    const { store, tokens, passwords, applyRules } = this.#options;
     switch (kind) {
       case 'authEnable':
         store.enable();
@@ -125,7 +125,7 @@ export class AuthApply implements AuthApplier {
         break;
       case 'authRoleGrantPermission':
         if (request.perm === undefined) throw errors.permissionNotGiven;
-        if (ruleSet() === 'current' && !isValidRange(request.perm)) throw errors.invalidAuthManagement;
+        if (applyRules().validatesGrants && !isValidRange(request.perm)) throw errors.invalidAuthManagement;
         store.grantPermission(request.name, request.perm);
         break;
       case 'authRoleRevokePermission':

@@ -1,5 +1,5 @@
 // Quorate up to 0.4 logged a request as its client had encoded it. Go etcd logs only its own encoding, and reads others differently:
-// up to 3.6, it takes an explicit empty `range_end` for "all keys from this one on".
+// most releases take an explicit empty `range_end` for "all keys from this one on".
 import {
   cursor,
   DecodeError,

@@ -29,12 +29,9 @@ export function txnCost(request: TxnRequest): number {
   return Math.max(opsCost(request.success), opsCost(request.failure));
 }
 
-/**
- * Whether a NOSPACE alarm keeps a txn of the log from being applied. All members have to agree on it, and etcd's do not look
- * into nested txns: what puts only there is refused before it is proposed.
- */
-export function isCapped(request: TxnRequest): boolean {
-  return request.success.some(isPut) || request.failure.some(isPut);
+/** Whether a NOSPACE alarm keeps a txn of the log from being applied. Every release refuses one that has a put at its top level. */
+export function isCapped(request: TxnRequest, { capsNestedPuts } = { capsNestedPuts: false }): boolean {
+  return capsNestedPuts ? txnCost(request) > 0 : request.success.some(isPut) || request.failure.some(isPut);
 }
 
 function isPut(op: RequestOp): boolean {

@@ -1,7 +1,7 @@
 // What a member's APIs ask about a request: who sent it, and whether that user may make it. Checks read the local auth state,
 // which is only as recent as the last applied entry. All of them pass while auth is disabled.
 import { EtcdError, errors } from '@quorate/base';
-import type { DeleteRangeRequest, PutRequest, TxnRequest } from '@quorate/proto';
+import type { DeleteRangeRequest, Permission, PutRequest, TxnRequest } from '@quorate/proto';
 import type { Requester } from '../contracts/member-api.ts';
 import { type Access, type AuthStore, ROOT } from './auth-store.ts';
 import type { Authenticator, Identified, Identity } from './authenticator.ts';
@@ -33,7 +33,7 @@ export class AccessControl {
     this.authenticator = options.authenticator;
     this.passwords = options.passwords;
     this.#store = options.store;
-    this.#rules = new Rules(options.store, options.leaseKeys, 'current');
+    this.#rules = new Rules(options.store, options.leaseKeys);
     this.#leaseIds = options.leaseIds;
   }
 
@@ -43,6 +43,11 @@ export class AccessControl {
 
   get revision(): number {
     return this.#store.revision;
+  }
+
+  /** None if the role does not exist. */
+  permissionsOf(role: string): readonly Permission[] {
+    return this.#store.findRole(role)?.keyPermission ?? [];
   }
 
   /** Calls `listener` after every change of the auth state, before the next entry is applied. Returns its remover. */

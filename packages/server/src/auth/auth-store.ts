@@ -54,6 +54,10 @@ export class AuthStore {
     return this.#users.get(name);
   }
 
+  findRole(name: string): Role | undefined {
+    return this.#roles.get(name);
+  }
+
   /** @throws EtcdError userNotFound */
   user(name: string): User {
     const user = this.#users.get(name);

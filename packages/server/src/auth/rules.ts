@@ -2,6 +2,7 @@
 // run before a proposal and again at apply.
 import { type EtcdError, emptyBytes, errors } from '@quorate/base';
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '@quorate/proto';
+import type { PermissionRules } from '../contracts/apply-rules.ts';
 import type { Requester } from '../contracts/member-api.ts';
 import type { Access, AuthStore, Grants } from './auth-store.ts';
 
@@ -11,18 +12,25 @@ export type Denial = EtcdError | undefined;
 /** The keys attached to a lease as latin-1 strings; none if the lease does not exist. */
 export type LeaseKeys = (id: bigint) => Iterable<string>;
 
-/** `3.4` reproduces the decisions of etcd 3.4.23, which checks less inside a txn. */
+/** The generation of etcd's password and token handling. */
 export type RuleSet = 'current' | '3.4';
+
+/** What a member demands of its own clients. */
+const STRICT: PermissionRules = {
+  exemptsRootFromLeaseChecks: true,
+  authorizesNestedTxns: true,
+  authorizesPutOptions: true,
+};
 
 export class Rules {
   readonly #store: AuthStore;
   readonly #leaseKeys: LeaseKeys;
-  readonly #isCurrent: boolean;
+  readonly #inForce: () => PermissionRules;
 
-  constructor(store: AuthStore, leaseKeys: LeaseKeys, ruleSet: RuleSet) {
+  constructor(store: AuthStore, leaseKeys: LeaseKeys, inForce = (): PermissionRules => STRICT) {
     this.#store = store;
     this.#leaseKeys = leaseKeys;
-    this.#isCurrent = ruleSet === 'current';
+    this.#inForce = inForce;
   }
 
   /** Ignores the requester's auth revision, as etcd does. */
@@ -65,7 +73,7 @@ export class Rules {
 
   /** Access to a lease is access to every key attached to it. */
   lease(who: Requester | undefined, id: bigint, access: Access): Denial {
-    if (this.#isCurrent && this.admin(who) === undefined) return undefined;
+    if (this.#inForce().exemptsRootFromLeaseChecks && this.admin(who) === undefined) return undefined;
     const grants = this.#grants(who);
     for (const key of this.#leaseKeys(id)) {
       if (grants instanceof Error) return grants;
@@ -88,11 +96,13 @@ export class Rules {
     if (requestRange !== undefined) return this.range(who, 'read', requestRange.key, requestRange.rangeEnd);
     if (requestDeleteRange !== undefined) return this.deleteRange(who, requestDeleteRange);
     if (requestPut !== undefined) {
-      return this.#isCurrent
+      return this.#inForce().authorizesPutOptions
         ? this.put(who, requestPut)
         : this.range(who, 'write', requestPut.key, emptyBytes);
     }
-    return requestTxn !== undefined && this.#isCurrent ? this.txn(who, requestTxn) : undefined;
+    return requestTxn !== undefined && this.#inForce().authorizesNestedTxns
+      ? this.txn(who, requestTxn)
+      : undefined;
   }
 
   #grants(who: Requester | undefined): Grants | EtcdError {

@@ -16,11 +16,12 @@ import { type PasswordHasher, Passwords } from '../auth/passwords.ts';
 import type { AuthBackend } from '../auth/records.ts';
 import type { LeaseKeys, RuleSet } from '../auth/rules.ts';
 import { SimpleTokens } from '../auth/simple-tokens.ts';
+import type { ApplyRules } from '../contracts/apply-rules.ts';
 import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
-import { parseVersion, type Version } from '../membership/version.ts';
+import { isBefore35, isDecided, parseVersion } from '../membership/version.ts';
 
 export interface AuthOptions {
   readonly settings: AuthSettings;
@@ -33,6 +34,7 @@ export interface AuthOptions {
   readonly lessor: Pick<Lessor, 'get' | 'leases'>;
   readonly cluster: Pick<Cluster, 'clusterId' | 'version'>;
   readonly log: AuthLog;
+  readonly applyRules: () => ApplyRules;
   /** The versions that members are known to run or to be limited to. They count until the cluster has decided on one. */
   readonly memberVersions: () => readonly (string | undefined)[];
 }
@@ -76,6 +78,7 @@ export function createAuth(options: AuthOptions): MemberAuth {
     passwords: entryPasswords,
     leaseKeys,
     ruleSet,
+    applyRules: options.applyRules,
     kvRevision: () => kv.revision,
     onChange: ({ kind }) => {
       if (kind === 'authEnable') logger.info('enabled authentication');
@@ -85,15 +88,6 @@ export function createAuth(options: AuthOptions): MemberAuth {
     },
   });
   return { access, applier, entryPasswords };
-}
-
-/** A new cluster reports 3.0 until its leader has heard from every member. */
-function isDecided(version: Version | undefined): version is Version {
-  return version !== undefined && !(version.major === 3 && version.minor === 0);
-}
-
-function isBefore35(version: Version | undefined): boolean {
-  return isDecided(version) && version.major === 3 && version.minor < 5;
 }
 
 function validCost(cost: number, logger: Logger): number {

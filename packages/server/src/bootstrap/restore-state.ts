@@ -11,6 +11,7 @@ import { LEASE_TICK_MS, MAX_COUNTDOWN_STEP_MS } from '../lease/limits.ts';
 import { V2_HISTORY_BYTES } from '../member/limits.ts';
 import type { MemberParts } from '../member/member-parts.ts';
 import { Cluster } from '../membership/cluster.ts';
+import { GoRelease } from '../membership/go-release.ts';
 import { withV2Snapshot } from '../snapshot/rebuild-v2.ts';
 import { BackendUsage } from './backend-usage.ts';
 import { createAuth } from './create-auth.ts';
@@ -77,7 +78,7 @@ export async function restoreState(
 export function createApplier(
   startup: Startup,
   state: RestoredState,
-): Pick<MemberParts, 'applier' | 'quota' | 'auth' | 'entryPasswords'> {
+): Pick<MemberParts, 'applier' | 'quota' | 'auth' | 'entryPasswords' | 'goRelease'> {
   const { options, settings } = startup;
   const { clock, random, logger } = options;
   const { backend, kv, lessor, cluster, alarms } = state;
@@ -85,7 +86,9 @@ export function createApplier(
   if (Number.isFinite(quota.limitBytes) && quota.limitBytes > MAX_RECOMMENDED_QUOTA_BYTES) {
     logger.warn('the quota is above the recommended limit', { 'quota-size-bytes': quota.limitBytes });
   }
+  const goRelease = new GoRelease(backend, cluster, (id) => startup.transport?.softwareOf(id));
   const auth = createAuth({
+    applyRules: () => goRelease.rules,
     settings: options.authSettings ?? {},
     hasher: options.passwordHasher,
     clock,
@@ -111,6 +114,7 @@ export function createApplier(
     alarms,
     cluster,
     quota,
+    goRelease,
     auth: options.auth ?? auth.applier,
     persistLeaseCheckpoints: settings.leaseCheckpoints,
     deleteStepKeys: options.deleteStepKeys,
@@ -122,7 +126,7 @@ export function createApplier(
       startup.member?.alarmsChanged();
     },
   });
-  return { applier, quota, auth: auth.access, entryPasswords: auth.entryPasswords };
+  return { applier, quota, goRelease, auth: auth.access, entryPasswords: auth.entryPasswords };
 }
 
 export function createLessor(startup: Startup, backend: Backend): Lessor {

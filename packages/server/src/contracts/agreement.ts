@@ -29,4 +29,8 @@ export interface Agreement {
 /** Optional, because stand-ins for a member need not have it. */
 export interface HasAgreement {
   readonly agreement?: Agreement;
+  /** Whether a peer last announced itself as Go etcd. */
+  runsGo?(id: bigint): boolean;
+  /** For each Go member that has been compared, whether its keys differ from this member's. */
+  readonly goDifferences?: Map<bigint, boolean>;
 }

@@ -9,3 +9,9 @@ export const RESYNC_ROUNDS = 5;
 export const RESYNC_PAUSE_MS = 2000;
 /** A damaged member that cannot raise its alarm, for lack of a quorum, resyncs after this many attempts. */
 export const DAMAGE_ALARM_TRIES = 5;
+/** The least pause between two comparisons with the Go members, and how long one of them may stand still behind this member. */
+export const GO_COMPARISON_MS = 60_000;
+/** Hashing reads the whole store, so the pause is at least this multiple of the time that it took. */
+export const GO_COMPARISON_PAUSE_FACTOR = 30;
+/** The pause before the first comparison, and before the one that confirms a difference. */
+export const GO_RECHECK_MS = 5000;

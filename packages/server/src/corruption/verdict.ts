@@ -11,8 +11,16 @@ export type Verdict =
   /** Too many do not answer, are somewhere else, or differ among themselves. */
   | { readonly kind: 'unclear' };
 
-/** @param members all members of the cluster, those that did not answer and ourselves included */
-export function judge(own: PeerHash, others: ReadonlyMap<bigint, PeerHash>, members: number): Verdict {
+/**
+ * @param members all members of the cluster, including this one and those that did not respond
+ * @param runsGo Go members share their faults, so together they have one vote against this member
+ */
+export function judge(
+  own: PeerHash,
+  others: ReadonlyMap<bigint, PeerHash>,
+  members: number,
+  runsGo: (id: bigint) => boolean = () => false,
+): Verdict {
   const groups = new Map<string, bigint[]>();
   for (const [id, hash] of others) {
     const text = textOf(hash);
@@ -22,7 +30,8 @@ export function judge(own: PeerHash, others: ReadonlyMap<bigint, PeerHash>, memb
   }
   const withUs = groups.get(textOf(own)) ?? [];
   if (withUs.length + 1 > members / 2) return { kind: 'sound' };
-  const agreeing = [...groups.values()].find((ids) => ids !== withUs && ids.length > members / 2);
+  const votes = (ids: bigint[]): number => new Set(ids.map((id) => (runsGo(id) ? 'go' : id))).size;
+  const agreeing = [...groups.values()].find((ids) => ids !== withUs && votes(ids) > members / 2);
   return agreeing === undefined ? { kind: 'unclear' } : { kind: 'corrupt', agreeing };
 }
 

@@ -84,7 +84,7 @@ function txnBarrier(request: TxnRequest): Barrier {
   if (isReadOnlyTxn(request)) return isSerializableTxn(request) ? 'never' : 'always';
   // The handler checks revisions against the current store before it proposes.
   if (readsRevision(request)) return 'always';
-  // At cluster version 3.4, apply does not check nested txns.
+  // Beside older releases of Go etcd, apply does not check nested txns.
   return request.success.some(isNested) || request.failure.some(isNested) ? 'with-auth' : 'if-denied';
 }
 

@@ -16,6 +16,7 @@ import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
 import type { SpaceReserve } from '../datadir/space-reserve.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
+import type { GoRelease } from '../membership/go-release.ts';
 import type { FeatureGate } from './features/feature-gate.ts';
 import type { DiskRoom } from './fitness/disk-room.ts';
 import type { LeaderContact } from './fitness/leader-contact.ts';
@@ -47,6 +48,7 @@ export interface MemberParts {
   readonly lessor: Lessor;
   readonly alarms: Alarms;
   readonly quota: Quota;
+  readonly goRelease: GoRelease;
   readonly applier: Applier;
   readonly auth: AccessControl;
   readonly entryPasswords: EntryPasswords;

@@ -53,6 +53,7 @@ export class Member implements MemberApi {
   /** Decides whether every member supports a feature. */
   readonly features: FeatureGate;
   readonly agreement: Agreement;
+  readonly goDifferences = new Map<bigint, boolean>();
   readonly fitness: Fitness;
   readonly writeProgress: WriteProgress;
   readonly prefixQuotas?: HasPrefixQuotas['prefixQuotas'];
@@ -273,6 +274,10 @@ export class Member implements MemberApi {
   /** Whether leases may be checkpointed now. */
   checkpointRule(): CheckpointRule {
     return checkpointRule(this.features);
+  }
+
+  runsGo(id: bigint): boolean {
+    return this.#replica.context.transport?.softwareOf(id)?.isOurs === false;
   }
 
   /** Proposes a checkpoint of the leases' remaining TTLs. */

@@ -42,3 +42,12 @@ export function isDowngradeTarget(text: string): boolean {
 export const CHECKPOINT_VERSION: Version = { major: 3, minor: 7 };
 /** From this cluster version on, lease checkpoints are kept on disk. */
 export const CHECKPOINT_PERSIST_VERSION: Version = { major: 3, minor: 6 };
+
+/** A new cluster reports 3.0 until its leader has heard from every member. */
+export function isDecided(version: Version | undefined): version is Version {
+  return version !== undefined && !(version.major === 3 && version.minor === 0);
+}
+
+export function isBefore35(version: Version | undefined): boolean {
+  return isDecided(version) && version.major === 3 && version.minor < 5;
+}

@@ -158,7 +158,7 @@ export function createMetrics(
       addMemberMetrics(memberPart, member, memberTimes, features);
       addStoreMetrics(memberPart, member, storeTimes, watches);
       if (member.agreement !== undefined)
-        addAgreementMetrics(memberPart, member.agreement, member.membership);
+        addAgreementMetrics(memberPart, member.agreement, member.membership, member.goDifferences);
       if (member.fitness !== undefined) addFitnessMetrics(memberPart, member.fitness);
       addPrefixQuotaMetrics(memberPart, member);
       member.onStopping(() => memberPart.clear());

@@ -6,7 +6,7 @@ import type { PeerReport } from '../contracts/peer-report.ts';
 import type { PeerReceiver, PeerSoftware, PeerTransport, SendTime } from '../contracts/transport.ts';
 import { removedFromCluster } from '../membership/removed.ts';
 import type { PeerHttpClient } from './http/client.ts';
-import { type Identity, REPORT_PATH, requestHeaders, type StreamKind } from './http/headers.ts';
+import { type Headers, type Identity, REPORT_PATH, requestHeaders, type StreamKind } from './http/headers.ts';
 import { UrlPicker } from './http/url-picker.ts';
 import { MAX_REMOTES, REPORT_INTERVAL_MS, SWEEP_MS } from './limits.ts';
 import { Peer, type PeerHooks, type StreamTimeouts } from './peer.ts';
@@ -21,6 +21,8 @@ import type { SnapshotSender } from './snapshot/sender.ts';
 interface Remote {
   readonly picker: UrlPicker;
   readonly pipeline: Pipeline;
+  /** Of its last request. A joining member needs the leader's release before it has connected to it. */
+  headers?: Headers;
 }
 
 import { withCanonicalEntries } from './raft/canonical-append.ts';
@@ -92,6 +94,7 @@ export class EtcdTransport implements PeerTransport {
 
   addPeer(id: bigint, peerURLs: readonly string[]): void {
     if (this.#stopped || id === this.identity.id) return;
+    const headers = this.#remotes.get(id)?.headers;
     this.#dropRemote(id);
     const known = this.#peers.get(id);
     if (known !== undefined) {
@@ -110,6 +113,7 @@ export class EtcdTransport implements PeerTransport {
       timeouts,
     });
     this.#peers.set(id, peer);
+    if (headers !== undefined) peer.status.noteHeaders(headers);
     peer.start();
     logger.info('registered a peer', {
       'local-member-id': hex64(this.identity.id),
@@ -222,6 +226,13 @@ export class EtcdTransport implements PeerTransport {
       'remote-peer-id': hex64(id),
       'remote-peer-urls': peerURLs,
     });
+  }
+
+  /** Records the software that a peer, or a remote, announces in a request. */
+  noteHeaders(id: bigint, headers: Headers): void {
+    this.#peers.get(id)?.status.noteHeaders(headers);
+    const remote = this.#remotes.get(id);
+    if (remote !== undefined) remote.headers = headers;
   }
 
   /** Attaches an outbound stream. The caller has checked that `id` is a peer. */

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { CertificateAuthority } from '../../harness/certificates.ts';
-import { TestCluster } from '../../harness/cluster.ts';
+import { eventually, TestCluster } from '../../harness/cluster.ts';
 import { projectRoot } from '../../harness/process.ts';
 import { check, run, type Scenario, whenOk, writeDocuments } from './scenario.ts';
 
@@ -40,6 +40,7 @@ const CASES: Readonly<Record<string, readonly Series[]>> = {
     ['quorate_digest_peers', '2', '1', 'result="equal"'],
     ['quorate_digest_peers', '0', '1', 'result="different"'],
   ],
+  QuorateGoMemberDiffers: [['quorate_go_member_differs', '0', '1']],
   QuorateForeignHistory: [['quorate_history_foreign_peers', '0', '1']],
   QuorateQuotaNearlyFull: [
     ['etcd_mvcc_db_total_size_in_use_in_bytes', '80', '95'],
@@ -138,9 +139,18 @@ async function scrape(): Promise<string> {
   return whenOk(`${member.clientURL}/metrics`);
 }
 
+/** Scrapes a member once it has compared its keys with a Go member's. */
+async function scrapeBesideGo(): Promise<string> {
+  const { members } = await TestCluster.start({ kinds: ['ours', 'go'] });
+  return eventually('a comparison', 90_000, async () => {
+    const page = await whenOk(`${members[0]?.clientURL}/metrics`);
+    return /^quorate_go_member_differs.*/m.exec(page)?.[0];
+  });
+}
+
 export const monitoring: Scenario = {
   title: 'deploy/alerts.yaml and dashboard.json',
-  programs: ['promtool', 'openssl'],
+  programs: ['promtool', 'openssl', 'etcd'],
   async run() {
     const { groups }: { groups: { rules: { alert: string; expr: string }[] }[] } = parse(
       readFileSync(ALERTS, 'utf8'),
@@ -166,7 +176,8 @@ export const monitoring: Scenario = {
     await run('promtool', ['test', 'rules', writeDocuments('tests.yaml', { rule_files: [ALERTS], tests })]);
 
     check('a member exports every metric that they use');
-    const exported = new Set(['up', ...((await scrape()).match(/^\w+/gm) ?? [])]);
+    const pages = await Promise.all([scrape(), scrapeBesideGo()]);
+    const exported = new Set(['up', ...(pages.join('\n').match(/^\w+/gm) ?? [])]);
     for (const { expr } of [...alerts, ...queries]) {
       assert.notDeepEqual(metricsOf(expr), [], expr);
       for (const metric of metricsOf(expr)) assert.ok(exported.has(metric), `${metric} has no sample`);

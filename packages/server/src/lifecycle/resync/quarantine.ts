@@ -78,7 +78,12 @@ export class Quarantine {
     const own: PeerHash = { hash, compactRevision, revision: currentRevision };
     const answers = await askAll(this.#options, 0);
     if (this.#ended || !hasCorruptAlarm(member, memberId)) return;
-    const byHash = judge(own, answers, member.membership.members().length);
+    const byHash = judge(
+      own,
+      answers,
+      member.membership.members().length,
+      (id) => member.runsGo?.(id) === true,
+    );
     const verdict = withDigests(byHash, member.agreement?.digests());
     const fields = {
       'local-member-id': hex64(memberId),

@@ -378,7 +378,7 @@ export class Proposals {
 
   /**
    * Whether a request fits the quota. Under a NOSPACE alarm, apply rejects the entry, because only the log order tells when the
-   * alarm ends. But apply would accept a txn whose puts are all nested, so that is rejected here.
+   * alarm ends. But apply may accept a txn whose puts are all nested, so that is rejected here.
    */
   #hasSpace(op: LogOp): boolean {
     const { quota, alarms } = this.#options;

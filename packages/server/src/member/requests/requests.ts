@@ -19,10 +19,11 @@ import type { LogDriver } from '../log/log-driver.ts';
 import type { PrefixQuotas } from '../prefix-quota/prefix-quotas.ts';
 import { QuotaGate } from '../prefix-quota/quota-gate.ts';
 import type { V2Memory } from '../upkeep/v2-memory.ts';
+import { earlyRefusal, mayNarrow, type RefusalState } from './early-refusal.ts';
 import type { Proposals } from './proposals.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
-export interface RequestsOptions {
+export interface RequestsOptions extends RefusalState {
   readonly clock: Clock;
   readonly lifecycle: Lifecycle;
   readonly proposals: Proposals;
@@ -80,10 +81,10 @@ export class Requests {
       this.#forwardPromotion(op.request, sink)
     )
       return;
-    if (op.kind === 'memberUpdate') this.#proposeUpToDate(op, sink);
+    if (op.kind === 'memberUpdate' || mayNarrow(op) || earlyRefusal(this.#options, op) !== undefined)
+      this.#proposeUpToDate(op, sink, connection);
     else if (op.kind === 'v2') this.#proposeV2(op, sink);
-    else if (this.#quotaGate !== undefined) this.#quotaGate.propose(op, sink, connection);
-    else this.#propose(op, sink);
+    else this.#proposeWithinQuota(op, sink, connection);
   }
 
   /** Something that the member proposes by itself. */
@@ -92,8 +93,9 @@ export class Requests {
     done: (result: ApplyResult) => void,
     failed: (error: EtcdError) => void,
   ): void {
-    if (!this.#lifecycle.isRunning) {
-      failed(errors.stopped);
+    const refusal = this.#lifecycle.isRunning ? earlyRefusal(this.#options, op) : errors.stopped;
+    if (refusal !== undefined) {
+      failed(refusal);
       return;
     }
     this.#proposals.addInternal(op, done, failed);
@@ -150,14 +152,24 @@ export class Requests {
     this.scheduleFlush();
   }
 
-  /** The entry carries the member's learner flag, so all earlier changes must be applied here first. */
-  #proposeUpToDate(op: RaftOp, sink: ResultSink): void {
+  #proposeWithinQuota(op: RaftOp, sink: ResultSink, connection: unknown): void {
+    if (this.#quotaGate === undefined) this.#propose(op, sink);
+    else this.#quotaGate.propose(op, sink, connection);
+  }
+
+  /** For a request that depends on current state: an update carries the member's learner flag, and a refusal must not be stale. */
+  #proposeUpToDate(op: RaftOp, sink: ResultSink, connection: unknown): void {
+    const failed = (error: EtcdError): void => {
+      if (!sink.cancelled) sink.failed(error);
+    };
     this.readBarrier({
       cancelled: false,
-      ready: () => this.#propose(op, sink),
-      failed: (error) => {
-        if (!sink.cancelled) sink.failed(error);
+      ready: () => {
+        const refusal = earlyRefusal(this.#options, op);
+        if (refusal === undefined) this.#proposeWithinQuota(op, sink, connection);
+        else failed(refusal);
       },
+      failed,
     });
   }
 

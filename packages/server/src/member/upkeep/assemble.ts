@@ -3,6 +3,7 @@ import { hex64 } from '@quorate/base';
 import type { Leadership } from '../leadership/leadership.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { Requests } from '../requests/requests.ts';
+import { GoReleaseRecorder } from './go-release-recorder.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { QuotaAlarm, type Submit } from './quota-alarm.ts';
 import { SpaceReclaimer } from './space-reclaimer.ts';
@@ -24,6 +25,7 @@ export function assembleUpkeep(context: MemberContext, leadership: Leadership, r
     submit,
   });
   const space = new SpaceReclaimer(context, submit);
+  const recorder = new GoReleaseRecorder(context, submit);
   const housekeeping = new Housekeeping({
     ...context,
     leadership,
@@ -43,7 +45,10 @@ export function assembleUpkeep(context: MemberContext, leadership: Leadership, r
     housekeeping,
     tick(nowMs) {
       quotaAlarm.tick(nowMs);
-      if (lifecycle.isReady) space.tick(nowMs);
+      if (lifecycle.isReady) {
+        space.tick(nowMs);
+        recorder.tick(nowMs);
+      }
       housekeeping.tick(nowMs);
     },
   };

@@ -1,9 +1,18 @@
 // quorate_history_* and quorate_digest_*: whether the peers have this member's history and data.
+import { hex64 } from '@quorate/base';
 import type { Agreement } from '../../contracts/agreement.ts';
 import type { MembershipApi } from '../../contracts/member-api.ts';
 import type { Exposition } from './exposition.ts';
 
-export function addAgreementMetrics(page: Exposition, agreement: Agreement, membership: MembershipApi): void {
+export function addAgreementMetrics(
+  page: Exposition,
+  agreement: Agreement,
+  membership: MembershipApi,
+  goDifferences: ReadonlyMap<bigint, boolean> = new Map(),
+): void {
+  page.gauges('quorate_go_member_differs', "Whether a Go etcd member's keys differ from this member's.", () =>
+    Array.from(goDifferences, ([id, differs]) => [{ member: hex64(id) }, Number(differs)]),
+  );
   page.gauges('quorate_history_info', "The ID of the cluster's history, and how it began.", () => {
     const { id, kind } = agreement.history() ?? {};
     return id === undefined || kind === undefined ? [] : [[{ history_id: id, kind }, 1]];

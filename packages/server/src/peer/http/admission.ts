@@ -39,9 +39,9 @@ export function admit(parts: PeerPortParts, request: HttpRequest, response: Http
 
 export function recordSender(parts: PeerPortParts, request: HttpRequest): void {
   const from = parseHex64(headerText(request.headers, 'x-server-from'));
-  if (from !== undefined) parts.transport.peers.get(from)?.status.noteHeaders(request.headers);
   const sender = senderOf(request.headers);
   if (sender !== undefined) parts.transport.addRemote(sender.id, sender.peerURLs);
+  if (from !== undefined) parts.transport.noteHeaders(from, request.headers);
 }
 
 /**

@@ -69,7 +69,7 @@ export function registerKvWrites(
   dispatcher.unary(methods.KV.Txn, (call, request, caller, bytes) => {
     if (isReadOnlyTxn(request)) return serveReadTxn(context, call, request, caller);
     try {
-      // Go etcd 3.4 members without a waiting client skip the revision checks, and would write where all others refuse.
+      // Up to etcd 3.6, Go members without a waiting client skip the revision checks, and would write where all others refuse.
       if (readsRevision(request)) member.checkTxn(request);
     } catch (thrown) {
       return failWithThrown(call, thrown);

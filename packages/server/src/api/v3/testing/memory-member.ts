@@ -17,6 +17,7 @@ import type {
   ResultSink,
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
+import { rulesOf } from '../../../membership/go-release.ts';
 import type { V3Member } from '../register.ts';
 import { crashingInternalErrors } from './crashing-errors.ts';
 
@@ -168,6 +169,7 @@ export async function createMemoryMember(): Promise<MemoryMember> {
   };
 
   const { access } = createAuth({
+    applyRules: () => rulesOf('3.7.0'),
     settings: {},
     clock: systemClock,
     random,

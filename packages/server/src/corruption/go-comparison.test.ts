@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { FakeClock } from '@quorate/base/testing';
+import type { MvccStore } from '@quorate/storage';
+import { GoComparison } from './go-comparison.ts';
+import { GO_COMPARISON_MS, GO_RECHECK_MS } from './limits.ts';
+import { openCluster, put } from './testing/fixtures.ts';
+import { judge } from './verdict.ts';
+
+async function beside(t: TestContext) {
+  const cluster = await openCluster(2);
+  t.after(() => cluster.close());
+  cluster.putAll('a', '1');
+  const [own, go] = cluster.stores as [MvccStore, MvccStore];
+  const clock = new FakeClock();
+  const differs = new Map<bigint, boolean>();
+  const goIds = new Set([2n]);
+  const member = { ...cluster.member, runsGo: (id: bigint) => goIds.has(id) };
+  const comparison = new GoComparison({ ...cluster.asking, member }, clock, differs);
+  comparison.stop();
+  const round = async (pauseMs = GO_COMPARISON_MS) => {
+    assert.equal(await comparison.run(), pauseMs);
+    clock.advance(pauseMs);
+    return differs.get(2n);
+  };
+  return { cluster, own, go, goIds, round };
+}
+
+test('other keys are reported once confirmed, without an alarm, until the member is gone', async (t) => {
+  const { cluster, own, go, goIds, round } = await beside(t);
+  assert.equal(await round(), false);
+  put(own, 'b', '1');
+  put(go, 'b', '2');
+  assert.equal(await round(GO_RECHECK_MS), false);
+  cluster.putAll('c', '1');
+  assert.equal(await round(), true);
+  cluster.silent.add(2n);
+  assert.equal(await round(), true);
+  assert.deepEqual(cluster.alarms, []);
+  goIds.clear();
+  assert.equal(await round(GO_RECHECK_MS), undefined);
+});
+
+test('a write that only the Go member applied is reported', async (t) => {
+  const { go, round } = await beside(t);
+  put(go, 'b', '1');
+  await round(GO_RECHECK_MS);
+  assert.equal(await round(), true);
+});
+
+test('a Go member that lags is reported only when it stands still', async (t) => {
+  const { own, go, round } = await beside(t);
+  for (const key of 'bcd') put(own, key, '1');
+  for (const key of 'bc') {
+    put(go, key, '1');
+    assert.equal(await round(), false);
+  }
+  assert.equal(await round(), true);
+  put(go, 'd', '1');
+  assert.equal(await round(), false);
+});
+
+test('a compaction is no difference', async (t) => {
+  const { cluster, own, go, round } = await beside(t);
+  cluster.putAll('a', '2');
+  await own.compact(own.revision);
+  assert.equal(await round(), undefined);
+  await go.compact(go.revision);
+  assert.deepEqual([await round(), await round()], [false, false]);
+});
+
+test('Go members together have one vote against a Quorate member', () => {
+  const hash = (value: number) => ({ hash: value, revision: 1, compactRevision: 0 });
+  const others = new Map([2n, 3n].map((id) => [id, hash(2)]));
+  assert.equal(judge(hash(1), others, 3, () => true).kind, 'unclear');
+  assert.equal(judge(hash(1), others, 3, (id) => id === 2n).kind, 'corrupt');
+  assert.equal(judge(hash(2), others, 3, () => true).kind, 'sound');
+});
