@@ -150,6 +150,11 @@ etcd_suites() {
   offline npm run --silent conformance -- etcd37 --only "^(common/Test($common)|e2e/Test($e2e))\$"
 }
 
+mixed_releases() {
+  MIXED_GO_ETCD=$(echo /usr/bin/etcd "$tools"/go-releases/*/etcd "$QUORATE_NEWER_GO_ETCD") MIXED_REQUESTS=500 \
+    TEST_TIMEOUT_SECONDS=1800 npm test -- mixed/generated
+}
+
 etcd_robustness() { offline npm run --silent conformance -- robustness; }
 
 # LMDB's pages are 16 KiB on Apple Silicon.
