@@ -29,8 +29,7 @@ go_tools() {
   go install $h2spec@v2.6.0+incompatible || go install $h2spec@latest
   go build -C test/peers/go -o "$tools/etcd-newest" .
   go build -C test/peers/go-suites -o "$tools/etcdctl" go.etcd.io/etcd/etcdctl/v3
-  # The module holds the published Raft transcripts.
-  ln -sfn "$(go list -C test/peers/go -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$tools/raft"
+  go build -C test/peers/go -o "$tools/raftnode" ./raftnode
 }
 
 # An early and the last patch release of etcd 3.5 and 3.6, each with the dependencies that it was released with.
