@@ -8,11 +8,10 @@ export {
 } from './confchange/changes.ts';
 export * from './confchange/codec.ts';
 export * from './config.ts';
-export * from './describe.ts';
 export * from './limits.ts';
 export * from './messages.ts';
 export { type JointVoters, jointIds, jointIndexOf, jointVoteOf } from './quorum/joint.ts';
-export { describeVoteResult, majorityOf, VoteResult } from './quorum/majority.ts';
+export { majorityOf, VoteResult } from './quorum/majority.ts';
 export { describeRole } from './raft.ts';
 export { type Peer, RawNode, type SnapshotOutcome } from './raw-node.ts';
 export * from './refusal.ts';

@@ -33,7 +33,7 @@ import { abortTransfer, handleTransferAsFollower, handleTransferAsLeader } from 
 import type { HardState, Logger, Message, ReadState, Snapshot, SoftState } from './types.ts';
 import { EntryType, MessageType, NO_NODE, ReadOnlyOption, Role } from './types.ts';
 
-/** Name of a role in transcripts and logs. */
+/** Name of a role in logs. */
 export function describeRole(role: Role): string {
   switch (role) {
     case Role.follower:

@@ -5,7 +5,6 @@ import { seededRandom, utf8Bytes, utf8Text } from '@quorate/base';
 import { ConfChange, RaftMessage } from '@quorate/proto';
 import { confChangeEntry } from './confchange/codec.ts';
 import { type Config, ConfigError } from './config.ts';
-import { describeReady, quoteBytes } from './describe.ts';
 import { isLocalMessage, NO_BYTES, newEntry, newMessage } from './messages.ts';
 import { RawNode } from './raw-node.ts';
 import { MemoryStorage } from './storage.ts';
@@ -726,15 +725,7 @@ test('a removed leader with a longer log tells the others what is committed, so 
   assert.deepEqual(cluster.leader.raw?.status().membership.incoming, [1n, 3n]);
 });
 
-test('messages and Readies are described as etcd does', () => {
-  assert.equal(quoteBytes(utf8Bytes('a"\\\n\t\u0001é☃')), '"a\\"\\\\\\n\\t\\x01é☃"');
-  assert.equal(quoteBytes(new Uint8Array([0xff, 0x61])), '"\\xffa"');
-  const cluster = new Cluster(1);
-  cluster.raw(1).campaign();
-  assert.equal(
-    describeReady(cluster.raw(1).ready()),
-    'Ready MustSync=true:\nLead:0 State:StateCandidate\nHardState Term:1 Vote:1 Commit:1\n',
-  );
+test('new messages have the shape of decoded ones', () => {
   const message = newMessage(MessageType.MsgApp, 2n);
   assert.deepEqual(
     Object.keys(RaftMessage.create({})),

@@ -4,7 +4,7 @@
 /** Code of a refusal. */
 export type RefusalCode = 'proposal-dropped' | 'local-message' | 'unknown-peer' | 'invalid-message';
 
-/** A call that had no effect. The texts are those of etcd's library, which its transcripts show. */
+/** A call that had no effect. The texts are those of etcd's library. */
 export interface Refusal {
   readonly code: RefusalCode;
   readonly message: string;

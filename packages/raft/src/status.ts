@@ -28,7 +28,7 @@ export interface ProgressStatus {
   readonly pendingSnapshot: number;
   readonly inflightMessages: number;
   readonly inflightBytes: number;
-  /** As transcripts print it. */
+  /** As logs print it. */
   readonly text: string;
 }
 

@@ -1,4 +1,4 @@
-// Membership changes as log entries, in both forms, and the short notation used in logs and transcripts.
+// Membership changes as log entries, in both forms, and the short notation used in logs.
 import { ConfChange, ConfChangeV2 } from '@quorate/proto';
 import { NO_BYTES, newEntry } from '../messages.ts';
 import type { ConfChangeSingle, Entry } from '../types.ts';

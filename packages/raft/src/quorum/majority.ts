@@ -7,11 +7,6 @@ export const UNBOUNDED_INDEX = Number.POSITIVE_INFINITY;
 export const VoteResult = { pending: 1, lost: 2, won: 3 } as const;
 export type VoteResult = (typeof VoteResult)[keyof typeof VoteResult];
 
-/** Name of a result in transcripts and logs. */
-export function describeVoteResult(result: VoteResult): string {
-  return result === VoteResult.won ? 'VoteWon' : result === VoteResult.lost ? 'VoteLost' : 'VotePending';
-}
-
 /** Smallest number of voters that is a majority of `voters`. */
 export function majorityOf(voters: number): number {
   return (voters >>> 1) + 1;

@@ -2,7 +2,6 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { naiveMajorityIndex } from '../testing/transcripts/quorum-commands.ts';
 import { jointIndexOf, jointVoteOf } from './joint.ts';
 import {
   majorityIndex,
@@ -12,6 +11,18 @@ import {
   UNBOUNDED_INDEX,
   VoteResult,
 } from './majority.ts';
+
+/** The definition, word for word: the largest index that at least a majority has reached. */
+function naiveMajorityIndex(voters: readonly bigint[], acked: (id: bigint) => number | undefined): number {
+  if (voters.length === 0) return UNBOUNDED_INDEX;
+  let best = 0;
+  for (const candidate of voters) {
+    const index = acked(candidate) ?? 0;
+    const reached = voters.filter((id) => (acked(id) ?? 0) >= index).length;
+    if (reached >= majorityOf(voters.length)) best = Math.max(best, index);
+  }
+  return best;
+}
 
 const ids = fc.uniqueArray(fc.bigInt({ min: 1n, max: 12n }), { maxLength: 9 });
 const acks = fc.dictionary(fc.integer({ min: 1, max: 12 }).map(String), fc.integer({ min: 0, max: 20 }));
