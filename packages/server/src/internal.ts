@@ -47,4 +47,5 @@ export { createMetrics } from './ops/metrics.ts';
 export { notifySystemd } from './ops/systemd-notify.ts';
 export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
 export { changeRoster, standingOf } from './peer/requests/healing-service.ts';
+export { switchBack } from './switch-back/switch-back.ts';
 export { memberTls } from './tls/tls.ts';

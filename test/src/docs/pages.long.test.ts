@@ -42,7 +42,15 @@ const PAGES: readonly Page[] = [
       'for n in 1 2 3 4; do head -c 400000 /dev/zero | etcdctl put /reports/$n; done',
     ],
   },
-  { path: 'docs/MIGRATION.md', setUp: () => [START_MEMBER, 'etcdctl set /app/color blue'] },
+  {
+    path: 'docs/MIGRATION.md',
+    setUp: () => [
+      'etcd --data-dir m1.etcd 2>m1.log &',
+      'kill $!; wait',
+      START_MEMBER,
+      'etcdctl set /app/color blue',
+    ],
+  },
   { path: 'docs/reference/LIFECYCLE.md' },
   {
     path: 'docs/reference/STORAGE.md',

@@ -135,6 +135,18 @@ the member once before exporting. The snapshot contains v3 data only;
       load: async () => (await import('./export.ts')).exportStore,
     },
     {
+      name: 'switch-back',
+      synopsis: '--data-dir <directory> --target-version <X.Y>',
+      summary: 'Convert the data directory of a stopped member for Go etcd.',
+      description: `
+Go etcd then starts on the directory as the same member, also if Quorate had crashed. A copy of the earlier files stays
+in the data directory. If that version of Go etcd cannot hold the data or run in the cluster, nothing is changed.
+Running it again changes nothing, or finishes an interrupted run.
+`,
+      flags: [...dataDirFlags, flag('target-version', 'string', 'Version of Go etcd: 3.4, 3.5, 3.6 or 3.7.')],
+      load: async () => (await import('./switch-back.ts')).switchBack,
+    },
+    {
       name: 'dump-logs',
       synopsis: '<data-dir>',
       summary: "Print the term, index, type and request of each entry in a member's WAL.",

@@ -18,18 +18,29 @@ export interface StoppedMember {
   release(): void;
 }
 
+interface HoldOptions {
+  /** Also hold a directory that has Go etcd's database in place of a store. */
+  readonly acceptsGoEtcd?: boolean;
+}
+
 /** Finds and holds the member that --data-dir names. @throws ExitError when there is none or it runs */
-export function holdMember({ flags }: Invocation): StoppedMember {
+export function holdMember({ flags }: Invocation, options: HoldOptions = {}): StoppedMember {
   const dataDir = flags.string('data-dir');
   if (dataDir === '') throw badArgs('--data-dir is required');
-  return holdDirectory(dataDir, flags.string('wal-dir'), flags);
+  return holdDirectory(dataDir, flags.string('wal-dir'), flags, options);
 }
 
 /** @param givenWalDir empty for the default @throws ExitError */
-export function holdDirectory(dataDir: string, givenWalDir: string, flags: Flags): StoppedMember {
+export function holdDirectory(
+  dataDir: string,
+  givenWalDir: string,
+  flags: Flags,
+  { acceptsGoEtcd = false }: HoldOptions = {},
+): StoppedMember {
   const snapDir = join(dataDir, 'member', 'snap');
   const storeDirectory = join(snapDir, 'db.lmdb');
-  if (!existsSync(storeDirectory)) {
+  const hasGoDatabase = existsSync(join(snapDir, 'db'));
+  if (!existsSync(storeDirectory) && !(acceptsGoEtcd && hasGoDatabase)) {
     if (
       existsSync(snapDir) &&
       readdirSync(snapDir).some((name) => /^db\.lmdb\.(defrag|replaced)$/.test(name))
@@ -41,7 +52,7 @@ export function holdDirectory(dataDir: string, givenWalDir: string, flags: Flags
     }
     throw new ExitError(
       ExitCode.Error,
-      existsSync(join(snapDir, 'db'))
+      hasGoDatabase
         ? `${join(snapDir, 'db')} is a Go etcd database: use its own tools, or start a member on it to import it`
         : `${dataDir} is not the data directory of a member: ${storeDirectory} is missing`,
     );

@@ -24,6 +24,7 @@ export interface ReplayState extends PlaybackState {
   readonly kv: MvccStore;
   readonly v2: V2Store;
   readonly auth: AccessControl;
+  readonly cluster: Cluster;
   members(): readonly ClusterMember[];
   apply(record: Entry & { readonly wallMs: number }): void;
   /** Resolves when compaction has finished and everything is committed. */
@@ -38,8 +39,12 @@ export async function openReplayState(
     clusterId,
     manifest,
     v2: savedV2,
+    maxLearners,
   }: Pick<BaseContents, 'clusterId'> &
-    Partial<Pick<BaseContents, 'manifest'>> & { readonly v2: Uint8Array | undefined },
+    Partial<Pick<BaseContents, 'manifest'>> & {
+      readonly v2: Uint8Array | undefined;
+      readonly maxLearners?: number;
+    },
   backend: Backend,
   clock: Clock,
 ): Promise<ReplayState> {
@@ -72,7 +77,13 @@ export async function openReplayState(
   const kv = await openKv(options, settings, backend, lessor, onFatal);
   const v2 = new V2Store(undefined, { historyBytes: V2_HISTORY_BYTES });
   if (savedV2 !== undefined) v2.recover(savedV2);
-  const cluster = new Cluster({ localId: 0n, clusterId, v2, backend, maxLearners: settings.maxLearners });
+  const cluster = new Cluster({
+    localId: 0n,
+    clusterId,
+    v2,
+    backend,
+    maxLearners: maxLearners ?? settings.maxLearners,
+  });
   cluster.recover();
   const alarms = new Alarms(backend);
   alarms.restore();
@@ -103,6 +114,7 @@ export async function openReplayState(
     kv,
     v2,
     auth: applying.auth,
+    cluster,
     get revision() {
       return kv.revision;
     },

@@ -185,7 +185,7 @@ function supplyMissingSnapFile(disk: Disk, paths: DataPaths): void {
 }
 
 /** The index that a database of Go etcd has applied. */
-function databaseIndex(path: string, disk: Disk): number {
+export function databaseIndex(path: string, disk: Disk): number {
   const file = readEtcdSnapshot(disk, path);
   try {
     return readPosition((key) => file.get('meta', key)).index;

@@ -272,6 +272,29 @@ export class Wal {
     this.sync();
   }
 
+  /**
+   * Continues in a new segment that holds a snapshot record and every entry after it, so that a start from that snapshot
+   * replays no earlier segment. The segment appears whole or not at all. @throws WalError
+   */
+  restartAt(snapshot: WalSnapshotRecord, hardState: HardState, entries: readonly Entry[]): void {
+    const tail = this.#writable();
+    assertAppendable(entries, snapshot.index);
+    try {
+      this.#cut(tail, () => {
+        const next = this.#startSegment(snapshot.index);
+        this.#writer.snapshot(snapshot);
+        for (const entry of entries) this.#writer.entry(entry);
+        this.#writer.hardState(hardState);
+        this.#write(next);
+        return next;
+      });
+    } catch (error) {
+      throw this.#poison(error);
+    }
+    this.#hardState = hardState;
+    this.#lastIndex = snapshot.index + entries.length;
+  }
+
   /** Makes everything saved durable, on the spot; cuts the segment if it is full. @throws WalError */
   sync(): void {
     const tail = this.#writable();
@@ -468,10 +491,10 @@ export class Wal {
    * Closes a full segment and continues in the next. The new segment's header is written only once the old segment is
    * durable, and it is renamed only once the header is durable, so a crash at any point leaves no gap.
    */
-  #cut(full: Tail): void {
+  #cut(full: Tail, start = () => this.#startSegment()): void {
     full.file.truncate(full.offset);
     this.#dataSync(full.file);
-    const next = this.#startSegment();
+    const next = start();
     this.#dataSync(next.file);
     this.#nameSegment(next);
     this.#disk.syncDirectory(this.directory);
@@ -515,9 +538,9 @@ export class Wal {
   }
 
   /** Writes the head of the next segment under its temporary name. */
-  #startSegment(): Tail {
+  #startSegment(firstIndex = this.#lastIndex + 1): Tail {
     const sequence = (this.#tail as Tail).segment.sequence + 1;
-    const segment = parseSegmentName(segmentFileName(sequence, this.#lastIndex + 1)) as SegmentName;
+    const segment = parseSegmentName(segmentFileName(sequence, firstIndex)) as SegmentName;
     const next: Tail = { file: this.#allocator.take(), segment, offset: 0 };
     const writer = this.#writer;
     writer.crcRecord();

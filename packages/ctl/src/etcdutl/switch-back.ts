@@ -1,0 +1,62 @@
+/** switch-back: prepares a stopped member's data directory for Go etcd. */
+import { lchownSync, lstatSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { hex64 } from '@quorate/base';
+import { switchBack as convert, type DataPaths, dataPaths } from '@quorate/server/internal';
+import type { Invocation } from '../cli/command.ts';
+import { badArgs } from '../cli/exit.ts';
+import { stdout } from '../cli/output.ts';
+import { holdMember } from './stopped-member.ts';
+
+const GO_DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
+
+export async function switchBack(invocation: Invocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length > 0) throw badArgs('switch-back takes no arguments; name the member with --data-dir');
+  const [, minor] = /^v?3\.([4-7])(?:\.\d+)?$/.exec(flags.string('target-version')) ?? [];
+  if (minor === undefined)
+    throw badArgs('--target-version must be the version of Go etcd: 3.4, 3.5, 3.6 or 3.7');
+  const paths = dataPaths(flags.string('data-dir'), flags.string('wal-dir'));
+  const { releaseWal, release } = holdMember(invocation, { acceptsGoEtcd: true });
+  // The store's timers do not keep the process alive.
+  const keepAlive = setInterval(() => {}, 60_000);
+  try {
+    const target = { major: 3, minor: Number(minor) };
+    const { plan, copy } = await convert({ paths, target, releaseWal }).finally(() => restoreOwner(paths));
+    const { size } = statSync(paths.boltPath);
+    const lines = [
+      copy === undefined
+        ? `${paths.dataDir} already is a directory of Go etcd; its data was not changed.`
+        : `Converted ${paths.dataDir} for Go etcd 3.${minor}. Its earlier files are in ${copy}.`,
+      `Start Go etcd as member ${hex64(plan.memberId)} with the same flags, except those that only Quorate has.`,
+    ];
+    if (plan.hasV2Data) lines.push('It serves the v2 keys only with --enable-v2.');
+    if (size > 0.8 * GO_DEFAULT_QUOTA_BYTES) {
+      lines.push(
+        `It counts all ${size} bytes of its database against --quota-backend-bytes (default 2 GiB).`,
+      );
+    }
+    stdout.write(`${lines.join('\n')}\n`);
+  } finally {
+    clearInterval(keepAlive);
+    release();
+  }
+}
+
+/** Gives the files that root has created to the member's user, who could not open them otherwise. */
+function restoreOwner({ dataDir, snapDir, walDir }: DataPaths): void {
+  const { uid, gid } = statSync(snapDir);
+  if (process.geteuid?.() !== 0 || uid === 0) return;
+  const visit = (directory: string, isWanted = (name: string) => name !== 'lost+found'): void => {
+    for (const name of readdirSync(directory).filter(isWanted)) {
+      const path = join(directory, name);
+      const found = lstatSync(path);
+      if (found.isDirectory()) visit(path);
+      // A file with a second link was not created here.
+      if (found.uid === 0 && (found.isDirectory() || found.nlink === 1)) lchownSync(path, uid, gid);
+    }
+  };
+  visit(snapDir);
+  visit(walDir, (name) => /\.(wal|tmp|broken)$/.test(name));
+  visit(dataDir, (name) => name.startsWith('before-switch-back'));
+}
