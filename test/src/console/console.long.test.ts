@@ -388,6 +388,10 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.sees('cannot survive another failure');
     await ui.page.getByRole('row', { name: new RegExp(`^${home.name} .*Down`) }).waitFor();
     await ui.page.getByRole('cell', { name: 'Leader', exact: true }).waitFor();
+    await ui.page
+      .getByRole('cell', { name: /^Quorate \d+\.\d+\.\d/ })
+      .first()
+      .waitFor();
     await ui.capture('leader-killed');
     await ui.go('keys');
     await ui.click('New key');

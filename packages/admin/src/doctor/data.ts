@@ -8,6 +8,7 @@ import {
   namesOf,
   type RespondingMember,
   responding,
+  softwareOf,
 } from './facts.ts';
 
 /** The groups of members that agree on a value, largest first. */
@@ -21,6 +22,38 @@ function groups(members: readonly MemberFacts[], pick: (member: MemberFacts) => 
 const describeGroups = (parts: readonly MemberFacts[][]): string =>
   parts.map((part) => namesOf(part).join(', ')).join(' versus ');
 
+/** Go members share their faults, so a majority decides nothing between them and Quorate. */
+const MIXED_ADVICE =
+  'Neither side is proven right, even if it is the majority, and nothing was overwritten. Keep the data of every member, save a snapshot of each, and follow "If members differ" in docs/MIGRATION.md.';
+
+const GO_DIFFERS = 'quorate_go_member_differs';
+
+/** A Go member that does not respond is still known from its peers' comparisons. */
+function isMixed({ members }: ClusterFacts): boolean {
+  return (
+    groups(members, (member) => softwareOf(member)?.name).length > 1 ||
+    members.some(({ metrics }) => (metrics?.samples(GO_DIFFERS).length ?? 0) > 0)
+  );
+}
+
+function* checkGoMembers(facts: ClusterFacts): Generator<Finding> {
+  for (const { name, metrics } of responding(facts)) {
+    for (const { labels, value } of metrics.samples(GO_DIFFERS)) {
+      if (value === 0) continue;
+      const id = labels['member'] ?? '';
+      const other = facts.members.find((member) => member.id === id)?.name ?? id;
+      yield {
+        check: 'members-differ',
+        severity: 'critical',
+        members: [name, other],
+        problem: `The keys of ${other} (Go etcd) differ from those of ${name} (Quorate).`,
+        advice: MIXED_ADVICE,
+        command: hashTable(facts),
+      };
+    }
+  }
+}
+
 /** Members compare digests of both stores themselves, which needs no login and includes v2 keys. */
 function* checkDigests(facts: ClusterFacts): Generator<Finding> {
   const peers = ({ metrics }: RespondingMember, result: string): number =>
@@ -33,8 +66,9 @@ function* checkDigests(facts: ClusterFacts): Generator<Finding> {
     severity: 'critical',
     members,
     problem: `The data of ${members.join(', ') || 'a member'} differs from that of other members.`,
-    advice:
-      'A member that the majority outvotes resyncs by itself. If it does not, save a snapshot of each and replace it.',
+    advice: isMixed(facts)
+      ? MIXED_ADVICE
+      : 'A member that the majority outvotes resyncs by itself. If it does not, save a snapshot of each and replace it.',
     command: atCluster(facts, ['alarm', 'list']),
   };
 }
@@ -83,9 +117,11 @@ function* checkAgreement(facts: ClusterFacts): Generator<Finding> {
     yield {
       check: 'members-differ',
       severity: 'critical',
-      members: namesOf(parts.slice(1).flat()),
+      members: namesOf((isMixed(facts) ? parts : parts.slice(1)).flat()),
       problem: `Members hold different data at the same revision: ${describeGroups(parts)}.`,
-      advice: 'Save a snapshot of each, then replace the member that differs from the majority.',
+      advice: isMixed(facts)
+        ? MIXED_ADVICE
+        : 'Save a snapshot of each, then replace the member that differs from the majority.',
       command: hashTable(facts),
     };
     return;
@@ -113,6 +149,7 @@ function* checkFiles(facts: ClusterFacts): Generator<Finding> {
 export function* checkData(facts: ClusterFacts): Generator<Finding> {
   yield* checkFiles(facts);
   yield* checkHistories(facts);
+  yield* checkGoMembers(facts);
   const members = alarmed(facts, 'CORRUPT');
   // The alarm is the cluster's own report of a difference.
   if (members === undefined) return yield* checkAgreement(facts);
@@ -121,8 +158,9 @@ export function* checkData(facts: ClusterFacts): Generator<Finding> {
     severity: 'critical',
     members,
     problem: `The CORRUPT alarm is raised for ${members.join(', ') || 'a member'}, so the cluster rejects writes.`,
-    advice:
-      'A Quorate member resyncs by itself if a majority agrees. Otherwise replace it, then disarm the alarm.',
+    advice: isMixed(facts)
+      ? MIXED_ADVICE
+      : 'A Quorate member resyncs by itself if a majority agrees. Otherwise replace it, then disarm the alarm.',
     command: hashTable(facts),
   };
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { Metrics } from '../metrics.ts';
 import { toleranceOf } from './condition.ts';
 import { diagnose } from './diagnose.ts';
-import type { MemberFacts } from './facts.ts';
+import { describeSoftware, type MemberFacts } from './facts.ts';
 
 const connection = { program: 'etcdctl', flags: { endpoints: 'http://a' } };
 
@@ -57,6 +57,46 @@ test('a member is named if it lags, differs, is cut off or has never started', (
   const unstarted = member('c', {}, { url: undefined, metrics: undefined });
   assert.deepEqual(findings(unstarted, member('a', lacks('c'))), ['member-down:c']);
   assert.deepEqual(findings(member('c', { quorate_archive_lag_seconds: 90 })), ['archive:c']);
+});
+
+const GO = { 'etcd_server_version{server_version="3.7.5"}': 1 };
+const OURS = { ...GO, ...QUORATE };
+
+test('a difference from Go members names both sides, and their majority condemns no Quorate member', () => {
+  const beside = (third: MemberFacts) => report(member('a', GO), member('b', GO), third);
+  const differs = (id: string, value: number) => ({
+    ...OURS,
+    [`quorate_go_member_differs{member="${id}"}`]: value,
+  });
+  const alarm = { 'etcd_debugging_server_alarms{alarm_type="CORRUPT",server_id="c"}': 1 };
+  assert.deepEqual(beside(member('c', differs('a', 0))), []);
+  for (const [third, expected] of [
+    [member('c', differs('b', 1)), 'members-differ:c,b'],
+    [member('c', differs('f00d', 1)), 'members-differ:c,f00d'],
+    [member('c', OURS, { hash: { scope: '0', value: 2 } }), 'members-differ:a,b,c'],
+    [member('c', { ...OURS, ...alarm }), 'alarm:c'],
+  ] as const) {
+    const found = beside(third);
+    assert.deepEqual(
+      found.map(({ severity, check, members }) => `${severity} ${check}:${members}`),
+      [`critical ${expected}`],
+    );
+    assert.match(
+      found[0]!.advice,
+      /^Neither side is proven right.*nothing was overwritten.*"If members differ"/,
+    );
+    assert.doesNotMatch(found[0]!.advice, /replace|resync/);
+  }
+});
+
+test('the software of a member is told from its metrics', () => {
+  const current = { ...OURS, 'quorate_build_info{version="1.2.3"}': 1 };
+  assert.deepEqual([member('a', GO), member('b', OURS), member('c', current), {}].map(describeSoftware), [
+    'Go etcd 3.7.5',
+    'Quorate 0.4 or earlier',
+    'Quorate 1.2.3',
+    'unknown',
+  ]);
 });
 
 test('backups are reported if they are old or have never succeeded', () => {

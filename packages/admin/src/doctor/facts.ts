@@ -84,8 +84,28 @@ export function leaderOf(facts: ClusterFacts): RespondingMember | undefined {
   return responding(facts).find(({ metrics }) => metrics.sum('etcd_server_is_leader') > 0);
 }
 
-export function isQuorate({ metrics }: RespondingMember): boolean {
+export function isQuorate({ metrics }: Pick<RespondingMember, 'metrics'>): boolean {
   return metrics.label('etcd_server_go_version', 'server_go_version')?.startsWith('node') === true;
+}
+
+export interface Software {
+  readonly name: 'Quorate' | 'Go etcd';
+  /** Undefined for Quorate up to 0.4, which does not report it. */
+  readonly release: string | undefined;
+}
+
+/** What a member runs. Undefined if it did not respond. */
+export function softwareOf({ metrics }: Pick<MemberFacts, 'metrics'>): Software | undefined {
+  if (metrics === undefined) return undefined;
+  if (isQuorate({ metrics }))
+    return { name: 'Quorate', release: metrics.label('quorate_build_info', 'version') };
+  const release = metrics.label('etcd_server_version', 'server_version');
+  return release === undefined ? undefined : { name: 'Go etcd', release };
+}
+
+export function describeSoftware(member: Pick<MemberFacts, 'metrics'>): string {
+  const software = softwareOf(member);
+  return software === undefined ? 'unknown' : `${software.name} ${software.release ?? '0.4 or earlier'}`;
 }
 
 /** The hex IDs of a member's peers, for when there is no member list. */

@@ -33,8 +33,6 @@ const WITHOUT_MEANING: Readonly<Record<string, string>> = {
   etcd_proxy_requests_total: 'the v2 proxy is not part of the server',
   etcd_server_range_duration_seconds:
     'would cost every read two looks at the clock; see grpc_server_handling_seconds',
-  etcd_server_request_duration_seconds:
-    'would cost every request two looks at the clock; see grpc_server_handling_seconds',
 };
 
 /** Shown only once there is something to show: peers, failures, alarms. */
@@ -95,6 +93,7 @@ function value(text: string, name: string): number {
 }
 
 test("names, types, labels and bounds are etcd's", async () => {
+  await call(services.KV.DeleteRange, DeleteRangeRequest, { key: Buffer.from('none') });
   const text = await page();
   const types = new Map([...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name, type]) => [name, type]));
   for (const [name, type, labels, bounds] of etcdMetrics) {

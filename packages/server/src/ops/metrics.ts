@@ -1,6 +1,7 @@
 // The metrics page: etcd's metric names over live numbers, read when somebody asks. See metrics.test-data for which
 // metrics there are, and DESIGN.md for those that have no meaning here.
 
+import { QUORATE_VERSION } from '@quorate/base';
 import type { GrpcRouter } from '@quorate/wire';
 import { KeyCounters } from '../api/v2/key-counters.ts';
 import type { V3Observer } from '../api/v3/options.ts';
@@ -11,6 +12,7 @@ import type { HasAgreement } from '../contracts/agreement.ts';
 import type { HasFitness } from '../contracts/fitness.ts';
 import { LIFECYCLE_STATES, type LifecycleView } from '../contracts/lifecycle.ts';
 import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
+import type { RequestDurations } from '../dispatch/activity/request-durations.ts';
 import type { AuditCounters } from '../dispatch/audit-log.ts';
 import type { HeldBack } from '../dispatch/queue/held-back.ts';
 import { addAgreementMetrics } from './metrics/agreement-metrics.ts';
@@ -49,6 +51,7 @@ export interface Metrics {
   bindArchive(): ArchiveCounters;
   bindNetwork(network: NetworkView): void;
   bindQueues(heldBack: HeldBack): void;
+  bindRequests(durations: RequestDurations): void;
   bindSettings(config: ServerConfig): void;
   /** Shows the calls of all methods registered by now. `extensive`: with their durations. */
   bindGrpc(router: GrpcRouter, extensive: boolean): void;
@@ -77,6 +80,7 @@ export function createMetrics(
   lifecycle?: LifecycleView,
 ): Metrics {
   const page = new Exposition();
+  page.gauges('quorate_build_info', 'The release of Quorate.', () => [[{ version: QUORATE_VERSION }, 1]]);
   page.gauges(
     'quorate_lifecycle_state',
     '1 for the current state of the process, and 0 for the others.',
@@ -173,6 +177,12 @@ export function createMetrics(
     },
     bindNetwork: (network) => addNetworkMetrics(page, network),
     bindQueues: (heldBack) => addQueueMetrics(page, heldBack),
+    bindRequests: (durations) =>
+      page.histograms(
+        'etcd_server_request_duration_seconds',
+        'Latency of v3 requests in seconds, by type.',
+        () => durations.samples(),
+      ),
     bindSettings: (config) => addSettingsMetrics(page, config),
     bindGrpc: (router, extensive) => addGrpcMetrics(page, router, extensive),
     render: async () => ({

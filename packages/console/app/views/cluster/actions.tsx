@@ -45,7 +45,7 @@ export function askToDisarm(alarm: string): void {
       <p>
         {alarm === 'NOSPACE'
           ? 'Free space first. The alarm returns with the next write if a member is still over its quota.'
-          : 'Replace the member that differs first. Otherwise it serves its damaged data again.'}
+          : 'Resolve the difference first, as the finding advises. Otherwise the members serve different data again.'}
       </p>
     ),
     verb: 'Disarm',

@@ -1,6 +1,14 @@
 // The cluster's health, load and members.
 
-import { type Condition, formatCount, formatDuration, formatSize, hexId, plural } from '@quorate/admin';
+import {
+  type Condition,
+  describeSoftware,
+  formatCount,
+  formatDuration,
+  formatSize,
+  hexId,
+  plural,
+} from '@quorate/admin';
 import type { VNode } from 'preact';
 import { type Cluster, cluster, type Member } from '../../api/cluster.ts';
 import { status } from '../../api/health.ts';
@@ -111,7 +119,12 @@ function MemberRow({ member, committed }: { readonly member: Member; readonly co
         </td>
       ) : (
         <>
-          <td>{metrics.label('etcd_server_version', 'server_version')}</td>
+          <td class="nowrap">
+            {describeSoftware(member)}
+            {!isGoEtcd(member) && (
+              <div class="muted">API {metrics.label('etcd_server_version', 'server_version')}</div>
+            )}
+          </td>
           <td>{formatCount(Math.max(0, committed - metrics.sum('etcd_server_proposals_applied_total')))}</td>
           <td class="nowrap">
             <Storage member={member} />

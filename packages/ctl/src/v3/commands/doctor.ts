@@ -1,6 +1,16 @@
 /** doctor: checks a cluster and says what to do next. */
 
-import { conditionOf, diagnose, plural, toleranceOf } from '@quorate/admin';
+import {
+  type ClusterFacts,
+  conditionOf,
+  describeSoftware,
+  diagnose,
+  namesOf,
+  plural,
+  responding,
+  softwareOf,
+  toleranceOf,
+} from '@quorate/admin';
 import { EndpointError } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
@@ -34,6 +44,7 @@ export async function doctor(invocation: Invocation): Promise<void> {
       url: member.url,
       responds: member.metrics !== undefined,
       condition: conditionOf(facts, member),
+      software: softwareOf(member),
     }));
     stdout.write(
       `${JSON.stringify({ healthy: findings.length === 0, summary, members, findings, unchecked })}\n`,
@@ -44,8 +55,18 @@ export async function doctor(invocation: Invocation): Promise<void> {
         printLine(line);
     }
     if (!findings.some(({ problem }) => problem.startsWith(summary))) printLine(summary);
+    if (isReachable) printLine(softwareLine(facts));
     for (const reason of unchecked) printLine(`Not checked: ${reason}`);
     printLine(`${findings.length === 0 ? 'No problems' : plural(findings.length, 'problem')} found.`);
   }
   if (findings.length > 0) throw new ExitError(ExitCode.Error);
+}
+
+function softwareLine(facts: ClusterFacts): string {
+  const members = responding(facts);
+  const parts = [...new Set(members.map(describeSoftware))].sort().map((software) => {
+    const names = namesOf(members.filter((member) => describeSoftware(member) === software));
+    return `${software} on ${names.sort().join(', ')}`;
+  });
+  return `Software: ${parts.join('; ')}.`;
 }

@@ -3,11 +3,12 @@ import { GrpcCode } from '@quorate/base';
 import type { CallMeter } from '@quorate/wire';
 import { codeNames } from '../audit-record.ts';
 import type { Caller } from '../caller.ts';
-import type { KeyRange, Subject } from '../completion.ts';
+import type { Category, KeyRange, Subject } from '../completion.ts';
 import type { Method, StoredKeys } from '../method.ts';
 import type { RequestSource } from '../policy.ts';
 import { largeRequestBytes } from './limits.ts';
 import type { ActivityRecorder, MeteredRequest, RequestDetails } from './recorder.ts';
+import { requestTypes } from './request-durations.ts';
 
 /** What all calls of a method share. */
 export interface MeteredMethod<Request> {
@@ -59,20 +60,34 @@ export class V3Meter<Request> implements CallMeter, MeteredRequest {
 
   ended(code: number): void {
     this.#code = code;
-    this.#endpoint.activity.request(this);
+    const { activity, method } = this.#endpoint;
+    const durationMs = activity.request(this);
+    const type = requestTypes.get(method.codec.path);
+    if (type === undefined) return;
+    const txn = type === 'Txn' ? this.#request() : undefined;
+    const isReadOnlyTxn = txn !== undefined && this.#categoryOf(txn) === 'read';
+    activity.durations.observe(isReadOnlyTxn ? 'ReadonlyTxn' : type, code, durationMs);
+  }
+
+  /** A large request is not decoded again for a caller without permission. */
+  #request(): Request | undefined {
+    return this.caller.isAuthorized || this.bytesIn < largeRequestBytes ? this.source?.request : undefined;
+  }
+
+  #categoryOf(request: Request): Category {
+    const { category } = this.#endpoint.method;
+    return typeof category === 'string' ? category : category(request);
   }
 
   describe(): RequestDetails {
     const { method, keys } = this.#endpoint;
     const { caller } = this;
-    // A large request is not decoded again for a caller without permission.
-    const request =
-      caller.isAuthorized || this.bytesIn < largeRequestBytes ? this.source?.request : undefined;
+    const request = this.#request();
     const error = this.#code === GrpcCode.OK ? '' : (codeNames.get(this.#code) ?? 'Unknown');
     const { path } = method.codec;
     if (request === undefined)
       return { api: 'v3', method: path, caller, error, category: 'read', ranges: [], keysScanned: 0 };
-    const category = typeof method.category === 'string' ? method.category : method.category(request);
+    const category = this.#categoryOf(request);
     if (this.keysScanned < 0) this.keysScanned = error === '' ? (method.scans?.(request, keys) ?? 0) : 0;
     const ranges = category === 'admin' ? [] : rangesOf(method.subject?.(request) ?? {});
     return { api: 'v3', method: path, caller, error, category, ranges, keysScanned: this.keysScanned };

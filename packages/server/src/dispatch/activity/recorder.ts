@@ -16,6 +16,7 @@ import {
   periodMs,
 } from './limits.ts';
 import { parentOfPrefix, prefixOfRange, shortName } from './prefix.ts';
+import { RequestDurations } from './request-durations.ts';
 import { Sampler } from './sampler.ts';
 
 /** Where traffic comes from. */
@@ -141,6 +142,7 @@ export class ActivityRecorder {
   readonly clock: Clock;
   /** Open watch streams add and remove themselves. */
   readonly watcherSources = new Set<WatcherSource>();
+  readonly durations = new RequestDurations();
   readonly #sampler: Sampler;
   readonly #slowRequestLog: SlowRequestLog | undefined;
   readonly #startedMs: number;
@@ -180,8 +182,8 @@ export class ActivityRecorder {
     return this.#sampler.weigh(nowMs);
   }
 
-  /** Records a request that has ended. */
-  request(request: MeteredRequest): void {
+  /** Records a request that has ended. @returns its duration in milliseconds */
+  request(request: MeteredRequest): number {
     const endedMs = this.clock.nowMs();
     // The time that this request took is not counted again for the next.
     if (endedMs > this.#turnMs) this.#turnMs = endedMs;
@@ -189,6 +191,7 @@ export class ActivityRecorder {
       request.bytesIn + request.bytesOut >= largeRequestBytes || request.keysScanned >= largeRequestKeys;
     const isUsual = endedMs - request.startedMs <= this.#usualMs && endedMs < this.#currentEndsMs;
     if (request.weight > 0 || isLarge || !isUsual) this.#record(request, endedMs, isLarge);
+    return endedMs - request.startedMs;
   }
 
   /** Separate from `request`, which stays small enough to be inlined. */

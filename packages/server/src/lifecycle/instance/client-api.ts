@@ -53,6 +53,7 @@ export class ClientApi {
     const listeners = await ports.openToClients(http, router, () => clientUrlsOf(member));
     this.#isListening = true;
     metrics.bindQueues(this.#v3.queues.heldBack);
+    metrics.bindRequests(this.#v3.activity.durations);
     metrics.bindGrpc(router, config.metrics === 'extensive');
     logger.named('api/capability').info('enabled capabilities for version', {
       'cluster-version': member.membership.clusterVersion()?.split('.').slice(0, 2).join('.'),
