@@ -177,12 +177,12 @@ test('status prints what etcdctl prints', needsGo, async () => {
   assert.match(await utl('snapshot', 'status', at('go.db')), /^[0-9a-f]+, \d+, \d+, \d+ kB, \n$/);
   const table = await utl('snapshot', 'status', at('go.db'), '-w', 'table');
   assert.match(table, /\| +HASH +\| REVISION \| TOTAL KEYS \| TOTAL SIZE \| STORAGE VERSION \|/);
-  const { totalKey } = JSON.parse(await goCtl('snapshot', 'status', at('go.db'), '-w', 'json')) as {
-    totalKey: number;
+  const { hash } = JSON.parse(await goCtl('snapshot', 'status', at('go.db'), '-w', 'json')) as {
+    hash: number;
   };
   assert.match(
     await utl('snapshot', 'status', at('go.db'), '-w', 'fields'),
-    new RegExp(`"Keys" : ${totalKey}\n`),
+    new RegExp(`"Hash" : ${hash}\n`),
   );
 });
 

@@ -28,10 +28,13 @@ test(
     await fill(ours);
     await ours.ctl('snapshot', 'save', at('ours.db'));
     const expected = await describe(ours);
+    const { count } = JSON.parse(await ours.ctl('get', '', '--from-key', '--keys-only', '-w', 'json')) as {
+      count: number;
+    };
     await ours.end('SIGTERM');
     const status = JSON.parse(await goCtl('snapshot', 'status', at('ours.db'), '-w', 'json')) as object;
     assert.deepEqual(
-      { ...status, version: '3.7.0', v2Keys: 1, v2Users: 0 },
+      { ...status, totalKey: count, version: '3.7.0', v2Keys: 1, v2Users: 0 },
       JSON.parse(await utl('snapshot', 'status', at('ours.db'), '-w', 'json')),
     );
     await goCtl('snapshot', 'restore', at('ours.db'), '--data-dir', at('restored-by-go'), ...restoreFlags);

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { nodeDisk } from '@quorate/base';
 import {
+  countLiveKeys,
   type EtcdSnapshotStatus,
   etcdSnapshotStatus,
   isStoreFile,
@@ -21,11 +22,7 @@ export function snapshotStatus({ args, flags }: Invocation): void {
   if (path === undefined || args.length > 1) throw badArgs('snapshot status requires exactly one argument');
   checkFormat(flags);
   const { status, version } = readSnapshotStatus(path);
-  printRecord(flags, [
-    ...statusColumns(status),
-    { title: 'storage version', field: 'Version', jsonName: 'version', value: version },
-    ...reportV2(path, flags),
-  ]);
+  printRecord(flags, [...statusColumns(status), versionColumn(version), ...reportV2(path, flags)]);
 }
 
 /** Checks a snapshot file and sums it up. Throws what reading it throws. */
@@ -43,10 +40,17 @@ export function readSnapshotStatus(path: string): { status: EtcdSnapshotStatus; 
     const steps = etcdSnapshotStatus(snapshot);
     let step = steps.next();
     while (step.done !== true) step = steps.next();
-    return { status: step.value, version: snapshot.get('meta', storageVersionKey)?.toString() ?? '' };
+    return {
+      status: { ...step.value, totalKey: countLiveKeys(snapshot) },
+      version: snapshot.get('meta', storageVersionKey)?.toString() ?? '',
+    };
   } finally {
     snapshot.close();
   }
+}
+
+export function versionColumn(version: string): Column {
+  return { title: 'storage version', field: 'Version', jsonName: 'version', value: version };
 }
 
 /** The values that every release prints. */

@@ -145,7 +145,7 @@ export interface EtcdSnapshotStatus {
   readonly hash: number;
   /** Newest revision in the key bucket; 0 if there is none. */
   readonly revision: number;
-  /** Entries in all buckets. */
+  /** Entries in all buckets, which etcd 3.4 prints. Later releases print `countLiveKeys`. */
   readonly totalKey: number;
   readonly totalSize: number;
 }

@@ -1,5 +1,6 @@
 // Stores and files of etcd's: each made out of the other. See DESIGN.md in this folder.
 export { bumpRevision } from './bump-revision.ts';
+export { countLiveKeys } from './live-keys.ts';
 export { type LoadedFile, type LoadOptions, loadStoreFile } from './load-file.ts';
 export {
   confStateKey,

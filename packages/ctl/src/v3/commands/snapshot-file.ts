@@ -4,7 +4,7 @@ import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { printRecord } from '../../etcdutl/print.ts';
 import { snapshotRestore as restore } from '../../etcdutl/snapshot-restore.ts';
-import { readSnapshotStatus, statusColumns } from '../../etcdutl/snapshot-status.ts';
+import { readSnapshotStatus, statusColumns, versionColumn } from '../../etcdutl/snapshot-status.ts';
 import { reportV2 } from '../../etcdutl/v2-contents.ts';
 import { applyEnvironment, globalFlags } from '../global-flags.ts';
 
@@ -17,8 +17,12 @@ export function snapshotStatus(invocation: Invocation): void {
   if (format === 'protobuf') {
     throw new ExitError(ExitCode.BadFeature, 'protobuf not supported as output format');
   }
-  const { status } = fileWork(() => readSnapshotStatus(path));
-  printRecord(flags, [...statusColumns(status), ...fileWork(() => reportV2(path, flags))]);
+  const { status, version } = fileWork(() => readSnapshotStatus(path));
+  printRecord(flags, [
+    ...statusColumns(status),
+    ...fileWork(() => reportV2(path, flags)),
+    versionColumn(version),
+  ]);
 }
 
 export async function snapshotRestore(invocation: Invocation): Promise<void> {

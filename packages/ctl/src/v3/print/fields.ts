@@ -172,6 +172,11 @@ export class FieldsPrinter extends GenericPrinter {
       field('RaftAppliedIndex', response.raftAppliedIndex);
       field('Errors', `[${response.errors.join(' ')}]`);
       field('Endpoint', quote(endpoint));
+      field('StorageVersion', quote(response.storageVersion));
+      field('DBSizeInUse', response.dbSizeInUse);
+      field('DBSizeQuota', response.dbSizeQuota);
+      field('DowngradeTargetVersion', quote(response.downgradeInfo?.targetVersion ?? ''));
+      field('DowngradeEnabled', response.downgradeInfo?.enabled ?? false);
       blankLine();
     }
   }

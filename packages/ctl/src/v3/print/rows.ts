@@ -23,6 +23,7 @@ export function healthRows(list: readonly EndpointHealth[]): string[][] {
   return list.map(({ endpoint, health, took, error }) => [endpoint, String(health), took, error]);
 }
 
+/** The columns that etcdctl 3.7 has added come last, because scripts read the others by position. */
 export const STATUS_HEADER = [
   'endpoint',
   'ID',
@@ -34,6 +35,12 @@ export const STATUS_HEADER = [
   'raft index',
   'raft applied index',
   'errors',
+  'storage version',
+  'in use',
+  'percentage not in use',
+  'quota',
+  'downgrade target version',
+  'downgrade enabled',
 ] as const;
 
 export function statusRows(list: readonly EndpointStatus[]): string[][] {
@@ -50,6 +57,13 @@ export function statusRows(list: readonly EndpointStatus[]): string[][] {
       String(response.raftIndex),
       String(response.raftAppliedIndex),
       response.errors.join(', '),
+      response.storageVersion,
+      humanBytes(response.dbSizeInUse),
+      // etcd 3.3 does not report the size in use.
+      `${response.dbSizeInUse > 0 && response.dbSize > 0 ? 100 - Math.floor((100 * response.dbSizeInUse) / response.dbSize) : 0}%`,
+      humanBytes(Math.max(0, response.dbSizeQuota)),
+      response.downgradeInfo?.targetVersion ?? '',
+      String(response.downgradeInfo?.enabled ?? false),
     ];
   });
 }

@@ -31,7 +31,8 @@ export const endpointCommand: Command = {
       summary: 'Show the status of each endpoint.',
       description: `
 The simple format prints one line per endpoint:
-endpoint, ID, version, db size, is leader, is learner, raft term, raft index, raft applied index, errors.
+endpoint, ID, version, db size, is leader, is learner, raft term, raft index, raft applied index, errors,
+storage version, in use, percentage not in use, quota, downgrade target version, downgrade enabled.
 `,
       load: endpoint((code) => code.endpointStatus),
     },
