@@ -7,3 +7,7 @@ export const LISTED_PAST_CHANGES = 10;
 
 /** `undo --time` takes single deletes for one script's work unless a longer pause lies between them. */
 export const MAX_DELETE_PAUSE_MS = 10_000;
+
+/** How long `undo --time` waits for an archive that ends before that time, and how often it looks. Members upload every second. */
+export const ARCHIVE_WAIT_MS = 10_000;
+export const ARCHIVE_POLL_MS = 1000;

@@ -1,4 +1,5 @@
 /** undo: lists the changes under a prefix, or reverts one. It refuses to guess which change was the mistake. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Bytes,
   describePastChange,
@@ -22,7 +23,12 @@ import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import type { Flags } from '../../cli/flag-set.ts';
 import { stdout } from '../../cli/output.ts';
-import { LISTED_PAST_CHANGES, MAX_DELETE_PAUSE_MS } from '../../edits/limits.ts';
+import {
+  ARCHIVE_POLL_MS,
+  ARCHIVE_WAIT_MS,
+  LISTED_PAST_CHANGES,
+  MAX_DELETE_PAUSE_MS,
+} from '../../edits/limits.ts';
 import { openKeySpace, prefixOf } from '../../edits/open-key-space.ts';
 import { reviewAndCommit } from '../../edits/review.ts';
 import { CommandContext } from '../context.ts';
@@ -49,7 +55,6 @@ export async function undo(invocation: Invocation): Promise<void> {
   const live = await openKeySpace(context);
   const job: Undo = { context, flags, live, prefix, matches };
   const run = async (archive?: ArchiveHistory): Promise<UndoPlan | undefined> => {
-    if (archive !== undefined && wallMs !== undefined) return planForTime(job, archive, wallMs);
     if (flags.changed('rev'))
       return describePlan(job, await plan(job, archive ?? live, flags.int('rev')), flags.int('rev'));
     await (archive === undefined ? listRecentChanges(job) : listArchivedChanges(job, archive));
@@ -58,7 +63,15 @@ export async function undo(invocation: Invocation): Promise<void> {
   };
   const runWithArchive = async (): Promise<UndoPlan | undefined> => {
     const { withArchiveHistory } = await import('../../archive/with-history.ts');
-    return withArchiveHistory(flags, live, await live.clusterId(), run);
+    const clusterId = await live.clusterId();
+    if (wallMs === undefined) return withArchiveHistory(flags, live, clusterId, run);
+    for (const deadlineMs = performance.now() + ARCHIVE_WAIT_MS; ; await sleep(ARCHIVE_POLL_MS)) {
+      const mayWait = performance.now() < deadlineMs;
+      const found = await withArchiveHistory(flags, live, clusterId, (archive) =>
+        planForTime(job, archive, { wallMs, mayWait }),
+      );
+      if (found !== undefined) return found;
+    }
   };
   const chosen = await context.call(hasArchive ? runWithArchive() : run());
   if (chosen !== undefined) await reviewAndCommit(live, chosen.edits, flags);
@@ -144,10 +157,30 @@ function plan({ live, prefix, matches, flags }: Undo, past: KeyHistory, revision
   });
 }
 
-/** A time says when the keys were right, but not which of the later changes was wrong. */
-async function planForTime(job: Undo, archive: ArchiveHistory, wallMs: number): Promise<UndoPlan> {
+/** Equal states prove nothing: a key may have been created and deleted since, or changed and changed back. */
+async function mayHaveChanged({ live, prefix, matches }: Undo, since: number): Promise<boolean> {
+  const range = prefixRange(prefix);
+  const { currentRevision } = await live.page(range, 0, 1);
+  let hasChanged = false;
+  const first = await live.events(range, since + 1, currentRevision, ({ key, isLeased }) => {
+    hasChanged ||= matches(key) && !isLeased;
+  });
+  return hasChanged || first > since + 1;
+}
+
+/**
+ * A time says when the keys were right, but not which of the later changes was wrong.
+ * @returns undefined if the archive has yet to receive changes that may lie before that time
+ */
+async function planForTime(
+  job: Undo,
+  archive: ArchiveHistory,
+  { wallMs, mayWait }: { readonly wallMs: number; readonly mayWait: boolean },
+): Promise<UndoPlan | undefined> {
   const time = new Date(wallMs).toISOString();
   const { revision, endsEarly, wallMs: endMs } = await archive.markAt(wallMs);
+  const lags = endsEarly && (await mayHaveChanged(job, revision));
+  if (lags && mayWait) return undefined;
   stdout.write(
     endsEarly
       ? `The archive has not reached ${time}. It ends with revision ${revision} at ${new Date(endMs).toISOString()}.\n`
@@ -156,7 +189,7 @@ async function planForTime(job: Undo, archive: ArchiveHistory, wallMs: number): 
   const spanId = archive.spanFor(revision);
   const result = await plan(job, archive, revision);
   const differing = result.edits.length + result.kept.length;
-  const isUndated = endsEarly && differing > 0;
+  const isUndated = lags || (endsEarly && differing > 0);
   // A kept key differs because of a later change, which may be the real mistake.
   if (!isUndated && (result.kept.length === 0 || job.flags.changed('until')))
     return describePlan(job, result, revision);
@@ -176,10 +209,12 @@ async function planForTime(job: Undo, archive: ArchiveHistory, wallMs: number): 
     const until = isRun ? ['--until', String(change.lastRevision)] : [];
     printCommand(job, before, spanId && archive.spanFor(before), until);
   }
-  stdout.write(
-    `To take ${plural(differing, 'key')} back to revision ${revision}, and lose the good writes since then too:\n`,
-  );
-  printCommand(job, revision, spanId, ['--overwrite']);
+  if (differing > 0) {
+    stdout.write(
+      `To take ${plural(differing, 'key')} back to revision ${revision}, and lose the good writes since then too:\n`,
+    );
+    printCommand(job, revision, spanId, ['--overwrite']);
+  }
   const doubt = isUndated ? 'which changes came after that time' : 'which change was the mistake';
   throw new ExitError(ExitCode.Error, `nothing was changed, because undo cannot tell ${doubt}`);
 }

@@ -1,0 +1,48 @@
+// `undo --time` with an archive that ends before the changes that it is asked about.
+import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { sleep, TestCluster } from '../harness/cluster.ts';
+import { archived, run, scratch } from './tools.ts';
+
+test('undo does not report success about a time that the archive cannot see', async (t) => {
+  const directory = scratch(t);
+  const [current, stale] = [join(directory, 'current'), join(directory, 'stale')];
+  const cluster = await TestCluster.start({ kinds: ['ours'], args: [`--archive-url=file://${current}`] });
+  t.after(() => cluster.dispose());
+  const member = cluster.members[0]!;
+  await member.put('/other/key', 'value');
+  await archived(`file://${current}`, member);
+  await member.end('SIGTERM');
+  cpSync(current, stale, { recursive: true });
+  cluster.startMember(member, 'new');
+  await cluster.healthy();
+
+  await member.put('/app/key', 'value');
+  // Times have a resolution of a millisecond, and the archive stamps an entry after the response.
+  await member.status().then(() => sleep(5));
+  const time = `--time=${new Date().toISOString()}`;
+  await sleep(5);
+  await member.call('kv/deleterange', { key: btoa('/app/key') });
+  const undo = (archive: string, prefix: string, exitCode: number): Promise<string> =>
+    run(
+      'etcdctl',
+      [
+        `--endpoints=${member.clientURL}`,
+        '--command-timeout=30s',
+        'undo',
+        `--archive-url=file://${archive}`,
+        prefix,
+        time,
+        '--yes',
+      ],
+      exitCode,
+    );
+
+  assert.match(await undo(stale, '/other/', 0), /No changes/);
+  assert.match(await undo(stale, '/app/', 1), /deleted .*cannot tell which changes came after that time/s);
+  await archived(`file://${current}`, member);
+  await undo(current, '/app/', 0);
+  assert.equal(await member.get('/app/key'), 'value');
+});
