@@ -5,6 +5,7 @@ import { dirname, join, resolve, sep } from 'node:path';
 import { makeDirectoryDurable, nodeDisk } from '@quorate/base';
 import { historyPath } from '@quorate/storage';
 import { ExitCode, ExitError } from '../cli/exit.ts';
+import { keepOwnership } from './ownership.ts';
 
 export interface RestoreTarget {
   readonly dataDir: string;
@@ -27,9 +28,10 @@ export function findRestoreTarget(dataDir: string, givenWalDir: string): Restore
 
 /** Runs `fill` under the data directory's lock. A failure removes what it made: half a member would pass for a whole one. */
 export async function fillRestoreTarget(
-  { snapDir, walDir }: RestoreTarget,
+  { dataDir, snapDir, walDir }: RestoreTarget,
   fill: () => Promise<void>,
 ): Promise<void> {
+  const handOver = keepOwnership(dataDir, walDir);
   const missing = [snapDir, dirname(snapDir)].filter((directory) => !existsSync(directory));
   makeDirectoryDurable(nodeDisk, snapDir);
   const lock = nodeDisk.lockDirectory(snapDir);
@@ -48,6 +50,7 @@ export async function fillRestoreTarget(
     throw error;
   } finally {
     lock.release();
+    handOver();
   }
 }
 

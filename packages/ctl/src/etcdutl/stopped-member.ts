@@ -7,6 +7,7 @@ import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { LOCK_RETRY_MS } from './limits.ts';
+import { keepOwnership } from './ownership.ts';
 
 export interface StoppedMember {
   /** The directory of its store. */
@@ -61,10 +62,12 @@ export function holdDirectory(
   if (!existsSync(walDir)) {
     throw new ExitError(ExitCode.Error, `no WAL found in ${walDir}: set --wal-dir`);
   }
+  const handOver = keepOwnership(dataDir, walDir);
   // Both, since --wal-dir may name another directory than the one that a running member uses.
   const held = [lock(walDir, flags)];
   const release = (): void => {
     for (const one of held) one.release();
+    handOver();
   };
   try {
     held.push(lock(snapDir, flags));

@@ -2,6 +2,7 @@
  * backup: a copy of a member's data without the cluster it belonged to, to be started with --force-new-cluster. The
  * log is rewritten without membership changes and, unless --with-v3, without requests of API 3.
  */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,6 +35,7 @@ import {
 } from '@quorate/storage';
 import { stderr } from '../cli/output.ts';
 import { loadStore } from '../etcdutl/load.ts';
+import { keepOwnership } from '../etcdutl/ownership.ts';
 import { plainFailure, type V2Context } from './context.ts';
 
 const DIRECTORY_MODE = 0o700;
@@ -51,12 +53,14 @@ export async function backup({ flags }: V2Context): Promise<void> {
   const withV3 = flags.bool('with-v3');
   try {
     if (!Wal.exists(nodeDisk, source.wal)) throw new Error(`no WAL found in ${source.wal}`);
+    const handOver = keepOwnership(flags.string('backup-dir'), target.wal);
     // Nobody may write to the store while it is copied; the log alone can be read beside its owner.
     const held = withV3 ? nodeDisk.lockDirectory(source.wal) : undefined;
     try {
       await copy(source, target, withV3);
     } finally {
       held?.release();
+      handOver();
     }
   } catch (error) {
     throw plainFailure((error as Error).message);

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { nodeDisk } from '@quorate/base';
+import { silentLogger } from '../../contracts/logger.ts';
+import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
+import { homeUrls, identifyDirectory, isCopy, recordHome } from './home.ts';
+import { knownPeers } from './known-peers.ts';
+
+function setUp(t: TestContext) {
+  const paths = dataPaths(mkdtempSync(join(tmpdir(), 'quorate-home-')), undefined);
+  t.after(() => rmSync(paths.dataDir, { recursive: true }));
+  makeDataDirs(nodeDisk, paths);
+  /** The directory with inode 7, as a file system reports it. */
+  const seen = (birthtimeNs: bigint, ctimeNs: bigint, snapInode = 8n) => ({
+    disk: nodeDisk,
+    paths,
+    logger: silentLogger,
+    identifyDirectory: (directory: string) =>
+      identifyDirectory(directory, (path) => ({
+        ino: path === directory ? 7n : snapInode,
+        birthtimeNs,
+        ctimeNs,
+      })),
+  });
+  return { paths, seen };
+}
+
+test('a birth time that is the change time or zero neither shows a copy nor hides one', (t) => {
+  const { seen } = setUp(t);
+  recordHome(seen(100n, 100n), ['url']);
+  assert.equal(isCopy(seen(200n, 200n)), false);
+  recordHome(seen(0n, 100n), undefined);
+  assert.deepEqual([isCopy(seen(0n, 200n)), isCopy(seen(0n, 200n, 9n))], [false, true]);
+  assert.deepEqual(homeUrls(seen(0n, 200n)), ['url']);
+});
+
+test('the files of 0.4 still count', (t) => {
+  const { paths, seen } = setUp(t);
+  writeFileSync(join(paths.memberDir, 'home'), '7 100\n');
+  assert.deepEqual([seen(100n, 300n), seen(300n, 300n), seen(200n, 300n)].map(isCopy), [false, false, true]);
+  writeFileSync(join(paths.dataDir, 'self-heal-peers'), 'a\nb,c\n');
+  assert.deepEqual(knownPeers({ disk: nodeDisk, paths, peerURLs: ['a'] }), [['a'], ['b', 'c']]);
+  assert.deepEqual(knownPeers({ disk: nodeDisk, paths, peerURLs: ['elsewhere'] }), []);
+});
