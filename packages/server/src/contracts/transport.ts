@@ -29,6 +29,8 @@ export interface PeerTransport {
   updatePeer(id: bigint, peerURLs: readonly string[]): void;
   /** Monotonic time since which the peer is connected; undefined while it is not. */
   activeSinceMs(id: bigint): number | undefined;
+  /** Monotonic time at which a stream from the peer last ended, even if it was reopened at once. */
+  streamEndedMs?(id: bigint): number | undefined;
   /** The version that a peer last said it runs (`3.4.23`); undefined while unknown. */
   versionOf(id: bigint): string | undefined;
   /** What a peer last said it runs, also if it cannot be reached now; undefined before it has said anything. */

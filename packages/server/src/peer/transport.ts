@@ -136,6 +136,10 @@ export class EtcdTransport implements PeerTransport {
     return this.#peers.get(id)?.status.activeSinceMs;
   }
 
+  streamEndedMs(id: bigint): number | undefined {
+    return this.#peers.get(id)?.status.streamEndedMs;
+  }
+
   versionOf(id: bigint): string | undefined {
     return this.#peers.get(id)?.status.version;
   }

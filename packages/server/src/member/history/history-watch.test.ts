@@ -13,7 +13,7 @@ const peerAs = (instance: string): PeerReport => ({ ...stoppedReport(2n, 9n, und
 function setUp() {
   const members = [1n, 2n].map((id) => ({ id, clientURLs: id === 2n ? ['url'] : [] }));
   const warnings: string[] = [];
-  const peer = { report: peerAs('first start') };
+  const peer = { report: peerAs('first start'), streamEndedMs: 0 };
   let nowMs = 0;
   const context = {
     clock: { nowMs: () => nowMs, wallMs: () => nowMs },
@@ -35,6 +35,7 @@ function setUp() {
       softwareOf: () => undefined,
       // The restart is so quick that no connection is seen to close.
       activeSinceMs: () => 0,
+      streamEndedMs: () => peer.streamEndedMs,
       askReport: (_id: bigint, _timeoutMs: number, done: (report: PeerReport) => void) => done(peer.report),
     },
   } as unknown as MemberContext;
@@ -61,6 +62,13 @@ test('a peer that has just restarted is not reported as a copy, but a copy is', 
   poll();
   assert.equal(watch.admit(peerAs('copy')), 'duplicate');
   assert.match(warnings.join(), /another process responds at its peer URL/);
+});
+
+test('a peer that restarts between two dials is admitted at once', () => {
+  const { watch, peer, poll } = setUp();
+  poll();
+  peer.streamEndedMs = REPORT_POLL_MS + 1;
+  assert.equal(watch.admit(peerAs('second start')), undefined);
 });
 
 test("a founder's first dial that arrives late is not reported as a wiped disk, but a wiped disk is", () => {

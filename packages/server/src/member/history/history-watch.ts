@@ -309,7 +309,10 @@ export class HistoryWatch {
     const response = this.#peers.get(memberId)?.response;
     if (instance === '' || response === undefined || response.rejection !== undefined) return false;
     if (response.report.memberId !== memberId || response.report.instance === instance) return false;
-    const sinceMs = this.#context.transport?.activeSinceMs(memberId);
+    const { transport } = this.#context;
+    // A member that installs a snapshot is back before a dial can fail.
+    if ((transport?.streamEndedMs?.(memberId) ?? -1) >= response.askedMs) return false;
+    const sinceMs = transport?.activeSinceMs(memberId);
     return sinceMs !== undefined && sinceMs <= response.askedMs;
   }
 

@@ -183,6 +183,7 @@ export class StreamReader {
     if (this.#established) {
       this.#established = false;
       this.failures++;
+      status.streamEndedMs = clock.nowMs();
       logger.warn('lost TCP streaming connection with remote peer', {
         ...this.#fields,
         error: error.message,
