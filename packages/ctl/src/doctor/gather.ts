@@ -19,7 +19,7 @@ import type { CommandContext } from '../v3/context.ts';
 import { anonymousClient } from './anonymous.ts';
 import { type FoundMember, findMembers } from './find-members.ts';
 import { findOpenPorts } from './open-ports.ts';
-import { probePeerPort, probeRead, readCommandLine } from './probes.ts';
+import { probePeerPort, probeRead, probeUsualPorts, readCommandLine } from './probes.ts';
 import { type Scrape, scrapeMember } from './scrape.ts';
 
 /** The time between the two scrapes, in which a healthy member applies what the leader had committed. */
@@ -132,6 +132,8 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
       .flatMap(({ earlierMetrics }) => earlierMetrics?.sum('etcd_debugging_mvcc_current_revision') ?? []);
     const examine = async (member: FoundMember): Promise<MemberFacts> => {
       const { url, metrics, peerURLs } = member;
+      if (member.id === '' && url !== undefined && metrics === undefined)
+        return { ...member, ...(await probeUsualPorts(url, settings)) };
       if (url === undefined || metrics === undefined)
         return { ...member, ...(await probePeerPort(peerURLs, settings)) };
       const [status, hash, openPorts, commandLine] = await Promise.all([

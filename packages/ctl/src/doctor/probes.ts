@@ -55,6 +55,22 @@ export async function probePeerPort(
     : { peerPort: 'responds', ...(lifecycle && { waiting: lifecycle }) };
 }
 
+/**
+ * Without a member list, nothing names the other ports of an endpoint. Beside a client port that ends in 2379 they are by convention
+ * 2380 for peers and 2381 for metrics. Only a lifecycle line counts, because anything may listen there.
+ */
+export async function probeUsualPorts(
+  clientUrl: string,
+  settings: GetSettings,
+): Promise<Pick<MemberFacts, 'waiting'>> {
+  const stem = /^(?:https?:\/\/)?([^/@]+:\d?)2379\/?$/.exec(clientUrl)?.[1];
+  if (stem === undefined) return {};
+  const urls = [`http://${stem}2380`, `http://${stem}2381`, ...(settings.tls ? [`https://${stem}2380`] : [])];
+  const found = await Promise.all(urls.map((url) => readLifecycle(url, settings).catch(() => undefined)));
+  const waiting = found.find((lifecycle) => lifecycle !== undefined && lifecycle.state !== 'serving');
+  return waiting === undefined ? {} : { waiting };
+}
+
 /** The command line from /debug/vars, unless the metrics have the settings already. */
 export async function readCommandLine(
   url: string,
