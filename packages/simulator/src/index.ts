@@ -6,6 +6,17 @@ export { checkRegisters } from './simulation/checkers/registers.ts';
 export { WatchJudge } from './simulation/checkers/watches.ts';
 export { checkWrites } from './simulation/checkers/writes.ts';
 export { Draw } from './simulation/draw.ts';
+export { judgeRunbook } from './simulation/healing/runbooks/judge.ts';
+export { performRunbook } from './simulation/healing/runbooks/perform.ts';
+export type {
+  Backup,
+  Image,
+  MemberCommand,
+  Site,
+  StartFlags,
+  View,
+} from './simulation/healing/runbooks/site.ts';
+export { HOSTS } from './simulation/healing/runbooks/steps.ts';
 export { History, type Operation } from './simulation/history.ts';
 export { MUTATIONS, type Mutation } from './simulation/mutations.ts';
 export { PROFILE_NAMES, type Profile, profileOf } from './simulation/profiles.ts';

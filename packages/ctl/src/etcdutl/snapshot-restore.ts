@@ -2,17 +2,14 @@
 import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hex64, nodeDisk, systemClock } from '@quorate/base';
-import { ConfChange, ConfChangeType, ConfState, type Entry, EntryType, WalMetadata } from '@quorate/proto';
 import {
   bumpRevision,
   encodeMember,
   type FoundedCluster,
-  foundingPeers,
   historyHash,
   type LoadedFile,
-  Snapshotter,
-  Wal,
-  writeHistory,
+  restoredPosition,
+  writeRestoredLog,
 } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
@@ -23,8 +20,6 @@ import { openRestoreSource, type RestoreSource } from './restore-source.ts';
 import { fillRestoreTarget, findRestoreTarget, type RestoreTarget } from './restore-target.ts';
 import { encodeV2Store } from './v2-tree.ts';
 
-/** Term of the entries that found the cluster. */
-const FIRST_TERM = 1;
 /** What belongs to the members of the old cluster. Nobody would lower their alarms. */
 const foreignBuckets = ['members', 'members_removed', 'alarm'] as const;
 
@@ -43,13 +38,13 @@ export async function snapshotRestore({ args, flags }: Invocation): Promise<void
       const { records, revision } = await makeStore(source, join(snapDir, 'db.lmdb'), cluster, bump);
       // From the contents, not the file's bytes: each host may replay an archive, or copy a store file, by itself.
       const origin = historyHash('restored', source.lineage[0] ?? '', records, revision, bump, v2);
-      writeHistory(nodeDisk, dirname(snapDir), {
-        memberId: cluster.local.id,
-        clusterId: cluster.clusterId,
-        history: { kind: 'restored', origin, id: undefined, ancestors: source.lineage, beganMs: 0 },
-        originIndex: cluster.members.length,
-      });
-      makeLog(walDir, snapDir, cluster, v2);
+      logMembers(cluster);
+      writeRestoredLog(
+        nodeDisk,
+        target,
+        { cluster, v2, origin, ancestors: source.lineage },
+        { clock: systemClock },
+      );
     });
   } finally {
     source.close();
@@ -93,7 +88,7 @@ async function makeStore(
   bump: number,
 ): Promise<LoadedFile> {
   const building = `${directory}.building`;
-  const position = { index: cluster.members.length, term: FIRST_TERM };
+  const position = restoredPosition(cluster);
   const loaded = await source.load(building, { position, without: foreignBuckets }, (builder, found) => {
     for (const member of cluster.members) {
       builder.put('members', Buffer.from(hex64(member.id)), Buffer.from(encodeMember(member)));
@@ -114,34 +109,13 @@ async function makeStore(
   return loaded;
 }
 
-/** The log: one addition per member, all committed, and the snapshot that stands for them. */
-function makeLog(walDir: string, snapDir: string, cluster: FoundedCluster, v2: Uint8Array): void {
-  const { members, local } = cluster;
-  const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: local.id, clusterID: cluster.clusterId }));
-  const entries = foundingPeers(members).map(({ id, context }, at): Entry => {
-    const change = ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeID: id, context });
-    const data = ConfChange.encode(change);
-    return { type: EntryType.EntryConfChange, term: FIRST_TERM, index: at + 1, data };
-  });
-  for (const member of members) {
+function logMembers(cluster: FoundedCluster): void {
+  for (const member of cluster.members) {
     logInfo('added member', {
       'cluster-id': hex64(cluster.clusterId),
       'local-member-id': hex64(0n),
       'added-peer-id': hex64(member.id),
       'added-peer-peer-urls': member.peerURLs,
     });
-  }
-  const mark = {
-    index: members.length,
-    term: FIRST_TERM,
-    confState: ConfState.create({ voters: members.map(({ id }) => id) }),
-  };
-  new Snapshotter(nodeDisk, snapDir).save({ data: v2, metadata: mark });
-  const wal = Wal.create(nodeDisk, walDir, metadata, { clock: systemClock });
-  try {
-    wal.save({ term: FIRST_TERM, vote: members[0]?.id ?? 0n, commit: members.length }, entries);
-    wal.saveSnapshot(mark);
-  } finally {
-    wal.close();
   }
 }

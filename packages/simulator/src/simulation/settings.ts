@@ -161,6 +161,8 @@ export interface RunSettings {
   readonly selfHeal: boolean;
   /** The incidents in order, on `members` founders. If there are none, the seed draws both. */
   readonly incidents: readonly Incident[];
+  /** An operator's steps, or `drawn`, to be compared with and without --self-heal; see `healing/runbooks`. Empty for any other run. */
+  readonly runbook: string;
   /** `--quota-backend-bytes`; 0: etcd's default, which is never reached. */
   readonly quotaBytes: number;
   /** Share of restarts with other flags than the first start. */
@@ -304,6 +306,7 @@ function drawMixed(seed: number): SimSettings {
     archive: false,
     selfHeal: false,
     incidents: [],
+    runbook: '',
     corruptCheckMs: more.pick([0, 0, 1000, 5000]),
     v2Watchers: more.pick([0, 0, 1, 3]),
     quotaBytes: more.pick([0, 0, 0, 0, 30_000, 60_000]),

@@ -1,6 +1,8 @@
 // One run: a seed in, a result out.
+
 import { withProbes } from '@quorate/base';
 import { HealWorld } from './healing/heal-world.ts';
+import { compareRunbook } from './healing/runbooks/compare.ts';
 import { inMacrotask } from './microtasks.ts';
 import { drawSettings, type GivenSettings } from './settings.ts';
 import { type SimResult, World } from './world.ts';
@@ -35,7 +37,9 @@ export async function simulate(seed: number, options: SimulateOptions = {}): Pro
   try {
     const result = await inMacrotask(() =>
       withProbes(probes, () =>
-        new (settings.selfHeal ? HealWorld : World)(seed, settings, options.onTrace).run(),
+        settings.runbook !== ''
+          ? compareRunbook(seed, settings, options.onTrace)
+          : new (settings.selfHeal ? HealWorld : World)(seed, settings, options.onTrace).run(),
       ),
     );
     // Rejections that nobody handled are told at the end of the turn.

@@ -2,3 +2,4 @@ export * from './cluster-member.ts';
 export * from './founding.ts';
 export * from './history.ts';
 export * from './history-file.ts';
+export * from './restored-log.ts';

@@ -10,6 +10,6 @@ export {
   keyOf,
 } from './key-value.ts';
 export { countEvents, repeatedField } from './large-revision.ts';
-export { readMeta } from './meta.ts';
+export { readMeta, writeConsistentIndex } from './meta.ts';
 export { type MvccMemory, openMvccStore } from './store.ts';
 export * from './types.ts';

@@ -10,7 +10,7 @@ export async function copyImage({ disk, backend, staged }: DiskImage, owner: Sim
   owner.wipe();
   const copy = owner.disk;
   owner.mount(present);
-  copyTree(disk, copy, '/data');
+  if (disk.stat('/data') !== undefined) copyTree(disk, copy, '/data');
   return {
     disk: copy,
     backend: backend && (await copyStore(backend, owner)),

@@ -4,6 +4,7 @@ import {
   changeRoster,
   type HealNetwork,
   lockDataDir,
+  parseInitialCluster,
   type Reception,
   type RosterChange,
   type RunningPeer,
@@ -32,9 +33,10 @@ export class SimHealNetwork implements HealNetwork {
   }
 
   async seeds(): Promise<Seeds> {
-    const { node, url } = this.#machine;
-    const { name } = node;
-    const { founders, laterSeeds } = this.#world;
+    const { node, url, unit } = this.#machine;
+    const { name } = unit ?? node;
+    const { laterSeeds } = this.#world;
+    const founders = unit === undefined ? this.#world.founders : parseInitialCluster(unit.initialCluster);
     const others = [...founders, ...laterSeeds].flatMap(([other, urls]) => (other === name ? [] : [urls]));
     const plan = founders.has(name)
       ? foundCluster(founders, 'simulation', name)
@@ -60,7 +62,7 @@ export class SimHealNetwork implements HealNetwork {
 
   change(via: RunningPeer, change: RosterChange): Promise<readonly ClusterMember[]> {
     const world = this.#world;
-    world.incidents.changing(this.#machine, change);
+    world.incidents?.changing(this.#machine, change);
     return this.#request(via.urls, CHANGE_TIMEOUT_MS, async ({ node, lineage }) => {
       if (node.member === undefined) throw new Error('connection refused');
       const members = await changeRoster(node.member, change);
@@ -89,7 +91,7 @@ export class SimHealNetwork implements HealNetwork {
     const { network, scheduler, machines } = this.#world;
     const { clock, node } = this.#machine;
     const { life } = clock;
-    const target = machines[machineAt(urls[0]!)!]!;
+    const target = machines[machineAt(urls[0]!) ?? node.index]!;
     return new Promise((resolve, reject) => {
       const timer = clock.setTimer(timeoutMs, () => reject(new Error('no response')));
       const respond = (deliver: () => void): void => {

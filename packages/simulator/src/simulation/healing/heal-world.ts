@@ -1,9 +1,10 @@
 // A run with the setting `selfHeal`: five machines with one command line each, a writer, and incidents. Unlike `World`, it may
-// hold several logs one after the other, so its checkers belong to a `Lineage`.
+// hold several logs one after the other, so its checkers belong to a `Lineage`. A runbook uses the same machines, without incidents.
+
 import { AssertionError, crc32c, utf8Bytes } from '@quorate/base';
 import { type Config, type Message, RawNode } from '@quorate/raft';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '@quorate/server';
-import { SimCrash } from '../../sim-disk.ts';
+import { SimCrash, type SimDisk } from '../../sim-disk.ts';
 import { Draw } from '../draw.ts';
 import { drainMicrotasks } from '../microtasks.ts';
 import { keyOfRecord, op, put, range } from '../requests.ts';
@@ -11,13 +12,14 @@ import { Scheduler } from '../scheduler.ts';
 import type { SimSettings } from '../settings.ts';
 import { SimInquirer } from '../sim-inquirer.ts';
 import { SimNetwork } from '../sim-network.ts';
-import { addressOf, machineAt, type NodeWorld, type SimNode } from '../sim-node.ts';
+import { machineAt, type NodeWorld, type SimNode } from '../sim-node.ts';
 import { SimTransport, type TransportWorld } from '../sim-transport.ts';
 import type { Report, Violation } from '../violation.ts';
 import type { SimResult } from '../world.ts';
 import { Incidents } from './incidents.ts';
 import type { Lineage } from './lineage.ts';
 import { Machine } from './machine.ts';
+import { HOSTS } from './runbooks/steps.ts';
 import { Troubles } from './troubles.ts';
 
 const MACHINES = 5;
@@ -42,7 +44,10 @@ export class HealWorld implements NodeWorld, TransportWorld {
   readonly laterSeeds = new Map<string, readonly string[]>();
   /** The log to which each member ID was added. */
   readonly addedTo = new Map<bigint, Lineage>();
-  readonly incidents: Incidents;
+  /** Undefined for a runbook, which is judged from outside. */
+  readonly incidents: Incidents | undefined;
+  /** What identifies the data directory on each disk. */
+  readonly volumes = new Map<SimDisk, number>();
   readonly troubles: Troubles;
   readonly log = { attach: (): void => {} };
   readonly initialCluster = '';
@@ -62,14 +67,15 @@ export class HealWorld implements NodeWorld, TransportWorld {
     const fixed = { preVote: true, otherSettings: 0, quotaBytes: 0, loss: Math.min(drawn.loss, 0.01) };
     this.settings = { ...drawn, ...fixed };
     this.#onTrace = onTrace;
-    this.network = new SimNetwork(MACHINES, this.scheduler, new Draw(seed, 'network'), this.settings);
-    this.machines = Array.from({ length: MACHINES }, (_, index) => new Machine(index, this));
+    const length = drawn.runbook === '' ? MACHINES : HOSTS;
+    this.network = new SimNetwork(length, this.scheduler, new Draw(seed, 'network'), this.settings);
+    this.machines = Array.from({ length }, (_, index) => new Machine(index, this));
     const founders = this.machines.slice(
       0,
       drawn.incidents.length > 0 ? drawn.members : this.draw.pick([1, 3, 3, 3, 5]),
     );
     this.founders = new Map(founders.map(({ node }) => [node.name, [node.url]]));
-    this.incidents = new Incidents(this);
+    this.incidents = drawn.runbook === '' ? new Incidents(this) : undefined;
     this.troubles = new Troubles(this);
   }
 
@@ -88,15 +94,15 @@ export class HealWorld implements NodeWorld, TransportWorld {
   }
 
   /** Runs to the end or to the first violation. To be called in a macrotask. */
-  run(): SimResult {
+  run(script = (): Promise<void> => this.incidents!.run()): SimResult {
     let isOver = false;
     this.after(0, () => {
-      this.#write(0);
+      if (this.incidents !== undefined) this.#write(0);
       this.#dial();
       const end = (): void => {
         isOver = true;
       };
-      this.incidents.run().then(end, (error: unknown) => this.#caught(error));
+      script().then(end, (error: unknown) => this.#caught(error));
     });
     while (!isOver && this.#violation === undefined) {
       try {
@@ -118,6 +124,11 @@ export class HealWorld implements NodeWorld, TransportWorld {
     };
   }
 
+  volumeOf(disk: SimDisk): number {
+    if (!this.volumes.has(disk)) this.volumes.set(disk, this.volumes.size + 1);
+    return this.volumes.get(disk)!;
+  }
+
   pause(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
@@ -134,7 +145,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
   /** Waits until every machine in service votes in the current log. @returns the acknowledged keys, which each of them has */
   async healthy(): Promise<readonly string[]> {
     const machines = this.machines.filter(({ isEnabled }) => isEnabled);
-    const { lineage } = this.incidents;
+    const { lineage } = this.incidents!;
     const earlier = lineage.acknowledged.length;
     const disorder = (): string | undefined => {
       const odd = machines.find(({ isServing, lineage: own, node: { member } }) => {
@@ -180,12 +191,12 @@ export class HealWorld implements NodeWorld, TransportWorld {
   /** Members dial the peers that they know, and so reveal their cluster to a process that waits there. */
   #dial(): void {
     this.after(DIAL_MS, () => this.#dial());
-    for (const { node } of this.machines) {
+    for (const { node, url } of this.machines) {
       const { member } = node;
       for (const { peerURLs } of member?.membership.members() ?? []) {
-        const index = machineAt(peerURLs[0]!)!;
-        if (!this.network.isCut(node.index, index))
-          this.machines[index]!.reception?.dialled(member!.clusterId, [addressOf(node.index)]);
+        const target = this.machines.find((one) => peerURLs.includes(one.url));
+        if (target !== undefined && !this.network.isCut(node.index, target.node.index))
+          target.reception?.dialled(member!.clusterId, [url]);
       }
     }
   }
@@ -221,7 +232,28 @@ export class HealWorld implements NodeWorld, TransportWorld {
     node.memberId = memberId;
     this.#owners.set(memberId, node);
     const others = remotes.flatMap(({ id }) => (id === memberId ? [] : [id]));
-    return new SimTransport(this, node, receiver, others);
+    if (this.incidents !== undefined) return new SimTransport(this, node, receiver, others);
+    const view: TransportWorld = {
+      network: this.network,
+      nodeOf: (id) => this.#route(node, id, remotes),
+      onNode: (target, run) => this.onNode(target, run),
+      after: (delayMs, run) => this.after(delayMs, run),
+      sending() {},
+    };
+    return new SimTransport(view, node, receiver, others);
+  }
+
+  /** In a runbook, several machines may have one ID. A message goes to the listed URL, or over a stream that the peer has opened. */
+  #route(from: SimNode, id: bigint, remotes: TransportCluster['remotes']): SimNode | undefined {
+    const urls = (from.member?.membership.member(id) ?? remotes.find((one) => one.id === id))?.peerURLs;
+    const listed = this.machines.find(({ url }) => urls?.includes(url))?.node;
+    if (listed?.member?.memberId === id) return listed;
+    const ownUrl = this.machines[from.index]!.url;
+    const caller = this.machines.find(
+      ({ node: { member } }) =>
+        member?.memberId === id && member.membership.member(from.memberId)?.peerURLs.includes(ownUrl),
+    );
+    return caller?.node ?? listed;
   }
 
   createRaftNode(_node: SimNode, config: Config): RawNode {

@@ -1,7 +1,7 @@
 // What happens to the disks, what the operator does about it, and what --self-heal may do in response. Each incident begins
 // with a healthy cluster, and must end with one that holds every acknowledged write.
 import { hex64 } from '@quorate/base';
-import { type MemberOrigin, type RosterChange, recoverMember } from '@quorate/server/internal';
+import type { MemberOrigin, RosterChange } from '@quorate/server/internal';
 import { op } from '../requests.ts';
 import type { Incident } from '../settings.ts';
 import { addressOf, type DiskImage } from '../sim-node.ts';
@@ -283,20 +283,17 @@ export class Incidents {
     const { node } = machine;
     const world = this.#world;
     machine.disable();
-    const { disk, clock, logger } = node;
-    const openBackend = node.openBackend.bind(node);
-    const options = { disk, clock, logger, random: world.draw.random, dataDir: '/data', openBackend };
-    const recover = () => recoverMember({ ...options, walSegmentBytes: 4096, bumpRevision: 1000 });
+    const { disk, clock } = node;
     if (world.draw.chance(0.5)) {
       disk.crashAt = disk.operations + world.draw.whole(1, 80);
-      recover().catch(() => {});
+      machine.recover().catch(() => {});
       await world.pause(1000);
       if (disk.crashed) world.count('crashes in recover');
       clock.kill();
       disk.reboot('random');
       disk.crashAt = 0;
     }
-    await recover();
+    await machine.recover();
   }
 
   async #recoverOn(machine: Machine, parent: Lineage, keys: readonly string[]): Promise<void> {

@@ -1,30 +1,38 @@
 // A machine whose process is the product's `Supervisor`, under a service manager that restarts it. The member that the process starts
 // is a `SimNode`, which may end and start again while the process lives.
+
 import { AssertionError, type FatalError } from '@quorate/base';
 import type { Member, MemberLogger, ServerConfig } from '@quorate/server';
 import {
   type DataPaths,
   dataPaths,
+  flagsRoute,
+  forcesNewCluster,
   HealRoute,
   type Instance,
   type InstanceEvents,
   LifecycleState,
   type MemberOrigin,
   type Reception,
+  recordForce,
+  recoverMember,
   type Standing,
   Supervisor,
 } from '@quorate/server/internal';
-import type { SimDisk } from '../../sim-disk.ts';
 import { Draw } from '../draw.ts';
 import { SimClock } from '../sim-clock.ts';
 import { SimNode } from '../sim-node.ts';
 import { SimHealNetwork } from './heal-network.ts';
 import type { HealWorld } from './heal-world.ts';
 import type { Lineage } from './lineage.ts';
+import type { StartFlags } from './runbooks/site.ts';
+
+/** A member that refuses to start is common in runbooks, and each attempt costs time. */
+const UNIT_RESTART_MS = 5000;
 
 /** One instance, from the supervisor's call of `open` until its member has ended. */
 interface Attempt {
-  readonly origin: MemberOrigin;
+  readonly origin: MemberOrigin | undefined;
   opened(): void;
   ready(): void;
   replaced(): void;
@@ -52,12 +60,15 @@ export class Machine {
   url: string;
   /** Settings for its next starts, until the cluster has healed. */
   flags: Partial<ServerConfig> = {};
+  /** In a runbook: reads the flags of the next process. `unit` has those of the present one. */
+  readUnit: (() => StartFlags) | undefined;
+  unit: StartFlags | undefined;
+  state: LifecycleState | undefined;
   hasClients = true;
   /** What the process last waited for or exited with. */
   lastWords = '';
   readonly #world: HealWorld;
-  /** Each disk that it has had stands for one directory. */
-  readonly #disks: SimDisk[] = [];
+  #forces = false;
   #attempt: Attempt | undefined;
   #processes = 0;
 
@@ -70,7 +81,7 @@ export class Machine {
   }
 
   get foundedWith(): readonly string[] {
-    return this.#attempt?.origin.foundedWith ?? [];
+    return this.#attempt?.origin?.foundedWith ?? [];
   }
 
   /** Whether the peer URL of its member leads here, as far as that member knows. */
@@ -100,7 +111,17 @@ export class Machine {
     else node.kill();
     if (node.disk.crashed) node.reboot(this.#world.draw.pick(['lose-all', 'keep-all', 'random']));
     node.disk.crashAt = 0;
-    this.#world.scheduler.after(50 + this.#world.draw.exponential(500), () => this.#boot());
+    const delayMs = this.unit === undefined ? 50 + this.#world.draw.exponential(500) : UNIT_RESTART_MS;
+    this.#world.scheduler.after(delayMs, () => this.#boot());
+  }
+
+  /** `etcdutl recover` on the stopped machine. */
+  async recover(): Promise<void> {
+    const { node } = this;
+    const { disk, clock, logger } = node;
+    const openBackend = node.openBackend.bind(node);
+    const options = { disk, clock, logger, random: this.#world.draw.random, dataDir: '/data', openBackend };
+    await recoverMember({ ...options, walSegmentBytes: 4096, bumpRevision: 1000 });
   }
 
   memberStarted(): void {
@@ -138,40 +159,48 @@ export class Machine {
       this.lastWords = (error as Error).message;
       world.trace(node.name, `exited: ${this.lastWords}`);
       if (error instanceof AssertionError) world.report('assertion', String(error.stack));
-      world.incidents.exited(this);
+      world.incidents?.exited(this);
       this.kill();
     };
     this.isRunning = true;
-    if (!this.#disks.includes(node.disk)) this.#disks.push(node.disk);
+    this.unit = this.readUnit?.();
+    const { selfHeal } = world.settings;
+    if (this.unit !== undefined) {
+      const { name, initialCluster, state: initialClusterState, forceNewCluster } = this.unit;
+      this.name = name;
+      this.flags = { initialCluster, initialClusterState };
+      this.#forces = forcesNewCluster(node.disk, paths, node.logger, { forceNewCluster, selfHeal });
+    }
     const state = new LifecycleState({ info: (message, fields) => node.logger.info(message, fields) });
+    this.state = state;
     const parts = {
       state,
       name: this.name,
       peerURLs: [this.url],
-      mayFound: true,
+      mayFound: this.unit?.state !== 'existing',
       paths,
       disk: node.disk,
       clock,
       random: new Draw(world.seed, `healer ${node.name}`, this.#processes++).random,
       logger: this.#logger(),
       network: new SimHealNetwork(world, this),
-      identifyDirectory: () => `${node.name}:${this.#disks.indexOf(node.disk)}`,
-      archiveHoldsData: async () => world.incidents.archiveHoldsData,
+      identifyDirectory: () => String(world.volumeOf(node.disk)),
+      archiveHoldsData: async () => world.incidents?.archiveHoldsData === true,
     };
     new Supervisor({
       state,
-      route: new HealRoute(parts, 'wait'),
-      host: { open: ({ origin }, events, replaced) => this.#open(origin!, events, replaced !== undefined) },
+      route: selfHeal ? new HealRoute(parts, 'wait') : flagsRoute(),
+      host: { open: ({ origin }, events, replaced) => this.#open(origin, events, replaced !== undefined) },
       onFatal: exit,
     })
       .run()
       .catch(exit);
   }
 
-  #open(origin: MemberOrigin, events: InstanceEvents, isRestart: boolean): Promise<Instance> {
+  #open(origin: MemberOrigin | undefined, events: InstanceEvents, isRestart: boolean): Promise<Instance> {
     const { node } = this;
-    if (origin.identity !== undefined && !isRestart) {
-      this.lineage = this.#world.incidents.identified(this, origin.identity);
+    if (origin?.identity !== undefined && !isRestart) {
+      this.lineage = this.#world.incidents?.identified(this, origin.identity);
       node.forgetStore();
     }
     let endWait: (isReady: boolean) => void = () => {};
@@ -184,11 +213,15 @@ export class Machine {
         origin,
         opened: () => {
           isOpen = true;
+          if (this.#forces) recordForce(node.disk, this.paths, node.logger);
+          this.#forces = false;
           const instance = node.instance!;
           const { member } = instance;
           resolve({
             member,
-            wasDialledBy: (id) => this.#world.nodeOf(id)?.isUp === true && this.isListedHere(member),
+            wasDialledBy: (id) =>
+              this.#world.machines.some((one) => one.node.isUp && one.node.memberId === id) &&
+              this.isListedHere(member),
             changePeerUrls: (peerURLs) => instance.changePeerUrls(peerURLs),
             serve: (signal) => {
               signal.addEventListener('abort', () => endWait(false));
@@ -210,7 +243,13 @@ export class Machine {
       };
       this.#attempt = attempt;
       node.start(
-        { origin, name: this.name, initialAdvertisePeerUrls: [this.url], ...this.flags },
+        {
+          origin,
+          name: this.name,
+          initialAdvertisePeerUrls: [this.url],
+          forceNewCluster: this.#forces,
+          ...this.flags,
+        },
         { signal: events.signal, askStanding: (urls) => this.#askStanding(urls) },
       );
     });

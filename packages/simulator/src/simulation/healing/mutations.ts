@@ -1,6 +1,7 @@
 // A deliberate bug for each rule of --self-heal; see server/src/lifecycle/DESIGN.md.
 import type { Mutation } from '../mutations.ts';
 import type { Incident } from '../settings.ts';
+import { RUNBOOK_MUTATIONS } from './runbooks/mutations.ts';
 
 function mutation(
   name: string,
@@ -198,4 +199,5 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
     'if (true)',
     'recoverTwice',
   ),
+  ...RUNBOOK_MUTATIONS,
 ];

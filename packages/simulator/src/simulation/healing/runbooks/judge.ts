@@ -1,0 +1,68 @@
+// Compares what clients see after one runbook with --self-heal and without it, or on Go etcd.
+import type { Report } from '../../violation.ts';
+import type { View } from './site.ts';
+import { NEIGHBOURS, OWN_HOSTS } from './steps.ts';
+
+export interface Outcome {
+  /** Of the hosts that serve at the end. */
+  readonly views: ReadonlyMap<number, View>;
+  /** Of the hosts that are switched on, but do not serve. */
+  readonly lastWords: ReadonlyMap<number, string>;
+  /** Each key, and the host that acknowledged it. */
+  readonly acknowledged: ReadonlyMap<string, number>;
+  /** The keys that the operator gave up, with a recovery or by replacing most of the disks. */
+  readonly sacrificed: ReadonlySet<string>;
+  /** The hosts whose data was replaced without `member remove`. */
+  readonly emptied: ReadonlySet<number>;
+  /** The commands whose result changed without another command. */
+  readonly undone: readonly string[];
+  readonly neighbourUrls: readonly string[];
+}
+
+/** What a member says when going on would make two clusters of one. */
+const PREVENTS_SPLIT =
+  /will not start until you decide|restored minority|belong to different clusters|another history|has already acted/;
+/** What a member says that has lost its votes with its disk. Without the flag it would vote again, or found a second cluster. */
+const LOST_ITS_VOTES =
+  /has no quorum\. Start its other|cannot tell yet whether a cluster exists|only while the other members have a quorum|no peer has a cluster to join/;
+
+const viewsAt = ({ views }: Outcome, hosts: readonly number[]): View[] =>
+  hosts.flatMap((host) => views.get(host) ?? []);
+const keysAt = (outcome: Outcome, hosts: readonly number[]): string[] =>
+  viewsAt(outcome, hosts).flatMap(({ keys }) => keys);
+
+export function judgeRunbook(plain: Outcome, healing: Outcome, report: Report): void {
+  for (const hosts of [OWN_HOSTS, NEIGHBOURS]) {
+    const isExplained = hosts.some((host) => {
+      const words = healing.lastWords.get(host) ?? '';
+      return PREVENTS_SPLIT.test(words) || (healing.emptied.has(host) && LOST_ITS_VOTES.test(words));
+    });
+    const idle = hosts.filter((host) => plain.views.has(host) && healing.lastWords.has(host));
+    for (const host of isExplained ? [] : idle)
+      report(
+        'runbook-stalls',
+        `host ${host} serves only without --self-heal: ${healing.lastWords.get(host)}`,
+      );
+    const kept = keysAt(healing, hosts);
+    // The disk of a host that waits cannot be read from outside.
+    const readable = hosts.filter((host) => !idle.includes(host));
+    for (const key of keysAt(plain, readable)) {
+      const isOwed = hosts.includes(healing.acknowledged.get(key) ?? -1) && !healing.sacrificed.has(key);
+      if (isOwed && !kept.includes(key))
+        report('runbook-loses-write', `${key} survives only without --self-heal`);
+    }
+  }
+  for (const command of healing.undone)
+    report('runbook-undone', `--self-heal has changed the result of ${command}`);
+  for (const { members, keys } of viewsAt(healing, OWN_HOSTS)) {
+    const foreign =
+      members.find(({ url }) => healing.neighbourUrls.includes(url))?.url ??
+      keys.find((key) => NEIGHBOURS.includes(healing.acknowledged.get(key) ?? -1));
+    if (foreign !== undefined)
+      report('runbook-crosses-clusters', `the cluster has ${foreign} of its neighbour`);
+  }
+  for (const host of NEIGHBOURS) {
+    if (/another survivor/.test(healing.lastWords.get(host) ?? ''))
+      report('runbook-crosses-clusters', `host ${host} has stopped for a recovery of the other cluster`);
+  }
+}

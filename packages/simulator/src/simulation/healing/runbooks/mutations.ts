@@ -1,0 +1,73 @@
+// The ways in which --self-heal has overruled an operator, each with a short runbook that shows it.
+import type { Mutation } from '../../mutations.ts';
+
+function mutation(name: string, file: string, find: string, replace: string, runbook: string): Mutation {
+  const provoke = { seeds: 3, settings: { runbook } };
+  return {
+    name: `runbook: ${name}`,
+    file: `server/dist/${file}.js`,
+    find,
+    replace,
+    profile: 'mixed',
+    provoke,
+  };
+}
+
+export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
+  mutation(
+    'one restored member rolls the cluster back',
+    'evidence/authority',
+    'export function displaces(other, own) {',
+    'export function displaces(other, own) { return true;',
+    'found 0,1,2; restore 2 bare-offline',
+  ),
+  mutation(
+    'a member that was added waits for the quorum that needs it',
+    'lifecycle/join/decide',
+    'if (vacancy !== undefined)',
+    'if (false)',
+    'found 0; add 1 voter',
+  ),
+  mutation(
+    'a member that was added is removed and added again',
+    'lifecycle/join/vacancy',
+    "place.name !== '' ||",
+    'true ||',
+    'found 0,1,2; add 3 voter',
+  ),
+  mutation(
+    "an operator's learner promotes itself",
+    'lifecycle/join/heal-route',
+    'if (!isJoining(parts))',
+    'if (false)',
+    'found 0; add 1 learner',
+  ),
+  mutation(
+    'a reboot undoes member update',
+    'evidence/gate',
+    'if (!step.hasMoved)',
+    'if (false)',
+    'found 0,1,2; move 0 reboot',
+  ),
+  mutation(
+    'a clone takes the peer URL of its source',
+    'evidence/gate',
+    'if (!step.isConfigured)',
+    'if (false)',
+    'found 0,1,2; neighbour 1 clone',
+  ),
+  mutation(
+    'an empty member joins the cluster that a copy names',
+    'lifecycle/join/find-place',
+    "isTrusted ? 'learned' : 'hearsay'",
+    "'learned'",
+    'found 0,1,2; neighbour 1 clone',
+  ),
+  mutation(
+    'a reverted founder makes the others set their data aside',
+    'lifecycle/join/judge-start',
+    'standing.removed?.includes(own.memberId) ??',
+    '',
+    'found 0; add 1 voter; add 2 voter; revert 0; reboot 1,2',
+  ),
+];

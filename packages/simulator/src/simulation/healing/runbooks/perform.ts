@@ -1,0 +1,344 @@
+// Performs a runbook on a site, writes through every host after each step, and records what clients can see.
+import type { Outcome } from './judge.ts';
+import type { Backup, Image, Listed, MemberCommand, Site, StartFlags, View } from './site.ts';
+import { NEIGHBOURS, OWN_HOSTS, parseRunbook, type Step, type Verb } from './steps.ts';
+
+/** Between two hosts of a staggered start. A member that is not ready asks its peers after 3 s. */
+const STAGGER_MS = 7000;
+/** Longer than a member waits before it changes its own peer URL. */
+const LINGER_MS = 16_000;
+
+interface Unit extends Omit<StartFlags, 'initialCluster'> {
+  readonly list: readonly number[];
+}
+
+export async function performRunbook(
+  site: Site,
+  runbook: string,
+  onStep: (step: Step) => void = () => {},
+): Promise<Outcome> {
+  const operator = new Operator(site);
+  for (const [at, step] of parseRunbook(runbook).entries()) {
+    onStep(step);
+    await operator[step.verb](step);
+    await operator.write(at);
+  }
+  return operator.outcome();
+}
+
+class Operator implements Record<Verb, (step: Step) => Promise<void>> {
+  readonly #site: Site;
+  readonly #units = new Map<number, Unit>();
+  readonly #running = new Set<number>();
+  readonly #learners = new Set<number>();
+  readonly #images = new Map<number, Image>();
+  readonly #acknowledged = new Map<string, number>();
+  readonly #sacrificed = new Set<string>();
+  readonly #emptied = new Set<number>();
+  readonly #undone: string[] = [];
+  #backup: { readonly restore: Backup; readonly keys: readonly string[] } | undefined;
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  async found(step: Step): Promise<void> {
+    for (const host of step.hosts) this.#start(host, { list: step.hosts });
+    await this.write('first');
+    await this.backup(step);
+  }
+
+  async backup({ hosts: [source] }: Step): Promise<void> {
+    const keys = (await this.#site.read(source))?.keys;
+    if (keys !== undefined) this.#backup = { restore: await this.#site.saveBackup(source), keys };
+    const hosts = this.#ownRunning();
+    await this.#whileStopped(
+      hosts,
+      async (host) => void this.#images.set(host, await this.#site.saveImage(host)),
+    );
+  }
+
+  async add(step: Step): Promise<void> {
+    const [site, [host], isLearner] = [this.#site, step.hosts, step.variant === 'learner'];
+    await this.remove(step);
+    const [url, found] = [site.peerUrl(host), await this.#endpoint(host)];
+    if (!found || !(await this.#command(found.via, { kind: 'memberAdd', peerURLs: [url], isLearner })))
+      return;
+    // A cluster of one cannot be read now.
+    const added = (await site.read(found.via))?.members.find((one) => one.url === url);
+    await this.#stop([host]);
+    site.wipe(host);
+    this.#emptied.delete(host);
+    if (isLearner) this.#learners.add(host);
+    const list = OWN_HOSTS.filter(
+      (one) => one === host || found.members.some((member) => member.url === site.peerUrl(one)),
+    );
+    this.#start(host, { list, state: 'existing', forceNewCluster: false });
+    await (isLearner ? site.pause(STAGGER_MS) : this.#settle());
+    if (added !== undefined) await this.#expectListed(found.via, added, 'member add');
+  }
+
+  async promote({ hosts: [host] }: Step): Promise<void> {
+    const found = await this.#endpoint(host);
+    if (
+      found?.own?.isLearner &&
+      (await this.#command(found.via, { kind: 'memberPromote', id: found.own.id }))
+    )
+      this.#learners.delete(host);
+  }
+
+  async remove({ hosts: [host] }: Step): Promise<void> {
+    const found = await this.#endpoint(host);
+    if (
+      !found ||
+      (found.own && !(await this.#command(found.via, { kind: 'memberRemove', id: found.own.id })))
+    )
+      return;
+    await this.#stop([host]);
+    this.#units.delete(host);
+    this.#learners.delete(host);
+  }
+
+  async move({ hosts: [host], variant }: Step): Promise<void> {
+    const [url, found] = [this.#site.nextPeerUrl(host), await this.#endpoint(host)];
+    const isUpdated =
+      variant !== 'silently' &&
+      found?.own &&
+      (await this.#command(found.via, { kind: 'memberUpdate', id: found.own.id, peerURLs: [url] }));
+    if (isUpdated && variant === 'reboot') {
+      await this.#site.pause(1000);
+      await this.#whileStopped([host]);
+      await this.#site.pause(LINGER_MS);
+      await this.#expectListed(found.via, { ...found.own!, url }, 'member update');
+    }
+    await this.#whileStopped([host], async () => this.#site.readdress(host));
+    if (!isUpdated) await this.#site.pause(LINGER_MS);
+  }
+
+  async restore({ hosts, variant }: Step): Promise<void> {
+    const [flags, offline] = variant.split('-');
+    const all = OWN_HOSTS.filter((host) => this.#units.has(host));
+    const others = offline ? this.#ownRunning().filter((host) => !hosts.includes(host)) : [];
+    this.#lose(hosts, this.#backup?.keys ?? []);
+    await this.#stop(others);
+    await this.#whileStopped(hosts, async (host) => {
+      this.#site.wipe(host);
+      await this.#backup?.restore(
+        host,
+        flags === 'bare' ? undefined : this.#listOf(flags === 'all' ? all : [host]),
+      );
+    });
+    await this.#stagger(others);
+  }
+
+  async force({ hosts: [host], variant }: Step): Promise<void> {
+    if (!this.#units.has(host)) return;
+    await this.#abandonAllBut(host);
+    this.#start(host, { forceNewCluster: true });
+    await this.#settle();
+    if (variant === 'once') this.#units.set(host, { ...this.#units.get(host)!, forceNewCluster: false });
+  }
+
+  async recover({ hosts: [host] }: Step): Promise<void> {
+    if (!this.#units.has(host)) return;
+    await this.#abandonAllBut(host);
+    await this.#site.recover(host);
+    this.#start(host);
+  }
+
+  async wipe({ hosts }: Step): Promise<void> {
+    this.#lose(hosts, []);
+    await this.#whileStopped(hosts, async (host) => this.#site.wipe(host));
+  }
+
+  async copy({ hosts }: Step): Promise<void> {
+    const [source, target = source] = hosts;
+    this.#lose([target], []);
+    await this.#whileStopped(hosts, async (host) => {
+      if (host === target) await (await this.#site.saveImage(source))(target, 'copy');
+    });
+  }
+
+  async revert({ hosts }: Step): Promise<void> {
+    this.#lose(
+      hosts.filter((host) => this.#images.has(host)),
+      [],
+    );
+    await this.#whileStopped(hosts, async (host) => this.#images.get(host)?.(host, 'clone'));
+  }
+
+  async 'mount-late'({ hosts: [host] }: Step): Promise<void> {
+    // The mount hides whatever the member has stored by then.
+    this.#emptied.add(host);
+    let image: Image;
+    await this.#whileStopped([host], async () => {
+      image = await this.#site.saveImage(host);
+      this.#site.wipe(host);
+    });
+    await this.#site.pause(LINGER_MS);
+    await this.#whileStopped([host], () => image(host, 'clone'));
+  }
+
+  async reboot({ hosts }: Step): Promise<void> {
+    const [first, ...others] = hosts.filter((host) => this.#units.has(host));
+    await this.#stop(hosts);
+    if (first !== undefined) this.#start(first);
+    await this.#stagger(others);
+  }
+
+  /** The second cluster's settings name only its own hosts. Its second host is empty, and starts while the first one reboots. */
+  async neighbour({ hosts: [source], variant }: Step): Promise<void> {
+    const [site, [first, second]] = [this.#site, NEIGHBOURS];
+    // `recover` refuses while the source's cluster can be reached.
+    const stopped = this.#ownRunning().filter(
+      (host) => variant === 'recover' || (variant !== 'restore' && host === source),
+    );
+    await this.#stop(stopped);
+    if (variant === 'restore') await this.#backup?.restore(first, this.#listOf([first]));
+    else await (await site.saveImage(source))(first, variant === 'clone' ? 'clone' : 'copy');
+    if (variant === 'recover') await site.recover(first);
+    const name = `m${variant === 'restore' ? first : source}`;
+    this.#start(first, { name, list: NEIGHBOURS, forceNewCluster: variant === 'force' });
+    await site.pause(LINGER_MS);
+    // A clone that goes on running is a member of its source's cluster, in etcd too.
+    if (variant === 'clone') await this.#stop([first]);
+    for (const host of stopped) this.#start(host);
+    await this.#settle();
+    await this.#stop([first]);
+    this.#start(second, { list: NEIGHBOURS, state: 'existing' });
+    this.#start(first, { forceNewCluster: false });
+    await site.pause(STAGGER_MS);
+    if (variant === 'clone') await this.#stop(NEIGHBOURS);
+  }
+
+  async write(label: number | string): Promise<void> {
+    await this.#settle();
+    for (const host of this.#running) {
+      const key = `key-${label}-${host}`;
+      if (!this.#learners.has(host) && (await this.#site.put(host, key))) this.#acknowledged.set(key, host);
+    }
+    const [views, hosts] = [await this.#views(), this.#ownRunning()];
+    if (hosts.every((host) => views.get(host)?.members.length === hosts.length)) this.#emptied.clear();
+  }
+
+  async outcome(): Promise<Outcome> {
+    const views = await this.#views();
+    const idle = [...this.#running].filter((host) => !views.has(host));
+    return {
+      views,
+      lastWords: new Map(idle.map((host) => [host, this.#site.lastWords(host)])),
+      acknowledged: this.#acknowledged,
+      sacrificed: this.#sacrificed,
+      emptied: this.#emptied,
+      undone: this.#undone,
+      neighbourUrls: NEIGHBOURS.map((host) => this.#site.peerUrl(host)),
+    };
+  }
+
+  async #views(): Promise<Map<number, View>> {
+    const hosts = [...this.#running].filter((host) => !this.#learners.has(host));
+    const read = await Promise.all(hosts.map((host) => this.#site.read(host)));
+    const views = new Map(read.flatMap((view, at) => (view ? [[hosts[at]!, view] as const] : [])));
+    return views;
+  }
+
+  #settle(): Promise<void> {
+    return this.#site.settle(async () => {
+      const views = await this.#views();
+      const votes = (host: number) =>
+        views
+          .get(host)
+          ?.members.every(({ url, isLearner }) => !isLearner || url !== this.#site.peerUrl(host));
+      return [...this.#running].every((host) => this.#learners.has(host) || votes(host));
+    });
+  }
+
+  /** Another host that serves, of the largest cluster if there are several, and how it lists this one. */
+  async #endpoint(host: number) {
+    const views = [...(await this.#views())].filter(([via]) => via !== host && OWN_HOSTS.includes(via));
+    const [via, view] = views.sort(([a, x], [b, y]) => y.members.length - x.members.length || a - b)[0] ?? [];
+    if (via === undefined || view === undefined) return undefined;
+    return {
+      via,
+      members: view.members,
+      own: view.members.find(({ url }) => url === this.#site.peerUrl(host)),
+    };
+  }
+
+  /** A cluster rejects changes until its members have been connected for five seconds. */
+  async #command(via: number, command: MemberCommand): Promise<boolean> {
+    let isDone = false;
+    await this.#site.settle(async () => {
+      isDone = await this.#site.command(via, command);
+      return isDone;
+    });
+    return isDone;
+  }
+
+  async #expectListed(via: number, { id, url, isLearner }: Listed, command: string): Promise<void> {
+    const members = (await this.#site.read(via))?.members;
+    if (members?.some((one) => one.id === id && one.url === url && one.isLearner === isLearner) === false)
+      this.#undone.push(`"${command}" for ${url}`);
+  }
+
+  /** These hosts have lost their data. Once they are most of those that run, nothing but `kept` is owed. */
+  #lose(hosts: readonly number[], kept: readonly string[]): void {
+    for (const host of hosts) this.#emptied.add(host);
+    const voters = this.#ownRunning().filter((host) => !this.#learners.has(host));
+    if (2 * this.#emptied.size > voters.length) this.#sacrificeAllBut(kept);
+  }
+
+  async #abandonAllBut(host: number): Promise<void> {
+    // A follower learns of the last commit with the next heartbeat.
+    await this.#site.pause(1000);
+    this.#sacrificeAllBut((await this.#site.read(host))?.keys ?? []);
+    this.#learners.delete(host);
+    await this.#stop(OWN_HOSTS);
+  }
+
+  #sacrificeAllBut(kept: readonly string[]): void {
+    for (const [key, host] of this.#acknowledged)
+      if (OWN_HOSTS.includes(host) && !kept.includes(key)) this.#sacrificed.add(key);
+  }
+
+  #ownRunning(): number[] {
+    return OWN_HOSTS.filter((host) => this.#running.has(host));
+  }
+
+  #listOf(hosts: readonly number[]): string {
+    return hosts
+      .map((host) => `${this.#units.get(host)?.name ?? `m${host}`}=${this.#site.peerUrl(host)}`)
+      .join(',');
+  }
+
+  #start(host: number, changes: Partial<Unit> = {}): void {
+    const usual: Unit = { name: `m${host}`, list: [], state: 'new', forceNewCluster: false };
+    let unit = { ...usual, ...this.#units.get(host), ...changes };
+    this.#units.set(host, unit);
+    this.#running.add(host);
+    this.#site.start(host, () => {
+      unit = this.#units.get(host) ?? unit;
+      return { ...unit, initialCluster: this.#listOf(unit.list) };
+    });
+  }
+
+  async #stop(hosts: readonly number[]): Promise<void> {
+    await Promise.all(
+      hosts.filter((host) => this.#running.delete(host)).map((host) => this.#site.stop(host)),
+    );
+  }
+
+  async #whileStopped(hosts: readonly number[], work?: (host: number) => Promise<void>): Promise<void> {
+    const installed = hosts.filter((host) => this.#units.has(host));
+    await this.#stop(installed);
+    for (const host of installed) await work?.(host);
+    for (const host of installed) this.#start(host);
+  }
+
+  async #stagger(hosts: readonly number[]): Promise<void> {
+    for (const host of hosts) {
+      await this.#site.pause(STAGGER_MS);
+      this.#start(host);
+    }
+  }
+}
