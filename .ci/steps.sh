@@ -152,6 +152,7 @@ etcd_suites() {
 mixed_releases() {
   MIXED_GO_ETCD=$(echo /usr/bin/etcd "$tools"/go-releases/*/etcd "$QUORATE_NEWER_GO_ETCD") MIXED_REQUESTS=500 \
     TEST_TIMEOUT_SECONDS=1800 npm test -- mixed/generated
+  QUORATE_GO_RELEASES=$tools/go-releases TEST_TIMEOUT_SECONDS=1800 npm run test:full -- switch-back/round-trip
 }
 
 etcd_robustness() { offline npm run --silent conformance -- robustness; }
