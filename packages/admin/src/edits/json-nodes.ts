@@ -1,5 +1,5 @@
-// Parses strict JSON into the nodes of the YAML library. `JSON.parse` would lose positions, duplicate keys and the
-// spelling of numbers, and a YAML parser would read comments as data.
+// Parses JSON, with trailing commas, into the nodes of the YAML library. `JSON.parse` would lose positions, duplicate keys
+// and the spelling of numbers, and a YAML parser would read comments as data.
 import { Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml';
 import { MAX_NESTING, TOO_DEEP } from '../yaml-tokens.ts';
 import type { Source } from './key-file-source.ts';
@@ -62,14 +62,10 @@ class JsonParser {
 
   #items(closing: string, item: () => void): void {
     this.#at++;
-    if (this.#takes(closing)) return;
-    for (;;) {
+    while (!this.#takes(closing)) {
       item();
       if (this.#takes(closing)) return;
       if (!this.#takes(',')) this.#expected(`"," or "${closing}"`);
-      const comma = this.#at - 1;
-      if (this.#peek() === closing)
-        throw this.#source.syntaxError(comma, 'JSON allows no comma after the last item');
     }
   }
 

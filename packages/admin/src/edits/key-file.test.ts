@@ -114,9 +114,14 @@ test('in JSON, a comment or null is an error with its line, whatever the file is
   }
 });
 
+test('a .json file may have one comma after the last item', () => {
+  const file = Buffer.from('{"prefix": "", "keys": {"a": 1, "b": {"base64": "Mg==",},\n},}');
+  assert.deepEqual([...readKeyFile(file, { name: 'k.json' })!.values.values()], ['1', '2']);
+  for (const body of [',', '"a": "1",,']) assert.throws(() => json(body, 'k.json'), /line 3: invalid JSON/);
+});
+
 test('a .json file must be JSON, and any other may be YAML', () => {
   for (const body of [
-    '"a": "1",',
     "'a': '1'",
     '"a": None',
     '"a": 010',

@@ -23,7 +23,7 @@ export interface KeyFile {
 }
 
 export interface KeyFileOptions {
-  /** A file whose name ends in `.json` must be strict JSON. Any other is read as YAML, which includes JSON. */
+  /** A file whose name ends in `.json` must be JSON, but may have trailing commas. Any other is read as YAML, which includes JSON. */
   readonly name?: string;
   /** The heap's limit. A file that cannot be parsed within it is refused. */
   readonly heapBytes?: number;
