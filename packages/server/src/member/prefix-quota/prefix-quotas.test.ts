@@ -313,3 +313,22 @@ test('a lagging follower judges by the current state, and a timeout keeps no roo
   trio.cutOff.clear();
   assert.equal(await settle(outcome(follower, putOp('a/6', '')), 30), 'ok');
 });
+
+test('only the writes of consumers use the reserve for queues, and it has a limit', async (t) => {
+  const { member, send } = await start(t, ['q/=1keys']);
+  await send(grant(7n), putOp('q/jobs/1', 'job'));
+  const claim = (id: number, value = ''): RequestOp[] => [
+    put(`q/claims/${id}`, value, { lease: 7n }),
+    put(`q/deliveries/${id}`),
+  ];
+  for (const success of [
+    claim(1, 'data'),
+    [put('q/jobs/1b'), ...claim(1)],
+    [put('q/dead/1')],
+    [put('q/delayed/000000000000001/2')],
+    [put('q/idle/7', 'data', { lease: 7n })],
+  ])
+    assert.deepEqual(await send(txnOp({ success })), ['refused']);
+  await send(...Array.from({ length: 1010 }, (_, id) => txnOp({ success: claim(id) })));
+  assert.equal(usedBy(member)[0]?.keys, 2001);
+});

@@ -11,6 +11,7 @@ import type { MemberSettings } from '../settings.ts';
 import { type Effect, effectsOf, isKeyWrite, type KeyWrite, unpredictable, visitWrites } from './effects.ts';
 import { intervalOf, type KeyInterval, KeySet } from './key-set.ts';
 import { Projection } from './projection.ts';
+import { QueueReserve } from './queue-reserve.ts';
 
 /** The least time between two warnings about one prefix. */
 const WARNING_INTERVAL_MS = 60_000;
@@ -32,6 +33,7 @@ interface Quota {
   readonly limit: PrefixLimits;
   readonly used: CountedPrefix;
   readonly interval: KeyInterval;
+  readonly reserve: QueueReserve;
   /** All puts since the last projection and those in flight then, each taken for a new key. It errs high. */
   readonly estimate: { keys: number; bytes: number };
   exceededWrites: number;
@@ -68,7 +70,11 @@ export class PrefixQuotas {
         const used = usage.find(limit.prefix) as CountedPrefix;
         const interval = intervalOf(limit.prefix, prefixRangeEnd(limit.prefix));
         const estimate = { keys: 0, bytes: 0 };
-        return [used, { limit, used, interval, estimate, exceededWrites: 0, nextWarningMs: -Infinity }];
+        const reserve = new QueueReserve(limit);
+        return [
+          used,
+          { limit, used, reserve, interval, estimate, exceededWrites: 0, nextWarningMs: -Infinity },
+        ];
       }),
     );
   }
@@ -165,9 +171,14 @@ export class PrefixQuotas {
       const projection = this.#projectionOf(quota);
       for (const effect of effects) {
         const growth = projection.growthOf(effect);
-        const resource = RESOURCES.find(
-          (name) => growth[name] > 0 && projection.total[name] + growth[name] > quota.limit[name],
-        );
+        const resource = RESOURCES.find((name) => {
+          const total = projection.total[name] + growth[name];
+          return (
+            growth[name] > 0 &&
+            total > quota.limit[name] &&
+            total > quota.reserve.limitFor(effect, name, quota.used[name])
+          );
+        });
         if (resource !== undefined) return { quota, resource };
       }
     }
