@@ -1,6 +1,6 @@
 // Functions of the C library that Node.js does not expose. They are called through `koffi`, which is loaded on first use
 // so that programs that call none (the client) need no native addon.
-import { constants } from 'node:fs';
+import { constants, fstatSync, readdirSync, statSync } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
 import { loadAddon } from './addon.ts';
 
@@ -18,6 +18,9 @@ interface Koffi {
 
 const STANDARD_ERROR = 2;
 const O_CLOEXEC = process.platform === 'linux' ? 0x80000 : 0x1000000;
+const F_GETFL = 3;
+/** An unusual combination, by which each thread recognizes the descriptor of the exit handlers. */
+const DEV_NULL_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK | constants.O_SYNC;
 
 let koffi: Koffi | undefined;
 let library: Library | undefined;
@@ -38,12 +41,30 @@ function cLibrary(): Library {
  * replace standard error by /dev/null just before, when all JavaScript has ended. They can take only one argument each.
  */
 function disarmExitHandler(): void {
-  const devNull = cFunction('int open(const char *, int)')('/dev/null', constants.O_WRONLY | O_CLOEXEC);
+  const devNull =
+    findDevNull() ?? cFunction('int open(const char *, int)')('/dev/null', DEV_NULL_FLAGS | O_CLOEXEC);
   if (devNull < 0) return;
   const atExit = cFunction('int __cxa_atexit(void *, intptr_t, void *)');
   // `dup` takes the lowest free descriptor, and the two lower ones may be closed too.
   for (let stream = 0; stream <= STANDARD_ERROR; stream++) atExit(cAddress('dup'), devNull, null);
   atExit(cAddress('close'), STANDARD_ERROR, null);
+}
+
+/** The descriptor stays open until the process exits, so a new one for each worker thread would be a leak. */
+function findDevNull(): number | undefined {
+  try {
+    const { rdev } = statSync('/dev/null');
+    return readdirSync('/dev/fd')
+      .map(Number)
+      .find((descriptor) => {
+        const flags = cFunction('int fcntl(int, int)')(descriptor, F_GETFL);
+        return (
+          flags >= 0 && (flags & DEV_NULL_FLAGS) === DEV_NULL_FLAGS && fstatSync(descriptor).rdev === rdev
+        );
+      });
+  } catch {
+    return undefined;
+  }
 }
 
 export function isCLibraryLoaded(): boolean {
