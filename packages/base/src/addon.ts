@@ -8,6 +8,9 @@ const REQUIRED_GLIBC = '2.34';
 /** @throws FatalError */
 export function loadAddon(name: string): unknown {
   try {
+    // Tools that copy an application's dependencies, such as Next.js's standalone output, follow only literal names.
+    if (name === 'lmdb') return createRequire(import.meta.url)('lmdb');
+    if (name === 'koffi') return createRequire(import.meta.url)('koffi');
     return createRequire(import.meta.url)(name);
   } catch (cause) {
     const reason = String((cause as Error).message).split('\n')[0];
