@@ -29,3 +29,10 @@ test('an invalid expression or time zone is rejected at once', () => {
   assert.throws(() => new Ticks('0 0 30 2 *', 'UTC'), /matches no future time/);
   assert.throws(() => new Ticks('* * * * *', 'Berlin'), /unknown timeZone "Berlin"/);
 });
+
+test('a weekly tick runs at the change of the clocks also if that moves it into the next day', () => {
+  const ticks = new Ticks('55 23 * * SAT', 'America/Nuuk');
+  const changeMs = Date.parse('2026-03-29T01:00Z');
+  assert.equal(ticks.after(Date.parse('2026-03-25T00:00Z')), changeMs);
+  assert.equal(ticks.after(changeMs), Date.parse('2026-04-05T00:55Z'));
+});
