@@ -1,15 +1,16 @@
 /** The options of EtcdClient. */
-import type { ClientTlsOptions } from '@quorate/wire';
+import type { Secret, TlsSource } from './common/secrets.ts';
 import type { Dial } from './connection/connection.ts';
 import type { ConnectionEvent } from './connection/events.ts';
 
 export interface ClientOptions {
   /** `host:port`, `http://…`, `https://…`, `unix://…`; tried in turn. */
   readonly endpoints: readonly string[];
-  /** TLS settings; needed for endpoints without `https://`. */
-  readonly tls?: ClientTlsOptions | undefined;
+  /** TLS settings; needed for endpoints without `https://`. Functions are called before each attempt to connect. */
+  readonly tls?: TlsSource | undefined;
   readonly username?: string | undefined;
-  readonly password?: string | undefined;
+  /** A function is called for each login. */
+  readonly password?: Secret<string> | undefined;
   /** A token (JWT) made elsewhere, instead of user name and password. */
   readonly token?: string | undefined;
   /** Time one endpoint gets to accept a connection; 0: no limit. */

@@ -11,6 +11,7 @@ import {
 import { manyListeners } from './common/many-listeners.ts';
 import type { Bytes } from './common/range.ts';
 import { Auth } from './connection/auth.ts';
+import { Background } from './connection/background.ts';
 import { Caller, type CallSettings } from './connection/caller.ts';
 import { Cluster } from './connection/cluster.ts';
 import { Connection } from './connection/connection.ts';
@@ -35,6 +36,8 @@ export class EtcdClient extends Keyspace<string, Bytes> {
   readonly auth: Auth;
   readonly #connection: Connection;
   readonly #caller: Caller;
+  readonly #background: Background;
+  #closing: Promise<void> | undefined;
   /** Whether a member without a leader will do is settled for a whole stream: there are two. */
   readonly #watches: WatchPool;
   readonly #leaderWatches: WatchPool;
@@ -63,6 +66,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     warnOfUnknownOptions(options);
     const caller = new Caller(this.#connection, options, options.timeoutMs, options.noSpaceAdvice);
     this.#caller = caller;
+    this.#background = new Background(this, caller);
     this.kv = new Kv(caller);
     this.lease = new Leases(caller);
     this.cluster = new Cluster(caller);
@@ -141,16 +145,17 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     return this.#end.signal;
   }
 
-  /** Ends everything at once. */
+  /** Ends everything at once. Idle consumers then leave their queues, which takes at most a second. */
   close(): void {
     this.#end.abort();
     this.#watches.close();
     this.#leaderWatches.close();
-    this.#connection.close();
+    this.#closing ??= this.#background.close();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.close();
+    await this.#closing;
   }
 }
 

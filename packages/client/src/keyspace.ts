@@ -1,5 +1,6 @@
 /** The everyday API: keys under a prefix, with values of one type. */
 
+import { type OptionNames, warnOfIgnoredOptions } from './common/ignored-options.ts';
 import type { Bytes } from './common/range.ts';
 import {
   bytesCodec,
@@ -9,12 +10,15 @@ import {
   type StandardSchema,
   textCodec,
 } from './keyspace/codec.ts';
-import { checkedExpiry, type ExpiryOptions, WriteLeases } from './keyspace/expiry.ts';
+import { checkedExpiry, EXPIRY_OPTIONS, type ExpiryOptions, WriteLeases } from './keyspace/expiry.ts';
 import { LiveMap, type LiveMapOptions } from './keyspace/live-map.ts';
 import {
   type Entry,
   type KeysOnlyOption,
+  LIST_OPTIONS,
   type ListOptions,
+  READ_OPTIONS,
+  REQUEST_OPTIONS,
   type ReadOptions,
   type RequestOptions,
   revisionOf,
@@ -37,6 +41,8 @@ import { Semaphore } from './recipes/semaphore.ts';
 import { keepRegistered, type LeaderTask, lead, type StandingClaim } from './recipes/standing-claim.ts';
 
 export interface PutOptions extends RequestOptions, ExpiryOptions {}
+
+const PUT_OPTIONS: OptionNames<PutOptions> = { ...EXPIRY_OPTIONS, ...REQUEST_OPTIONS };
 
 /**
  * Reads values as `T` and writes them from `Input`; the two differ for a schema with defaults or transforms. Keys are
@@ -87,6 +93,7 @@ export class Keyspace<T, Input = T> {
 
   /** The value with its version, revisions and lease. */
   async entry(key: Bytes, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
+    warnOfIgnoredOptions('a read', options, READ_OPTIONS);
     const { revision, serializable } = options;
     const { kvs } = await this.#scope.client.kv.range(
       { key: this.#scope.key(key), revision, serializable },
@@ -108,6 +115,7 @@ export class Keyspace<T, Input = T> {
     prefix: Bytes = '',
     options: ListOptions & KeysOnlyOption = {},
   ): AsyncGenerator<Entry<T | undefined>, void> {
+    warnOfIgnoredOptions('a listing', options, LIST_OPTIONS);
     for await (const { kvs } of this.#scope.pages(prefix, options)) {
       for (const kv of kvs) {
         yield options.keysOnly === true
@@ -127,6 +135,7 @@ export class Keyspace<T, Input = T> {
 
   /** The number of keys with the prefix. */
   async count(prefix: Bytes = '', options: ReadOptions = {}): Promise<number> {
+    warnOfIgnoredOptions('count()', options, READ_OPTIONS);
     const { revision, serializable } = options;
     const request = { ...this.#scope.range(prefix), countOnly: true, revision, serializable };
     return (await this.#scope.client.kv.range(request, options)).count;
@@ -134,13 +143,16 @@ export class Keyspace<T, Input = T> {
 
   /** Stores a value and returns the revision of the write. */
   async put(key: Bytes, value: Input, options: PutOptions = {}): Promise<number> {
+    warnOfIgnoredOptions('put()', options, PUT_OPTIONS);
     const { client, codec } = this.#scope;
     const stored = this.#scope.key(key);
     const bytes = await codec.encode(value, stored);
-    const leases = new WriteLeases(client.lease, options);
-    const lease = await leases.leaseFor(checkedExpiry(options));
+    const leases = new WriteLeases(client, options);
+    const put = await leases.putOf(stored, bytes, checkedExpiry(options));
     try {
-      return revisionOf(await client.kv.put(stored, bytes, { lease }, options));
+      const response = await WriteLeases.send([leases], () => client.kv.put(stored, bytes, put, options));
+      await leases.revokeReplaced([response], revisionOf(response));
+      return revisionOf(response);
     } catch (error) {
       await leases.revokeAfter(error);
       throw error;
@@ -149,11 +161,13 @@ export class Keyspace<T, Input = T> {
 
   /** Deletes a key and returns whether it existed. */
   async delete(key: Bytes, options?: RequestOptions): Promise<boolean> {
+    warnOfIgnoredOptions('delete()', options, REQUEST_OPTIONS);
     return (await this.#scope.client.kv.delete(this.#scope.key(key), options)).deleted > 0;
   }
 
   /** Deletes a prefix and returns the number of keys. Outside a namespace the prefix must not be empty. */
   async deletePrefix(prefix: Bytes, options?: RequestOptions): Promise<number> {
+    warnOfIgnoredOptions('deletePrefix()', options, REQUEST_OPTIONS);
     return (await this.#scope.client.kv.deleteRange(this.#scope.rangeToDelete(prefix), options)).deleted;
   }
 
@@ -251,6 +265,7 @@ export class Keyspace<T, Input = T> {
 
   /** The current leader, if any. Its `createRevision` is its fencing token. */
   async leader(name: Bytes, options?: RequestOptions): Promise<Entry<T> | undefined> {
+    warnOfIgnoredOptions('leader()', options, REQUEST_OPTIONS);
     const { kvs } = await this.#scope.client.kv.range(oldestOf(this.#scope.key(queueOf(name))), options);
     return kvs[0] && this.#scope.entry(kvs[0]);
   }

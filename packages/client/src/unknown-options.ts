@@ -20,15 +20,6 @@ const KNOWN: Readonly<Record<keyof ClientOptions, true>> = {
   dial: true,
 };
 
-const REPLACEMENTS = new Map([
-  ['auth', '"username" and "password"'],
-  ['credentials', '"tls"'],
-  ['hosts', '"endpoints"'],
-  ['dialTimeout', '"dialTimeoutMs"'],
-  ['timeout', '"timeoutMs"'],
-  ['defaultCallOptions', '"timeoutMs"'],
-]);
-
 export function warnOfUnknownOptions(options: object): void {
-  warnOfIgnoredOptions('EtcdClient', options, KNOWN, REPLACEMENTS);
+  warnOfIgnoredOptions('EtcdClient', options, KNOWN);
 }

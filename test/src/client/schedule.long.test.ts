@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Tick } from '@quorate/client';
+import { type Tick, TicksSkippedError } from '@quorate/client';
 import { losingResponses, onEveryServer, QUICK_MEMBER, until } from './servers.ts';
 
 const EVERY_SECOND = '* * * * * *';
@@ -28,7 +28,7 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.deepEqual(ticks, [...new Set(ticks)].sort());
     assert.ok(ticks.every((timeMs) => timeMs % 1000 === 0));
     assert.deepEqual(
-      errors.map(String).filter((text) => !/^ClaimLostError/.test(text)),
+      errors.map(String).filter((text) => !/^(ClaimLost|TicksSkipped)Error/.test(text)),
       ['Error: fails'],
     );
   });
@@ -47,13 +47,21 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     ): Promise<void> => {
       if (lastMs !== undefined) await etcd.put(`${name}/last`, new Date(lastMs).toISOString());
       const ticks: number[] = [];
+      let reports = 0;
       await using schedule = etcd.schedule(
         name,
         cron,
         ({ scheduledAt }) => ticks.push(scheduledAt.getTime()),
-        { maxLatenessMs, onError: (error) => errors.push(error) },
+        {
+          maxLatenessMs,
+          onError: (error) => {
+            reports++;
+            errors.push(error);
+          },
+        },
       );
       await until('the ticks', () => schedule.claim !== undefined && ticks.length >= expected.length);
+      if (lastMs !== undefined) await until('the report', () => reports > 0);
       await delay(300);
       assert.deepEqual(ticks, expected, name);
     };
@@ -63,8 +71,12 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
       ticksAfter('new', undefined, 48 * HOUR_MS, []),
       ticksAfter('skewed', hourMs + 3 * HOUR_MS, 48 * HOUR_MS, []),
     ]);
-    await until('the warning', () => errors.length > 0);
-    assert.match(errors.join('\n'), /^Error: no tick runs before .*"skewed\/last".*$/);
+    const skips = errors.filter((error) => error instanceof TicksSkippedError);
+    assert.deepEqual(skips.map(({ last }) => (hourMs - last.getTime()) / HOUR_MS).sort(), [2, 3]);
+    assert.match(
+      errors.filter((error) => !(error instanceof TicksSkippedError)).join('\n'),
+      /^Error: no tick runs before .*"skewed\/last".*$/,
+    );
   });
 
   it('starts no tick while one is running, and lets that one finish when it drains', async (t) => {
@@ -87,5 +99,54 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.equal(runs[1]?.tick.signal.aborted, true);
     runs[1]?.finish();
     await stopped;
+  });
+
+  it('aborts a tick at its timeout, and accounts for every tick', async (t) => {
+    const runs: Tick[] = [];
+    const errors: unknown[] = [];
+    const schedule = connect(t).schedule(
+      'timed',
+      EVERY_SECOND,
+      (tick) => runs.push(tick) === 1 && new Promise(() => {}),
+      { tickTimeoutMs: 3100, onError: (error) => errors.push(error) },
+    );
+    await until('the next tick', () => runs.length > 1);
+    await schedule.stop({ drain: true });
+    assert.equal(runs[0]?.signal.reason.name, 'TimeoutError');
+    assert.ok(errors.includes(runs[0]?.signal.reason));
+    const skips = errors.filter((error) => error instanceof TicksSkippedError);
+    const times = [
+      ...runs.map(({ scheduledAt }) => scheduledAt),
+      ...skips.flatMap(({ first, last }) => [first, last]),
+    ].map(Number);
+    assert.equal(
+      skips.reduce((sum, { count }) => sum + count, runs.length),
+      (Math.max(...times) - Math.min(...times)) / 1000 + 1,
+    );
+  });
+
+  it('goes on after a leader whose clock was ahead, and repeats no tick whatever the clock says', async (t) => {
+    const { now } = Date;
+    let offsetMs = 0;
+    t.mock.method(Date, 'now', () => now() + offsetMs);
+    const ticks: number[] = [];
+    const leadAt = async (timeMs: number, isDone: (errors: string) => boolean): Promise<void> => {
+      offsetMs = timeMs - now();
+      const errors: unknown[] = [];
+      await using _ = connect(t).schedule(
+        'jumps',
+        EVERY_SECOND,
+        ({ scheduledAt }) => ticks.push(Number(scheduledAt)),
+        { onError: (error) => errors.push(error) },
+      );
+      await until('the leader', () => isDone(errors.join()));
+    };
+    for (const hours of [0, 8, 1]) {
+      const count = ticks.length;
+      await leadAt(now() + hours * HOUR_MS, () => ticks.length > count);
+    }
+    assert.ok(Number(ticks.at(-1)) < now() + 2 * HOUR_MS);
+    await leadAt(Number(ticks[0]), (errors) => /no tick runs before/.test(errors));
+    assert.deepEqual(ticks, [...new Set(ticks)]);
   });
 });

@@ -120,3 +120,12 @@ export const QUICK_MEMBER = {
   size: 1,
   args: ['--heartbeat-interval=20', '--election-timeout=200', '--unsafe-no-fsync'],
 };
+
+export const ROOT = { username: 'root', password: 'secret' };
+
+export async function enableAuth({ auth }: EtcdClient): Promise<void> {
+  await auth.userAdd({ name: 'root', password: ROOT.password });
+  await auth.roleAdd('root');
+  await auth.userGrantRole('root', 'root');
+  await auth.enable();
+}

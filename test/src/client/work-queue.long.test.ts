@@ -223,6 +223,27 @@ onEveryServer(
       await (await waiting).ack();
     });
 
+    it('delivers a job to the newest consumer although all others are dead', async (t) => {
+      const etcd = connect(t);
+      const lease = (await etcd.lease.grant(600)).ID;
+      for (const key of 'abcde') await etcd.put(`newest/idle/${key}`, 'permits=3', { lease });
+      const waiting = etcd.queue('newest').take({ timeoutMs: 60_000 });
+      await until('the last place', async () => (await etcd.count('newest/idle/')) === 6);
+      await etcd.queue('newest').push('job');
+      await (await waiting).ack();
+    });
+
+    it('revokes the place of an idle consumer when its client closes', async (t) => {
+      const [etcd, closing] = [connect(t), connect(t)];
+      closing.queue('closed').consume(() => {});
+      await until('the place', async () => (await etcd.count('closed/idle/')) === 1);
+      const [place] = await take(etcd.list('closed/idle/'));
+      // Renewed, so that only a revocation can end it.
+      await using _ = etcd.lease.keepAlive(place?.lease ?? 0n, { onLost() {} });
+      closing.close();
+      await until('no place', async () => (await etcd.count('closed/idle/')) === 0);
+    });
+
     it('finds the free job after many claimed ones', async (t) => {
       const queue = connect(t).json<number>().queue('deep');
       await Promise.all(Array.from({ length: 71 }, (_, value) => queue.push(value)));

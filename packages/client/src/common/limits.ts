@@ -135,10 +135,13 @@ export const MAX_CONCURRENCY = 10_000;
 export const JOB_RETRY_DELAY_MS = 1_000;
 /** How much of its error a dead letter keeps. */
 export const DEAD_LETTER_ERROR_CHARS = 1_000;
+export const DEAD_LETTER_CAUSES = 5;
+export const DEAD_LETTER_CAUSE_CHARS = 300;
+export const DEAD_LETTER_CODE_CHARS = 64;
 /** The longest delay, about 30 years. A timestamp that is passed as a delay exceeds it. */
 export const MAX_DURATION_MS = 1e12;
 /** A wait for a time of day reads the clock this often, because the clock may be set or the machine suspended. */
-export const CLOCK_CHECK_MS = 10_000;
+export const CLOCK_CHECK_MS = 5_000;
 /** How long a work queue remembers a push. A lease takes new markers for half of this time. */
 export const PUSH_MARKER_TTL_SECONDS = 120;
 
@@ -148,3 +151,34 @@ export const MIN_LATENESS_MS = 1_000;
 
 /** Deadline of the member listing of a periodic endpoint sync. */
 export const ENDPOINT_SYNC_TIMEOUT_MS = 5_000;
+
+/** How often the watchdog looks at a client's tasks. It reports an outage that shows in most of its latest samples. */
+export const WATCHDOG_INTERVAL_MS = 1_000;
+export const OUTAGE_SAMPLES = 7;
+/** An obstacle that lasts is reported again at this interval. One that was absent for `OBSTACLE_GONE_MS` is new. */
+export const REPORT_INTERVAL_MS = 60_000;
+export const OBSTACLE_GONE_MS = 10_000;
+/** Different warnings of one task in `REPORT_INTERVAL_MS`, and tasks that a shared warning names. */
+export const MAX_WARNINGS = 10;
+/** Failed attempts that a retry loop keeps to itself, because a failover explains them. */
+export const SILENT_ATTEMPTS = 2;
+/** Pause before a task tries again after a refusal that someone else must resolve, such as a full store. */
+export const REFUSED_PAUSE_MS = 1_000;
+/** A handler without a timeout is reported after this time, and sooner if its signal has aborted. */
+export const SLOW_HANDLER_MS = 30_000;
+export const ABORTED_HANDLER_MS = 10_000;
+/** A smaller difference between clocks is waited out. */
+export const CLOCK_JUMP_MS = 10_000;
+
+/** The least time between two reports of a schedule's skipped ticks, and how many ticks one report counts. */
+export const SKIP_REPORT_INTERVAL_MS = 10_000;
+export const MAX_COUNTED_TICKS = 100;
+/** Spans of skipped ticks that a schedule's record keeps. */
+export const MAX_TICK_GAPS = 4;
+
+/** How long a function may take to return a password or TLS material. */
+export const SECRET_TIMEOUT_MS = 10_000;
+/** Leases behind `ttlSeconds` that a client remembers to be shared by several keys. */
+export const REMEMBERED_LEASES = 10_000;
+/** Different warnings about unknown options in one process. */
+export const MAX_OPTION_WARNINGS = 100;

@@ -3,6 +3,7 @@ import { GrpcCode, systemClock } from '@quorate/base';
 import type { AnyMethodInfo, MethodInfo } from '@quorate/proto';
 import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
 import { MAX_ATTEMPTS, MAX_LOGINS, RESEND_AFTER_MS, RETRY_PAUSE_MS } from '../common/limits.ts';
+import { readPassword, type Secret } from '../common/secrets.ts';
 import { logIn } from './channel.ts';
 import { type Connection, sleep } from './connection.ts';
 import { hasCode, withNoSpaceAdvice } from './errors.ts';
@@ -10,8 +11,10 @@ import { type RequestTrace, traceRequest } from './events.ts';
 import { isReadOnly } from './methods.ts';
 import {
   asNotApplied,
+  awaitingRotation,
   errorReason,
   hasReason,
+  isAwaitingRotation,
   isRejection,
   isSentElsewhere,
   NotAppliedError,
@@ -54,6 +57,8 @@ interface Route {
 export class Caller {
   readonly connection: Connection;
   readonly defaultTimeoutMs: number | undefined;
+  /** The latest failure that requests and streams wait out. The watchdog resets it. */
+  lastOutage: GrpcError | undefined;
   readonly #tokens: TokenSource;
   readonly #noSpaceAdvice: string | undefined;
   /** Frozen and reused, so that the channel encodes it once and HPACK indexes the token. */
@@ -71,6 +76,11 @@ export class Caller {
     this.connection = connection;
     this.defaultTimeoutMs = defaultTimeoutMs;
     this.#tokens = new TokenSource(credentials);
+  }
+
+  /** The metadata of the latest request, with its token. */
+  get lastMetadata(): Readonly<Record<string, string>> {
+    return this.#usualMetadata;
   }
 
   /** Calls a method on whichever endpoint is connected. Throws RequestError. */
@@ -161,6 +171,8 @@ export class Caller {
     this.discardStaleToken(stream, status);
     const route = this.#streams.get(stream);
     if (route !== undefined) this.#answered(route, status);
+    if (status.code === GrpcCode.ResourceExhausted)
+      this.lastOutage = new GrpcError(status.code, status.message);
   }
 
   /** Discards the stream's token if the status blames it, and returns whether it does. */
@@ -196,7 +208,7 @@ export class Caller {
   /** Whether another stream may fare better than one that ended so, or that could not be opened for this. */
   mayRecover(error: Error): boolean {
     if (!(error instanceof GrpcError)) return false;
-    if (this.#tokens.isStale(error)) return true;
+    if (this.#tokens.isStale(error) || isAwaitingRotation(error)) return true;
     return !LASTING_REFUSALS.has(error.code) && !MESSAGE_TOO_LARGE.test(error.message);
   }
 
@@ -220,6 +232,7 @@ export class Caller {
   #answered({ channel, metadata }: Route, status: Pick<CallStatus, 'code' | 'message'>): void {
     // A member without a quorum says "unavailable" only after seconds: most calls have timed out by then.
     const isOutage = status.code === GrpcCode.Unavailable || status.code === GrpcCode.DeadlineExceeded;
+    if (status.code === GrpcCode.Unavailable) this.lastOutage = new GrpcError(status.code, status.message);
     if (isOutage && metadata['token'] !== undefined) this.#tokens.renewSoon();
     if (isOutage || errorReason(status) === 'notSupportedForLearner') this.connection.leave(channel);
   }
@@ -375,15 +388,26 @@ export class Caller {
     return this.#usualMetadata;
   }
 
-  #login(
+  async #login(
     channel: GrpcChannel,
     name: string,
-    password: string,
+    password: Secret<string>,
     deadlineMs: number,
   ): Promise<string | undefined> {
     const send = (path: string, request: Uint8Array): Promise<Uint8Array> =>
       this.#firstResponse(channel, this.#send({ channel, metadata: {} }, path, request, deadlineMs), []);
-    return logIn(send, name, password);
+    if (typeof password !== 'function') return logIn(send, name, password);
+    try {
+      return await logIn(send, name, await readPassword(password));
+    } catch (error) {
+      if (error instanceof GrpcError && !hasReason(error, 'authFailed')) throw error;
+      this.lastOutage = awaitingRotation(
+        error instanceof GrpcError
+          ? error
+          : { code: GrpcCode.Unauthenticated, message: (error as Error).message },
+      );
+      throw this.lastOutage;
+    }
   }
 }
 

@@ -28,6 +28,7 @@ import {
   RETURN_AFTER_MS,
 } from '../common/limits.ts';
 import { manyListeners } from '../common/many-listeners.ts';
+import { isFixedTls, readTls, type TlsSource } from '../common/secrets.ts';
 import { type Address, AddressBook, isSameAddress } from './addresses.ts';
 import { openChannel } from './channel.ts';
 import { type Dialed, dialAny, type Search } from './dial-any.ts';
@@ -43,7 +44,7 @@ export type Dial = (target: Target, options: ConnectOptions) => GrpcChannel;
 export interface ConnectionOptions {
   readonly endpoints: readonly string[];
   /** TLS settings; also used for endpoints without a scheme. Undefined: plain, unless an endpoint says https. */
-  readonly tls: ClientTlsOptions | undefined;
+  readonly tls: TlsSource | undefined;
   /** Time for one endpoint to accept; 0 for no limit. */
   readonly dialTimeoutMs: number;
   /** Silence after which an open connection is probed; 0: never. */
@@ -77,6 +78,8 @@ export class Connection {
   readonly #dial: Dial;
   readonly hold = new ProcessHold();
   #book: AddressBook;
+  /** As last read from the options, which happens before any channel is opened. */
+  #tls: ClientTlsOptions | undefined;
   #channel: GrpcChannel | undefined;
   /** The address of the current or last channel. */
   #address: Address | undefined;
@@ -142,6 +145,13 @@ export class Connection {
   /** Calls the listener once the channel is unhealthy and no longer in use. Returns a function that unsubscribes. */
   onAbandon(channel: GrpcChannel, listener: (error: GrpcError) => void): () => void {
     return this.#health.get(channel)?.onAbandon(listener) ?? (() => {});
+  }
+
+  /** Why calls cannot be served at the moment, as far as the connection knows. */
+  get obstacle(): string | undefined {
+    if (this.current !== undefined) return this.#health.get(this.current)?.failure;
+    if (this.#book.endpoints.length === 0) return 'no endpoints available';
+    return this.#connecting ? `no connection: ${this.#lastError ?? 'no endpoint responds'}` : undefined;
   }
 
   /** Why the last attempt failed. */
@@ -245,6 +255,12 @@ export class Connection {
 
   #search(candidates: Candidates): Promise<Dialed | undefined> {
     const addresses: Search['addresses'] = async () => {
+      try {
+        this.#tls = await readTls(this.#options.tls);
+      } catch (error) {
+        this.#lastError = describeError(error);
+        return [];
+      }
       await this.#book.refresh();
       const all = this.#book.addresses;
       if (candidates === 'home') return all.filter((address) => isSameAddress(address, this.#home));
@@ -268,6 +284,12 @@ export class Connection {
   /** Opens a channel of its own to one endpoint, for calls that concern that member. */
   async dedicated(endpoint: string, deadlineMs: number): Promise<GrpcChannel> {
     const parsed = parseEndpoint(endpoint);
+    const { tls } = this.#options;
+    this.#tls = isFixedTls(tls)
+      ? tls
+      : await readTls(tls).catch((error: unknown) => {
+          throw new GrpcError(GrpcCode.Unavailable, describeError(error));
+        });
     const backoff = new Backoff(RECONNECT_MIN_MS, RECONNECT_MAX_MS);
     const connectWaitMs = deadlineMs === Number.POSITIVE_INFINITY ? NO_DEADLINE_CONNECT_MS : 0;
     const giveUpMs = connectWaitMs > 0 ? performance.now() + connectWaitMs : deadlineMs;
@@ -300,6 +322,13 @@ export class Connection {
     for (const channel of this.#open) channel.close({ force: true });
     this.#channel = undefined;
     this.#settle((waiter) => waiter.reject(closedError()));
+  }
+
+  /** Closes, and opens one more channel to the member that was in use, if any. The caller closes that channel. */
+  closeAndRedial(timeoutMs: number): GrpcChannel | undefined {
+    const address = this.current && this.#address;
+    this.close();
+    return address && this.#openTo(address, timeoutMs);
   }
 
   get closed(): boolean {
@@ -416,7 +445,8 @@ export class Connection {
     const { dialTimeoutMs, userAgent } = this.#options;
     const limit = dialTimeoutMs > 0 ? dialTimeoutMs : Number.POSITIVE_INFINITY;
     const timeout = Math.min(limit, Math.max(1, timeLeftMs));
-    const channel = openChannel(this.#dial, endpoint, this.#options, {
+    const settings = { ...this.#options, tls: this.#tls };
+    const channel = openChannel(this.#dial, endpoint, settings, {
       address: ip,
       unref: this.#options.unref,
       userAgent,

@@ -95,11 +95,26 @@ export function isRejection(status: GrpcError): boolean {
   );
 }
 
+/** Set by the client. It is in the metadata because that survives each reclassification of an error. */
+const ROTATING = 'quorate-password-rotates';
+
+/** Marks the failure of a login whose password comes from a function, which may return a better one later. */
+export function awaitingRotation({ code, message }: Pick<GrpcError, 'code' | 'message'>): GrpcError {
+  return new GrpcError(code, message, new Map([[ROTATING, 'true']]));
+}
+
+export function isAwaitingRotation(error: unknown): boolean {
+  return error instanceof GrpcError && error.metadata?.has(ROTATING) === true;
+}
+
 /** Whether a request failed because of an outage, so that it may succeed later. */
 export function isTransient(error: unknown): boolean {
   return (
     error instanceof RequestError &&
-    (!isRejection(error) || isSentElsewhere(error) || TRANSIENT_REJECTIONS.has(error.reason))
+    (!isRejection(error) ||
+      isSentElsewhere(error) ||
+      isAwaitingRotation(error) ||
+      TRANSIENT_REJECTIONS.has(error.reason))
   );
 }
 

@@ -3,17 +3,18 @@ import { GrpcCode, systemClock } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
 import { TOKEN_RENEWAL_WAIT_MS } from '../common/limits.ts';
+import type { Secret } from '../common/secrets.ts';
 import { errorReason } from './request-error.ts';
 
 /** A user name and password, or a token issued elsewhere. */
 export interface Credentials {
   readonly username?: string | undefined;
-  readonly password?: string | undefined;
+  readonly password?: Secret<string> | undefined;
   readonly token?: string | undefined;
 }
 
 /** Sends an Authenticate request and returns the token, or undefined while auth is disabled. */
-type Login = (name: string, password: string) => Promise<string | undefined>;
+type Login = (name: string, password: Secret<string>) => Promise<string | undefined>;
 
 export class TokenSource {
   readonly #credentials: Credentials;

@@ -1,7 +1,7 @@
 /** A watch as an async sequence of responses, with bounded memory for a slow consumer. */
 import { GrpcCode, systemClock } from '@quorate/base';
 import type { MessageInit, WatchCreateRequest, WatchResponse } from '@quorate/proto';
-import { GrpcError } from '@quorate/wire';
+import { callBack, GrpcError } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
 import { EVENT_OVERHEAD_BYTES, MAX_WATCH_BUFFER_BYTES } from '../common/limits.ts';
 import { asNotApplied } from './request-error.ts';
@@ -13,6 +13,8 @@ export interface WatchReaderOptions extends Pick<WatchOptions, 'onStale' | 'afte
   readonly signal?: AbortSignal | undefined;
   readonly requireLeader?: boolean;
   readonly maxBufferBytes?: number;
+  /** Called once, when the reader is closed or the watch fails. The iteration throws the same error. */
+  readonly onEnd?: ((error?: unknown) => void) | undefined;
   /** Limits the wait for `ready`. The watch itself keeps trying. Default: no limit. */
   readonly timeoutMs?: number | undefined;
 }
@@ -29,6 +31,7 @@ export class WatchReader implements AsyncIterable<WatchResponse> {
   #buffer: WatchResponse[] = [];
   #bufferBytes = 0;
   #closed = false;
+  #onEnd: WatchReaderOptions['onEnd'];
   #hasConsumer = false;
   #wake = (): void => {};
   #settleReady = (_error?: unknown): void => {};
@@ -46,6 +49,7 @@ export class WatchReader implements AsyncIterable<WatchResponse> {
       timeoutMs = 0,
       onStale,
     } = options;
+    this.#onEnd = options.onEnd;
     this.ready = new Promise((resolve, reject) => {
       const expire = (): void =>
         reject(
@@ -66,8 +70,7 @@ export class WatchReader implements AsyncIterable<WatchResponse> {
       this.#buffer.push(response);
       this.#bufferBytes += sizeOf(response);
       if (response.canceled) {
-        this.#settleReady(asNotApplied(this.#watch.error));
-        this.#unsubscribe();
+        this.#end(asNotApplied(this.#watch.error));
       } else if (this.#bufferBytes > maxBufferBytes) this.#watch.cancel();
       this.#wake();
     };
@@ -85,6 +88,11 @@ export class WatchReader implements AsyncIterable<WatchResponse> {
     return this.#watch.stale;
   }
 
+  /** Whether events are waiting for the consumer. */
+  get hasBacklog(): boolean {
+    return this.#buffer.some(({ events }) => events.length > 0);
+  }
+
   get closed(): boolean {
     return this.#closed;
   }
@@ -94,9 +102,16 @@ export class WatchReader implements AsyncIterable<WatchResponse> {
     this.#closed = true;
     this.#buffer = [];
     this.#watch.cancel();
-    this.#unsubscribe();
-    this.#settleReady();
+    this.#end();
     this.#wake();
+  }
+
+  #end(error?: unknown): void {
+    const onEnd = this.#onEnd;
+    this.#onEnd = undefined;
+    this.#unsubscribe();
+    this.#settleReady(error);
+    callBack(onEnd, error);
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchResponse, void> {

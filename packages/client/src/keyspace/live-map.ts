@@ -2,11 +2,14 @@
 import { EventType } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
+import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
+import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import { manyListeners } from '../common/many-listeners.ts';
 import type { Bytes } from '../common/range.ts';
+import { labelOf, Reporter } from '../connection/reporter.ts';
 import { ValidationError } from './codec.ts';
 import type { Scope } from './scope.ts';
-import { type Batch, type SyncOptions, syncPrefix } from './sync.ts';
+import { type Batch, SYNC_OPTIONS, type SyncOptions, syncPrefix } from './sync.ts';
 
 export interface LiveMapOptions<T> extends SyncOptions {
   /** Called after the first listing and after every update. */
@@ -14,6 +17,12 @@ export interface LiveMapOptions<T> extends SyncOptions {
   /** Called for each invalid value; its key is left out of the map. Default: a process warning. */
   readonly onInvalid?: ((error: ValidationError) => void) | undefined;
 }
+
+const LIVE_MAP_OPTIONS: OptionNames<LiveMapOptions<unknown>> = {
+  onChange: true,
+  onInvalid: true,
+  ...SYNC_OPTIONS,
+};
 
 /** `MapIterator` since TypeScript 5.6, and `IterableIterator` before. */
 type IteratorOf<T, Method extends 'keys' | 'values' | 'entries'> = ReturnType<ReadonlyMap<string, T>[Method]>;
@@ -35,8 +44,14 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
     prefix: Bytes,
     options: LiveMapOptions<T>,
   ): Promise<LiveMap<T>> {
+    warnOfIgnoredOptions('liveMap()', options, LIVE_MAP_OPTIONS);
     const map = new LiveMap<T>();
-    void map.#run(scope, prefix, options);
+    const reporter = new Reporter(
+      scope.client,
+      labelOf('liveMap', scope.key(prefix, 'prefix')),
+      options.onError,
+    );
+    void map.#run(scope, prefix, options, reporter);
     await map.waitFor(() => map.revision > 0);
     return map;
   }
@@ -128,7 +143,12 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
     return this.#values;
   }
 
-  async #run(scope: Scope<T, never>, prefix: Bytes, options: LiveMapOptions<T>): Promise<void> {
+  async #run(
+    scope: Scope<T, never>,
+    prefix: Bytes,
+    options: LiveMapOptions<T>,
+    reporter: Reporter,
+  ): Promise<void> {
     const { onChange, onInvalid = (error) => process.emitWarning(error) } = options;
     const unsubscribe = onAbort([options.signal], (reason) => this.#end.abort(reason));
     const onStale = (isStale: boolean): void => {
@@ -137,9 +157,11 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
       for (const listener of this.#listeners) listener();
     };
     try {
-      for await (const batch of syncPrefix(scope, prefix, { ...options, onStale, signal: this.signal })) {
+      const batches = syncPrefix(scope, prefix, { ...options, onStale, signal: this.signal }, reporter);
+      for await (const batch of batches) {
+        const returned = reporter.expect('the schema', SLOW_HANDLER_MS);
         // Decoding is asynchronous, so it finishes first: readers must not see half a transaction.
-        const changes = await decode(scope, batch, onInvalid);
+        const changes = await decode(scope, batch, onInvalid).finally(returned);
         if (this.signal.aborted) break;
         if (batch.isSnapshot) this.#values.clear();
         for (const [key, value] of changes) {
@@ -154,6 +176,8 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
     } catch (error) {
       this.#hasFailed = true;
       this.#end.abort(error);
+      // Before the first listing, `open` rejects instead.
+      if (this.#revision > 0) reporter.report(`${reporter.label} has stopped`, error);
     } finally {
       unsubscribe();
     }

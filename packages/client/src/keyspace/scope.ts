@@ -1,5 +1,6 @@
 /** What every keyspace operation works with: a client, a key prefix and a codec. Not part of the public API. */
 import { type KeyValue, type RangeResponse, type ResponseHeader, SortOrder } from '@quorate/proto';
+import type { OptionNames } from '../common/ignored-options.ts';
 import { DEFAULT_PAGE_SIZE, MAX_DURATION_MS } from '../common/limits.ts';
 import { type Bytes, bytesOf, prefixRange, ZERO_KEY } from '../common/range.ts';
 import type { CallSettings } from '../connection/caller.ts';
@@ -41,6 +42,29 @@ export interface KeysOnlyOption {
   /** Do not fetch values; each entry's `value` is undefined. */
   readonly keysOnly?: boolean | undefined;
 }
+
+export const REQUEST_OPTIONS: OptionNames<CallSettings> = {
+  signal: true,
+  timeoutMs: true,
+  requireLeader: true,
+  repeatable: true,
+  idempotent: true,
+  metadata: true,
+};
+
+export const READ_OPTIONS: OptionNames<ReadOptions> = {
+  revision: true,
+  serializable: true,
+  ...REQUEST_OPTIONS,
+};
+
+export const LIST_OPTIONS: OptionNames<ListOptions & KeysOnlyOption> = {
+  pageSize: true,
+  limit: true,
+  reverse: true,
+  keysOnly: true,
+  ...READ_OPTIONS,
+};
 
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -148,4 +172,10 @@ export function duration(name: string, valueMs: number): number {
   if (typeof valueMs !== 'number' || !(valueMs >= 0 && valueMs <= MAX_DURATION_MS))
     throw new RangeError(`${name} must be between 0 and ${MAX_DURATION_MS} ms, got ${String(valueMs)}`);
   return valueMs;
+}
+
+export function atMost(name: string, value: number, limit: number): number {
+  if (positiveInteger(name, value) > limit)
+    throw new RangeError(`${name} must be at most ${limit}, got ${value}`);
+  return value;
 }

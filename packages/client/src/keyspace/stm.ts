@@ -7,13 +7,21 @@ import {
   type RangeResponse,
   type RequestOp,
 } from '@quorate/proto';
+import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { DEFAULT_STM_ATTEMPTS, STM_BACKOFF_MAX_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
 import { sleep } from '../connection/connection.ts';
 import { hasReason } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
-import { checkedExpiry, type ExpiryOptions, WriteLeases } from './expiry.ts';
-import { positiveInteger, type RequestOptions, revisionOf, type Scope, type Scoped } from './scope.ts';
+import { checkedExpiry, EXPIRY_OPTIONS, type ExpiryOptions, WriteLeases } from './expiry.ts';
+import {
+  positiveInteger,
+  REQUEST_OPTIONS,
+  type RequestOptions,
+  revisionOf,
+  type Scope,
+  type Scoped,
+} from './scope.ts';
 
 export interface StmOptions extends RequestOptions {
   /** Attempts before ConflictError is thrown. Default: 100. */
@@ -21,6 +29,8 @@ export interface StmOptions extends RequestOptions {
   /** The keys that are written expire after this time, unless their `put` has a `lease` or `ttlSeconds` of its own. */
   readonly ttlSeconds?: number | undefined;
 }
+
+const STM_OPTIONS: OptionNames<StmOptions> = { maxAttempts: true, ttlSeconds: true, ...REQUEST_OPTIONS };
 
 /** Every attempt of a read-modify-write conflicted with another writer. Nothing was written. */
 export class ConflictError extends Error {
@@ -51,6 +61,7 @@ export async function runStm<T, Input, Result>(
   body: (tx: Stm<T, Input>) => Result | Promise<Result>,
   options: StmOptions,
 ): Promise<Result> {
+  warnOfIgnoredOptions('update() or stm()', options, STM_OPTIONS);
   const maxAttempts = positiveInteger('maxAttempts', options.maxAttempts ?? DEFAULT_STM_ATTEMPTS);
   for (let count = 1; ; count++) {
     const attempt = new Attempt(scope.client, options);
@@ -95,6 +106,7 @@ class Attempt {
         return bytes && scope.codec.decode(bytes, key);
       },
       put: (relative, input, options) => {
+        warnOfIgnoredOptions('put() in a transaction', options, EXPIRY_OPTIONS);
         const key = scope.key(relative);
         const value = scope.codec.encode(input, key);
         // An invalid value is reported by the commit.
@@ -122,20 +134,22 @@ class Attempt {
         modRevision: (await read)?.modRevision ?? 0,
       })),
     );
-    const leases = new WriteLeases(this.#client.lease, this.#options);
+    const leases = new WriteLeases(this.#client, this.#options);
     try {
       const success: MessageInit<RequestOp>[] = [];
       for (const [id, { key, value, expiry = {} }] of this.#writes) {
         if (value === undefined) success.push({ requestDeleteRange: { key } });
         else {
-          const bytes = await value;
-          const lease = (await leases.leaseFor(expiry)) ?? (await this.#reads.get(id))?.lease;
-          success.push({ requestPut: { key, value: bytes, lease } });
+          const read = await this.#reads.get(id);
+          success.push({ requestPut: await leases.putOf(key, await value, expiry, read?.lease) });
         }
       }
-      const { succeeded } = await this.#client.kv.txn({ compare, success }, this.#options);
-      if (!succeeded) await leases.revoke();
-      return succeeded;
+      const response = await WriteLeases.send([leases], () =>
+        this.#client.kv.txn({ compare, success }, this.#options),
+      );
+      const puts = response.responses.map(({ responsePut }) => responsePut);
+      await (response.succeeded ? leases.revokeReplaced(puts, revisionOf(response)) : leases.revoke());
+      return response.succeeded;
     } catch (error) {
       await leases.revokeAfter(error);
       throw error;

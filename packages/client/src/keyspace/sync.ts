@@ -2,8 +2,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Event, type KeyValue } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
-import { RELIST_PAUSE_MS } from '../common/limits.ts';
+import { onAbort } from '../common/abort.ts';
+import type { OptionNames } from '../common/ignored-options.ts';
+import { RELIST_PAUSE_MS, SILENT_ATTEMPTS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
+import type { Reporter } from '../connection/reporter.ts';
 import { isHistoryLost, isTransient } from '../connection/request-error.ts';
 import { advance, type WatchPosition } from '../connection/watch-position.ts';
 import { type ListOptions, revisionOf, type Scope } from './scope.ts';
@@ -20,18 +23,46 @@ export interface Batch {
 export interface SyncOptions extends Pick<ListOptions, 'signal' | 'timeoutMs' | 'pageSize'> {
   /** Called with true when contact with a healthy member is lost, and with false when it is back. */
   readonly onStale?: ((isStale: boolean) => void) | undefined;
+  /** Called with the reason while there is no progress, and with the error that ends it. Default: a process warning. */
+  readonly onError?: ((error: unknown) => void) | undefined;
 }
+
+export const SYNC_OPTIONS: OptionNames<SyncOptions> = {
+  signal: true,
+  timeoutMs: true,
+  pageSize: true,
+  onStale: true,
+  onError: true,
+};
 
 /** Runs until the signal aborts or the client closes. Outages are waited out once the first listing has succeeded. */
 export async function* syncPrefix(
   scope: Scope<unknown, never>,
   prefix: Bytes,
   options: SyncOptions,
+  reporter: Reporter,
+): AsyncGenerator<Batch, void> {
+  reporter.start();
+  const unsubscribe = onAbort([options.signal, scope.client.closeSignal], () => reporter.stop());
+  try {
+    yield* batches(scope, prefix, options, reporter);
+  } finally {
+    unsubscribe();
+    reporter.stop();
+  }
+}
+
+async function* batches(
+  scope: Scope<unknown, never>,
+  prefix: Bytes,
+  options: SyncOptions,
+  reporter: Reporter,
 ): AsyncGenerator<Batch, void> {
   const { signal } = options;
   const isStopped = (): boolean => signal?.aborted === true || scope.client.closeSignal.aborted;
   let hasListed = false;
   let isStale = false;
+  let failures = 0;
   const onStale = (value: boolean): void => {
     if (isStale !== value) callBack(options.onStale, value);
     isStale = value;
@@ -40,6 +71,7 @@ export async function* syncPrefix(
     try {
       const { snapshot, position } = await list(scope, prefix, options);
       hasListed = true;
+      failures = 0;
       yield snapshot;
       onStale(false);
       for await (const { events } of follow(scope.client, scope.range(prefix), {
@@ -56,6 +88,7 @@ export async function* syncPrefix(
       if (hasListed) onStale(true);
       if (isHistoryLost(error)) continue;
       if (!hasListed || !isTransient(error)) throw error;
+      if (++failures > SILENT_ATTEMPTS) reporter.obstacle(error);
       await delay(RELIST_PAUSE_MS);
     }
   }

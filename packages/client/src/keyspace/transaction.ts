@@ -9,10 +9,11 @@ import {
   type TxnResponse,
   wrongType,
 } from '@quorate/proto';
+import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import type { Bytes } from '../common/range.ts';
 import type { Codec } from './codec.ts';
-import { checkedExpiry, type ExpiryOptions, WriteLeases } from './expiry.ts';
-import { type RequestOptions, revisionOf, SCOPE, type Scope, type Scoped } from './scope.ts';
+import { checkedExpiry, EXPIRY_OPTIONS, type ExpiryOptions, WriteLeases } from './expiry.ts';
+import { REQUEST_OPTIONS, type RequestOptions, revisionOf, SCOPE, type Scope, type Scoped } from './scope.ts';
 
 const OPERATORS = {
   '==': CompareResult.EQUAL,
@@ -48,6 +49,8 @@ export interface DelayOption {
   /** The job is not delivered before this time has passed. Default: 0. */
   readonly delayMs?: number | undefined;
 }
+
+export const DELAY_OPTION: OptionNames<DelayOption> = { delayMs: true };
 
 /** The method by which a work queue describes a new job to a transaction. */
 export const NEW_JOB: unique symbol = Symbol('new job');
@@ -127,14 +130,11 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
   }
 
   put(key: Bytes, value: Input, options?: ExpiryOptions): Transaction<T, Input, Reads, Success> {
+    warnOfIgnoredOptions('put() in a transaction', options, EXPIRY_OPTIONS);
     const stored = this.#scope.key(key);
     const expiry = checkedExpiry(options);
     return this.#operation(async (leases) => ({
-      requestPut: {
-        key: stored,
-        value: await this.#scope.codec.encode(value, stored),
-        lease: await leases.leaseFor(expiry),
-      },
+      requestPut: await leases.putOf(stored, await this.#scope.codec.encode(value, stored), expiry),
     }));
   }
 
@@ -144,6 +144,7 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     value: Value,
     options: DelayOption = {},
   ): Transaction<T, Input, Reads, Success> {
+    warnOfIgnoredOptions('push() in a transaction', options, DELAY_OPTION);
     if (queue?.[SCOPE]?.client !== this.#scope.client || !(NEW_JOB in queue))
       throw new TypeError('push() needs a queue of the same client');
     return this.#operation(async () => {
@@ -177,10 +178,11 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     options?: RequestOptions,
   ): Promise<Success extends undefined ? TransactionResult<Reads, []> : TransactionResult<Success, Reads>>;
   async commit(options?: RequestOptions): Promise<TransactionResult<unknown, unknown>> {
+    warnOfIgnoredOptions('commit()', options, REQUEST_OPTIONS);
     const newBranch = (): Branch => ({
       operations: [],
       codecs: [],
-      leases: new WriteLeases(this.#scope.client.lease, options),
+      leases: new WriteLeases(this.#scope.client, options),
     });
     const [success, failure] = [newBranch(), newBranch()];
     const response = await this.#send(success, failure, options).catch(async (error: unknown) => {
@@ -189,7 +191,9 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     });
     await (response.succeeded ? failure : success).leases.revoke();
     const result = { succeeded: response.succeeded, revision: revisionOf(response) };
-    const { codecs } = response.succeeded ? success : failure;
+    const { codecs, leases } = response.succeeded ? success : failure;
+    const puts = response.responses.map(({ responsePut }) => responsePut);
+    await leases.revokeReplaced(puts, result.revision);
     const values = response.responses.flatMap(({ responseRange }, index) => {
       const kv = responseRange?.kvs[0];
       return responseRange === undefined ? [] : [kv && codecs[index]?.decode(kv.value, kv.key)];
@@ -218,9 +222,9 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
         branch.codecs.push(step.codec);
       }
     }
-    return this.#scope.client.kv.txn(
-      { compare, success: success.operations, failure: failure.operations },
-      options,
+    const request = { compare, success: success.operations, failure: failure.operations };
+    return WriteLeases.send([success.leases, failure.leases], () =>
+      this.#scope.client.kv.txn(request, options),
     );
   }
 

@@ -1,5 +1,8 @@
 /** The changes of a key or prefix as an async iterable of decoded events. */
 import { type Event, EventType } from '@quorate/proto';
+import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
+import { SLOW_HANDLER_MS } from '../common/limits.ts';
+import { labelOf, Reporter } from '../connection/reporter.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 import { advance } from '../connection/watch-position.ts';
@@ -26,7 +29,18 @@ export interface WatcherOptions {
   readonly previous?: boolean | undefined;
   /** Called with true when contact with a healthy member is lost, and with false when the watch has resumed. */
   readonly onStale?: ((isStale: boolean) => void) | undefined;
+  /** Called with the reason while there is no progress, and with the error that ends it. Default: a process warning. */
+  readonly onError?: ((error: unknown) => void) | undefined;
 }
+
+const WATCHER_OPTIONS: OptionNames<WatcherOptions> = {
+  startRevision: true,
+  signal: true,
+  timeoutMs: true,
+  previous: true,
+  onStale: true,
+  onError: true,
+};
 
 /** Every change once and in order, across reconnects. Leaving the loop cancels the watch. */
 export interface Watcher<T> extends AsyncIterable<Change<T>>, AsyncDisposable {
@@ -48,12 +62,13 @@ export function follow(
     timeoutMs,
     onStale,
     after,
-  }: WatcherOptions & Pick<WatchReaderOptions, 'after'>,
+    onEnd,
+  }: WatcherOptions & Pick<WatchReaderOptions, 'after' | 'onEnd'>,
 ): WatchReader {
   return new WatchReader(
     client,
     { ...range, startRevision, prevKv: previous, progressNotify: true },
-    { signal, timeoutMs, onStale, after, requireLeader: true },
+    { signal, timeoutMs, onStale, after, onEnd, requireLeader: true },
   );
 }
 
@@ -81,10 +96,19 @@ export function createWatcher<T>(
   range: KeyRange,
   options: WatcherOptions,
 ): Watcher<T> {
+  const method = range.rangeEnd === undefined ? 'watchKey' : 'watchPrefix';
+  warnOfIgnoredOptions(`${method}()`, options, WATCHER_OPTIONS);
+  const reporter = new Reporter(scope.client, labelOf(method, range.key), options.onError);
   const reader = follow(scope.client, range, {
     ...options,
     timeoutMs: options.timeoutMs ?? scope.client.timeoutMs,
+    onEnd: (error) => {
+      reporter.stop();
+      // The iteration throws it, so it needs no warning.
+      if (error !== undefined) options.onError?.(error);
+    },
   });
+  if (options.signal?.aborted !== true) reporter.start();
   return {
     ready: reader.ready,
     get stale() {
@@ -94,9 +118,11 @@ export function createWatcher<T>(
     [Symbol.asyncDispose]: async () => reader.close(),
     async *[Symbol.asyncIterator]() {
       for await (const { events } of reader) {
-        for (const { type, kv, prevKv } of events) {
+        for (const [index, { type, kv, prevKv }] of events.entries()) {
           if (reader.closed) return;
           if (kv === undefined) continue;
+          const isAwaited = (): boolean => index < events.length - 1 || reader.hasBacklog;
+          const returned = reporter.expect('the body of the loop', SLOW_HANDLER_MS, isAwaited);
           const change = {
             key: scope.relative(kv.key),
             revision: kv.modRevision,
@@ -107,6 +133,7 @@ export function createWatcher<T>(
           yield type === EventType.DELETE
             ? { type: 'delete', ...change, value: undefined }
             : { type: 'put', ...change, value: await scope.codec.decode(kv.value, kv.key) };
+          returned();
         }
       }
     },

@@ -2,8 +2,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '@quorate/base';
 import { linkedController, waitBriefly } from '../common/abort.ts';
-import { DEFAULT_CLAIM_TTL_SECONDS, REACQUIRE_PAUSE_MS } from '../common/limits.ts';
-import { hasReason, isTransient } from '../connection/request-error.ts';
+import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
+import {
+  DEFAULT_CLAIM_TTL_SECONDS,
+  REACQUIRE_PAUSE_MS,
+  REFUSED_PAUSE_MS,
+  SILENT_ATTEMPTS,
+} from '../common/limits.ts';
+import { hasReason, isAwaitingRotation, isTransient } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 import { positiveInteger } from '../keyspace/scope.ts';
 import { SessionExpiredError } from './lock-queue.ts';
@@ -18,6 +24,18 @@ export interface ClaimOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+const CLAIM_OPTIONS: OptionNames<ClaimOptions> = { ttlSeconds: true, signal: true, timeoutMs: true };
+
+/** Receives the reason why a wait goes on. */
+export type OnObstacle = (error: unknown) => void;
+
+/** How long to wait before another attempt. */
+export function pauseAfter(error: unknown): number {
+  const isRefusal =
+    hasReason(error, 'noSpace') || hasReason(error, 'prefixQuotaExceeded') || isAwaitingRotation(error);
+  return isRefusal ? REFUSED_PAUSE_MS : REACQUIRE_PAUSE_MS;
+}
+
 export function ttlOf({ ttlSeconds = DEFAULT_CLAIM_TTL_SECONDS }: ClaimOptions): number {
   return positiveInteger('ttlSeconds', ttlSeconds);
 }
@@ -29,9 +47,11 @@ export function isRecoverable(error: unknown): boolean {
 
 /** Runs `body` with a signal that combines the caller's signal and timeout. */
 export async function withinLimit<Result>(
-  { signal, timeoutMs }: ClaimOptions,
+  options: ClaimOptions,
   body: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
+  warnOfIgnoredOptions('an acquisition', options, CLAIM_OPTIONS);
+  const { signal, timeoutMs } = options;
   if (timeoutMs !== undefined) positiveInteger('timeoutMs', timeoutMs);
   const { controller, unlink } = linkedController([signal]);
   const expire = (): void =>
@@ -52,15 +72,17 @@ export async function persevere<Result>(
   client: Services,
   signal: AbortSignal,
   attempt: () => Promise<Result>,
-  mayRetry: (error: unknown) => boolean = isRecoverable,
+  mayRetry: (error: unknown) => boolean,
+  onObstacle: OnObstacle | undefined,
 ): Promise<Result> {
-  for (;;) {
+  for (let attempts = 1; ; attempts++) {
     try {
       return await attempt();
     } catch (error) {
       if (signal.aborted || client.closeSignal.aborted || !mayRetry(error)) throw error;
+      if (attempts > SILENT_ATTEMPTS) onObstacle?.(error);
+      await delay(pauseAfter(error), undefined, { signal });
     }
-    await delay(REACQUIRE_PAUSE_MS, undefined, { signal });
   }
 }
 

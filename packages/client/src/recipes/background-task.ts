@@ -1,13 +1,12 @@
 /** A loop that runs until it is stopped, and waits out outages. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { inspect } from 'node:util';
-import { callBack } from '@quorate/wire';
 import { linkedController } from '../common/abort.ts';
-import { REACQUIRE_PAUSE_MS } from '../common/limits.ts';
-import type { Bytes } from '../common/range.ts';
+import type { OptionNames } from '../common/ignored-options.ts';
+import type { Reporter } from '../connection/reporter.ts';
+import { hasReason } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
-import { isRecoverable, ttlOf } from './acquire.ts';
+import { isRecoverable, pauseAfter, ttlOf } from './acquire.ts';
 import { ClaimLostError } from './claim.ts';
 
 export interface TaskOptions {
@@ -15,9 +14,11 @@ export interface TaskOptions {
   readonly ttlSeconds?: number | undefined;
   /** Stops the task, as `stop()` does. */
   readonly signal?: AbortSignal | undefined;
-  /** Called with each error that the task recovers from, and with the one that ends it. */
+  /** Called with each failure, with what keeps the task waiting, and with the error that ends it. Default: a process warning. */
   readonly onError?: ((error: unknown) => void) | undefined;
 }
+
+export const TASK_OPTIONS: OptionNames<TaskOptions> = { ttlSeconds: true, signal: true, onError: true };
 
 export interface BackgroundTask extends AsyncDisposable {
   /** Resolves after a stop, or when the client closes. Rejects after a permanent failure, such as a missing permission. */
@@ -38,19 +39,23 @@ export interface DrainableTask extends BackgroundTask {
   stop(): Promise<void>;
 }
 
-/** Passes an error that would otherwise go unnoticed to `onError`, or else emits a process warning. */
-export function report({ onError }: TaskOptions, what: string, error: unknown): void {
-  if (onError !== undefined) callBack(onError, error);
-  else process.emitWarning(`${what}: ${describe(error)}`);
-}
-
-export function labelOf(method: string, name: Bytes): string {
-  return `${method}(${JSON.stringify(Buffer.from(name).toString())})`;
-}
-
-/** The text of anything that can be thrown. */
-export function describe(error: unknown): string {
-  return error instanceof Error || typeof error === 'string' ? String(error) : inspect(error);
+/** Awaits the work. After `timeoutMs`, aborts the controller and rejects with a `TimeoutError` instead. */
+export function withTimeout(
+  what: string,
+  timeoutMs: number | undefined,
+  controller: AbortController,
+  work: () => unknown,
+): Promise<unknown> {
+  let timer: NodeJS.Timeout | undefined;
+  return new Promise((resolve, reject) => {
+    const expire = (): void => {
+      const error = new DOMException(`${what} did not finish within ${timeoutMs} ms`, 'TimeoutError');
+      reject(error);
+      controller.abort(error);
+    };
+    if (timeoutMs !== undefined) timer = setTimeout(expire, timeoutMs);
+    Promise.resolve(work()).then(resolve, reject);
+  }).finally(() => clearTimeout(timer));
 }
 
 /** Whether the error only says that the work noticed the abort of its signal. */
@@ -62,12 +67,11 @@ export function isCausedByAbort(error: unknown, signal: AbortSignal): boolean {
 }
 
 function isPassing(error: unknown): boolean {
-  return isRecoverable(error) || error instanceof ClaimLostError;
+  return isRecoverable(error) || error instanceof ClaimLostError || hasReason(error, 'prefixQuotaExceeded');
 }
 
 interface Loop {
-  /** Names the task in warnings. */
-  readonly label: string;
+  readonly reporter: Reporter;
   /** How many rounds run at a time. Default: 1. */
   readonly concurrency?: number;
   /** `draining` aborts on any stop, and `stopping` on one that does not drain. */
@@ -79,6 +83,8 @@ interface Loop {
 /** Calls `round` again and again. The first permanent error stops all rounds. */
 export function startTask(client: Services, options: TaskOptions, loop: Loop): DrainableTask {
   ttlOf(options);
+  const { reporter } = loop;
+  reporter.start();
   const { controller: stopping, unlink } = linkedController([options.signal, client.closeSignal]);
   const { controller: draining } = linkedController([stopping.signal]);
   const { signal } = draining;
@@ -88,15 +94,17 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
       try {
         await loop.round(stopping.signal, signal);
       } catch (error) {
-        if (isCausedByAbort(error, signal)) return;
-        if (signal.aborted) return report(options, `${loop.label} failed while stopping`, error);
+        // Rounds that run at once meet the same obstacle, and one has reported it.
+        if (isCausedByAbort(error, signal) || failures.length > 0) return;
+        if (signal.aborted) return reporter.failure(`${reporter.label} failed while stopping`, error);
         if (isPassing(error)) {
-          callBack(options.onError, error);
-          await delay(REACQUIRE_PAUSE_MS, undefined, { signal }).catch(() => {});
+          if (error instanceof ClaimLostError) reporter.failure(reporter.label, error);
+          else reporter.obstacle(error);
+          await delay(pauseAfter(error), undefined, { signal }).catch(() => {});
         } else {
           failures.push(error);
           stopping.abort(error);
-          report(options, `${loop.label} has stopped`, error);
+          reporter.report(`${reporter.label} has stopped`, error);
         }
       }
     }
@@ -105,6 +113,7 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
     unlink();
     stopping.abort();
     await loop.cleanUp?.();
+    reporter.stop();
     if (failures.length > 0) throw failures[0];
   });
   const stop = (how?: StopOptions): Promise<void> => {

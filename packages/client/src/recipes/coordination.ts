@@ -1,15 +1,20 @@
 /** Acquires locks, leaderships and registrations. Each has its own lease, so callers in one process exclude each other. */
 
 import { CompareTarget, EventType, type KeyValue } from '@quorate/proto';
+import { callBack } from '@quorate/wire';
+import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
+import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import { type Bytes, bytesOf } from '../common/range.ts';
+import { labelOf, Reporter } from '../connection/reporter.ts';
 import { isTransient } from '../connection/request-error.ts';
 import { bytesCodec } from '../keyspace/codec.ts';
 import { type Entry, revisionOf, type Scope } from '../keyspace/scope.ts';
-import { type SyncOptions, syncPrefix } from '../keyspace/sync.ts';
+import { SYNC_OPTIONS, type SyncOptions, syncPrefix } from '../keyspace/sync.ts';
 import {
   acquireOnce,
   type ClaimOptions,
   isRecoverable,
+  type OnObstacle,
   persevere,
   takeWith,
   ttlOf,
@@ -17,7 +22,7 @@ import {
 } from './acquire.ts';
 import { Claim, ClaimLostError } from './claim.ts';
 import { enter, olderThan, type Place, waitForTurn } from './lock-queue.ts';
-import { waitForPermit } from './permit-queue.ts';
+import { askForPermit, waitForPermit } from './permit-queue.ts';
 import { Session } from './session.ts';
 
 /** The prefix of the candidates' keys, relative to the namespace. */
@@ -36,7 +41,7 @@ export async function campaign<Input>(
   name: Bytes,
   value: Input,
   options: ClaimOptions,
-  permits = 1,
+  { permits = 1, onObstacle }: { readonly permits?: number; readonly onObstacle?: OnObstacle } = {},
 ): Promise<Claim<Input>> {
   const { client, codec } = scope;
   const prefix = scope.key(queueOf(name));
@@ -44,8 +49,8 @@ export async function campaign<Input>(
   let previous: Session | undefined;
   const wait = async (session: Session, signal: AbortSignal): Promise<Claim<Input>> => {
     const place = await (permits > 1
-      ? waitForPermit(session, prefix, permits, signal)
-      : waitForLock(session, prefix, bytes, signal));
+      ? waitForPermit(session, prefix, permits, await askForPermit(session, prefix, permits, signal), signal)
+      : waitForLock(session, prefix, bytes, signal, onObstacle));
     return new Claim(session, codec, place.key, place.createRevision);
   };
   const queueUp = async (signal: AbortSignal): Promise<Claim<Input>> => {
@@ -54,7 +59,7 @@ export async function campaign<Input>(
     void previous?.[Symbol.asyncDispose]();
     previous = session;
     return takeWith(session, signal, (untilLost) =>
-      persevere(client, untilLost, () => wait(session, untilLost), isTransient),
+      persevere(client, untilLost, () => wait(session, untilLost), isTransient, onObstacle),
     );
   };
   return withinLimit(options, (signal) =>
@@ -63,6 +68,7 @@ export async function campaign<Input>(
       signal,
       () => queueUp(signal),
       (error) => previous !== undefined && isRecoverable(error),
+      onObstacle,
     ),
   );
 }
@@ -72,8 +78,15 @@ async function waitForLock(
   prefix: Uint8Array,
   value: Uint8Array,
   signal: AbortSignal,
+  onObstacle: OnObstacle | undefined,
 ): Promise<Place> {
   const place = await enter(session, prefix, value, { signal, idempotent: true });
+  if (place.owner?.lease === 0n) {
+    const key = JSON.stringify(Buffer.from(place.owner.key).toString());
+    onObstacle?.(
+      new Error(`the key ${key} has no lease and blocks the election; delete it or use another name`),
+    );
+  }
   if (place.owner?.createRevision !== place.createRevision) await waitForTurn(session, prefix, place, signal);
   return place;
 }
@@ -169,18 +182,28 @@ export async function* observeLeader<T>(
   name: Bytes,
   options: SyncOptions,
 ): AsyncGenerator<Entry<T> | undefined, void> {
+  warnOfIgnoredOptions('watchLeader()', options, SYNC_OPTIONS);
   const candidates = new Map<string, KeyValue>();
   let reportedRevision: number | undefined = -1;
-  for await (const { isSnapshot, events } of syncPrefix(scope, queueOf(name), options)) {
-    if (isSnapshot) candidates.clear();
-    for (const { type, kv } of events) {
-      if (kv === undefined) continue;
-      if (type === EventType.DELETE) candidates.delete(scope.relative(kv.key));
-      else candidates.set(scope.relative(kv.key), kv);
+  const prefix = queueOf(name);
+  const reporter = new Reporter(scope.client, labelOf('watchLeader', name), options.onError);
+  try {
+    for await (const { isSnapshot, events } of syncPrefix(scope, prefix, options, reporter)) {
+      if (isSnapshot) candidates.clear();
+      for (const { type, kv } of events) {
+        if (kv === undefined) continue;
+        if (type === EventType.DELETE) candidates.delete(scope.relative(kv.key));
+        else candidates.set(scope.relative(kv.key), kv);
+      }
+      const [leader] = [...candidates.values()].sort((a, b) => a.createRevision - b.createRevision);
+      if (leader?.modRevision === reportedRevision) continue;
+      reportedRevision = leader?.modRevision;
+      const returned = reporter.expect('the body of the loop', SLOW_HANDLER_MS);
+      yield leader && (await scope.entry(leader));
+      returned();
     }
-    const [leader] = [...candidates.values()].sort((a, b) => a.createRevision - b.createRevision);
-    if (leader?.modRevision === reportedRevision) continue;
-    reportedRevision = leader?.modRevision;
-    yield leader && (await scope.entry(leader));
+  } catch (error) {
+    callBack(options.onError, error);
+    throw error;
   }
 }

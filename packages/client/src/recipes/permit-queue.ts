@@ -18,17 +18,30 @@ import {
 } from './lock-queue.ts';
 import type { Session } from './session.ts';
 
-/** May be called again with the same session after a transient error. */
-export async function waitForPermit(
+/** Callers with another number of permits get theirs at other times, so the promise does not hold for them. */
+function promiseOf(permits: number): Buffer {
+  return Buffer.from(`permits=${permits}`);
+}
+
+export function askForPermit(
   session: Session,
   prefix: Uint8Array,
   permits: number,
   signal: AbortSignal,
 ): Promise<Place> {
+  return enter(session, prefix, promiseOf(permits), { signal, idempotent: true });
+}
+
+/** May be called again with the same session after a transient error. */
+export async function waitForPermit(
+  session: Session,
+  prefix: Uint8Array,
+  permits: number,
+  place: Place,
+  signal: AbortSignal,
+): Promise<Place> {
   const { kv } = session.client;
-  // Callers with another number of permits get theirs at other times, so the promise does not hold for them.
-  const promise = Buffer.from(`permits=${permits}`);
-  const place = await enter(session, prefix, promise, { signal, idempotent: true });
+  const promise = promiseOf(permits);
   if (place.entered && place.length <= permits) return place;
   for (;;) {
     const response = await kv.range(olderThan(prefix, place, permits + 1), { signal });

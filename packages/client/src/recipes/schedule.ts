@@ -1,38 +1,45 @@
 /**
  * Runs a task on one replica for each tick of a cron expression. Its keys, under `name/`:
  * - `leader/LEASE` is the election of the replica that runs the ticks.
- * - `last` holds the time of the last tick that was started, and the lease of the leader that started it.
+ * - `last` records which ticks were started; see `tick-record.ts`.
  *
  * The leader advances `last` before it starts a tick, so no clock decides whether a tick has run.
  */
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import { CompareTarget } from '@quorate/proto';
+import { linkedController } from '../common/abort.ts';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
-import { CLOCK_CHECK_MS, DEFAULT_MAX_LATENESS_MS, MIN_LATENESS_MS } from '../common/limits.ts';
+import {
+  CLOCK_CHECK_MS,
+  CLOCK_JUMP_MS,
+  DEFAULT_MAX_LATENESS_MS,
+  MAX_TICK_GAPS,
+  MAX_TIMER_MS,
+  MIN_LATENESS_MS,
+} from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
-import { isTransient } from '../connection/request-error.ts';
-import { textCodec, ValidationError } from '../keyspace/codec.ts';
-import { duration, revisionOf, type Scope } from '../keyspace/scope.ts';
-import { stillHeld } from '../keyspace/transaction.ts';
-import { persevere } from './acquire.ts';
+import { labelOf, Reporter } from '../connection/reporter.ts';
+import { textCodec } from '../keyspace/codec.ts';
+import { atMost, duration, type Scope } from '../keyspace/scope.ts';
 import {
   type DrainableTask,
   isCausedByAbort,
-  labelOf,
-  report,
   type StopOptions,
+  TASK_OPTIONS,
   type TaskOptions,
+  withTimeout,
 } from './background-task.ts';
-import { type Claim, ClaimLostError } from './claim.ts';
+import type { Claim } from './claim.ts';
 import { campaign, queueOf } from './coordination.ts';
 import { Ticks } from './cron.ts';
+import { SkippedTicks } from './skipped-ticks.ts';
 import { keepHolding } from './standing-claim.ts';
+import { type Gap, type Position, TickRecord } from './tick-record.ts';
 
 export interface Tick {
   /** The time that the expression matched. It is the same on every replica, and identifies the tick. */
   readonly scheduledAt: Date;
-  /** Aborts when this replica loses the schedule, or is stopped without draining. */
+  /** Aborts when the tick times out, or this replica loses the schedule or is stopped without draining. */
   readonly signal: AbortSignal;
   /** For `ifHeld`. */
   readonly claim: Claim;
@@ -45,6 +52,8 @@ export interface ScheduleOptions extends TaskOptions {
   readonly timeZone?: string | undefined;
   /** A tick that cannot start within this time is skipped. At least 1000. Default: 60 000. */
   readonly maxLatenessMs?: number | undefined;
+  /** A tick that runs longer has failed. Its task is aborted and no longer awaited. Default: no limit. */
+  readonly tickTimeoutMs?: number | undefined;
 }
 
 export interface Schedule extends DrainableTask {
@@ -55,15 +64,12 @@ export interface Schedule extends DrainableTask {
 const KNOWN_OPTIONS: Readonly<Record<keyof ScheduleOptions, true>> = {
   timeZone: true,
   maxLatenessMs: true,
-  ttlSeconds: true,
-  signal: true,
-  onError: true,
+  tickTimeoutMs: true,
+  ...TASK_OPTIONS,
 };
 
-interface Position {
-  readonly timeMs: number;
-  readonly modRevision: number;
-}
+const STILL_RUNNING = 'an earlier tick was still running, which tickTimeoutMs can limit';
+const NO_REPLICA = 'no replica was ready in time, or the clock jumped ahead';
 
 export function schedule(
   parent: Scope<unknown, never>,
@@ -76,14 +82,17 @@ export function schedule(
   const label = labelOf('schedule', name);
   // Other schedulers spell it `timezone` or `tz`, which would run the task in UTC without notice.
   warnOfIgnoredOptions(label, options, KNOWN_OPTIONS);
-  const runner = new Runner(scope, label, new Ticks(expression, options.timeZone ?? 'UTC'), task, options);
+  const reporter = new Reporter(scope.client, label, options.onError);
+  const onObstacle = (error: unknown): void => reporter.obstacle(error);
+  const runner = new Runner(scope, reporter, new Ticks(expression, options.timeZone ?? 'UTC'), task, options);
   const { ttlSeconds } = options;
   const standing = keepHolding(
     scope,
     options,
-    label,
-    (signal) => campaign(scope, 'leader', `${hostname()}:${process.pid}`, { ttlSeconds, signal }),
-    (signal, claim) => runner.lead(signal, claim),
+    reporter,
+    (signal) =>
+      campaign(scope, 'leader', `${hostname()}:${process.pid}`, { ttlSeconds, signal }, { onObstacle }),
+    (signal, claim) => runner.lead(signal, claim).finally(() => runner.skipped.flush()),
   );
   return {
     done: standing.done,
@@ -99,19 +108,20 @@ export function schedule(
 }
 
 class Runner {
+  readonly skipped: SkippedTicks;
   readonly #scope: Scope<string, Bytes>;
   readonly #key: Uint8Array;
-  readonly #label: string;
+  readonly #reporter: Reporter;
   readonly #ticks: Ticks;
   readonly #task: ScheduledTask;
-  readonly #options: ScheduleOptions;
+  readonly #timeoutMs: number | undefined;
   readonly #maxLatenessMs: number;
-  #running: Promise<Position> | undefined;
+  #running: Promise<void> | undefined;
   #isDraining = false;
 
   constructor(
     scope: Scope<string, Bytes>,
-    label: string,
+    reporter: Reporter,
     ticks: Ticks,
     task: ScheduledTask,
     options: ScheduleOptions,
@@ -119,10 +129,12 @@ class Runner {
     if (typeof task !== 'function') throw new TypeError('the task of schedule() must be a function');
     this.#scope = scope;
     this.#key = scope.key('last');
-    this.#label = label;
+    this.#reporter = reporter;
+    this.skipped = new SkippedTicks(ticks, reporter);
     this.#ticks = ticks;
     this.#task = task;
-    this.#options = options;
+    this.#timeoutMs = options.tickTimeoutMs;
+    if (this.#timeoutMs !== undefined) atMost('tickTimeoutMs', this.#timeoutMs, MAX_TIMER_MS);
     this.#maxLatenessMs = duration('maxLatenessMs', options.maxLatenessMs ?? DEFAULT_MAX_LATENESS_MS);
     if (this.#maxLatenessMs < MIN_LATENESS_MS)
       throw new RangeError(`maxLatenessMs must be at least ${MIN_LATENESS_MS}`);
@@ -135,76 +147,93 @@ class Runner {
   }
 
   async lead(signal: AbortSignal, claim: Claim): Promise<void> {
-    let last = await this.#read(claim, signal);
-    if (last.timeMs > Date.now() + DEFAULT_MAX_LATENESS_MS) {
-      const time = new Date(last.timeMs).toISOString();
-      const advice = `check the clocks, and delete the key ${JSON.stringify(Buffer.from(this.#key).toString())} to resume earlier`;
-      report(
-        this.#options,
-        this.#label,
-        new Error(`no tick runs before ${time}, the time of the last one; ${advice}`),
-      );
-    }
+    const record = new TickRecord(this.#scope.client, this.#key, claim, (error) =>
+      this.#reporter.obstacle(error),
+    );
+    let last = await record.read(signal);
+    /** When this leader found its clock well behind the record. */
+    let behindSinceMs: number | undefined;
     while (!this.#isDraining) {
       signal.throwIfAborted();
       const nowMs = Date.now();
-      const tickMs = this.#ticks.latest(Math.max(last.timeMs, nowMs - this.#maxLatenessMs), nowMs);
+      if (last.timeMs <= nowMs) behindSinceMs = undefined;
+      else if (last.timeMs > nowMs + CLOCK_JUMP_MS) behindSinceMs = Math.min(behindSinceMs ?? nowMs, nowMs);
+      // Nobody knows which clock was wrong, but the ticks in a gap can run in either case without being repeated.
+      const gap = last.gaps.find(
+        ({ fromMs, toMs }) => behindSinceMs !== undefined && fromMs <= nowMs && nowMs < toMs,
+      );
+      if (behindSinceMs !== undefined && (gap === undefined || behindSinceMs === nowMs))
+        this.#reportClock(last, gap);
+      // The gap before a schedule's creation starts at 0, and has no missed ticks.
+      const afterMs = gap === undefined ? last.timeMs : gap.fromMs || (behindSinceMs ?? nowMs);
+      const tickMs = this.#due(afterMs, nowMs, NO_REPLICA);
       if (tickMs !== undefined) {
-        this.#running = this.#run(last, tickMs, claim, signal);
-        last = await this.#running;
+        last = this.#advanced(last, gap, tickMs);
+        this.#running = record.write(last, signal).then(() => this.#run(tickMs, claim, signal));
+        await this.#running;
         continue;
       }
-      const waitMs = this.#ticks.after(Math.max(last.timeMs, nowMs)) - nowMs;
+      const waitMs = this.#ticks.after(nowMs) - nowMs;
       await delay(Math.min(waitMs, CLOCK_CHECK_MS), undefined, { signal });
-      if (last.timeMs > Date.now()) last = await this.#read(claim, signal);
+      if (last.timeMs > Date.now()) last = await record.read(signal);
     }
   }
 
-  async #run(last: Position, tickMs: number, claim: Claim, signal: AbortSignal): Promise<Position> {
-    const position = await this.#advance(last.modRevision, tickMs, claim, signal);
-    // After a pause of this process, a successor may be running the next tick.
-    if (!claim.held) throw claim.signal.reason;
-    try {
-      await this.#task({ scheduledAt: new Date(tickMs), signal, claim });
-    } catch (error) {
-      if (!isCausedByAbort(error, signal)) report(this.#options, `a tick of ${this.#label} failed`, error);
-    }
-    return position;
+  /** The one tick after `afterMs` that may start now. Reports the others. */
+  #due(afterMs: number, nowMs: number, why: string): number | undefined {
+    const tickMs = this.#ticks.latest(Math.max(afterMs, nowMs - this.#maxLatenessMs), nowMs);
+    this.skipped.add(afterMs, tickMs === undefined ? nowMs : tickMs - 1, why);
+    return tickMs;
   }
 
-  async #read(claim: Claim, signal: AbortSignal): Promise<Position> {
-    const stored = await this.#scope.client.kv.get(this.#key, { signal });
-    // A new schedule starts now. Recording that lets a successor catch up on the first tick.
-    if (stored === undefined) return this.#advance(0, Date.now(), claim, signal);
-    const timeMs = Date.parse(Buffer.from(stored.value).toString().split(' ')[0] ?? '');
-    if (Number.isNaN(timeMs)) throw new ValidationError(this.#key, [{ message: 'not the time of a tick' }]);
-    return { timeMs, modRevision: stored.modRevision };
-  }
-
-  /** Throws ClaimLostError unless this leader has recorded the time. */
-  async #advance(modRevision: number, timeMs: number, claim: Claim, signal: AbortSignal): Promise<Position> {
-    const { client } = this.#scope;
-    const key = this.#key;
-    const value = Buffer.from(`${new Date(timeMs).toISOString()} ${claim.lease.toString(16)}`);
-    const request = {
-      compare: [stillHeld(claim), { key, target: CompareTarget.MOD, modRevision }],
-      success: [{ requestPut: { key, value } }],
-      failure: [{ requestRange: { key } }],
+  #advanced({ timeMs, gaps }: Position, gap: Gap | undefined, tickMs: number): Position {
+    if (gap !== undefined)
+      return { timeMs, gaps: gaps.map((each) => (each === gap ? { ...gap, fromMs: tickMs } : each)) };
+    const leavesGap = tickMs - timeMs > CLOCK_JUMP_MS && this.#ticks.after(timeMs) < tickMs;
+    return {
+      timeMs: tickMs,
+      gaps: leavesGap ? [...gaps, { fromMs: timeMs, toMs: tickMs }].slice(-MAX_TICK_GAPS) : gaps,
     };
-    const response = await persevere(
-      client,
-      signal,
-      () => client.kv.txn(request, { signal, idempotent: true }),
-      isTransient,
+  }
+
+  #reportClock({ timeMs }: Position, gap: Gap | undefined): void {
+    const time = new Date(timeMs).toISOString();
+    if (gap !== undefined) {
+      const text = `the clock is behind the last tick, ${time}; continuing with the ticks that have not run`;
+      this.#reporter.failure(this.#reporter.label, new Error(text));
+      return;
+    }
+    const advice = `check the clocks, and delete the key ${JSON.stringify(Buffer.from(this.#key).toString())} to resume earlier`;
+    this.#reporter.obstacle(
+      new Error(`no tick runs before ${time}, the time of the last one; ${advice}`),
+      'clock',
     );
-    if (response.succeeded) return { timeMs, modRevision: revisionOf(response) };
-    // A resent request finds its own write.
-    const stored = response.responses[0]?.responseRange?.kvs[0];
-    if (stored !== undefined && value.equals(stored.value))
-      return { timeMs, modRevision: stored.modRevision };
-    throw new ClaimLostError(
-      claim.key,
-      'it ended, or the last tick was changed, before the next was recorded',
-    );
+  }
+
+  async #run(tickMs: number, claim: Claim, leading: AbortSignal): Promise<void> {
+    // After a pause of this process, a successor may be running the next tick.
+    if (!claim.held) {
+      this.skipped.add(tickMs - 1, tickMs, 'this replica lost its leadership');
+      throw claim.signal.reason;
+    }
+    const scheduledAt = new Date(tickMs);
+    const { controller, unlink } = linkedController([leading]);
+    const signal = this.#timeoutMs === undefined ? leading : controller.signal;
+    const noteSkipped = (): void => {
+      if (claim.held) this.#due(tickMs, Date.now(), STILL_RUNNING);
+    };
+    const stopPolling = this.#reporter.poll(noteSkipped);
+    try {
+      await withTimeout(`the tick of ${scheduledAt.toISOString()}`, this.#timeoutMs, controller, () =>
+        this.#task({ scheduledAt, signal, claim }),
+      );
+    } catch (error) {
+      if (!isCausedByAbort(error, leading))
+        this.#reporter.failure(`a tick of ${this.#reporter.label} failed`, error);
+    } finally {
+      stopPolling();
+      unlink();
+    }
+    noteSkipped();
   }
 }

@@ -20,7 +20,7 @@ export class Semaphore {
 
   /** Waits for a permit. */
   acquire(options: ClaimOptions = {}): Promise<Claim> {
-    return campaign(this.#scope, this.#name, '', options, this.#permits);
+    return campaign(this.#scope, this.#name, '', options, { permits: this.#permits });
   }
 
   /** Takes a permit if one is free, and otherwise returns undefined. */

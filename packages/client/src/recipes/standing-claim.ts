@@ -2,11 +2,13 @@
 
 import { EventType } from '@quorate/proto';
 import { aborted, linkedController } from '../common/abort.ts';
+import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
+import { ABORTED_HANDLER_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
+import { labelOf, Reporter } from '../connection/reporter.ts';
 import { revisionOf, type Scope } from '../keyspace/scope.ts';
 import { waitForEvent } from '../keyspace/watcher.ts';
-import { isRecoverable } from './acquire.ts';
-import { type BackgroundTask, labelOf, report, startTask, type TaskOptions } from './background-task.ts';
+import { type BackgroundTask, startTask, TASK_OPTIONS, type TaskOptions } from './background-task.ts';
 import type { Claim } from './claim.ts';
 import { campaign, holding, queueOf, register, registerIfUnchanged } from './coordination.ts';
 
@@ -28,23 +30,15 @@ export function lead<Input>(
   queueOf(name);
   if (typeof task !== 'function') throw new TypeError('the task of lead() must be a function');
   const { ttlSeconds } = options;
-  const label = labelOf('lead', name);
-  const reportingTask: LeaderTask<Input> = async (signal, leadership) => {
-    try {
-      await task(signal, leadership);
-    } catch (error) {
-      // The loop recovers from such an error, and reports it only to `onError`.
-      if (options.onError === undefined && !signal.aborted && isRecoverable(error))
-        report(options, `${label} resigns and campaigns again`, error);
-      throw error;
-    }
-  };
+  const reporter = new Reporter(scope.client, labelOf('lead', name), options.onError);
+  warnOfIgnoredOptions(reporter.label, options, TASK_OPTIONS);
+  const onObstacle = (error: unknown): void => reporter.obstacle(error);
   return keepHolding(
     scope,
     options,
-    label,
-    (signal) => campaign(scope, name, value, { ttlSeconds, signal }),
-    reportingTask,
+    reporter,
+    (signal) => campaign(scope, name, value, { ttlSeconds, signal }, { onObstacle }),
+    task,
   );
 }
 
@@ -57,6 +51,8 @@ export function keepRegistered<Input>(
   const { client } = scope;
   const { ttlSeconds } = options;
   const key = scope.key(relative);
+  const reporter = new Reporter(client, labelOf('keepRegistered', relative), options.onError);
+  warnOfIgnoredOptions(reporter.label, options, TASK_OPTIONS);
   let last: Claim<Input> | undefined;
   // Taking the key back from a successor would make the two replace each other forever.
   const registerAgain = async (lostLease: bigint, signal: AbortSignal): Promise<Claim<Input>> => {
@@ -67,7 +63,8 @@ export function keepRegistered<Input>(
       if (lease === lostLease) {
         const claim = await registerIfUnchanged(scope, key, value, modRevision, { ttlSeconds, signal });
         if (claim !== undefined) return claim;
-      } else
+      } else {
+        reporter.obstacle(new Error('another process has written the key; waiting until it is deleted'));
         await waitForEvent(
           client,
           { key },
@@ -75,6 +72,7 @@ export function keepRegistered<Input>(
           signal,
           ({ type }) => type === EventType.DELETE,
         );
+      }
     }
   };
   const acquire = async (signal: AbortSignal): Promise<Claim<Input>> => {
@@ -83,14 +81,14 @@ export function keepRegistered<Input>(
       : registerAgain(last.lease, signal));
     return last;
   };
-  return keepHolding(scope, options, labelOf('keepRegistered', relative), acquire, () => {});
+  return keepHolding(scope, options, reporter, acquire, () => {});
 }
 
 /** Runs `task` with each claim that `acquire` yields, and keeps the claim until it is lost or the task is stopped. */
 export function keepHolding<Input>(
   { client }: Scope<unknown, Input>,
   options: TaskOptions,
-  label: string,
+  reporter: Reporter,
   acquire: (stopping: AbortSignal) => Promise<Claim<Input>>,
   task: LeaderTask<Input>,
 ): StandingClaim<Input> {
@@ -99,17 +97,23 @@ export function keepHolding<Input>(
     claim = await acquire(stopping);
     await holding(claim, async (held) => {
       const { controller, unlink } = linkedController([stopping, held.signal]);
+      const returned = reporter.expect(
+        'the task, whose signal has aborted,',
+        ABORTED_HANDLER_MS,
+        () => controller.signal.aborted,
+      );
       try {
         if (!controller.signal.aborted) await task(controller.signal, held);
         // A task that has returned may have left timers running, which rely on the claim until the signal aborts.
         await aborted(controller.signal);
       } finally {
+        returned();
         unlink();
         controller.abort();
       }
     });
   };
-  const background = startTask(client, options, { label, round });
+  const background = startTask(client, options, { reporter, round });
   return {
     ...background,
     // A claim has no work to drain.

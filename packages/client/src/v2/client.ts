@@ -1,6 +1,8 @@
 /** A client of etcd's v2 API: HTTP and JSON. */
-import type { ClientTlsOptions } from '@quorate/wire';
+
+import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { DEFAULT_V2_HEADER_TIMEOUT_MS } from '../common/limits.ts';
+import type { Secret, TlsSource } from '../common/secrets.ts';
 import { V2Auth } from './auth.ts';
 import { NoEndpointsError } from './errors.ts';
 import { V2Http } from './http.ts';
@@ -10,14 +12,24 @@ import { V2Members } from './members.ts';
 export interface V2ClientOptions {
   /** URLs, tried in turn. */
   readonly endpoints: readonly string[];
-  readonly tls?: ClientTlsOptions | undefined;
+  readonly tls?: TlsSource | undefined;
   readonly username?: string | undefined;
-  readonly password?: string | undefined;
+  /** A function is called for each request, as are those of `tls`. */
+  readonly password?: Secret<string> | undefined;
   /** Time one endpoint has to begin its answer. */
   readonly headerTimeoutMs?: number | undefined;
   /** Told of every request as a cURL command. */
   readonly onRequest?: ((command: string) => void) | undefined;
 }
+
+const V2_OPTIONS: OptionNames<V2ClientOptions> = {
+  endpoints: true,
+  tls: true,
+  username: true,
+  password: true,
+  headerTimeoutMs: true,
+  onRequest: true,
+};
 
 export class V2Client {
   readonly keys: V2Keys;
@@ -27,6 +39,7 @@ export class V2Client {
 
   /** Throws TypeError for an endpoint that is no URL. */
   constructor(options: V2ClientOptions) {
+    warnOfIgnoredOptions('V2Client', options, V2_OPTIONS);
     this.#http = new V2Http(options.endpoints, {
       tls: options.tls,
       username: options.username,

@@ -3,17 +3,18 @@
 import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
 import { describeTlsError, TlsAgent } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions, exchange, openRequest } from '@quorate/wire';
-import { linkedController } from '../common/abort.ts';
+import { abortable, linkedController } from '../common/abort.ts';
 import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../common/limits.ts';
+import { readPassword, readTls, type Secret, type TlsSource } from '../common/secrets.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
 
 /** As in the global agent of Node.js, which plain requests use. */
 const IDLE_CONNECTION_MS = 5000;
 
 export interface V2HttpOptions {
-  readonly tls: ClientTlsOptions | undefined;
+  readonly tls: TlsSource | undefined;
   readonly username: string | undefined;
-  readonly password: string | undefined;
+  readonly password: Secret<string> | undefined;
   /** Time one endpoint has to begin its answer. */
   readonly headerTimeoutMs: number;
   /** Told of every request as a cURL command. */
@@ -36,6 +37,12 @@ export interface V2Request {
   readonly signal?: AbortSignal | undefined;
   /** Told when a good answer begins, which may be long before it ends. */
   readonly onHeaders?: (headers: V2Headers) => void;
+}
+
+/** A request with the secrets that were read for it. */
+interface PreparedRequest extends V2Request {
+  readonly tls: ClientTlsOptions | undefined;
+  readonly password: string;
 }
 
 export type V2Headers = Readonly<Record<string, string | string[] | undefined>>;
@@ -91,6 +98,10 @@ export class V2Http {
    */
   async send(request: V2Request): Promise<V2Response> {
     const repeatable = request.repeatable ?? request.method === 'GET';
+    const [tls, password] = await abortable(
+      request.signal,
+      Promise.all([readTls(this.#options.tls), readPassword(this.#options.password ?? '')]),
+    );
     const reasons: string[] = [];
     let unreachable = true;
     for (let i = 0; i < this.#endpoints.length; i++) {
@@ -104,6 +115,8 @@ export class V2Http {
         const { controller, unlink } = linkedController([request.signal]);
         response = await this.#follow(new URL(path, endpoint), {
           ...request,
+          tls,
+          password,
           signal: controller.signal,
         }).finally(unlink);
       } catch (error) {
@@ -133,7 +146,7 @@ export class V2Http {
     return new V2UncertainError(reason);
   }
 
-  async #follow(url: URL, request: V2Request): Promise<V2Response> {
+  async #follow(url: URL, request: PreparedRequest): Promise<V2Response> {
     let target = url;
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
       const response = await this.#once(target, request);
@@ -144,8 +157,9 @@ export class V2Http {
     throw new Error('client: too many redirects');
   }
 
-  #once(url: URL, request: V2Request): Promise<V2Response> {
-    const { tls, username, password, headerTimeoutMs, onRequest } = this.#options;
+  #once(url: URL, request: PreparedRequest): Promise<V2Response> {
+    const { tls, password } = request;
+    const { username, headerTimeoutMs, onRequest } = this.#options;
     onRequest?.(curlCommand(url, request));
     const headers: Record<string, string> = {};
     if (request.body !== undefined) {
@@ -153,7 +167,7 @@ export class V2Http {
       headers['content-length'] = String(Buffer.byteLength(request.body));
     }
     if (username !== undefined) {
-      headers['authorization'] = `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}`;
+      headers['authorization'] = `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
     }
     const settings = {
       url,

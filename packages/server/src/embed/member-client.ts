@@ -9,7 +9,7 @@ export function memberClient(config: ServerConfig, options: Partial<ClientOption
     endpoints,
     noSpaceAdvice: noSpaceAdvice(config),
     ...options,
-    tls: options.tls ?? ownTls(config),
+    tls: options.tls ?? (config.clientTls.certFile === '' ? undefined : () => ownTls(config)),
   });
 }
 
@@ -20,9 +20,8 @@ function noSpaceAdvice({ autoCompaction, compactsForSpace }: ServerConfig): stri
 }
 
 /** Trusts the member's certificate, and presents it if the member asks clients for one. */
-function ownTls({ clientTls }: ServerConfig): ClientTlsOptions | undefined {
+function ownTls({ clientTls }: ServerConfig): ClientTlsOptions {
   const { certFile, keyFile, trustedCaFile, clientCertFile, clientKeyFile } = clientTls;
-  if (certFile === '') return undefined;
   if (trustedCaFile === '') return { ca: readFileSync(certFile) };
   return {
     ca: [readFileSync(trustedCaFile), readFileSync(certFile)],

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { joinHostPort } from '@quorate/base';
+import { joinHostPort, nearestName } from '@quorate/base';
 import type { ClientOptions } from '@quorate/client';
 import { defaultHost } from '../config/default-host.ts';
 import { splitList } from '../config/flag-values.ts';
@@ -102,6 +102,31 @@ export async function resolveSettings(
   return { config: command.config, warnings: command.warnings, pickedPorts };
 }
 
+const OPTION_NAMES: Readonly<Record<keyof StartOptions, true>> = {
+  dataDir: true,
+  name: true,
+  host: true,
+  clientPort: true,
+  peerPort: true,
+  initialCluster: true,
+  initialClusterState: true,
+  selfHeal: true,
+  heartbeatIntervalMs: true,
+  electionTimeoutMs: true,
+  quotaBackendBytes: true,
+  prefixQuota: true,
+  prefixQuotaMode: true,
+  compaction: true,
+  enableV2: true,
+  clientTls: true,
+  peerTls: true,
+  flags: true,
+  client: true,
+  thread: true,
+  logger: true,
+  signal: true,
+};
+
 function toFlags(options: StartOptions): Map<string, string> {
   const {
     dataDir,
@@ -125,8 +150,11 @@ function toFlags(options: StartOptions): Map<string, string> {
     ...others
   } = options;
   const [unknown] = Object.keys(others);
-  if (unknown !== undefined)
-    throw new SettingsError(`unknown option "${unknown}"; flags of the etcd command go in "flags"`);
+  if (unknown !== undefined) {
+    const nearest = nearestName(unknown, Object.keys(OPTION_NAMES));
+    const hint = nearest === undefined ? '' : ` (did you mean "${nearest}"?)`;
+    throw new SettingsError(`unknown option "${unknown}"${hint}; flags of the etcd command go in "flags"`);
+  }
   if (typeof dataDir !== 'string' || dataDir === '')
     throw new SettingsError('option "dataDir" must be the path of the data directory');
   if (prefixQuota !== undefined) checkPrefixQuota([prefixQuota].flat());

@@ -76,6 +76,7 @@ test('invalid options are rejected by name before anything is written', async ()
   const dataDir = join(directory, 'invalid');
   for (const [options, message] of [
     [{ dataDir: '' }, /"dataDir"/],
+    [{ selfheal: true }, /did you mean "selfHeal"/],
     [{ port: 0 }, /unknown option "port"/],
     [{ clientPort: 70_000 }, /70000/],
     [{ clientTls: { ca: 'ca.pem' } }, /unknown TLS option "ca"/],

@@ -2,17 +2,24 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { backoffMs } from '@quorate/base';
 import { linkedController, waitBriefly } from '../../common/abort.ts';
-import { JOB_CANDIDATES, JOB_RETRY_DELAY_MS, MAX_CONCURRENCY, MAX_TIMER_MS } from '../../common/limits.ts';
-import { duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
+import { type OptionNames, warnOfIgnoredOptions } from '../../common/ignored-options.ts';
+import {
+  JOB_CANDIDATES,
+  JOB_RETRY_DELAY_MS,
+  MAX_CONCURRENCY,
+  MAX_TIMER_MS,
+  SLOW_HANDLER_MS,
+} from '../../common/limits.ts';
+import { labelOf, Reporter } from '../../connection/reporter.ts';
+import { atMost, duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
 import { ttlOf } from '../acquire.ts';
 import {
   type DrainableTask,
-  describe,
   isCausedByAbort,
-  labelOf,
-  report,
   startTask,
+  TASK_OPTIONS,
   type TaskOptions,
+  withTimeout,
 } from '../background-task.ts';
 import { ClaimLostError } from '../claim.ts';
 import { bury } from './dead-letters.ts';
@@ -37,25 +44,42 @@ export interface ConsumeOptions extends TaskOptions {
   readonly jobTimeoutMs?: number | undefined;
 }
 
+const CONSUME_OPTIONS: OptionNames<ConsumeOptions> = {
+  concurrency: true,
+  retryDelayMs: true,
+  maxRetryDelayMs: true,
+  maxDeliveries: true,
+  jobTimeoutMs: true,
+  ...TASK_OPTIONS,
+};
+
 export function consume<T>(
   scope: Scope<T, never>,
   handler: JobHandler<T>,
   options: ConsumeOptions,
 ): DrainableTask {
   if (typeof handler !== 'function') throw new TypeError('the handler of consume() must be a function');
-  const consumer = new Consumer(scope, handler, options);
+  const reporter = new Reporter(
+    scope.client,
+    labelOf('consume', scope.key('').subarray(0, -1)),
+    options.onError,
+  );
+  warnOfIgnoredOptions(reporter.label, options, CONSUME_OPTIONS);
+  reporter.poll(({ clockSetBackMs }) => {
+    if (clockSetBackMs === 0) return;
+    const jump = `the clock was set back by ${Math.round(clockSetBackMs / 1000)} s`;
+    reporter.failure(
+      reporter.label,
+      new Error(`${jump}; jobs that are already delayed wait that much longer`),
+    );
+  });
+  const consumer = new Consumer(scope, handler, options, reporter);
   return startTask(scope.client, options, {
-    label: labelOf('consume', scope.key('').subarray(0, -1)),
+    reporter,
     concurrency: atMost('concurrency', options.concurrency ?? 1, MAX_CONCURRENCY),
     round: (stopping, draining) => consumer.handleOne(stopping, draining),
     cleanUp: () => consumer.returnRetries(),
   });
-}
-
-function atMost(name: string, value: number, limit: number): number {
-  if (positiveInteger(name, value) > limit)
-    throw new RangeError(`${name} must be at most ${limit}, got ${value}`);
-  return value;
 }
 
 /** Does nothing if the handler has released the job. Throws ClaimLostError if its claim was lost. */
@@ -75,13 +99,14 @@ class Consumer<T> {
   readonly #scope: Scope<T, never>;
   readonly #handler: JobHandler<T>;
   readonly #options: ConsumeOptions;
+  readonly #reporter: Reporter;
   readonly #retryDelayMs: number;
   readonly #maxRetryDelayMs: number;
   readonly #maxDeliveries: number;
   /** The keys of the latest jobs that were delayed by default, by ID. */
   readonly #retries = new Map<string, Uint8Array>();
 
-  constructor(scope: Scope<T, never>, handler: JobHandler<T>, options: ConsumeOptions) {
+  constructor(scope: Scope<T, never>, handler: JobHandler<T>, options: ConsumeOptions, reporter: Reporter) {
     const {
       retryDelayMs = JOB_RETRY_DELAY_MS,
       maxRetryDelayMs = retryDelayMs,
@@ -91,6 +116,7 @@ class Consumer<T> {
     this.#scope = scope;
     this.#handler = handler;
     this.#options = options;
+    this.#reporter = reporter;
     this.#retryDelayMs = duration('retryDelayMs', retryDelayMs);
     this.#maxRetryDelayMs = duration('maxRetryDelayMs', maxRetryDelayMs);
     if (maxRetryDelayMs < retryDelayMs)
@@ -103,7 +129,10 @@ class Consumer<T> {
   }
 
   async handleOne(stopping: AbortSignal, draining: AbortSignal): Promise<void> {
-    const delivery = await takeJob(this.#scope, ttlOf(this.#options), stopping, draining);
+    const delivery = await takeJob(this.#scope, ttlOf(this.#options), stopping, {
+      draining,
+      onObstacle: (error) => this.#reporter.obstacle(error),
+    });
     const { claim, deliveries } = delivery;
     if (deliveries > this.#maxDeliveries) {
       const error = new Error(`job ${delivery.id} was not acknowledged in ${deliveries - 1} deliveries`);
@@ -114,7 +143,7 @@ class Consumer<T> {
       await this.#run(job, stopping);
     } catch (error) {
       if (!stopping.aborted) return this.#fail(delivery, deliveries, error, stopping);
-      if (!isCausedByAbort(error, stopping)) report(this.#options, 'a job failed', error);
+      if (!isCausedByAbort(error, stopping)) this.#reporter.failure('a job failed', error);
       return claim.release();
     }
     await acknowledge(job);
@@ -130,39 +159,34 @@ class Consumer<T> {
   async #run(job: Job<T>, stopping: AbortSignal): Promise<void> {
     const { jobTimeoutMs } = this.#options;
     const { controller, unlink } = linkedController([stopping, job.claim.signal]);
-    let timer: NodeJS.Timeout | undefined;
+    const returned = this.#reporter.expect(
+      `the handler of job ${job.id}, which has no jobTimeoutMs,`,
+      SLOW_HANDLER_MS,
+      () => jobTimeoutMs === undefined,
+    );
     try {
       controller.signal.throwIfAborted();
-      await new Promise((resolve, reject) => {
-        const expire = (): void => {
-          const error = new DOMException(
-            `job ${job.id} did not finish within ${jobTimeoutMs} ms`,
-            'TimeoutError',
-          );
-          reject(error);
-          controller.abort(error);
-        };
-        if (jobTimeoutMs !== undefined) timer = setTimeout(expire, jobTimeoutMs);
-        Promise.resolve(this.#handler(job, controller.signal)).then(resolve, reject);
-      });
+      await withTimeout(`job ${job.id}`, jobTimeoutMs, controller, () =>
+        this.#handler(job, controller.signal),
+      );
     } finally {
-      clearTimeout(timer);
+      returned();
       unlink();
     }
   }
 
   async #fail(delivery: Delivery, deliveries: number, error: unknown, stopping: AbortSignal): Promise<void> {
     const { claim } = delivery;
-    report(this.#options, 'a job failed', error);
+    this.#reporter.failure('a job failed', error);
     const delayMs = backoffMs(this.#retryDelayMs, this.#maxRetryDelayMs, deliveries - 1);
     try {
       if (deliveries >= this.#maxDeliveries)
-        await bury(this.#scope, delivery, deliveries, describe(error), claim.signal);
+        await bury(this.#scope, delivery, deliveries, error, claim.signal);
       else await this.#postpone(delivery, delayMs);
     } catch (cause) {
       if (claim.held) {
         // The job may be too large to move, or the store full. Then its claim keeps it out of the way.
-        report(this.#options, 'a failed job could not be set aside', cause);
+        this.#reporter.failure('a failed job could not be set aside', cause);
         const holdMs = Math.min(Math.max(delayMs, JOB_RETRY_DELAY_MS), MAX_TIMER_MS);
         void delay(holdMs, undefined, { signal: stopping })
           .catch(() => {})

@@ -1,11 +1,11 @@
 /** The jobs that a consumer gave up on. They stay until they are retried or discarded. */
-import { DEAD_LETTER_ERROR_CHARS } from '../../common/limits.ts';
 import type { ListOptions, RequestOptions, Scope } from '../../keyspace/scope.ts';
 import { createdAt } from '../lock-queue.ts';
 import { type Delivery, moveJob } from './delivery.ts';
+import { type ErrorSummary, summarize } from './error-summary.ts';
 import { isJobId, keyIn, lazyValue, parseKey, type QueueScope } from './layout.ts';
 
-export interface DeadLetter<T> {
+export interface DeadLetter<T> extends ErrorSummary {
   /** What `push` returned. */
   readonly id: string;
   /** Throws ValidationError for an invalid value. */
@@ -16,8 +16,7 @@ export interface DeadLetter<T> {
   readonly failedAt: Date;
 }
 
-interface Header {
-  readonly error: string;
+interface Header extends ErrorSummary {
   readonly deliveries: number;
   readonly failedAtMs: number;
 }
@@ -26,12 +25,12 @@ export function bury(
   scope: QueueScope,
   delivery: Delivery,
   deliveries: number,
-  error: string,
+  error: unknown,
   signal: AbortSignal,
 ): Promise<void> {
   const { id, bytes } = delivery;
   const header: Header = {
-    error: error.slice(0, DEAD_LETTER_ERROR_CHARS),
+    ...summarize(error),
     deliveries,
     failedAtMs: Date.now(),
   };
@@ -77,14 +76,14 @@ export class DeadLetters<T> {
         if (!isJobId(id)) continue;
         const { header, bytes } = split(stored);
         const value = await lazyValue(scope, bytes, key);
+        const { failedAtMs, ...failure } = header;
         yield {
           id,
           get value() {
             return value();
           },
-          error: header.error,
-          deliveries: header.deliveries,
-          failedAt: new Date(header.failedAtMs),
+          ...failure,
+          failedAt: new Date(failedAtMs),
         };
       }
     }

@@ -6,13 +6,19 @@ import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { DEFAULT_CLAIM_TTL_SECONDS, SPARE_CLAIM_ATTEMPTS } from '../../common/limits.ts';
 import { manyListeners } from '../../common/many-listeners.ts';
 import type { Services } from '../../connection/services.ts';
-import { acquireOnce, isRecoverable, persevere } from '../acquire.ts';
+import { acquireOnce, isRecoverable, type OnObstacle, persevere } from '../acquire.ts';
 import { claimJob, type Delivery } from './delivery.ts';
 import { IdlePlace } from './idle-place.ts';
 import type { QueueScope } from './layout.ts';
 import { type Candidate, survey } from './survey.ts';
 
+interface ConsumerHooks {
+  readonly draining?: AbortSignal;
+  readonly onObstacle?: OnObstacle;
+}
+
 interface Taker {
+  readonly onObstacle: OnObstacle | undefined;
   readonly ttlSeconds: number;
   readonly signal: AbortSignal;
   /** Aborts `signal` if the taker is draining, unless it is claiming. */
@@ -36,14 +42,14 @@ export function takeJob(
   scope: QueueScope,
   ttlSeconds: number,
   signal: AbortSignal,
-  draining?: AbortSignal,
+  hooks: ConsumerHooks = {},
 ): Promise<Delivery> {
   const dispatchers = dispatchersByClient.get(scope.client) ?? new Map<string, Dispatcher>();
   dispatchersByClient.set(scope.client, dispatchers);
   const id = scope.key('').toString('hex');
   const dispatcher = dispatchers.get(id) ?? new Dispatcher(scope, () => dispatchers.delete(id));
   dispatchers.set(id, dispatcher);
-  return dispatcher.take(ttlSeconds, signal, draining);
+  return dispatcher.take(ttlSeconds, signal, hooks);
 }
 
 class Dispatcher {
@@ -57,6 +63,9 @@ class Dispatcher {
   #place: IdlePlace | undefined;
   #needsPlace = false;
   #claimCount = 0;
+  readonly #onObstacle: OnObstacle = (error) => {
+    for (const taker of this.#takers) taker.onObstacle?.(error);
+  };
 
   constructor(scope: QueueScope, onEnd: () => void) {
     this.#scope = scope;
@@ -66,7 +75,7 @@ class Dispatcher {
   async take(
     ttlSeconds: number,
     stopping: AbortSignal,
-    draining: AbortSignal | undefined,
+    { draining, onObstacle }: ConsumerHooks,
   ): Promise<Delivery> {
     const { controller, unlink } = linkedController([stopping]);
     const { signal } = controller;
@@ -75,7 +84,7 @@ class Dispatcher {
       if (draining?.aborted === true && taker.isClaiming !== true) controller.abort(draining.reason);
     };
     const delivery = new Promise<Delivery>((resolve, reject) => {
-      taker = { ttlSeconds, signal, leaveIfDraining, resolve, reject };
+      taker = { onObstacle, ttlSeconds, signal, leaveIfDraining, resolve, reject };
     });
     this.#takers.add(taker);
     const unsubscribe = onAbort([signal], (reason) => {
@@ -109,7 +118,14 @@ class Dispatcher {
   async #run(): Promise<void> {
     const { signal } = this.#end;
     try {
-      while (!signal.aborted) await persevere(this.#scope.client, signal, () => this.#round(signal));
+      while (!signal.aborted)
+        await persevere(
+          this.#scope.client,
+          signal,
+          () => this.#round(signal),
+          isRecoverable,
+          this.#onObstacle,
+        );
     } catch (error) {
       for (const taker of this.#takers) if (this.#remove(taker)) taker.reject(error);
     }
@@ -124,8 +140,10 @@ class Dispatcher {
         this.#scope,
         Math.min(ttlSeconds, DEFAULT_CLAIM_TTL_SECONDS),
         signal,
+        this.#onObstacle,
       );
     }
+    if ((await this.#place?.waitToWatch(signal)) === false) return;
     const state = await survey(this.#scope, this.#claimCount, signal);
     this.#claimCount = state.claimCount;
     if (this.#place !== undefined && !(await this.#place.mayClaim(state, signal))) return;

@@ -1,17 +1,20 @@
 /**
  * A client's place among those that wait for a job. Only the first QUEUE_WATCHERS of them look at the queue, so a job costs
  * the same however many wait. The first takes the job, and the others stand by in case it has crashed or frozen.
+ * The newest client stands by too, because after a deployment all those before it may be gone.
  */
 
 import { EventType } from '@quorate/proto';
 import { onAbort } from '../../common/abort.ts';
 import { CLOCK_CHECK_MS, QUEUE_STANDBY_MS, QUEUE_WATCHERS } from '../../common/limits.ts';
-import { isHistoryLost } from '../../connection/request-error.ts';
+import { Background } from '../../connection/background.ts';
+import { isHistoryLost, isTransient } from '../../connection/request-error.ts';
 import { advance } from '../../connection/watch-position.ts';
 import { bytesCodec } from '../../keyspace/codec.ts';
 import { follow } from '../../keyspace/watcher.ts';
-import type { Claim } from '../claim.ts';
-import { campaign } from '../coordination.ts';
+import { acquireOnce, type OnObstacle, persevere } from '../acquire.ts';
+import { Claim } from '../claim.ts';
+import { askForPermit, waitForPermit } from '../permit-queue.ts';
 import { parseKey, type QueueScope } from './layout.ts';
 import type { Survey } from './survey.ts';
 
@@ -21,6 +24,8 @@ export class IdlePlace {
   /** When this client first saw the current run of unclaimed jobs. */
   #backlogSinceMs: number | undefined;
   #isWatching = false;
+  #hasPermit = false;
+  #isNewest = true;
   /** The latest revisions at which a job may have become free, and at which an idle client left. */
   #jobRevision = 0;
   #leaveRevision = 0;
@@ -32,16 +37,52 @@ export class IdlePlace {
     this.#claim = claim;
   }
 
-  /** Waits to become a watcher. */
-  static async take(scope: QueueScope, ttlSeconds: number, signal: AbortSignal): Promise<IdlePlace> {
-    const claim = await campaign(
-      scope.derive(bytesCodec, ''),
-      'idle',
-      '',
-      { ttlSeconds, signal },
-      QUEUE_WATCHERS,
-    );
-    return new IdlePlace(scope, claim);
+  /** Joins the idle clients, as the newest. */
+  static take(
+    scope: QueueScope,
+    ttlSeconds: number,
+    signal: AbortSignal,
+    onObstacle: OnObstacle,
+  ): Promise<IdlePlace> {
+    const { client } = scope;
+    const prefix = scope.key('idle/');
+    return acquireOnce(client, { ttlSeconds, signal }, async (session, untilLost) => {
+      const { revokedOnClose } = Background.of(client);
+      revokedOnClose.add(session.leaseId);
+      const entry = await askForPermit(session, prefix, QUEUE_WATCHERS, untilLost).catch((error: unknown) => {
+        revokedOnClose.delete(session.leaseId);
+        throw error;
+      });
+      const claim = new Claim(session, bytesCodec, entry.key, entry.createRevision);
+      void claim.ended.then(() => claim.release()).then(() => revokedOnClose.delete(claim.lease));
+      const place = new IdlePlace(scope, claim);
+      const wait = (): Promise<unknown> =>
+        waitForPermit(session, prefix, QUEUE_WATCHERS, entry, claim.signal);
+      void place.#awaitPermit(persevere(client, claim.signal, wait, isTransient, onObstacle));
+      void place.#watch(entry.createRevision);
+      return place;
+    });
+  }
+
+  async #awaitPermit(permit: Promise<unknown>): Promise<void> {
+    try {
+      await permit;
+      this.#hasPermit = true;
+      this.#wake();
+    } catch (error) {
+      if (this.held) this.#failure = { error };
+      void this.release();
+    }
+  }
+
+  get #mayWatch(): boolean {
+    return this.#hasPermit || this.#isNewest;
+  }
+
+  /** Waits until this client is one of those that look at the queue. False if it has lost its place. */
+  async waitToWatch(signal: AbortSignal): Promise<boolean> {
+    await this.#wait(signal, () => (this.#mayWatch ? 0 : Number.POSITIVE_INFINITY));
+    return this.held;
   }
 
   get held(): boolean {
@@ -57,10 +98,13 @@ export class IdlePlace {
     { revision, candidates, nextDueMs, firstIdle }: Survey,
     signal: AbortSignal,
   ): Promise<boolean> {
+    if (!this.#mayWatch) return false;
     if (!this.#isWatching) void this.#watch(revision);
     if (candidates.length === 0) {
       this.#backlogSinceMs = undefined;
-      await this.#wait(signal, () => (this.#jobRevision > revision ? 0 : nextDueMs - Date.now()));
+      await this.#wait(signal, () =>
+        this.#jobRevision > revision || !this.#isWatching ? 0 : nextDueMs - Date.now(),
+      );
       return false;
     }
     if (firstIdle === undefined || Buffer.compare(firstIdle, this.#claim.key) === 0) return true;
@@ -71,7 +115,7 @@ export class IdlePlace {
     return false;
   }
 
-  /** Runs while the place is held. If events are missing, it gives the place up, so that the client starts afresh. */
+  /** Runs while this client may watch. If events are missing, it gives the place up, so that the client starts afresh. */
   async #watch(revision: number): Promise<void> {
     this.#isWatching = true;
     const scope = this.#scope;
@@ -85,6 +129,7 @@ export class IdlePlace {
           const { folder, id } = parseKey(scope, kv.key);
           if (type === EventType.PUT) {
             if (folder === 'jobs' || folder === 'delayed') this.#jobRevision = kv.modRevision;
+            if (folder === 'idle' && kv.createRevision > this.#claim.token) this.#isNewest = false;
             if (id === removedId) removedId = undefined;
           } else if (folder === 'idle') this.#leaveRevision = kv.modRevision;
           else if (folder === 'jobs') removedId = id;
@@ -92,6 +137,10 @@ export class IdlePlace {
           else if (folder === 'claims' && id !== removedId) this.#jobRevision = kv.modRevision;
         }
         this.#wake();
+        if (this.#mayWatch) continue;
+        this.#isWatching = false;
+        this.#backlogSinceMs = undefined;
+        return;
       }
     } catch (error) {
       if (!isHistoryLost(error)) this.#failure = { error };

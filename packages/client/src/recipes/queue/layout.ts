@@ -9,6 +9,7 @@
  * - `idle/LEASE` is a semaphore's queue of the clients that wait for a job.
  *
  * Until it is acknowledged, a job is in exactly one of `jobs/`, `delayed/` and `dead/`.
+ * The server's `prefix-quota/queue-reserve.ts` recognizes the consumers' writes by these names.
  */
 import { randomBytes } from 'node:crypto';
 import { type Compare, CompareResult, CompareTarget, type MessageInit } from '@quorate/proto';

@@ -1,9 +1,11 @@
 /** A queue with at-least-once delivery. `layout.ts` describes its keys. */
+
+import { type OptionNames, warnOfIgnoredOptions } from '../../common/ignored-options.ts';
 import { PUSH_MARKER_TTL_SECONDS } from '../../common/limits.ts';
 import type { Bytes } from '../../common/range.ts';
 import { hasReason, NotAppliedError } from '../../connection/request-error.ts';
-import { duration, type RequestOptions, SCOPE, type Scope } from '../../keyspace/scope.ts';
-import { type DelayOption, NEW_JOB } from '../../keyspace/transaction.ts';
+import { duration, REQUEST_OPTIONS, type RequestOptions, SCOPE, type Scope } from '../../keyspace/scope.ts';
+import { DELAY_OPTION, type DelayOption, NEW_JOB } from '../../keyspace/transaction.ts';
 import { type ClaimOptions, ttlOf, withinLimit } from '../acquire.ts';
 import type { DrainableTask } from '../background-task.ts';
 import { queueOf } from '../coordination.ts';
@@ -15,6 +17,8 @@ import { type Job, jobOf } from './job.ts';
 import { delayedKey, keyIn, nextId } from './layout.ts';
 
 export interface PushOptions extends RequestOptions, DelayOption {}
+
+const PUSH_OPTIONS: OptionNames<PushOptions> = { ...DELAY_OPTION, ...REQUEST_OPTIONS };
 
 /** Delivers each job at least once, to one consumer at a time. */
 export class WorkQueue<T, Input = T> {
@@ -56,6 +60,7 @@ export class WorkQueue<T, Input = T> {
 
   /** Enqueues a job once, also across a failover, and returns its ID. */
   async push(input: Input, options?: PushOptions): Promise<string> {
+    warnOfIgnoredOptions('push()', options, PUSH_OPTIONS);
     const { client } = this.#scope;
     const { id, key, value } = await this[NEW_JOB](input, options ?? {});
     const marker = keyIn(this.#scope, 'pushed', id);
