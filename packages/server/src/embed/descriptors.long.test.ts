@@ -63,8 +63,9 @@ for (const thread of [false, true]) {
         }),
     };
     // Node.js opens some descriptors on first use, and keeps them.
-    await Object.values(cycles)[0]?.();
-    for (const [name, cycle] of Object.entries(cycles)) {
+    await (await start('used')).stop();
+    // A thread loads the whole server on each start, so a single round has only its first cases.
+    for (const [name, cycle] of Object.entries(cycles).slice(0, thread && ROUNDS === 1 ? 2 : undefined)) {
       await t.test(name, async () => {
         const before = descriptors();
         for (let round = 0; round < ROUNDS; round++) await cycle();

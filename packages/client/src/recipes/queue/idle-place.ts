@@ -4,6 +4,7 @@
  * The newest client stands by too, because after a deployment all those before it may be gone.
  */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import { EventType } from '@quorate/proto';
 import { onAbort } from '../../common/abort.ts';
 import { CLOCK_CHECK_MS, QUEUE_STANDBY_MS, QUEUE_WATCHERS } from '../../common/limits.ts';
@@ -11,6 +12,7 @@ import { Background } from '../../connection/background.ts';
 import { isHistoryLost, isTransient } from '../../connection/request-error.ts';
 import { advance } from '../../connection/watch-position.ts';
 import { bytesCodec } from '../../keyspace/codec.ts';
+import { revisionOf } from '../../keyspace/scope.ts';
 import { follow } from '../../keyspace/watcher.ts';
 import { acquireOnce, type OnObstacle, persevere } from '../acquire.ts';
 import { Claim } from '../claim.ts';
@@ -25,7 +27,7 @@ export class IdlePlace {
   #backlogSinceMs: number | undefined;
   #isWatching = false;
   #hasPermit = false;
-  #isNewest = true;
+  #isNewest = false;
   /** The latest revisions at which a job may have become free, and at which an idle client left. */
   #jobRevision = 0;
   #leaveRevision = 0;
@@ -37,7 +39,7 @@ export class IdlePlace {
     this.#claim = claim;
   }
 
-  /** Joins the idle clients, as the newest. */
+  /** Joins the idle clients. */
   static take(
     scope: QueueScope,
     ttlSeconds: number,
@@ -59,7 +61,8 @@ export class IdlePlace {
       const wait = (): Promise<unknown> =>
         waitForPermit(session, prefix, QUEUE_WATCHERS, entry, claim.signal);
       void place.#awaitPermit(persevere(client, claim.signal, wait, isTransient, onObstacle));
-      void place.#watch(entry.createRevision);
+      // If this fails, the client still gets its turn with a permit.
+      place.#standByIfNewest().catch(() => {});
       return place;
     });
   }
@@ -73,6 +76,19 @@ export class IdlePlace {
       if (this.held) this.#failure = { error };
       void this.release();
     }
+  }
+
+  /** Waits first, so that clients that start together do not all watch each other arrive. */
+  async #standByIfNewest(): Promise<void> {
+    const { signal, token } = this.#claim;
+    await delay(QUEUE_STANDBY_MS, undefined, { signal });
+    if (this.#hasPermit) return;
+    const newer = { ...this.#scope.range('idle/'), minCreateRevision: token + 1, keysOnly: true, limit: 1 };
+    const response = await this.#scope.client.kv.range(newer, { signal });
+    if (this.#hasPermit || response.kvs.length > 0) return;
+    this.#isNewest = true;
+    void this.#watch(revisionOf(response));
+    this.#wake();
   }
 
   get #mayWatch(): boolean {
