@@ -49,7 +49,7 @@ const libraries = {
 /** The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included. */
 const serverLayers = [
   ['embed'],
-  ['lifecycle'],
+  ['lifecycle', 'switch-back'],
   ['bootstrap'],
   ['gateway', 'ops'],
   ['api'],
