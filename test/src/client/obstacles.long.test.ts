@@ -102,7 +102,10 @@ const OBSTACLES: Record<string, Obstacle> = {
   'a full store': {
     own: { size: 1, args: ['--quota-backend-bytes=1000000'] },
     async before({ admin }) {
-      await assert.rejects(admin.put('large', Buffer.alloc(1_100_000)), { reason: 'noSpace' });
+      const fill = async (): Promise<void> => {
+        for (let key = 0; key < 1000; key++) await admin.put(`large/${key}`, Buffer.alloc(20_000));
+      };
+      await assert.rejects(fill, { reason: 'noSpace' });
       await until('the alarm', async () => (await admin.maintenance.alarmList()).alarms.length > 0);
     },
     expected: { all: /space exceeded/, ...READERS_WORK },
