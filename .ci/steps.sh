@@ -61,6 +61,13 @@ s3_server() {
   micromamba create -y -q -p "$tools/minio" --override-channels -c conda-forge minio-server=2025.01.20
 }
 
+# Enterprise Linux 8's versions of the C and C++ libraries.
+old_glibc() {
+  command -v micromamba >/dev/null || skip 'micromamba is needed to install glibc 2.28'
+  micromamba create -y -q -p "$tools/glibc-2.28" --no-deps --override-channels -c conda-forge \
+    sysroot_linux-64=2.28 libstdcxx-ng=8.5 libgcc-ng=8.5
+}
+
 build() { npm run --silent prepare; }
 
 lint() { npm run --silent check; }

@@ -12,13 +12,15 @@ COPY --from=build /usr/src/quorate/release/ /
 
 FROM $BASE AS unpack
 COPY --from=archives /quorate-v0.4.0-linux-*.tar.gz /archives/
-RUN mkdir /opt/quorate && tar -xzf /archives/*-"$(dpkg --print-architecture)".tar.gz -C /opt/quorate --strip-components=1
+# /usr/local/bin is where etcd's image has the commands. The links are hard links, so that either path can be copied out.
+RUN mkdir -p /image/opt/quorate /image/usr/local/bin && cd /image/opt/quorate \
+  && tar -xzf /archives/*-"$(dpkg --print-architecture)".tar.gz --strip-components=1 \
+  && ln etcd etcdctl etcdutl /image/usr/local/bin/
 
 FROM $BASE
-# Node.js needs libatomic. Group 0 may write to the volume, because OpenShift runs the image under any user ID in that group.
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/* \
-  && install -d -m 770 -o 1000 -g 0 /var/lib/quorate
-COPY --from=unpack /opt/quorate /opt/quorate
+# Group 0 may write to the volume, because OpenShift runs the image under any user ID in that group.
+RUN install -d -m 770 -o 1000 -g 0 /var/lib/quorate
+COPY --from=unpack /image/ /
 ENV PATH=/opt/quorate/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 # Kubernetes can verify runAsNonRoot only for a numeric ID.
 USER 1000:1000

@@ -1,5 +1,5 @@
 // `npm run release`: writes the archives, the npm tarball, the packaged chart, an SBOM and SHA256SUMS to release/.
-// `npm run release -- amd64` leaves out the other architecture's archive. Needs GNU tar and gzip.
+// `npm run release -- amd64` leaves out the other architecture's archive. Needs Linux with glibc, GNU tar and gzip.
 // The output depends only on the source files: not on the time, the path, the user or the machine's architecture.
 import {
   cpSync,
@@ -14,26 +14,28 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CPUS, stageArchive } from './release/archive.mjs';
+import { localRuntime } from './release/runtime.mjs';
 import { sbom } from './release/sbom.mjs';
 import { digest, pack, run } from './release/tools.mjs';
 import { root, setUp } from './setup.mjs';
 
 async function release(architectures, scratch, output) {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const node = await localRuntime();
   await run('npm', ['pack', '--ignore-scripts', `--pack-destination=${scratch}`], root);
   await run('tar', ['-xf', `quorate-${version}.tgz`], scratch);
   const npmPackage = join(scratch, 'package');
   // npm's own tarball depends on the umask and on the zlib of the Node.js that runs it.
-  await pack(npmPackage, join(output, `quorate-${version}.tgz`));
+  await pack(npmPackage, join(output, `quorate-${version}.tgz`), node);
 
   cpSync(join(npmPackage, 'deploy', 'helm'), join(scratch, 'quorate'), { recursive: true });
-  await pack(join(scratch, 'quorate'), join(output, `quorate-chart-${version}.tgz`));
+  await pack(join(scratch, 'quorate'), join(output, `quorate-chart-${version}.tgz`), node);
 
   const results = await Promise.allSettled(
     architectures.map(async (architecture) => {
       const name = `quorate-v${version}-linux-${architecture}`;
       const components = await stageArchive(npmPackage, architecture, join(scratch, name));
-      await pack(join(scratch, name), join(output, `${name}.tar.gz`));
+      await pack(join(scratch, name), join(output, `${name}.tar.gz`), node);
       return components;
     }),
   );

@@ -1,4 +1,5 @@
-// Lays out one architecture's archive: launchers and documents at the top, and Node.js, the bundle and its libraries in lib/.
+// Lays out one architecture's archive: the commands and documents at the top, and in lib/ what the commands are built from,
+// which also runs as `lib/node lib/bin/etcd`.
 import {
   cpSync,
   existsSync,
@@ -12,14 +13,16 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { filesUnder, root } from '../setup.mjs';
+import { Elf } from './elf.mjs';
+import { buildExecutables, COMMANDS } from './executables.mjs';
 import { bundledLibraries, installedLibraries, notices } from './libraries.mjs';
+import { makePortable } from './portable.mjs';
 import { installRuntime } from './runtime.mjs';
 import { run } from './tools.mjs';
 
 /** Node.js's name for each of etcd's architectures. */
 export const CPUS = { amd64: 'x64', arm64: 'arm64' };
 
-const COMMANDS = ['etcd', 'etcdctl', 'etcdutl'];
 /** Addons for musl or for older versions of Node.js. */
 const FOREIGN_ADDON = /(musl[^/]*(\/[^/]+)?|\.abi\d+\.[^/]+)\.node$/;
 
@@ -60,7 +63,11 @@ async function installLibraries(cpu, lib) {
     'node_modules/@quorate',
   ])
     rmSync(join(lib, path), { recursive: true, force: true });
-  for (const file of filesUnder(join(lib, 'node_modules'))) if (FOREIGN_ADDON.test(file)) rmSync(file);
+  for (const file of filesUnder(join(lib, 'node_modules'))) {
+    if (FOREIGN_ADDON.test(file)) rmSync(file);
+    else if (file.endsWith('.node'))
+      writeFileSync(file, makePortable(new Elf(readFileSync(file)).stripped(), cpu));
+  }
 }
 
 /** @returns the third-party components that it contains */
@@ -74,15 +81,12 @@ export async function stageArchive(npmPackage, architecture, folder) {
 
   // bin/ is for the PATH, and is where the systemd unit also finds an installation by npm.
   mkdirSync(join(folder, 'bin'));
-  const launcher = readFileSync(new URL('launcher.sh', import.meta.url), 'utf8');
-  for (const command of COMMANDS) {
-    writeFileSync(join(folder, command), launcher.replaceAll('COMMAND', command), { mode: 0o755 });
-    symlinkSync(`../${command}`, join(folder, 'bin', command));
-  }
+  for (const command of COMMANDS) symlinkSync(`../${command}`, join(folder, 'bin', command));
 
   const runtime = await installRuntime(cpu, lib);
   await installLibraries(cpu, lib);
   const components = [runtime, ...installedLibraries(lib, cpu), ...bundledLibraries(lib)];
   writeFileSync(join(folder, 'THIRD-PARTY-LICENSES.txt'), notices(components));
+  await buildExecutables(folder, cpu);
   return components;
 }

@@ -1,8 +1,10 @@
 // The Node.js of the release archives. Its packages are pinned in runtime.json, because in the lock file every `npm ci`
 // would download one.
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../setup.mjs';
+import { Elf } from './elf.mjs';
+import { makePortable } from './portable.mjs';
 import { digest, run } from './tools.mjs';
 
 const { version, integrity } = JSON.parse(readFileSync(new URL('runtime.json', import.meta.url), 'utf8'));
@@ -24,7 +26,8 @@ export async function installRuntime(cpu, folder) {
       throw new Error(`${name}@${version} does not have the checksum in scripts/release/runtime.json`);
   }
   await run('tar', ['-xf', tarball, 'package/bin/node', 'package/LICENSE'], folder);
-  renameSync(join(folder, 'package/bin/node'), join(folder, 'node'));
+  const executable = new Elf(readFileSync(join(folder, 'package/bin/node'))).stripped();
+  writeFileSync(join(folder, 'node'), executable, { mode: 0o755 });
   const text = readFileSync(join(folder, 'package/LICENSE'), 'utf8');
   rmSync(join(folder, 'package'), { recursive: true });
   return { name, version, license: 'MIT', integrity: integrity[cpu], text };
@@ -36,8 +39,13 @@ export async function localRuntime() {
   const path = join(folder, 'node');
   if (!existsSync(path)) {
     console.error(`installing Node.js ${version} from the npm registry into ${folder}`);
-    mkdirSync(folder, { recursive: true });
-    await installRuntime(process.arch, folder);
+    const partial = join(folder, 'partial');
+    mkdirSync(partial, { recursive: true });
+    await installRuntime(process.arch, partial);
+    const executable = join(partial, 'node');
+    writeFileSync(executable, makePortable(readFileSync(executable), process.arch));
+    renameSync(executable, path);
+    rmSync(partial, { recursive: true });
   }
   return path;
 }

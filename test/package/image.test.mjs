@@ -1,11 +1,22 @@
 // Builds deploy/Dockerfile from the release's archive with buildah, and runs it. No registry of images is contacted: the
 // base is a stand-in that mmdebstrap makes from this machine's apt sources. Needs root, on Debian.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, lstatSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
+import { parse } from 'yaml';
 import { filesUnder, root } from '../../scripts/setup.mjs';
-import { EXERCISE, isolated, release, run, scratch } from './release-tools.mjs';
+import {
+  COMMANDS,
+  documented,
+  EXERCISE,
+  isolated,
+  newFolder,
+  release,
+  run,
+  runInRoot,
+  scratch,
+} from './release-tools.mjs';
 
 const STORAGE = ['--storage-driver=vfs', `--root=${scratch}/images`, `--runroot=${scratch}/run`];
 const env = { BUILDAH_ISOLATION: 'chroot', TMPDIR: scratch };
@@ -35,6 +46,7 @@ async function createBase() {
 
 let config;
 let container;
+let imageRoot;
 
 before(async () => {
   await createBase();
@@ -49,6 +61,7 @@ before(async () => {
   );
   config = JSON.parse(await buildah('inspect', '--type=image', 'localhost/quorate')).OCIv1.config;
   container = await buildah('from', '--pull-never', 'localhost/quorate');
+  imageRoot = await buildah('mount', container);
 });
 
 for (const [name, flags] of [
@@ -76,4 +89,50 @@ test('the image has the license and the notice', async () => {
       await buildah('run', container, '--', 'cat', `/opt/quorate/${name}`),
       readFileSync(join(root, name), 'utf8').trim(),
     );
+});
+
+test("the commands are files at etcd's paths, and their copies run on a minimal Debian", async () => {
+  const [system, copies] = [newFolder(), newFolder()];
+  for (const name of COMMANDS) {
+    const file = join(imageRoot, 'usr/local/bin', name);
+    assert.ok(lstatSync(file).isFile(), name);
+    assert.equal(lstatSync(file).ino, lstatSync(join(imageRoot, 'opt/quorate', name)).ino, 'stored once');
+    cpSync(file, join(copies, name));
+  }
+  assert.doesNotMatch(await run('tar', ['-xvf', 'base.tar', '-C', system]), /libatomic/);
+  assert.match(await runInRoot(system, copies, EXERCISE), /greeting\nhello\n/);
+});
+
+test("the Bitnami guide's service takes over Go etcd's volume, with its passwords", async () => {
+  const service = parse(documented('services:', 'BITNAMI.md')).services.etcd;
+  const cwd = newFolder();
+  const ETCD_ROOT_PASSWORD = 'a "b" $c';
+  const underBitnami = `/usr/bin/etcd --data-dir volume/data & member=$!
+    until etcdctl put /app/color blue; do kill -0 $member; done
+    etcdctl role add app; etcdctl role grant-permission app --prefix read /app/
+    etcdctl user add app:secret; etcdctl user grant-role app app
+    etcdctl user add "root:$ETCD_ROOT_PASSWORD"; etcdctl user grant-role root root; etcdctl auth enable
+    ${documented('before-quorate.db', 'BITNAMI.md')}
+    kill $member; wait; chown -R 1001:0 volume`;
+  const PATH = `${imageRoot}/usr/local/bin:${process.env.PATH}`;
+  await run(...isolated('sh', ['-ec', underBitnami]), { cwd, env: { PATH, ETCD_ROOT_PASSWORD } });
+
+  const flags = [
+    `--user=${service.user}`,
+    `--volume=${cwd}/volume:${service.volumes[0].split(':')[1]}`,
+    ...Object.entries(service.environment).map(([name, value]) => `--env=${name}=${value}`),
+  ];
+  const underQuorate = `"$@" & member=$!
+    until curl -sf -o /dev/null http://127.0.0.1:2379/livez; do kill -0 $member; sleep 0.2; done
+    ${documented('user list', 'BITNAMI.md')}
+    etcdctl --user app:secret get /app/color; etcdctl get /app/color 2>&1 || true
+    curl -s -o /dev/null -w %{http_code} http://127.0.0.1:2379/v2/keys`;
+  const member = ['buildah', ...STORAGE, 'run', ...flags, container, '--', ...service.command];
+  assert.match(
+    await run(...isolated('sh', ['-ec', underQuorate, '-', ...member]), {
+      cwd,
+      env: { ...env, PATH, ETCD_ROOT_PASSWORD },
+    }),
+    /^app\nroot\n\/app\/color\nblue\n.*user name is empty.*404$/s,
+  );
 });

@@ -4,11 +4,21 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSyn
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { filesUnder, root } from '../../scripts/setup.mjs';
-import { documented, EXERCISE, isolated, release, run, scratch, version } from './release-tools.mjs';
+import {
+  COMMANDS,
+  documented,
+  EXERCISE,
+  isolated,
+  nameOf,
+  newFolder,
+  release,
+  run,
+  scratch,
+  version,
+} from './release-tools.mjs';
 
-const nameOf = (architecture) => `quorate-v${version}-linux-${architecture}`;
 const readJson = (...path) => JSON.parse(readFileSync(join(...path), 'utf8'));
-const ELF_MACHINES = { amd64: 62, arm64: 183 };
+const ELF_MACHINES = { amd64: /Machine:.*X86-64/, arm64: /Machine:.*AArch64/ };
 
 const unpacked = join(scratch, 'a folder');
 mkdirSync(unpacked);
@@ -23,7 +33,7 @@ async function copySources(target) {
   for (const file of files.split('\0').filter(Boolean)) cpSync(join(root, file), join(target, file));
 }
 
-test('the checksums cover every file, and the documented commands verify and unpack an archive', async () => {
+test('the checksums cover every file, and the documented commands verify and install an archive', async () => {
   const files = [
     `${nameOf('amd64')}.tar.gz`,
     `${nameOf('arm64')}.tar.gz`,
@@ -36,11 +46,13 @@ test('the checksums cover every file, and the documented commands verify and unp
   const download = join(scratch, 'download');
   mkdirSync(download);
   for (const name of [files[0], 'SHA256SUMS']) symlinkSync(join(release, name), join(download, name));
-  assert.match(await run('sh', ['-ec', documented('sha256sum')], { cwd: download }), /Quorate Version/);
+  const script = `mount -t tmpfs none /usr/local/bin; PATH=/usr/local/bin:$PATH; sudo() { "$@"; }
+    ${documented('sha256sum')}`;
+  assert.match(await run(...isolated('sh', ['-ec', script]), { cwd: download }), /Quorate Version/);
 });
 
 for (const [architecture, machine] of Object.entries(ELF_MACHINES)) {
-  test(`the ${architecture} archive has only that machine's code, in the locked versions, with licenses`, () => {
+  test(`the ${architecture} archive has only that machine's code, in the locked versions, with licenses`, async () => {
     const lib = join(unpacked, nameOf(architecture), 'lib');
     const files = filesUnder(lib);
     const addons = files.filter((file) => file.endsWith('.node'));
@@ -49,8 +61,12 @@ for (const [architecture, machine] of Object.entries(ELF_MACHINES)) {
         addons.some((file) => file.includes(name)),
         name,
       );
-    for (const file of [join(lib, 'node'), ...addons])
-      assert.equal(readFileSync(file).readUInt16LE(18), machine, file);
+    for (const file of [...COMMANDS.map((name) => join(lib, '..', name)), join(lib, 'node'), ...addons]) {
+      const described = await run('readelf', ['--file-header', '--dynamic', file]);
+      assert.match(described, machine, file);
+      assert.doesNotMatch(described, /libatomic/, file);
+    }
+    assert.doesNotMatch(await run('readelf', ['--version-info', ...addons]), /GLIBC_2\.(29|[3-9]\d)/);
 
     const locked = readJson(root, 'package-lock.json').packages;
     const notices = readFileSync(join(lib, '../THIRD-PARTY-LICENSES.txt'), 'utf8');
@@ -76,15 +92,14 @@ for (const [architecture, machine] of Object.entries(ELF_MACHINES)) {
 test('the commands run through symlinks, from a read-only folder, unprivileged, with no Node.js on the PATH', async () => {
   const [links, data] = ['links', 'data'].map((name) => join(scratch, name));
   for (const directory of [links, data]) mkdirSync(directory);
-  for (const name of ['etcd', 'etcdctl', 'etcdutl'])
-    symlinkSync(join('..', 'a folder', nameOf('amd64'), name), join(links, name));
+  for (const name of COMMANDS) symlinkSync(join('..', 'a folder', nameOf('amd64'), name), join(links, name));
   const script = `mount --bind -o ro "$1" "$1"; chown 4711 .
     setpriv --reuid=4711 --regid=4711 --clear-groups env -i PATH="$2" /bin/sh -ec "$3" - etcd`;
   const printed = await run(...isolated('sh', ['-ec', script, '-', folder, links, EXERCISE]), { cwd: data });
   assert.match(printed, /greeting\nhello\n/);
 });
 
-test('a printed command names the launcher, and runs as printed with no Node.js on the PATH', async () => {
+test('a printed command names the executable, and runs as printed with no Node.js on the PATH', async () => {
   const data = join(scratch, 'advice');
   mkdirSync(data);
   const script = `etcd >/dev/null 2>&1 & member=$!
@@ -99,10 +114,18 @@ test('a printed command names the launcher, and runs as printed with no Node.js 
   assert.match(printed, /^Member .* removed/m);
 });
 
-test('a command that was copied out of its folder says what to do', async () => {
-  cpSync(join(folder, 'etcdctl'), join(scratch, 'etcdctl'));
-  await assert.rejects(run(join(scratch, 'etcdctl'), ['version']), /link to its commands/);
-});
+for (const [name, setUp, command] of [
+  ['lib/node still runs the scripts in lib/bin', '', ['lib/node', 'lib/bin/etcd']],
+  ['in its folder, a member runs without /proc', 'mount -t tmpfs none /proc', ['etcd']],
+]) {
+  test(name, async () => {
+    const script = `${setUp}
+      "$@" & member=$!
+      until "$0" put greeting hello; do kill -0 $member; done`;
+    const paths = ['etcdctl', ...command].map((path) => join(folder, path));
+    assert.equal(await run(...isolated('sh', ['-ec', script, ...paths]), { cwd: newFolder() }), 'OK\n');
+  });
+}
 
 test("the systemd unit's command is process 1, reports readiness itself, and exits cleanly on SIGTERM", async () => {
   const unit = readFileSync(join(folder, 'deploy/quorate.service'), 'utf8');

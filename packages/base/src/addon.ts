@@ -1,9 +1,18 @@
 // Loads the prebuilt native addons, and explains the usual reason why one does not load.
 import { createRequire } from 'node:module';
 import { FatalError } from './assert.ts';
+import { singleFile } from './single-file.ts';
 
 /** The newest glibc that one of the prebuilt addons, lmdb, is linked against. */
 const REQUIRED_GLIBC = '2.34';
+
+function adviceFor(reason: string): string {
+  if (singleFile() !== undefined)
+    return 'a copied command needs /proc and the system call memfd_create; provide them, or run it in the unpacked archive';
+  if (/\bGLIBC(?:XX)?_[\d.]+' not found/.test(reason))
+    return `it needs glibc ${REQUIRED_GLIBC} or later (Debian 12, Ubuntu 22.04, RHEL 9); upgrade the system, or use the release archive, which needs 2.28`;
+  return `reinstall Quorate on this platform (${process.platform}-${process.arch}) with optional dependencies`;
+}
 
 /** @throws FatalError */
 export function loadAddon(name: string): unknown {
@@ -13,10 +22,7 @@ export function loadAddon(name: string): unknown {
     if (name === 'koffi') return createRequire(import.meta.url)('koffi');
     return createRequire(import.meta.url)(name);
   } catch (cause) {
-    const reason = String((cause as Error).message).split('\n')[0];
-    const advice = /\bGLIBC(?:XX)?_[\d.]+' not found/.test(String(reason))
-      ? `it needs glibc ${REQUIRED_GLIBC} or later (Debian 12, Ubuntu 22.04, RHEL 9); upgrade the system or run Quorate in a container`
-      : `reinstall Quorate on this platform (${process.platform}-${process.arch}) with optional dependencies`;
-    throw new FatalError(`cannot load the native addon ${name}: ${advice}: ${reason}`, { cause });
+    const [reason = ''] = String((cause as Error).message).split('\n');
+    throw new FatalError(`cannot load the native addon ${name}: ${adviceFor(reason)}: ${reason}`, { cause });
   }
 }

@@ -2,6 +2,7 @@
 import { closeSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { cAddress, cErrorCode, cFunction, isCLibraryLoaded } from './c-library.ts';
+import { singleFile } from './single-file.ts';
 
 /** Makes `ps`, `pgrep` and `pidof` show the command's name instead of `node`. This overwrites /proc/self/cmdline. */
 export function nameProcess(name: string): void {
@@ -57,7 +58,12 @@ export function restartProcess(nodeFlags: readonly string[]): never {
     cFunction('int dup2(int, int)')(copy, stream);
     closeSync(copy);
   }
-  const args = [process.execPath, ...process.execArgv, ...nodeFlags, ...process.argv.slice(1), null];
+  const isSingleFile = singleFile() !== undefined;
+  // A single-file command passes all of its arguments to the program.
+  if (isSingleFile)
+    process.env['NODE_OPTIONS'] = [process.env['NODE_OPTIONS'], ...nodeFlags].join(' ').trim();
+  const nodeArgs = isSingleFile ? [] : [...process.execArgv, ...nodeFlags, ...process.argv.slice(1, 2)];
+  const args = [process.execPath, ...nodeArgs, ...process.argv.slice(2), null];
   cFunction('int execv(const char *, const char **)')(process.execPath, args);
   throw new Error(`execv ${process.execPath}: ${cErrorCode()}`);
 }

@@ -41,9 +41,11 @@ function realPath(path: string): string | undefined {
 export function programOf(tool: Tool, env: NodeJS.ProcessEnv = process.env): string {
   const script = realPath(process.argv[1] ?? '');
   if (script === undefined || !/^etcd(ctl|utl)?$/.test(basename(script))) return tool;
-  // In a release archive, the scripts in lib/bin need lib/node, which only the launchers above lib/ supply.
+  // In a release archive, the scripts in lib/bin need lib/node, so the commands above lib/ are named instead.
   const isArchive = process.execPath === join(script, '../../node');
   const own = join(isArchive ? join(script, '../../..') : dirname(script), tool);
+  // A command may have been copied without the others.
+  if (realPath(own) === undefined) return tool;
   // npx and npm scripts add node_modules/.bin to the PATH of this process only.
   const directories = (env['PATH'] ?? '')
     .split(delimiter)

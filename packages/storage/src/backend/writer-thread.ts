@@ -25,7 +25,8 @@ const resourceLimits = { maxYoungGenerationSizeMb: 3, codeRangeSizeMb: WORKER_CO
 /** False when an application's bundler has moved this code away from the package's worker files. */
 export function isWriterThreadInstalled(): boolean {
   try {
-    return existsSync(workerUrl('lmdb-worker', import.meta.url));
+    const url = workerUrl('lmdb-worker', import.meta.url);
+    return url.protocol === 'data:' || existsSync(url);
   } catch {
     // A CommonJS bundle has no `import.meta.url`.
     return false;

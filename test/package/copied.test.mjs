@@ -1,0 +1,149 @@
+// The commands as single files, without the rest of the archive.
+import assert from 'node:assert/strict';
+import { cpSync, existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { makePortable } from '../../scripts/release/portable.mjs';
+import { filesUnder, root } from '../../scripts/setup.mjs';
+import { EXERCISE, extractCommands, newFolder, run, runInRoot, scratch } from './release-tools.mjs';
+
+const { eventually, TestCluster } = await import('../dist/harness/cluster.js');
+
+const WAIT_TIMEOUT_MS = 120_000;
+const OLD_LIBRARIES = join(root, '.cache/tools/glibc-2.28');
+const skip = !existsSync(OLD_LIBRARIES) && 'needs `.ci/run old_glibc`';
+const copies = await extractCommands('amd64');
+
+/** A root with nothing but Enterprise Linux 8's versions of the C and C++ libraries. */
+async function oldSystem() {
+  const system = newFolder();
+  await run('cp', ['-rL', join(OLD_LIBRARIES, 'x86_64-conda-linux-gnu/sysroot/lib64'), system]);
+  for (const name of ['libstdc++.so.6', 'libgcc_s.so.1'])
+    cpSync(join(OLD_LIBRARIES, 'lib', name), join(system, 'lib64', name), { dereference: true });
+  return system;
+}
+
+/** The command under another name, in a folder of its own. */
+function renamed(command) {
+  const file = join(newFolder(), 'a #name');
+  linkSync(join(copies, command), file);
+  return file;
+}
+
+async function startAlone(t, program, flags) {
+  const cluster = new TestCluster(flags);
+  t.after(() => cluster.dispose());
+  const member = await cluster.make('ours');
+  member.program = program;
+  cluster.startMember(member, 'new', [member]);
+  await cluster.healthy();
+  return { cluster, member };
+}
+
+test('they run on glibc 2.28, with a read-only root and no temporary folder', { skip }, async () => {
+  assert.match(await runInRoot(await oldSystem(), copies, EXERCISE), /greeting\nhello\n/);
+});
+
+test('the error names what the system lacks', { skip }, async () => {
+  const system = await oldSystem();
+  await assert.rejects(runInRoot(system, copies, 'umount "$ROOT/proc"; etcd'), { stderr: /needs \/proc/ });
+  rmSync(join(system, 'lib64/libstdc++.so.6'));
+  await assert.rejects(runInRoot(system, copies, 'etcd'), { stderr: /libstdc\+\+\.so\.6: cannot open/ });
+});
+
+test('the build refuses code that needs a newer glibc', () => {
+  assert.throws(() => makePortable(readFileSync('/bin/true'), 'x64'), /Enterprise Linux 8 lacks \w+/);
+});
+
+test('a renamed command stays what it is, and takes no argument for a flag of Node.js', async () => {
+  assert.match(await run(renamed('etcd'), ['--version']), /^etcd Version/);
+  assert.match(await run(renamed('etcdutl'), ['version']), /^etcdutl version/);
+  assert.match(await run(renamed('etcdctl'), ['--help']), /etcdctl/);
+});
+
+test('every embedded library loads, and has the exports that the code imports', async () => {
+  const probe = join(scratch, 'probe.cjs');
+  writeFileSync(
+    probe,
+    String.raw`const { getAsset, getAssetKeys } = require('node:sea');
+    const load = (path) => import(require('node:url').pathToFileURL(process.execPath) + '/' + path);
+    setImmediate(async () => {
+      for (const path of getAssetKeys().filter((one) => one.startsWith('libraries/')).sort().reverse()) await load(path);
+      for (const path of getAssetKeys().filter((one) => one.startsWith('dist/')))
+        for (const [, names, from] of getAsset(path, 'utf8').matchAll(/^import \{([^}]*)\} from "([^.][^"]*)"/gm)) {
+          if (require('node:module').isBuiltin(from)) continue;
+          const library = await load('libraries/' + from + '.cjs');
+          for (const name of names.match(/(?<=(^|,)\s*)\w+/g)) console.log(from, name, name in library);
+        }
+    });`,
+  );
+  const printed = await run(join(copies, 'etcd'), ['--version'], {
+    env: { NODE_OPTIONS: `--require=${probe}` },
+  });
+  assert.match(printed, /^yaml \w+ true$/m);
+  assert.doesNotMatch(printed, / false$/m);
+});
+
+test('the console, the workers and the addons load even after an upgrade has deleted the file', async (t) => {
+  const folder = newFolder();
+  const [key, backups, archive] = ['key', 'backups', 'archive'].map((name) => join(folder, name));
+  mkdirSync(archive);
+  await run('age-keygen', ['-o', key]);
+  const program = renamed('etcd');
+  const { cluster, member } = await startAlone(
+    t,
+    [program],
+    [
+      '--snapshot-count=2',
+      '--snapshot-catchup-entries=1',
+      `--auth-token=jwt,sign-method=HS256,priv-key=${key}`,
+      `--backup-dir=${backups}`,
+      '--backup-interval=2s',
+      `--archive-url=file://${archive}`,
+      `--archive-recipient=${(await run('age-keygen', ['-y', key])).trim()}`,
+    ],
+  );
+  rmSync(program);
+  const etcdctl = (...args) =>
+    run(join(copies, 'etcdctl'), [`--endpoints=${member.clientURL}`, '--command-timeout=1m', ...args]);
+  const page = async (path) => (await fetch(`${member.clientURL}${path}`)).text();
+  assert.match(await page('/ui/'), /<!doctype html>/i);
+  assert.match(await page('/metrics'), /^process_resident_memory_bytes \d/m);
+  await etcdctl('put', 'greeting', 'hello');
+  await etcdctl('defrag');
+  await etcdctl('user', 'add', 'root:secret');
+  await etcdctl('user', 'grant-role', 'root', 'root');
+  await eventually('a backup', WAIT_TIMEOUT_MS, async () =>
+    filesUnder(backups).find((file) => file.endsWith('.db')),
+  );
+  await eventually('an encrypted upload', WAIT_TIMEOUT_MS, async () =>
+    filesUnder(archive).find((file) => readFileSync(file).includes('age-encryption.org')),
+  );
+
+  const learner = await cluster.make('ours');
+  learner.program = [join(copies, 'etcd')];
+  await etcdctl('member', 'add', learner.name, '--learner', `--peer-urls=${learner.peerURL}`);
+  const peers = [member, learner].map(({ name, peerURL }) => `${name}=${peerURL}`);
+  learner.start([`--initial-cluster=${peers}`, '--initial-cluster-state=existing']);
+  assert.equal(
+    await eventually('the snapshot on the learner', WAIT_TIMEOUT_MS, () =>
+      learner.get('greeting', { serializable: true }),
+    ),
+    'hello',
+  );
+
+  await etcdctl('auth', 'enable');
+  assert.equal(await etcdctl('--user=root:secret', 'get', 'greeting'), 'greeting\nhello\n');
+  const inodes = readFileSync(`/proc/${member.pid}/maps`, 'utf8').match(/\d+(?= +\/memfd:.*lmdb)/g);
+  assert.equal(new Set(inodes).size, 1, 'all threads share one copy of LMDB');
+  assert.doesNotMatch(member.log + learner.log, /Warning:|MDB_/);
+});
+
+test('a member restarts itself with a larger heap', async (t) => {
+  const { cluster, member } = await startAlone(t, [join(copies, 'etcd')], []);
+  await member.end('SIGTERM');
+  member.program = ['env', 'NODE_OPTIONS=--max-heap-size=64', join(copies, 'etcd')];
+  cluster.startMember(member, 'new');
+  await cluster.healthy();
+  assert.equal(member.log.match(/restarting with a larger heap/g)?.length, 1);
+});
