@@ -3,9 +3,15 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '@quorate/base';
 import { type Logger, type ServerConfig, startServer } from '@quorate/server';
-import { isClusterFull } from '@quorate/server/internal';
+import { isClusterFull, type Member } from '@quorate/server/internal';
 import { raiseHeapLimitIfNeeded } from './heap-limit.ts';
 import type { OnFatal, Service } from './service.ts';
+
+/** The scripts in Bitnami's image enable authentication with this variable, so its users expect to be protected. */
+const UNPROTECTED =
+  'this member is unprotected: authentication is off, and ETCD_ROOT_PASSWORD does not enable it. Every client can read and ' +
+  'change every key. Put the password in a file, and restart with ETCD_ROOT_PASSWORD_FILE=FILE and ETCD_ENABLE_V2=false ' +
+  '(in the Helm chart, set auth.secretName)';
 
 export async function startMemberOrProxy(
   config: ServerConfig,
@@ -46,6 +52,7 @@ async function startMember(config: ServerConfig, logger: Logger, onFatal: OnFata
   // A later restart of the process would force a new cluster a second time.
   const beforeMemberStarts = config.forceNewCluster ? undefined : checkHeap;
   const server = await startServer({ ...config, beforeMemberStarts }, logger, onFatal);
+  if (process.env['ETCD_ROOT_PASSWORD'] && !(server.member as Member).auth.enabled) logger.warn(UNPROTECTED);
   return {
     name: 'etcd server',
     logFields: { name: config.name, 'data-dir': config.dataDir },

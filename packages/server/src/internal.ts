@@ -43,6 +43,7 @@ export { survivorPosition } from './lifecycle/recover/survivor-position.ts';
 export type { Instance, InstanceEvents } from './lifecycle/route.ts';
 export { LifecycleState } from './lifecycle/state.ts';
 export { Supervisor } from './lifecycle/supervisor.ts';
+export type { Member } from './member/member.ts';
 export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
 export { parseInitialCluster } from './membership/urls.ts';
 export { createGuard, restrictsOrigins } from './ops/http-guard.ts';
