@@ -127,6 +127,14 @@ archive_simulation() { offline npm run --silent simulate -- --seeds 12 --setting
 
 heal_simulation() { offline npm run --silent simulate -- --seeds 25 --settings '{"selfHeal":true}'; }
 
+runbook_simulation() { offline npm run --silent simulate -- --seeds 12 --settings '{"runbook":"drawn"}'; }
+
+# More runbooks, and ten of them on real processes beside Go etcd.
+runbooks() {
+  offline npm run --silent simulate -- --seeds 100 --settings '{"runbook":"drawn"}' &&
+    RUNBOOKS=all TEST_TIMEOUT_SECONDS=1200 npm test -- cluster/runbooks.long
+}
+
 mutations() { offline npm run --silent simulate -- --mutations; }
 
 robustness() {
