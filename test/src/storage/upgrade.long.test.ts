@@ -11,7 +11,7 @@ import { projectRoot } from '../harness/process.ts';
 import { utl } from '../snapshot/tools.ts';
 import { storeFile } from './store-file.ts';
 
-type Release = '0.1' | '0.2' | '0.3';
+type Release = '0.1' | '0.2' | '0.3' | '0.4';
 
 const RELEASES = process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache', 'tools');
 
@@ -148,6 +148,7 @@ test(
 for (const [release, kind] of [
   ['0.2', 'adopted'],
   ['0.3', 'founded'],
+  ['0.4', 'founded'],
 ] as const) {
   test(
     `a rolling upgrade from ${release} under writes, with snapshots both ways and a rollback`,
@@ -168,38 +169,40 @@ for (const [release, kind] of [
   );
 }
 
-test(
-  'an archive that 0.3 wrote restores whole, also after an upgraded member has continued it',
-  needs('0.3'),
-  async (t) => {
-    const url = `file://${scratch(t)}/archive`;
-    const cluster = new TestCluster([`--archive-url=${url}`]);
-    t.after(() => cluster.dispose());
-    const member = await cluster.make('ours');
-    member.program = [process.execPath, join(checkoutOf('0.3'), 'bin', 'etcd')];
-    cluster.startMember(member, 'new');
-    await cluster.healthy();
-    await archived(url, member);
-    for (let at = 0; at < 20; at++) await member.put(`key/${at % 7}`, `value ${at}`);
-    await member.call('lease/grant', { ID: 7, TTL: 3600 });
-    await member.call('kv/put', { key: btoa('leased'), value: btoa('held'), lease: 7 });
-    await member.call('auth/user/add', { name: 'ann', password: 'secret' });
-    await member.v2('PUT', '/dir/key?value=two');
-    await member.call('kv/compaction', { revision: 10, physical: true });
-    await member.put('last', 'of 0.3');
-    await archived(url, member);
-    const written = await stateOf(member);
-    await member.end('SIGTERM');
-    assert.match(await utl('archive', 'verify', url), new RegExp(`to revision ${written.revision} `));
-    assert.deepEqual(await stateOf(await restored(t, [url, '--bump-revision=0'])), written);
+for (const release of ['0.3', '0.4'] as const) {
+  test(
+    `an archive that ${release} wrote restores whole, also after an upgraded member has continued it`,
+    needs(release),
+    async (t) => {
+      const url = `file://${scratch(t)}/archive`;
+      const cluster = new TestCluster([`--archive-url=${url}`]);
+      t.after(() => cluster.dispose());
+      const member = await cluster.make('ours');
+      member.program = [process.execPath, join(checkoutOf(release), 'bin', 'etcd')];
+      cluster.startMember(member, 'new');
+      await cluster.healthy();
+      await archived(url, member);
+      for (let at = 0; at < 20; at++) await member.put(`key/${at % 7}`, `value ${at}`);
+      await member.call('lease/grant', { ID: 7, TTL: 3600 });
+      await member.call('kv/put', { key: btoa('leased'), value: btoa('held'), lease: 7 });
+      await member.call('auth/user/add', { name: 'ann', password: 'secret' });
+      await member.v2('PUT', '/dir/key?value=two');
+      await member.call('kv/compaction', { revision: 10, physical: true });
+      await member.put('last', `of ${release}`);
+      await archived(url, member);
+      const written = await stateOf(member);
+      await member.end('SIGTERM');
+      assert.match(await utl('archive', 'verify', url), new RegExp(`to revision ${written.revision} `));
+      assert.deepEqual(await stateOf(await restored(t, [url, '--bump-revision=0'])), written);
 
-    member.program = undefined;
-    cluster.startMember(member, 'existing');
-    await cluster.healthy();
-    await member.put('last', 'after the upgrade');
-    await archived(url, member);
-    assert.deepEqual(await stateOf(await restored(t, [url, '--bump-revision=0'])), await stateOf(member));
-    const earlier = await restored(t, [url, `--revision=${written.revision}`, '--bump-revision=0']);
-    assert.deepEqual(await stateOf(earlier), written);
-  },
-);
+      member.program = undefined;
+      cluster.startMember(member, 'existing');
+      await cluster.healthy();
+      await member.put('last', 'after the upgrade');
+      await archived(url, member);
+      assert.deepEqual(await stateOf(await restored(t, [url, '--bump-revision=0'])), await stateOf(member));
+      const earlier = await restored(t, [url, `--revision=${written.revision}`, '--bump-revision=0']);
+      assert.deepEqual(await stateOf(earlier), written);
+    },
+  );
+}
