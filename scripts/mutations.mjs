@@ -1,11 +1,11 @@
 // `npm run simulate -- --mutations`: shows that the simulator's checkers can fail. Some seed must catch each deliberate bug, and pass
 // without it. The recorded seed is a hint: it is tried first, and if a change has shifted its run, the search goes on.
 //   NAME …       only the mutations whose name contains one of these
-//   --refresh    record the seeds that were found, so that later runs need not search
+//   --refresh    record the seeds that were found, so that later runs need not search; without --mutations or a NAME, the regressions' too
 //   --seeds N    the most seeds to try for one mutation
 //   --rate N     run N seeds of each mutation and print how many catch it, to tune its settings
 //   --jobs N     processes (default: one per core)
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -196,4 +196,9 @@ unmutated.end();
 if (stale > 0 && !options.refresh)
   console.log(`${stale} hints are stale; to save the search, run npm run simulate -- --refresh`);
 console.log(`${chosen.length - failed} passed, ${failed} failed`);
+if (options.refresh && !options.mutations && names.length === 0) {
+  const regressions = join(root, 'test', 'dist', 'simulation', 'regressions.long.test.js');
+  const args = [...SIMULATION_NODE_OPTIONS, '--test-reporter=spec', regressions, '--refresh'];
+  if (spawnSync(process.execPath, args, { stdio: 'inherit' }).status !== 0) failed++;
+}
 process.exitCode = failed > 0 ? 1 : 0;

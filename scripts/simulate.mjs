@@ -4,10 +4,13 @@
 //   --settings J   JSON that overrides drawn settings    --no-shrink  do not minimize a failure
 //   --keep-going   do not stop at the first failure      --profile P  of the seeds, only those with this profile
 //   --jobs N       processes (default: one per core)     --mutations, --refresh  see mutations.mjs
+//   --fresh        derive the second half of the seeds from the commit, or from QUORATE_SEED_SOURCE
+//   --marks        fail unless the other seeds reach every coverage mark
 import { fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { setUp } from './setup.mjs';
+import { requiredMarks, seedOffset, seedSource } from './simulation-plan.mjs';
 
 if (process.argv.includes('--mutations') || process.argv.includes('--refresh')) {
   await import('./mutations.mjs');
@@ -22,6 +25,8 @@ const { values: options } = parseArgs({
     minutes: { type: 'string' },
     settings: { type: 'string', default: '{}' },
     profile: { type: 'string' },
+    fresh: { type: 'boolean', default: false },
+    marks: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
@@ -29,13 +34,23 @@ const { values: options } = parseArgs({
 });
 
 setUp();
-const { changedSettings, PROFILE_NAMES, profileOf, SIMULATION_NODE_OPTIONS, shrink, simulate } = await import(
-  new URL('../packages/simulator/dist/index.js', import.meta.url).href
-);
+const {
+  changedSettings,
+  PROFILE_NAMES,
+  PROFILE_PERIOD,
+  profileOf,
+  SIMULATION_NODE_OPTIONS,
+  shrink,
+  simulate,
+} = await import(new URL('../packages/simulator/dist/index.js', import.meta.url).href);
 
 for (const profile of [options.profile, JSON.parse(options.settings).profile]) {
   if (profile === undefined || PROFILE_NAMES.includes(profile)) continue;
   console.error(`unknown profile "${profile}"; use one of ${PROFILE_NAMES.join(', ')}`);
+  process.exit(2);
+}
+if (options.fresh && options.seeds === undefined) {
+  console.error('--fresh needs --seeds');
   process.exit(2);
 }
 await runSeeds();
@@ -47,6 +62,10 @@ async function runSeeds() {
     options.seeds !== undefined ? Number(options.seeds) : options.minutes !== undefined ? Infinity : 100;
   const untilMs =
     options.minutes === undefined ? Infinity : performance.now() + Number(options.minutes) * 60_000;
+  const fixedEnd = first + (options.fresh ? Math.ceil(count / 2) : count);
+  const offset = options.fresh ? seedOffset(seedSource(), PROFILE_PERIOD) : 0;
+  if (options.fresh) console.log(`new seeds from ${fixedEnd + offset} on, derived from ${seedSource()}`);
+  const missedMarks = new Set(options.marks ? requiredMarks(settings) : []);
   const totals = new Map();
   const failures = [];
   const startedMs = performance.now();
@@ -67,6 +86,10 @@ async function runSeeds() {
     virtualMs += result.virtualMs;
     events += result.events;
     for (const [name, number] of result.counts) totals.set(name, (totals.get(name) ?? 0) + number);
+    for (const mark of result.marks) {
+      totals.set(`mark: ${mark}`, (totals.get(`mark: ${mark}`) ?? 0) + 1);
+      if (result.seed < fixedEnd) missedMarks.delete(mark);
+    }
     if (result.violation !== undefined) {
       failures.push(result);
       process.stderr.write(`seed ${result.seed} failed: ${result.violation.checker}\n`);
@@ -80,7 +103,8 @@ async function runSeeds() {
   await Promise.all(
     runners.map(async ({ run, end }) => {
       while (!isOver()) {
-        const next = seed++;
+        const next = seed < fixedEnd ? seed : seed + offset;
+        seed++;
         if (options.profile === undefined || options.profile === profileOf(next))
           take(await run(next, settings));
       }
@@ -94,8 +118,18 @@ async function runSeeds() {
   for (const [name, number] of [...totals].sort()) console.log(`  ${name.padEnd(40)} ${number}`);
   for (const failure of failures) await tellFailure(failure.seed, settings, failure);
   for (const { seed: failed, violation } of failures)
-    console.log(`FAILED: seed ${failed}: ${violation.checker}\n${violation.message.replace(/^/gm, '    ')}`);
-  process.exitCode = failures.length > 0 ? 1 : 0;
+    console.log(
+      `FAILED: seed ${failed}: ${violation.checker}\n    ${replayOf(failed, settings)}\n${violation.message.replace(/^/gm, '    ')}`,
+    );
+  // A failure ends the run before all seeds have had their turn.
+  if (failures.length === 0)
+    for (const mark of missedMarks) console.log(`FAILED: no fixed seed reaches the mark "${mark}"`);
+  process.exitCode = failures.length + missedMarks.size > 0 ? 1 : 0;
+}
+
+function replayOf(seed, settings) {
+  const given = Object.keys(settings).length === 0 ? '' : ` --settings '${JSON.stringify(settings)}'`;
+  return `replay: npm run simulate -- --seed ${seed} --seeds 1 --trace${given}`;
 }
 
 /** Runs seeds here, where their timelines can be told as they happen. */
@@ -117,7 +151,7 @@ function inAProcess() {
         }
         const ended = (code, signal) => {
           const violation = { checker: 'process', message: `the process exited: ${signal ?? code}`, atMs: 0 };
-          resolve({ seed, violation, virtualMs: 0, events: 0, counts: [], timeline: [] });
+          resolve({ seed, violation, virtualMs: 0, events: 0, counts: [], marks: [], timeline: [] });
         };
         child.once('exit', ended);
         child.once('message', (result) => {
@@ -134,18 +168,16 @@ async function tellFailure(seed, settings, result) {
   const { checker, message, atMs } = result.violation;
   console.log(`\nseed ${seed}: ${checker} at ${(atMs / 1000).toFixed(3)} s of virtual time\n${message}\n`);
   console.log(result.timeline.slice(-50).join('\n'));
-  const given = Object.keys(settings).length === 0 ? '' : ` --settings '${JSON.stringify(settings)}'`;
-  console.log(`\nreplay: npm run simulate -- --seed ${seed} --seeds 1 --trace${given}`);
+  console.log(`\n${replayOf(seed, settings)}`);
   if (options['no-shrink']) return;
   const small = await shrink(seed, settings, result);
   const changed = changedSettings(seed, small.settings);
-  const smaller = JSON.stringify(changed);
   console.log(
     `\nsmaller (${small.runs} runs): ${small.result.events} events instead of ${result.events}; faults left:`,
   );
   for (const line of small.result.timeline) if (line.includes(' fault ')) console.log(line);
-  console.log(`replay: npm run simulate -- --seed ${seed} --seeds 1 --trace --settings '${smaller}'`);
+  console.log(replayOf(seed, changed));
   console.log(
-    `to keep it: test/simulation/regressions/NAME.json ← ${JSON.stringify({ seed, settings: changed })}`,
+    `to keep it: test/simulation/regressions/NAME.json ← ${JSON.stringify({ mark: 'A coverageMark IN THE FIXED BRANCH', seed, settings: changed })}`,
   );
 }

@@ -16,5 +16,6 @@ jobs:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: ./.github/actions/setup
-      - run: .ci/run
+      # New simulator seeds every day, also when the commit is the same.
+      - run: QUORATE_SEED_SOURCE=$(date -u +%F) .ci/run
       - run: .ci/run release

@@ -25,6 +25,7 @@ export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.t
 export { startChecks } from './corruption/checks.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
 export { findPeerUrls, isClusterFull } from './discovery/find-peers.ts';
+export { tryElsewhere } from './dispatch/shedding.ts';
 export { RunningInstance } from './lifecycle/instance/instance.ts';
 export { listenAll } from './lifecycle/instance/listeners.ts';
 export type { InstanceNetwork, InstancePorts, Platform } from './lifecycle/instance/platform.ts';

@@ -19,7 +19,7 @@ export type {
 export { HOSTS } from './simulation/healing/runbooks/steps.ts';
 export { History, type Operation } from './simulation/history.ts';
 export { MUTATIONS, type Mutation } from './simulation/mutations.ts';
-export { PROFILE_NAMES, type Profile, profileOf } from './simulation/profiles.ts';
+export { PROFILE_NAMES, PROFILE_PERIOD, type Profile, profileOf } from './simulation/profiles.ts';
 export * as requests from './simulation/requests.ts';
 export { RevisionLog } from './simulation/revision-log.ts';
 export {

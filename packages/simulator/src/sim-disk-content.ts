@@ -111,9 +111,9 @@ export class SimContent {
     return this.#live.stored;
   }
 
-  /** Whether a sync has covered every change, apart from those of a failed sync, which none ever will. */
-  get isSynced(): boolean {
-    return this.#pending.every(({ doubtful }) => doubtful);
+  /** Whether the changes from one mark to a later one are durable. */
+  isDurable(from: number, to: number): boolean {
+    return this.#pending.every(({ sequence }) => sequence < from || sequence >= to);
   }
 
   /** Marks the changes so far: those a sync starting now covers. */

@@ -6,6 +6,7 @@
 // directory it changed has been synced; until then each may survive or not, a rename whole or not at all.
 import {
   type Clock,
+  coverageMark,
   type Disk,
   type DiskCallback,
   DiskError,
@@ -56,6 +57,8 @@ export interface SimDiskOptions {
   /** With a clock, asynchronous operations end after `latencyMs`; without, when the test calls `complete`. */
   readonly clock?: Clock;
   readonly latencyMs?: number | (() => number);
+  /** Blocks the caller of a bounded sync. Without it, syncs cannot be bounded. */
+  readonly block?: (durationMs: number) => void;
 }
 
 interface SimFileNode {
@@ -78,7 +81,7 @@ interface NameChange {
   readonly add?: { readonly to: SimDirectoryNode; readonly name: string; readonly node: SimNode };
 }
 
-const DEFAULT_CAPACITY_BYTES = 2 ** 40;
+const DEFAULT_CAPACITY_BYTES = 2 ** 31;
 
 function directoryNode(): SimDirectoryNode {
   return { kind: 'directory', live: new Map(), durable: new Map() };
@@ -97,6 +100,10 @@ export class SimDisk implements Disk {
   fault: ((operation: SimOperation) => SimFault | undefined) | undefined;
   /** Where the next write really goes, when that is elsewhere in the file; asked until it says so. */
   stray: ((path: string, position: number) => number | undefined) | undefined;
+  /** Told after every mutating operation that has succeeded. */
+  onChange: ((kind: SimOperationKind) => void) | undefined;
+  /** Told when a write finds no room. */
+  onFull: (() => void) | undefined;
   /** Told when power is lost. */
   onCrash: (() => void) | undefined;
   readonly #options: SimDiskOptions;
@@ -108,9 +115,12 @@ export class SimDisk implements Disk {
   /** Counts reboots: handles and completions of an earlier life are dead. */
   #life = 0;
   #inBackground = false;
+  /** What this disk's files may take; undefined if they cannot fill it. */
+  #roomBytes: number | undefined;
 
   constructor(options: SimDiskOptions) {
     this.#options = options;
+    this.#roomBytes = options.capacityBytes;
   }
 
   get crashed(): boolean {
@@ -133,23 +143,26 @@ export class SimDisk implements Disk {
 
   /** Turns bits of a byte of a file over, behind everybody's back. */
   rot(path: string, position: number, mask: number): void {
-    this.#contentOf(path).rot(position, mask);
+    this.contentOf(path).rot(position, mask);
   }
 
   /** Reads part of a file for a checker: no handle, and no fault. */
   peek(path: string, position: number, length: number): Buffer {
     const bytes = Buffer.allocUnsafe(length);
-    return bytes.subarray(0, this.#contentOf(path).read(bytes, 0, length, position));
+    return bytes.subarray(0, this.contentOf(path).read(bytes, 0, length, position));
   }
 
-  isSynced(path: string): boolean {
-    return this.#contentOf(path).isSynced;
-  }
-
-  #contentOf(path: string): SimContent {
+  /** A file's contents, for a checker that follows them. */
+  contentOf(path: string): SimContent {
     const node = this.#find(path);
     if (node?.kind !== 'file') throw new DiskError('ENOENT', 'open', path);
     return node.content;
+  }
+
+  /** Another program takes all but `freeBytes` of the disk, or gives its space back. */
+  fill(freeBytes: number | undefined): void {
+    this.#roomBytes =
+      freeBytes === undefined ? this.#options.capacityBytes : usedBytes(this.#root) + freeBytes;
   }
 
   /** Loses power now. */
@@ -315,8 +328,9 @@ export class SimDisk implements Disk {
 
   space(_path: string): DiskSpace {
     this.#alive();
-    const totalBytes = this.#capacity();
-    return { totalBytes, freeBytes: Math.max(0, totalBytes - usedBytes(this.#root)) };
+    const totalBytes = this.#options.capacityBytes ?? DEFAULT_CAPACITY_BYTES;
+    if (this.#roomBytes === undefined) return { totalBytes, freeBytes: totalBytes };
+    return { totalBytes, freeBytes: Math.max(0, this.#roomBytes - usedBytes(this.#root)) };
   }
 
   /**
@@ -342,6 +356,7 @@ export class SimDisk implements Disk {
       throw new DiskError(fault.code, kind, path);
     }
     apply();
+    this.onChange?.(kind);
   }
 
   #handle(path: string, node: SimFileNode): DiskFile {
@@ -354,7 +369,7 @@ export class SimDisk implements Disk {
     };
     const write = (bytes: Uint8Array, position: number): void => {
       const growth = Math.max(0, position + bytes.length - content.stored);
-      const room = growth === 0 || this.#isBoundless ? Number.POSITIVE_INFINITY : this.space(path).freeBytes;
+      const room = growth === 0 ? Number.POSITIVE_INFINITY : this.space(path).freeBytes;
       const put = (length: number): void => {
         const elsewhere = this.stray?.(path, position);
         if (elsewhere !== undefined) this.stray = undefined;
@@ -372,6 +387,7 @@ export class SimDisk implements Disk {
         () => {
           if (growth <= room) return put(bytes.length);
           putPart(bytes.length - (growth - room));
+          this.onFull?.();
           throw new DiskError('ENOSPC', 'write', path);
         },
         (fault) => putPart(fault.writtenBytes ?? 0),
@@ -384,8 +400,28 @@ export class SimDisk implements Disk {
         () => content.sync(mark),
         () => content.failSync(mark),
       );
+    const { block } = this.#options;
+    const dataSyncWithin = (waitMs: number, late: DiskCallback): boolean => {
+      usable('fdatasync');
+      const [{ mark }, durationMs] = [content, this.#latencyMs()];
+      block?.(Math.min(durationMs, waitMs));
+      if (durationMs > waitMs) {
+        coverageMark('an inline sync continues in the background');
+        this.#later(late, () => dataSync(mark), durationMs - waitMs);
+        return false;
+      }
+      const failure = this.#runInBackground(() => dataSync(mark));
+      if (failure !== undefined)
+        this.#later(
+          () => late(failure),
+          () => {},
+          0,
+        );
+      return failure === undefined;
+    };
     return {
       path,
+      ...(block === undefined ? {} : { dataSyncWithin }),
       read: (into, start, length, position) => {
         usable('read');
         return content.read(into, start, length, position);
@@ -423,25 +459,32 @@ export class SimDisk implements Disk {
   }
 
   /** Runs an operation later and tells how it went. Power lost meanwhile: nobody is told. */
-  #later(done: DiskCallback, action: () => void): void {
+  #later(done: DiskCallback, action: () => void, delayMs?: number): void {
     const life = this.#life;
     const run = (): void => {
-      if (life !== this.#life || this.#crashed) return;
-      let failure: DiskError | undefined;
-      this.#inBackground = true;
-      try {
-        action();
-      } catch (error) {
-        if (!(error instanceof DiskError)) throw error;
-        failure = error;
-      } finally {
-        this.#inBackground = false;
-      }
-      done(failure);
+      if (life === this.#life && !this.#crashed) done(this.#runInBackground(action));
     };
-    const { clock, latencyMs } = this.#options;
+    const { clock } = this.#options;
     if (clock === undefined) this.#waiting.push(run);
-    else clock.setTimer(typeof latencyMs === 'function' ? latencyMs() : (latencyMs ?? 1), run);
+    else clock.setTimer(delayMs ?? this.#latencyMs(), run);
+  }
+
+  #runInBackground(action: () => void): DiskError | undefined {
+    this.#inBackground = true;
+    try {
+      action();
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      return error;
+    } finally {
+      this.#inBackground = false;
+    }
+  }
+
+  #latencyMs(): number {
+    const { latencyMs = 1 } = this.#options;
+    return typeof latencyMs === 'function' ? latencyMs() : latencyMs;
   }
 
   #alive(): void {
@@ -450,15 +493,6 @@ export class SimDisk implements Disk {
 
   #now(): number {
     return this.#options.clock?.wallMs() ?? this.operations;
-  }
-
-  /** What fits into memory fits into the default capacity: what is in use need not be summed up for every write. */
-  get #isBoundless(): boolean {
-    return this.#options.capacityBytes === undefined;
-  }
-
-  #capacity(): number {
-    return this.#options.capacityBytes ?? DEFAULT_CAPACITY_BYTES;
   }
 
   #find(path: string): SimNode | undefined {

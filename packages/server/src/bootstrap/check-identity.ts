@@ -1,5 +1,5 @@
 // Catches a data directory that was copied from another member. Two processes with one ID could each vote in the same term.
-import { hex64 } from '@quorate/base';
+import { coverageMark, hex64 } from '@quorate/base';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import { RelocatedData, UnusableData } from '../contracts/healing.ts';
 import type { MemberOptions } from '../member/options.ts';
@@ -16,6 +16,8 @@ export async function checkIdentity(
   members: readonly ClusterMember[],
 ): Promise<void> {
   const own = members.find(({ id }) => id === memberId);
+  if (own === undefined && members.length > 0)
+    coverageMark('a member restarts before it has applied its own addition');
   const isAtOwnUrl = (member: ClusterMember): boolean =>
     member.peerURLs.some((url) => peerURLs.includes(url));
   if (own === undefined || own.name === '' || isAtOwnUrl(own)) return;

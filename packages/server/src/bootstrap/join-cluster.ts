@@ -1,6 +1,6 @@
 // Joins a running cluster, or checks before founding one that it is not already running.
 
-import { FatalError, hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
+import { coverageMark, FatalError, hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
 import type { FoundedCluster } from '@quorate/storage';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { ClusterInquirer, RemoteCluster } from '../contracts/remote-cluster.ts';
@@ -107,6 +107,7 @@ function firstTrustedListing(requests: readonly Promise<MemberListing>[]): Promi
       request.then((response) => {
         const { cluster, local, isVoter } = response;
         if (local.clientURLs.length === 0) return resolve(response);
+        coverageMark('a peer lists a joining member as started before');
         const others = cluster.members.filter(({ id, isLearner }) => id !== local.id && !isLearner).length;
         const majority = Math.floor(others / 2) + 1;
         const confirmed = (confirmations.get(local.id) ?? 0) + (isVoter ? 1 : 0);

@@ -1,6 +1,6 @@
 // Opens a member's WAL, or creates one when the member founds or joins a cluster.
 
-import { type Disk, FatalError, hex64, joinPath } from '@quorate/base';
+import { coverageMark, type Disk, FatalError, hex64, joinPath } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import type { Snapshot } from '@quorate/raft';
 import {
@@ -162,6 +162,7 @@ async function resumeAs(
     // Membership was verified when the WAL was created. --initial-cluster may be out of date by now, and so may the member list
     // of a peer that has just restarted.
     const remotes = await joinedMembers(options, clusterId);
+    coverageMark('a joined member restarts with an empty log');
     return { memberId, clusterId, founding: undefined, remotes };
   }
   const identity = await findIdentity(options, true);

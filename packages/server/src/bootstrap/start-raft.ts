@@ -1,6 +1,6 @@
 // Creates the Raft node from the opened log.
 
-import { emptyBytes } from '@quorate/base';
+import { emptyBytes, tunable } from '@quorate/base';
 import { committedByChanges, MemoryStorage, type Logger as RaftLogger, RawNode } from '@quorate/raft';
 import { foundingPeers } from '@quorate/storage';
 import { RAFT_LIMITS } from '../member/limits.ts';
@@ -38,6 +38,8 @@ export function startRaft(
     random: options.random,
     applied: log.snapshot?.metadata.index ?? 0,
     ...RAFT_LIMITS,
+    maxSizePerMessage: tunable('appendBytes', RAFT_LIMITS.maxSizePerMessage),
+    maxInflightMessages: tunable('inflightAppends', RAFT_LIMITS.maxInflightMessages),
     checkQuorum: true,
     deferCommitNews: true,
     requesterConfirmsRead: true,

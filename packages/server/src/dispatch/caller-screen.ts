@@ -1,6 +1,6 @@
 // Decoding and validating a request of many small fields costs a hundred times as much as receiving it. While auth is
 // enabled, a large request is therefore decoded only once its caller is known.
-import { type EtcdError, errors } from '@quorate/base';
+import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
 import type { Sickness } from '../contracts/fitness.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
@@ -39,6 +39,7 @@ export class CallerScreen {
       decide(isKnown ? undefined : errors.tooManyRequests);
       return;
     }
+    coverageMark('a large request waits until its caller is known');
     const conclude: Verdict = (verdict) => {
       policy.waitingRoom.leave(bytes);
       if (!call.cancelled) decide(verdict);

@@ -1,7 +1,7 @@
 // Puts a handler on the router behind its row of the method table. gRPC, the JSON gateway and WebSocket share that
 // router, and services never see it, so no call reaches a handler any other way.
 
-import { type EtcdError, GrpcCode } from '@quorate/base';
+import { type EtcdError, GrpcCode, tunable } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { CallContext, GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
 import type { MemberApi } from '../contracts/member-api.ts';
@@ -38,6 +38,7 @@ export class Dispatcher {
   readonly #member: DispatchingMember;
   readonly #policy: Policy;
   readonly #validation: ValidationContext;
+  readonly #unscreenedBytes = tunable('unscreenedBytes', maxUnscreenedBytes);
   /** By path, for the unary methods that need credentials. */
   readonly #screens = new Map<string, (call: CallContext, bytes: number, decide: Verdict) => void>();
 
@@ -103,7 +104,7 @@ export class Dispatcher {
     if (method.permission !== 'public') this.#addScreen(endpoint);
     this.#router.unary(method.codec.path, (call, bytes) => {
       const meter = meterOf(endpoint, call, bytes.length);
-      if (bytes.length <= maxUnscreenedBytes) return dispatch(call, bytes, meter);
+      if (bytes.length <= this.#unscreenedBytes) return dispatch(call, bytes, meter);
       this.screen(call, bytes.length, (refusal) =>
         refusal === undefined ? dispatch(call, bytes, meter) : failWith(call, refusal),
       );
@@ -112,7 +113,7 @@ export class Dispatcher {
 
   /** Decides whether a unary request of this size may be decoded. The gateway asks before it parses JSON. */
   screen(call: CallContext, bytes: number, decide: Verdict): void {
-    const screen = bytes > maxUnscreenedBytes ? this.#screens.get(call.path) : undefined;
+    const screen = bytes > this.#unscreenedBytes ? this.#screens.get(call.path) : undefined;
     if (screen === undefined) decide(undefined);
     else screen(call, bytes, decide);
   }

@@ -1,6 +1,6 @@
 // Carries calls that require a leader through an election. A Quorate follower notices a dead leader at once, whereas
 // etcd's still names it for up to two election timeouts, so etcd's clients rarely see `no leader` during a failover.
-import type { Clock, Timer } from '@quorate/base';
+import { type Clock, coverageMark, type Timer, tunable } from '@quorate/base';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { electionWaitTimeouts, maxCallsAwaitingLeader, maxWaitingRequestBytes } from './limits.ts';
 
@@ -25,11 +25,12 @@ export class ElectionWait {
   }
 
   hasRoomFor(bytes: number): boolean {
-    return this.#heldBytes + bytes <= maxWaitingRequestBytes;
+    return this.#heldBytes + bytes <= tunable('waitingBytes', maxWaitingRequestBytes);
   }
 
   /** Calls `retry` when there is a leader or the wait is over. */
   hold(retry: () => void, bytes: number): void {
+    coverageMark('a call waits for an election');
     this.#heldBytes += bytes;
     this.#held.push(retry);
   }

@@ -1,5 +1,5 @@
 // One decoded request on its way to its handler: identify, wait for a read index if the row asks for it, wait for its turn, authorize.
-import { type EtcdError, errors } from '@quorate/base';
+import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import type { CallContext, Postponed, UnaryCall } from '@quorate/wire';
 import type { Sickness } from '../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../contracts/member-api.ts';
@@ -103,6 +103,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
 
   shed(sickness: Sickness): boolean {
     if (!shedsWaiting(this.call, sickness)) return false;
+    coverageMark('a waiting read is shed');
     this.failed(tryElsewhere);
     return true;
   }

@@ -1,6 +1,6 @@
 // Sends the clients of a sick member elsewhere. Only a call that has not been proposed is ever refused, so that a retry cannot
 // apply it twice. See member/fitness/DESIGN.md.
-import { type Clock, crc32c, EtcdError, errors, GrpcCode } from '@quorate/base';
+import { type Clock, coverageMark, crc32c, EtcdError, errors, GrpcCode, tunable } from '@quorate/base';
 import type { CallContext, ServerStream } from '@quorate/wire';
 import { type Fitness, type Sickness, sickText } from '../contracts/fitness.ts';
 import {
@@ -116,8 +116,10 @@ export class Shedding {
   /** Calls `resume` after the pause. False if there is none, or too many calls are paused already. */
   pause({ pauseMs }: Diversion, bytes: number, resume: () => void): boolean {
     const hasRoom =
-      this.#pausedCalls < maxCallsAwaitingLeader && this.#pausedBytes + bytes <= maxWaitingRequestBytes;
+      this.#pausedCalls < maxCallsAwaitingLeader &&
+      this.#pausedBytes + bytes <= tunable('waitingBytes', maxWaitingRequestBytes);
     if (pauseMs === 0 || !hasRoom) return false;
+    coverageMark('a sick member pauses a refusal');
     this.#pausedCalls++;
     this.#pausedBytes += bytes;
     this.#options.clock.setTimer(pauseMs, () => {

@@ -1,5 +1,6 @@
 // Bounds the memory of requests that wait before anybody knows who sent them. A request counts until its wait ends, even
 // if its client has gone, because the queue that it waits in still holds it.
+import { tunable } from '@quorate/base';
 import { maxWaitingRequestBytes, usualRequestBytes } from './limits.ts';
 
 export class WaitingRoom {
@@ -8,7 +9,8 @@ export class WaitingRoom {
   /** False if there is no room. Otherwise call `leave` with the same size. */
   enter(bytes: number): boolean {
     if (bytes <= usualRequestBytes) return true;
-    if (this.#heldBytes > 0 && this.#heldBytes + bytes > maxWaitingRequestBytes) return false;
+    if (this.#heldBytes > 0 && this.#heldBytes + bytes > tunable('waitingBytes', maxWaitingRequestBytes))
+      return false;
     this.#heldBytes += bytes;
     return true;
   }

@@ -1,7 +1,7 @@
 // Leases: grant, revoke and attach are replicated facts; expiry and renewal are the primary's (the leader's) business.
 // The lessor never expires a lease by itself: it names expired leases, and the member revokes them through the log.
 
-import { assert, type Clock, errors, latin1Key } from '@quorate/base';
+import { assert, type Clock, coverageMark, errors, latin1Key } from '@quorate/base';
 import { Lease as LeaseRecord } from '@quorate/proto';
 import { inheritedDelayMs, secondsToCheckpoint } from './checkpoint-timing.ts';
 import { Countdown } from './countdown.ts';
@@ -263,6 +263,7 @@ export class Lessor {
       return;
     }
     if (lease.mayBeShortened) {
+      coverageMark('a renewal waits for a checkpoint to be reset');
       // The shortened time must be gone, on record and on its way there, before the client may count on the full one.
       this.#refresh(lease);
       this.#wait(lease, sink);

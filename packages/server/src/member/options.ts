@@ -94,7 +94,7 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly createTransport?: (receiver: PeerReceiver, cluster: TransportCluster) => PeerTransport;
   /** Queries a running cluster. Required for joining; without it, a founder does not check for an existing cluster. */
   readonly inquirer?: ClusterInquirer;
-  /** Creates the Raft node. The simulator passes one that checks every step. */
+  /** Creates the Raft node. */
   readonly createRaftNode?: (config: RaftConfig) => RawNode;
   readonly authSettings?: AuthSettings;
   /** Replaces the built-in handling of auth entries and the permission check at apply. */

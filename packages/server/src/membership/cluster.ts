@@ -2,6 +2,7 @@
 // the backend buckets `members`, `members_removed` and `cluster` (where 3.6 and later look).
 import {
   assert,
+  coverageMark,
   type EtcdError,
   emptyBytes,
   errors,
@@ -121,6 +122,8 @@ export class Cluster {
     // An etcd without API 2 writes this store for each snapshot anew: its members, what they have published, who was removed, and
     // the version last. Ours publish once there is a version.
     const published = this.members().filter(({ clientURLs }) => clientURLs.length > 0);
+    if (published.length === 0 && !(version instanceof V2Error))
+      coverageMark('a snapshot has a version and no published member');
     const writes = this.#members.size + published.length + this.#removed.size + 1;
     this.#hasForeignV2Index =
       !(version instanceof V2Error) &&

@@ -1,9 +1,12 @@
 // Carries the clients' requests to the members, with delays and deadlines, and records their outcomes in the history.
-import { EtcdError, errors } from '@quorate/base';
-import type { MethodInfo } from '@quorate/proto';
+
+import { coverageMark, EtcdError, errors } from '@quorate/base';
+import { type MethodInfo, services } from '@quorate/proto';
 import type { Member } from '@quorate/server';
+import { tryElsewhere } from '@quorate/server/internal';
 import type { Draw } from './draw.ts';
 import { type Operation, writtenValues } from './history.ts';
+import { LOGIN_ERRORS, type SimClient } from './sim-client.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
@@ -13,16 +16,25 @@ const REFUSALS: ReadonlySet<string> = new Set([
   errors.requestTooLarge.message,
   errors.leaderChanged.message,
   errors.leaseNotFound.message,
-  errors.userEmpty.message,
-  errors.authOldRevision.message,
+  ...LOGIN_ERRORS.map(({ message }) => message),
+  tryElsewhere.message,
   errors.compacted.message,
   errors.futureRevision.message,
   errors.notSupportedForLearner.message,
 ]);
 
+const REPEATABLE: ReadonlySet<unknown> = new Set([
+  services.KV.Range,
+  services.Lease.LeaseTimeToLive,
+  services.Lease.LeaseKeepAlive,
+]);
+
 export interface ClientCall {
   readonly operation: Operation;
-  readonly node: SimNode;
+  readonly client: SimClient;
+  /** Of the latest attempt. */
+  node: SimNode;
+  readonly deadlineMs: number;
   /** Ends the operation, unless that has happened. */
   readonly settle: (outcome: 'ok' | 'refused' | 'unknown', answer: string) => void;
   /** `cancel` ends the call on the member once the client no longer waits. */
@@ -31,23 +43,23 @@ export interface ClientCall {
 
 export class ClientCalls {
   readonly #world: World;
-  readonly #inFlight: number[] = [];
+  readonly #inFlight = new Map<SimClient, number>();
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  inFlight(client: number): number {
-    return this.#inFlight[client] ?? 0;
+  inFlight(client: SimClient): number {
+    return this.#inFlight.get(client) ?? 0;
   }
 
   begin(
-    client: number,
+    client: SimClient,
     number: number,
     kind: Operation['kind'],
     text: string,
     node: SimNode,
-    draw: Draw,
+    timeoutMs: number,
   ): ClientCall {
     const { history, scheduler, log } = this.#world;
     const operation: Operation = {
@@ -67,7 +79,7 @@ export class ClientCalls {
       registers: [],
     };
     history.operations.push(operation);
-    this.#inFlight[client] = this.inFlight(client) + 1;
+    this.#inFlight.set(client, this.inFlight(client) + 1);
     const call: ClientCall['call'] = { cancel: undefined };
     const settle = (outcome: 'ok' | 'refused' | 'unknown', answer: string): void => {
       if (operation.outcome !== 'pending') return;
@@ -76,18 +88,19 @@ export class ClientCalls {
       operation.completed = history.nextOrder();
       operation.completedMs = scheduler.nowMs;
       call.cancel?.();
-      this.#inFlight[client]!--;
+      this.#inFlight.set(client, this.inFlight(client) - 1);
       this.#world.count(`answer ${outcome}`);
       this.#world.trace(
-        `client${client}`,
-        `#${number} ${text} on ${node.name} since ${operation.invokedMs.toFixed(1)}: ${outcome} ${answer}`,
+        client.name,
+        `#${number} ${text} on ${asked.node.name} since ${operation.invokedMs.toFixed(1)}: ${outcome} ${answer}`,
       );
     };
-    scheduler.after(draw.between(500, 12_000), () => settle('unknown', 'client gave up'));
-    return { operation, node, settle, call };
+    if (Number.isFinite(timeoutMs)) scheduler.after(timeoutMs, () => settle('unknown', 'client gave up'));
+    const asked = { operation, client, node, deadlineMs: scheduler.nowMs + timeoutMs, settle, call };
+    return asked;
   }
 
-  /** Carries the request to the member: it may come too late, or never. */
+  /** Carries a v2 request to the member: it may come too late, or never. */
   deliver(asked: ClientCall, draw: Draw, arrive: (member: Member) => void) {
     const { node } = asked;
     if (!node.isUp || node.router === undefined) return asked.settle('refused', 'connection refused');
@@ -120,7 +133,10 @@ export class ClientCalls {
       return;
     }
     this.#world.quota.failed(asked.operation, asked.node, error);
-    const isRefusal = REFUSALS.has(error.message) || (error === errors.noSpace && !this.#isApplied(asked));
+    const isOverQuota = error.message.startsWith(errors.prefixQuotaExceeded.message);
+    if (isOverQuota) coverageMark('a prefix quota refuses a write');
+    const isRefusal =
+      REFUSALS.has(error.message) || isOverQuota || (error === errors.noSpace && !this.#isApplied(asked));
     asked.settle(isRefusal ? 'refused' : 'unknown', error.message);
   }
 
@@ -135,27 +151,39 @@ export class ClientCalls {
     asked: ClientCall,
     method: MethodInfo<Request, Result>,
     request: Request,
-    draw: Draw,
     done: (response: Result) => void,
   ): void {
-    this.deliver(asked, draw, () =>
-      this.dispatch(asked, method, request, (outcome) =>
-        outcome instanceof EtcdError ? this.fail(asked, outcome) : done(outcome),
-      ),
+    this.dispatch(asked, method, request, (outcome) =>
+      outcome instanceof EtcdError ? this.fail(asked, outcome) : done(outcome),
     );
   }
 
+  /** `arrived` runs when an attempt reaches `asked.node`. */
   dispatch<Request, Result>(
     asked: ClientCall,
     method: MethodInfo<Request, Result>,
     request: Request,
     respond: (outcome: Result | EtcdError) => void,
+    arrived?: () => void,
   ): void {
-    const { operation, call } = asked;
-    const options = { requiresLeader: operation.number % 2 === 0 };
-    call.cancel = this.#world.api(asked.node).call(method, request, options, (outcome) => {
-      if (operation.outcome === 'pending') respond(outcome);
+    const { operation, client, node, deadlineMs } = asked;
+    const { quota, order } = this.#world;
+    let acknowledged: (() => void) | undefined;
+    asked.call.cancel = client.request(method, request, {
+      node,
+      deadlineMs,
+      requiresLeader: operation.number % 2 === 0,
+      isRepeatable: REPEATABLE.has(method),
+      arrived: (connection, token) => {
+        asked.node = connection.node;
+        quota.measure(asked.node);
+        if (operation.values.length > 0) acknowledged = order.arrived(connection, operation, token);
+        arrived?.();
+      },
+      respond: (outcome) => {
+        respond(outcome);
+        if (operation.outcome === 'ok' && operation.values.length > 0) acknowledged?.();
+      },
     });
-    if (operation.outcome !== 'pending') call.cancel();
   }
 }

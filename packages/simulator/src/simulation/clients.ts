@@ -1,5 +1,6 @@
-// The clients' workload. Each client sends requests to some member at random times, and never repeats a write. Every v3
+// The clients' workload. Each client sends requests to some member at random times. Every v3
 // response is checked at once against the revision log.
+
 import { EtcdError, errors, latin1Key } from '@quorate/base';
 import {
   type DeleteRangeResponse,
@@ -18,6 +19,7 @@ import type { Operation } from './history.ts';
 import { afterActivity } from './phases.ts';
 import { deletion, op, optionRange, optionText, put, putAll, range, swap } from './requests.ts';
 import type { OperationKind } from './settings.ts';
+import { drawClientKind, SimClient } from './sim-client.ts';
 import type { SimNode } from './sim-node.ts';
 import { V2Client } from './v2-client.ts';
 import type { World } from './world.ts';
@@ -38,6 +40,7 @@ export class Clients {
   #stopped = false;
   readonly #leases: (TrackedLease | undefined)[] = [];
   readonly #homes: number[] = [];
+  readonly #clients: SimClient[] = [];
   readonly #calls: ClientCalls;
   readonly #v2: V2Client;
 
@@ -58,6 +61,10 @@ export class Clients {
     for (let client = 0; client < settings.clients; client++) {
       const draw = new Draw(seed, 'client', client);
       this.#homes.push(draw.whole(0, settings.members - 1));
+      const kind = drawClientKind(draw);
+      // A partition confines every other client to one side.
+      const retries = client % 2 === 0 && kind.retries === 'next' ? 'same' : kind.retries;
+      this.#clients.push(new SimClient(this.#world, `client${client}`, { ...kind, retries }));
       this.#leases.push(undefined);
       this.#think(client, draw);
     }
@@ -74,7 +81,7 @@ export class Clients {
       undefined,
       () => {
         if (this.#stopped) return;
-        if (this.#calls.inFlight(client) < settings.pipeline) this.#next(client);
+        if (this.#calls.inFlight(this.#clients[client]!) < settings.pipeline) this.#next(client);
         this.#think(client, draw);
       },
     );
@@ -111,47 +118,41 @@ export class Clients {
     const key = this.#key(number, draw);
     const value = `v${number}${draw.chance(0.05) ? `-${'x'.repeat(draw.whole(100, 3000))}` : ''}`;
     const { log } = this.#world;
-    const begin = (text: string): ClientCall => this.#calls.begin(client, number, kind, text, node, draw);
+    const begin = (text: string): ClientCall =>
+      this.#calls.begin(this.#clients[client]!, number, kind, text, node, draw.between(500, 12_000));
     switch (kind) {
       case 'put': {
         const asked = begin(`put ${key}=${value.slice(0, 12)}`);
         asked.operation.values = [value];
         asked.operation.registers.push({ key, kind: 'write', value, result: { ok: true } });
-        return this.#calls.call(asked, KV.Put, put(key, value), draw, (response) =>
-          this.#changed(asked, response),
-        );
+        return this.#calls.call(asked, KV.Put, put(key, value), (response) => this.#changed(asked, response));
       }
       case 'get': {
         const asked = begin(`get ${key}`);
         asked.operation.registers.push({ key, kind: 'read' });
-        return this.#read(asked, range(key), draw, true);
+        return this.#read(asked, range(key), true);
       }
       case 'serializableGet':
-        return this.#read(begin(`serializable get ${key}`), range(key), draw, false);
+        return this.#read(begin(`serializable get ${key}`), range(key), false);
       case 'range': {
         const asked = begin(`range ${this.#epoch(number)}/`);
         for (const one of this.#keys(number)) asked.operation.registers.push({ key: one, kind: 'read' });
-        return this.#read(asked, range(`${this.#epoch(number)}/`, `${this.#epoch(number)}0`), draw, true);
+        return this.#read(asked, range(`${this.#epoch(number)}/`, `${this.#epoch(number)}0`), true);
       }
       case 'oldRange': {
         const revision = Math.max(1, log.last - draw.whole(0, 30));
         const asked = begin(`range at ${revision}`);
-        return this.#read(
-          asked,
-          range(`${this.#epoch(number)}/`, `${this.#epoch(number)}0`, revision),
-          draw,
-          true,
-        );
+        return this.#read(asked, range(`${this.#epoch(number)}/`, `${this.#epoch(number)}0`, revision), true);
       }
       case 'rangeOptions': {
         const request = optionRange(`${this.#epoch(number)}/`, `${this.#epoch(number)}0`, log.last, draw);
         const linearizable = draw.chance(0.8);
-        return this.#read(begin(`range with ${optionText(request)}`), request, draw, linearizable);
+        return this.#read(begin(`range with ${optionText(request)}`), request, linearizable);
       }
       case 'delete': {
         const asked = begin(`delete ${key}`);
         asked.operation.registers.push({ key, kind: 'remove' });
-        return this.#calls.call(asked, KV.DeleteRange, deletion(key), draw, (response) =>
+        return this.#calls.call(asked, KV.DeleteRange, deletion(key), (response) =>
           this.#deleted(asked, response, key, ''),
         );
       }
@@ -160,7 +161,7 @@ export class Clients {
         for (const one of this.#keys(number)) asked.operation.registers.push({ key: one, kind: 'remove' });
         const start = `${this.#epoch(number)}/`;
         const end = `${this.#epoch(number)}0`;
-        return this.#calls.call(asked, KV.DeleteRange, deletion(start, end), draw, (response) =>
+        return this.#calls.call(asked, KV.DeleteRange, deletion(start, end), (response) =>
           this.#deleted(asked, response, start, end),
         );
       }
@@ -168,14 +169,15 @@ export class Clients {
         const current = log.stateAt(key, log.last)?.value;
         const expected = draw.chance(0.8) ? current : undefined;
         const asked = begin(`swap ${key} ${expected?.slice(0, 12)} for ${value.slice(0, 12)}`);
+        asked.operation.values = [value];
         asked.operation.registers.push({
           key,
           kind: 'swap',
           value,
           ...(expected === undefined ? {} : { expected }),
         });
-        return this.#calls.call(asked, KV.Txn, swap(key, expected, value), draw, (response) =>
-          this.#swapped(asked, response, value),
+        return this.#calls.call(asked, KV.Txn, swap(key, expected, value), (response) =>
+          this.#swapped(asked, response),
         );
       }
       case 'multi': {
@@ -185,9 +187,7 @@ export class Clients {
         asked.operation.values = pairs.map(([, one]) => one);
         for (const [one, text] of pairs)
           asked.operation.registers.push({ key: one, kind: 'write', value: text, result: { ok: true } });
-        return this.#calls.call(asked, KV.Txn, putAll(pairs), draw, (response) =>
-          this.#changed(asked, response),
-        );
+        return this.#calls.call(asked, KV.Txn, putAll(pairs), (response) => this.#changed(asked, response));
       }
       case 'lease':
         return this.#lease(client, number, begin, draw);
@@ -214,17 +214,17 @@ export class Clients {
     asked.settle('ok', `deleted ${deleted} at ${revision}`);
   }
 
-  #swapped(asked: ClientCall, response: TxnResponse, value: string) {
+  #swapped(asked: ClientCall, response: TxnResponse) {
     const { operation } = asked;
     const [revision, { succeeded }] = [revisionOf(response), response];
     const register = operation.registers[0] as Operation['registers'][number];
     operation.revision = revision;
     if (succeeded) {
       register.result = { ok: true };
-      operation.values = [value];
       this.#answers.swap(operation, register, { succeeded, revision, seen: undefined });
       return asked.settle('ok', `revision ${revision}`);
     }
+    operation.values = [];
     const kv = response.responses[0]?.responseRange?.kvs[0];
     const seen = kv && latin1Key(kv.value);
     register.result = { ok: false, seen };
@@ -232,17 +232,19 @@ export class Clients {
     asked.settle('ok', `found ${seen?.slice(0, 12)} at ${revision}`);
   }
 
-  #read(asked: ClientCall, request: RangeRequest, draw: Draw, linearizable: boolean) {
-    this.#calls.deliver(asked, draw, () => {
-      const checkReadPath = linearizable ? this.#world.readArrived(asked.node) : undefined;
-      this.#calls.dispatch(asked, KV.Range, { ...request, serializable: !linearizable }, (outcome) => {
-        if (outcome instanceof EtcdError) {
-          this.#judgeRefusal(asked, request, outcome, linearizable);
-          return this.#calls.fail(asked, outcome);
-        }
+  #read(asked: ClientCall, request: RangeRequest, linearizable: boolean) {
+    let checkReadPath: (() => void) | undefined;
+    const respond = (outcome: RangeResponse | EtcdError): void => {
+      if (outcome instanceof EtcdError) {
+        this.#judgeRefusal(asked, request, outcome, linearizable);
+        this.#calls.fail(asked, outcome);
+      } else {
         checkReadPath?.();
         this.#judgeRange(asked, request, outcome, linearizable);
-      });
+      }
+    };
+    this.#calls.dispatch(asked, KV.Range, { ...request, serializable: !linearizable }, respond, () => {
+      if (linearizable) checkReadPath = this.#world.readArrived(asked.node);
     });
   }
 
@@ -293,7 +295,7 @@ export class Clients {
       const ttl = draw.whole(1, 12);
       const asked = begin(`grant ${ttl} s`);
       const id = BigInt(number + 1);
-      return this.#calls.call(asked, Lease.LeaseGrant, { ID: id, TTL: ttl }, draw, ({ ID, TTL }) => {
+      return this.#calls.call(asked, Lease.LeaseGrant, { ID: id, TTL: ttl }, ({ ID, TTL }) => {
         if (TTL < ttl)
           this.#world.report('lease-safety', `a lease of ${ttl} s was asked for and ${TTL} s granted`);
         this.#leases[client] = leases.granted(ID, TTL * 1000, asked.operation.invokedMs);
@@ -307,7 +309,7 @@ export class Clients {
         const value = `v${number}`;
         const asked = begin(`put ${key} under lease`);
         asked.operation.values = [value];
-        return this.#calls.call(asked, KV.Put, put(key, value, lease.id), draw, (response) =>
+        return this.#calls.call(asked, KV.Put, put(key, value, lease.id), (response) =>
           this.#changed(asked, response),
         );
       }
@@ -315,29 +317,21 @@ export class Clients {
         lease.revoking = true;
         this.#leases[client] = undefined;
         const asked = begin(`revoke ${lease.id}`);
-        return this.#calls.call(asked, Lease.LeaseRevoke, { ID: lease.id }, draw, () =>
-          asked.settle('ok', ''),
-        );
+        return this.#calls.call(asked, Lease.LeaseRevoke, { ID: lease.id }, () => asked.settle('ok', ''));
       }
       case 'timeToLive': {
         const asked = begin(`time to live of ${lease.id}`);
-        return this.#calls.call(
-          asked,
-          Lease.LeaseTimeToLive,
-          { ID: lease.id, keys: true },
-          draw,
-          ({ TTL }) => {
-            if (TTL < 0) leases.missing(lease, scheduler.nowMs);
-            asked.settle('ok', `${TTL} s`);
-          },
-        );
+        return this.#calls.call(asked, Lease.LeaseTimeToLive, { ID: lease.id, keys: true }, ({ TTL }) => {
+          if (TTL < 0) leases.missing(lease, scheduler.nowMs);
+          asked.settle('ok', `${TTL} s`);
+        });
       }
       case 'forget':
         this.#leases[client] = undefined;
         return;
       default: {
         const asked = begin(`keep ${lease.id} alive`);
-        return this.#calls.call(asked, Lease.LeaseKeepAlive, { ID: lease.id }, draw, ({ TTL }) => {
+        return this.#calls.call(asked, Lease.LeaseKeepAlive, { ID: lease.id }, ({ TTL }) => {
           if (TTL > 0) lease.renewedMs = Math.max(lease.renewedMs, asked.operation.invokedMs);
           else {
             leases.missing(lease, scheduler.nowMs);

@@ -1,8 +1,9 @@
 // Trouble, drawn one by one: each fault has a number, from which everything about it follows.
+
 import { DeleteRangeRequest } from '@quorate/proto';
-import type { Raft, Step } from './checkers/raft/step.ts';
 import { Draw } from './draw.ts';
-import { MOMENTS, type Moment } from './moments.ts';
+import { Floods } from './floods.ts';
+import type { Moment } from './moments.ts';
 import { afterActivity } from './phases.ts';
 import { op } from './requests.ts';
 import type { FaultKind } from './settings.ts';
@@ -14,6 +15,8 @@ const SUCCESSOR_POLL_MS = 100;
 const SUCCESSOR_TIMEOUT_MS = 8000;
 /** A returning leader needs one campaign to learn the term and another to ask for votes; a rival would always be first. */
 const HEAD_START_MS = 4500;
+/** A hang cannot be ended early, and must leave time to recover. */
+const MAX_HANG_MS = 12_000;
 
 export class Faults {
   /** Machines in a minority partition that half of the clients are confined to; empty when there is none. */
@@ -21,25 +24,23 @@ export class Faults {
   /** The fault that waits for each state change. A later one replaces it. */
   readonly #waiting = new Map<Moment, (node: SimNode) => void>();
   readonly #world: World;
+  readonly #floods: Floods;
   #number = 0;
   #over = false;
 
   constructor(world: World) {
     this.#world = world;
+    this.#floods = new Floods(world);
   }
 
   start(): void {
     this.#next(new Draw(this.#world.seed, 'fault times'));
   }
 
-  /** Releases the faults that wait for a state change that this step made. */
-  stepped(node: SimNode, raft: Raft, step: Step): void {
-    if (this.#waiting.size === 0) return;
-    for (const [moment, release] of this.#waiting) {
-      if (!MOMENTS[moment](raft, step)) continue;
-      this.#waiting.delete(moment);
-      release(node);
-    }
+  /** Releases the fault that waits for this state change. */
+  reached(node: SimNode, moment: Moment): void {
+    this.#waiting.get(moment)?.(node);
+    this.#waiting.delete(moment);
   }
 
   /** No more trouble, and what there is ends. */
@@ -52,6 +53,7 @@ export class Faults {
       node.syncFactor = 1;
       node.diskFault = undefined;
       node.disk.crashAt = 0;
+      node.disk.fill(undefined);
     }
   }
 
@@ -183,6 +185,15 @@ export class Faults {
         return this.#later(durationMs, () => {
           node.diskFault = undefined;
         });
+      case 'fillingDisk':
+        world.quota.hasDiskFilled = true;
+        node.disk.fill(draw.pick([0, 8192, 20_000]));
+        return this.#later(durationMs, () => node.disk.fill(undefined));
+      case 'hungDisk':
+        node.hungUntilMs = world.scheduler.nowMs + Math.min(1500 + durationMs, MAX_HANG_MS);
+        return;
+      case 'flood':
+        return this.#floods.start(node, draw);
       case 'pause':
         return this.#later(0, () =>
           node.clock.standStill(draw.pick([100, 1000, 5000]) * draw.between(0.2, 2)),
@@ -195,6 +206,7 @@ export class Faults {
         const target = draw.pick(nodes);
         if (leader === undefined || target.memberId === 0n) return;
         return world.onNode(leader, () => {
+          world.raft.of(leader)?.stability.excuse();
           leader.member?.moveLeader(target.memberId).then(
             () => world.count('leader moved'),
             () => {},
@@ -206,7 +218,8 @@ export class Faults {
       case 'replaceMember':
         return world.operator.replace(node, draw);
       case 'rot':
-        return world.operator.rot(node, draw);
+      case 'zeroedSector':
+        return world.operator.rot(node, draw, kind);
       case 'growCluster':
         return world.operator.grow(draw);
       case 'shrinkCluster':
@@ -260,6 +273,10 @@ export class Faults {
     const stranger = node.member?.membership.members().find(({ peerURLs }) => !this.#isMachine(peerURLs));
     const number = draw.whole(100, 200);
     const what = draw.pick(['add', 'update', 'remove'] as const);
+    if (what === 'add' && stranger !== undefined)
+      return this.#propose(node, () =>
+        op('memberUpdate', { id: stranger.id, peerURLs: [`http://10.0.2.${number}:2380`] }),
+      );
     if (what === 'update' && node.memberId !== 0n) {
       const request = { id: node.memberId, peerURLs: [addressOf(node.index, draw.whole(0, 1))] };
       return this.#propose(node, () => op('memberUpdate', request));

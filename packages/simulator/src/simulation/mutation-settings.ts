@@ -40,9 +40,40 @@ export const INHERITED_CHANGES: GivenSettings = {
   members: 3,
   networkMeanMs: 30,
   restartMeanMs: 100,
-  faultMeanMs: 400,
-  faults: { membership: 6, kill: 2, leaderTransfer: 3 },
+  durationMs: 10_000,
+  clients: 1,
+  faultMeanMs: 20,
+  faults: { membership: 30, kill: 0.3, leaderTransfer: 2 },
   moments: ['changeAppended'],
+};
+
+/** Clients keep more writes in flight than the window takes. */
+export const DEEP_PIPELINES: GivenSettings = {
+  profile: 'overload',
+  durationMs: 5000,
+  keys: 200,
+  watchers: 0,
+  syncMeanMs: 15,
+  pipeline: 20,
+  thinkMeanMs: 10,
+  faults: {},
+  operations: { put: 1 },
+};
+
+/** Followers forward writes in one message with a membership change, which the leader holds until the previous one is applied. */
+export const HELD_PROPOSALS: GivenSettings = {
+  ...DEEP_PIPELINES,
+  limits: {},
+  faultMeanMs: 15,
+  faults: { membership: 1 },
+};
+
+/** An idle cluster, in which a partitioned member's log stays current. */
+export const LONG_PARTITIONS: GivenSettings = {
+  ...STORM,
+  clients: 0,
+  faultMeanMs: 5000,
+  faultLengthMs: 15_000,
 };
 
 /** Followers commit one entry at a time, and are often behind a read index. */
@@ -88,17 +119,17 @@ export const EARLY_POWER_LOSS: GivenSettings = {
   faults: { powerLoss: 1 },
 };
 
-/** Followers that lag behind short logs, on slow disks. */
+/** Followers that lag behind short logs, and receive a stalled snapshot together with its retry. */
 export const SNAPSHOT_STORM: GivenSettings = {
   ...STORM,
-  members: 5,
+  durationMs: 20_000,
+  clients: 2,
   snapshotCount: 10,
   snapshotCatchUpEntries: 1,
-  networkMeanMs: 30,
-  duplication: 0.2,
-  reordering: true,
-  syncMeanMs: 5,
-  faults: { slowDisk: 6, partition: 2, flapping: 2 },
+  snapshotStallMs: 15_000,
+  restartMeanMs: 2000,
+  faultMeanMs: 4000,
+  faults: { kill: 1 },
 };
 
 /** Disks go bad, one at a time. */

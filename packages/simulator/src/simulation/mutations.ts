@@ -1,5 +1,6 @@
 // Deliberate bugs that the simulator must catch. Each replaces one piece of text in a bundle of the build. A text that
 // is no longer found fails too, so that the list stays current.
+import { ADMISSION_MUTATIONS } from './admission-mutations.ts';
 import { HEAL_MUTATIONS } from './healing/mutations.ts';
 import { EARLY_POWER_LOSS, LEASE_STORM, ROT, SNAPSHOT_STORM } from './mutation-settings.ts';
 import type { Profile } from './profiles.ts';
@@ -21,6 +22,7 @@ export interface Mutation {
 
 export const MUTATIONS: readonly Mutation[] = [
   ...RAFT_MUTATIONS,
+  ...ADMISSION_MUTATIONS,
   ...STEP_MUTATIONS,
   ...HEAL_MUTATIONS,
   {

@@ -1,12 +1,12 @@
 // The person who looks after the cluster: adds machines, takes them away and replaces them, one errand at a time, and does
 // not give up before it is done. What was asked for and not answered is looked up, not assumed.
-import { type EtcdError, errors } from '@quorate/base';
+import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import type { ClusterMember, RaftOp } from '@quorate/server';
 import { hasAlarm } from './checkers/quota.ts';
 import type { Draw } from './draw.ts';
 import { deletion, op } from './requests.ts';
-import { rotSomewhere, sendAstray } from './rot.ts';
+import { rotSomewhere, sendAstray, zeroSector } from './rot.ts';
 import { addressOf, machineAt, type SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
@@ -41,6 +41,8 @@ export class Operator {
     const look = async (): Promise<void> => {
       if (!world.nodes.some((node) => hasAlarm(node, AlarmType.NOSPACE))) return;
       if (this.#calm) {
+        if (world.history.operations.some(({ outcome }) => outcome === 'pending'))
+          coverageMark('all keys are deleted while requests are under way');
         const cleared = world.history.clearing();
         if ((await this.#ask(op('deleteRange', deletion('e', 'f')), draw)) === undefined) cleared();
       }
@@ -93,12 +95,13 @@ export class Operator {
   }
 
   /** A disk goes bad. Sooner or later the member's process meets with that; the machine gets another disk. */
-  rot(node: SimNode, draw: Draw): void {
+  rot(node: SimNode, draw: Draw, kind: 'rot' | 'zeroedSector'): void {
     const world = this.#world;
     if (world.nodes.length < 3 || this.#calm || !node.isUp) return;
     this.#run(`rot on ${node.name}`, async () => {
-      const hasStrayed = draw.chance(0.3);
+      const hasStrayed = kind === 'rot' && draw.chance(0.3);
       if (hasStrayed) sendAstray(node.disk, draw);
+      else if (kind === 'zeroedSector') zeroSector(node.disk);
       else if (rotSomewhere(node.disk, draw) === undefined) return;
       node.isRotten = true;
       if (hasStrayed) await this.#pause(draw.between(100, 3000));

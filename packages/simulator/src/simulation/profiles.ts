@@ -15,6 +15,37 @@ const tinyAppends = (draw: Draw): Focus => ({
   inflightAppends: draw.pick([1, 4, 512]),
 });
 
+/** Limits that a few dozen small requests reach. Reads take no virtual time, so only a budget of none is ever spent. */
+export function smallLimits(draw: Draw): RunSettings['limits'] {
+  return {
+    queuedRequests: draw.pick([8, 16]),
+    queuedLogins: 4,
+    windowUnits: draw.pick([2, 4, 8]),
+    spareUnits: draw.pick([1, 4]),
+    readTurnMs: 0,
+    pacedBytes: 0,
+    unscreenedBytes: 600,
+    waitingBytes: draw.pick([1500, 20_000]),
+  };
+}
+
+/** Full queues, on a network that keeps the order of forwarded writes. */
+const saturated = (draw: Draw): Focus => ({
+  limits: smallLimits(draw),
+  prefixQuotaKeys: 15,
+  deleteStepKeys: 1,
+  networkMinMs: 0.1,
+  networkMeanMs: draw.pick([1, 5]),
+  loss: 0,
+  reordering: false,
+  cutsHold: false,
+  snapshotCatchUpEntries: 5000,
+  clients: 4,
+  pipeline: 6,
+  thinkMeanMs: 200,
+  operations: { put: 4, get: 2, swap: 1, lease: 3 },
+});
+
 const LEASE_WORKLOAD: Focus = { durationMs: 40_000, keys: 2, watchers: 0, operations: { lease: 20, put: 1 } };
 
 const PROFILES = {
@@ -84,7 +115,16 @@ const PROFILES = {
     faultMeanMs: 700,
     faultLengthMs: 800,
     restartMeanMs: 100,
-    faults: { powerLoss: 4, failingDisk: 4, blackout: 1, kill: 1, slowDisk: 1, fullDisk: 0.5 },
+    faults: {
+      powerLoss: 4,
+      failingDisk: 4,
+      blackout: 1,
+      kill: 1,
+      slowDisk: 1,
+      fullDisk: 0.5,
+      fillingDisk: 0.5,
+      hungDisk: 0.3,
+    },
     moments: ['voted', 'appended', 'committed', 'truncated'],
   }),
   snapshots: (draw) => ({
@@ -116,7 +156,7 @@ const PROFILES = {
       minority: 1,
       leaderTransfer: 2,
     },
-    moments: ['changeAppended', 'elected'],
+    moments: ['changeAppended', 'elected', 'joined'],
   }),
   leases: (draw) => ({
     ...LEASE_WORKLOAD,
@@ -212,6 +252,24 @@ const PROFILES = {
     networkMeanMs: 30,
     faults: { kill: 1, partition: 2, pause: 1 },
   }),
+  overload: (draw) => ({
+    ...saturated(draw),
+    durationMs: 12_000,
+    tenants: 0,
+    faultMeanMs: 300,
+    faultLengthMs: 800,
+    faults: { flood: 20, leaderTransfer: 2, slowDisk: 0.5, kill: 0.5, stop: 0.5, membership: 1 },
+  }),
+  /** Members that shed their clients, with auth enabled. */
+  sickness: (draw) => ({
+    ...saturated(draw),
+    durationMs: 30_000,
+    tenants: 1,
+    watchers: 4,
+    faultMeanMs: 500,
+    faultLengthMs: 3000,
+    faults: { flood: 24, hungDisk: 2, fillingDisk: 2, minority: 2, isolateLeader: 1 },
+  }),
 } satisfies Record<string, (draw: Draw) => Focus>;
 
 /** `mixed` has no focus: it draws from all faults and operations, and half of its runs last for hours. */
@@ -221,8 +279,11 @@ const ROTATION: readonly Profile[] = [
   ...(Object.keys(PROFILES) as Profile[]),
   'elections',
   'replication',
-  ...Array.from({ length: 6 }, (): Profile => 'mixed'),
+  ...Array.from({ length: 4 }, (): Profile => 'mixed'),
 ];
+
+/** Seeds that differ by a multiple of this have the same profile. */
+export const PROFILE_PERIOD: number = ROTATION.length;
 
 export const PROFILE_NAMES: readonly Profile[] = [...new Set(ROTATION)];
 

@@ -1,5 +1,5 @@
 // One-line violations of the safety arguments in the Raft thesis, each with its section.
-import { INHERITED_CHANGES, LATE_SNAPSHOTS } from './mutation-settings.ts';
+import { INHERITED_CHANGES, LATE_SNAPSHOTS, LONG_PARTITIONS } from './mutation-settings.ts';
 import type { Mutation } from './mutations.ts';
 
 export const RAFT_MUTATIONS: readonly Mutation[] = [
@@ -52,6 +52,25 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     replace: '',
     profile: 'membership',
     provoke: { seeds: 100, settings: INHERITED_CHANGES },
+  },
+  {
+    name: 'thesis 4.2.3: a follower with an active leader supports a campaign',
+    file: 'raft/dist/election.js',
+    find: 'raft.config.checkQuorum && raft.leader !== NO_NODE',
+    replace: 'false',
+    profile: 'mixed',
+    provoke: {
+      seeds: 100,
+      settings: { ...LONG_PARTITIONS, preVote: true, faultLengthMs: 2500, faults: { oneWay: 1 } },
+    },
+  },
+  {
+    name: 'thesis 6.2: a leader without a quorum keeps leading',
+    file: 'raft/dist/election.js',
+    find: '!raft.tracker.quorumActive()',
+    replace: 'false',
+    profile: 'mixed',
+    provoke: { seeds: 100, settings: { ...LONG_PARTITIONS, faults: { isolateLeader: 1 } } },
   },
   {
     name: 'thesis 5.1: a snapshot of a prefix discards the entries after it',

@@ -12,6 +12,8 @@ import {
   SortTarget,
   TxnRequest,
   V2Request,
+  WatchCreateRequest,
+  WatchRequest,
 } from '@quorate/proto';
 import type { RaftOp } from '@quorate/server';
 import { decodeKeyValue } from '@quorate/storage';
@@ -88,6 +90,16 @@ export function putAll(pairs: readonly (readonly [key: string, value: string])[]
   return TxnRequest.create({
     success: pairs.map(([key, value]) => RequestOp.create({ requestPut: put(key, value) })),
   });
+}
+
+export function watch(key: string, end: string, startRevision: number): WatchRequest {
+  const createRequest = WatchCreateRequest.create({
+    key: bytes(key),
+    rangeEnd: bytes(end),
+    startRevision,
+    prevKv: true,
+  });
+  return WatchRequest.create({ createRequest });
 }
 
 export function v2(method: string, path: string, rest: Partial<V2Request> = {}): V2Request {

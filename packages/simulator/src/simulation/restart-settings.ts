@@ -4,6 +4,8 @@ import { loadCommand, type MemberOptions, type ServerConfig } from '@quorate/ser
 import { Draw } from './draw.ts';
 import type { SimSettings } from './settings.ts';
 
+/** Short, so that clients must log in again. */
+const TOKEN_TTL_MS = 4000;
 const ARCHIVE = { url: 'file:///archive', retentionMs: 60_000, recipients: [] };
 
 export interface ProcessSettings {
@@ -40,6 +42,8 @@ export function processSettings(
         }
       : {}),
     quotaBackendBytes: settings.quotaBytes,
+    prefixQuota: settings.prefixQuotaKeys > 0 ? [`flood/=${settings.prefixQuotaKeys}keys`] : [],
+    auth: { simpleTokenTtlMs: TOKEN_TTL_MS },
     preVote: settings.preVote,
     snapshotCount: settings.snapshotCount,
     snapshotCatchupEntries: settings.snapshotCatchUpEntries,

@@ -27,6 +27,13 @@ export function sendAstray(disk: SimDisk, draw: Draw): void {
   };
 }
 
+/** Zeroes the second sector of the last WAL segment, which then looks torn there. */
+export function zeroSector(disk: SimDisk): void {
+  const path = `${LOG}/${filesIn(disk, LOG, '.wal').at(-1)}`;
+  for (const [at, byte] of disk.peek(path, SIM_SECTOR_BYTES, SIM_SECTOR_BYTES).entries())
+    disk.rot(path, SIM_SECTOR_BYTES + at, byte);
+}
+
 interface Place {
   readonly path: string;
   readonly position: number;

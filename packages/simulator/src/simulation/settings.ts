@@ -1,8 +1,9 @@
 // What a run is made of besides its seed. Drawn from the seed (swarm testing: each seed leaves most kinds of trouble out,
 // so that some are quiet, some have one trouble in abundance, and some are storms), or given in part by hand.
+import type { Probes } from '@quorate/base';
 import { Draw } from './draw.ts';
 import type { Moment } from './moments.ts';
-import { drawProfile, type Profile, profileOf } from './profiles.ts';
+import { drawProfile, type Profile, profileOf, smallLimits } from './profiles.ts';
 
 /** Kinds of faults, each with its weight among the others; 0 leaves it out. */
 export interface FaultWeights {
@@ -16,6 +17,8 @@ export interface FaultWeights {
   readonly restartAll: number;
   /** A bit of the log or of a snapshot file turns over, or a write lands elsewhere; on one machine at a time. */
   readonly rot: number;
+  /** A sector of the WAL reads as zeros. No seed draws it, because a member may take it for a torn write. */
+  readonly zeroedSector: number;
   /** Power lost on all machines at once. */
   readonly blackout: number;
   /** Two groups that do not hear each other. */
@@ -32,8 +35,14 @@ export interface FaultWeights {
   readonly slowDisk: number;
   /** Writes or syncs fail with EIO. */
   readonly failingDisk: number;
-  /** ENOSPC. */
+  /** Writes fail with ENOSPC, without warning. */
   readonly fullDisk: number;
+  /** Another program takes nearly all free space, which the member can measure. */
+  readonly fillingDisk: number;
+  /** No sync ends for several seconds. */
+  readonly hungDisk: number;
+  /** A burst of requests at one member; see `floods.ts`. */
+  readonly flood: number;
   /** A process stands still (SIGSTOP, a long pause). */
   readonly pause: number;
   readonly wallJump: number;
@@ -128,11 +137,19 @@ export interface RunSettings {
   readonly walSegmentBytes: number;
   readonly snapshotCount: number;
   readonly snapshotCatchUpEntries: number;
+  /** Snapshot transfers stall until this time, and then end together with their retries. */
+  readonly snapshotStallMs: number;
   readonly preVote: boolean;
   /** Size of an append message, which always holds at least one entry; 0: the product's limit. */
   readonly appendBytes: number;
   /** Append messages in flight to a follower; 0: the product's limit. */
   readonly inflightAppends: number;
+  /** The limits of queues and windows that differ from the product's. */
+  readonly limits: Probes['limits'];
+  /** The prefix quota on the keys that floods write; 0: none. */
+  readonly prefixQuotaKeys: number;
+  /** Whether a connection's writes must keep their order through leader changes too. The product does not promise that. */
+  readonly strictOrder: boolean;
   /** Clocks run at rates between 1 − drift and 1 + drift. */
   readonly clockDrift: number;
   readonly leaseCheckpointIntervalMs: number;
@@ -264,10 +281,11 @@ function drawPhases(seed: number, busyMs: number): Pick<SimSettings, 'durationMs
   return { durationMs: restMs === 0 ? busyMs : bursts * (burstMs + restMs), burstMs, restMs };
 }
 
-/** The settings of the `mixed` profile. A change to these draws changes the runs of the kept regressions. */
+/** The settings of the `mixed` profile. */
 function drawMixed(seed: number): SimSettings {
   const draw = new Draw(seed, 'settings');
   const more = new Draw(seed, 'more settings');
+  const load = new Draw(seed, 'load');
   const members = draw.pick([1, 3, 3, 3, 3, 5]);
   const mood = draw.pick(['quiet', 'some', 'some', 'some', 'storm'] as const);
   const faultKinds = mood === 'quiet' ? 0 : mood === 'some' ? 0.3 : 0.8;
@@ -290,8 +308,12 @@ function drawMixed(seed: number): SimSettings {
     snapshotCount: draw.pick([10, 50, 300, 10_000]),
     snapshotCatchUpEntries: draw.pick([1, 10, 100, 5000]),
     preVote: draw.chance(0.8),
+    snapshotStallMs: 0,
     appendBytes: 0,
     inflightAppends: 0,
+    limits: load.chance(0.3) ? smallLimits(load) : {},
+    prefixQuotaKeys: load.pick([0, 0, 15]),
+    strictOrder: false,
     clockDrift: draw.pick([0, 0, 0.01]),
     leaseCheckpointIntervalMs: draw.pick([2000, 10_000, 300_000]),
     deleteStepKeys: new Draw(seed, 'delete steps').pick([1, 2, 128]),
@@ -315,6 +337,8 @@ function drawMixed(seed: number): SimSettings {
       ...thinned(draw, BASIC_FAULTS, faultKinds),
       ...thinned(more, MORE_FAULTS, faultKinds),
       ...thinned(new Draw(seed, 'divergence'), { divergentLogs: 3 }, mood === 'quiet' ? 0 : 0.5),
+      ...thinned(load, { fillingDisk: 1, hungDisk: 1, flood: 2 }, faultKinds),
+      zeroedSector: 0,
       minority: 0,
       pauseLeader: 0,
     },

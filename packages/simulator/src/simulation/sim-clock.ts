@@ -1,6 +1,6 @@
 // The clock of one simulated machine: virtual time at its own rate, a wall clock that can be set, and time that passes
 // while its process is kept busy (a slow disk, a pause), during which none of its events run.
-import type { Clock, Timer } from '@quorate/base';
+import { type Clock, coverageMark, type Timer } from '@quorate/base';
 import { type EventOwner, type Scheduler, TURN_MS } from './scheduler.ts';
 
 const WALL_START_MS = 1_790_000_000_000;
@@ -63,6 +63,7 @@ export class SimClock implements Clock, EventOwner {
 
   /** From now on nothing happens on the machine for so long (world time), whatever else it is busy with. */
   standStill(durationMs: number): void {
+    if (this.busyUntilMs > this.#scheduler.nowMs) coverageMark('two pauses overlap');
     this.busyUntilMs = Math.max(this.busyUntilMs, this.#scheduler.nowMs + durationMs);
   }
 

@@ -1,8 +1,7 @@
 // One simulated machine: disk, clock, backend, and the process on it, which may be down. Crashes come in two kinds: the
 // power goes (what was not synced is lost or torn) or the process ends (what it wrote is in the page cache).
 
-import { assert, type FatalError } from '@quorate/base';
-import type { Config, RawNode } from '@quorate/raft';
+import { assert, coverageMark, type FatalError } from '@quorate/base';
 import type {
   ClusterInquirer,
   Member,
@@ -55,8 +54,6 @@ export interface NodeWorld extends InquirerWorld {
     receiver: PeerReceiver,
     cluster: TransportCluster,
   ): ReturnType<NonNullable<MemberOptions['createTransport']>>;
-  createRaftNode(node: SimNode, config: Config): RawNode;
-  walSynced(node: SimNode): void;
   trace(who: string, text: string): void;
   /** Entries were applied. */
   applied(node: SimNode): void;
@@ -111,6 +108,10 @@ export class SimNode {
   receiver: PeerReceiver | undefined;
   /** Members that have sent something in this life of the process: they can be answered before the log names them. */
   readonly heard = new Set<bigint>();
+  /** Of the current process. */
+  timing = { heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
+  /** What its metrics say about the fair queues. */
+  heldBack: Parameters<ReturnType<typeof createMetrics>['bindQueues']>[0] | undefined;
   /** Starts so far. */
   starts = 0;
   /** World time of the last start that worked. */
@@ -123,6 +124,8 @@ export class SimNode {
   failedLives = 0;
   /** Times the syncs of the settings. */
   syncFactor = 1;
+  /** World time until which no sync ends. */
+  hungUntilMs = 0;
   /** Asked for every operation of the disk. */
   diskFault: ((operation: SimOperation) => 'EIO' | 'ENOSPC' | undefined) | undefined;
   readonly logger: MemberLogger;
@@ -151,8 +154,10 @@ export class SimNode {
       random: this.#diskDraw.random,
       clock: this.clock,
       latencyMs: () => this.#syncMs(),
+      block: (durationMs) => this.clock.consume(durationMs),
     });
     disk.fault = (operation) => this.#onOperation(operation);
+    disk.onFull = () => this.diskErrors++;
     disk.onCrash = () => this.#world.unsettled();
     return disk;
   }
@@ -198,6 +203,8 @@ export class SimNode {
     assert(this.state === 'down', 'a process starts once');
     const { settings, seed, initialCluster } = this.#world;
     const { joining } = this;
+    if (this.disk.stat('/data') !== undefined && this.disk.stat('/data/member/wal') === undefined)
+      coverageMark('a start finds a data directory without a WAL');
     this.state = 'starting';
     this.starts++;
     this.hasNamedDamage = false;
@@ -220,9 +227,10 @@ export class SimNode {
     metrics.memberObserver.applied = () => {
       if (current() && !this.disk.crashed) this.#world.applied(this);
     };
-    metrics.memberObserver.walSynced = () => {
-      if (current() && !this.disk.crashed) this.#world.walSynced(this);
+    metrics.bindQueues = (heldBack) => {
+      this.heldBack = heldBack;
     };
+    this.timing = config;
     const logger = { ...this.logger, named: () => logger };
     const platform = simPlatform(this.#world, this, sizes, supervision?.askStanding);
     const state = new LifecycleState(logger);
@@ -363,7 +371,8 @@ export class SimNode {
   #syncMs(): number {
     const { syncMeanMs } = this.#world.settings;
     const mean = Math.max(syncMeanMs, this.syncFactor > 1 ? 1 : 0) * this.syncFactor;
-    return mean === 0 ? 0 : Math.min(this.#diskDraw.exponential(mean), MAX_SYNC_MS);
+    const hungMs = Math.max(0, this.hungUntilMs - this.clock.worldMs);
+    return hungMs + (mean === 0 ? 0 : Math.min(this.#diskDraw.exponential(mean), MAX_SYNC_MS));
   }
 
   #onOperation(operation: SimOperation): { code: 'EIO' | 'ENOSPC'; writtenBytes: number } | undefined {

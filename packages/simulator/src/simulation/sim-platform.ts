@@ -34,7 +34,7 @@ export function simPlatform(
     createNetwork: () => simPeers(world, node, askStanding),
     openObjectStore: () => world.archive?.openStore(clock) ?? notSimulated('an archive')(),
     sizes: {
-      member: { ...sizes, createRaftNode: (config) => world.createRaftNode(node, config) },
+      member: sizes,
       archiveBuffer: ARCHIVE_BUFFER,
     },
   };
@@ -81,7 +81,7 @@ function simPeers(world: NodeWorld, node: SimNode, askStanding: AskStanding): In
 }
 
 /** It has the format of a bcrypt hash. */
-function hashOf(password: Uint8Array | string): string {
+export function hashOf(password: Uint8Array | string): string {
   return `$2a$10$${createHash('sha256').update(password).digest('hex').slice(0, 53)}`;
 }
 

@@ -1,22 +1,28 @@
 // A member's connections to its peers over the simulated network. Messages travel encoded, as they do in the real one.
-import { type Clock, errors } from '@quorate/base';
+
+import { type Clock, coverageMark, errors } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType, type Snapshot } from '@quorate/raft';
 import type { PeerReceiver, PeerReport, PeerSoftware, PeerTransport } from '@quorate/server';
 import { removedFromCluster } from '@quorate/server/internal';
 import { type BucketName, bucketNames, compareHistories, MemoryBackend } from '@quorate/storage';
+import type { Scheduler } from './scheduler.ts';
 import type { SimNetwork } from './sim-network.ts';
 import type { SimNode } from './sim-node.ts';
 
 /** What the transport needs of the world. */
 export interface TransportWorld {
   readonly network: SimNetwork;
+  readonly settings: { readonly snapshotStallMs: number };
+  readonly scheduler: Scheduler;
   /** The machine of a member. */
   nodeOf(memberId: bigint): SimNode | undefined;
   /** Runs as an event of the machine, unless it is down. */
   onNode(node: SimNode, run: () => void): void;
   /** A message goes out: checkers look at it. */
   sending(from: SimNode, message: Message): void;
+  /** A message arrives: checkers look at it, and call `deliver`. */
+  receiving?(to: SimNode, message: Message, deliver: () => void): void;
   after(delayMs: number, run: () => void): void;
 }
 
@@ -72,8 +78,8 @@ export class SimTransport implements PeerTransport {
   send(messages: readonly Message[]): void {
     if (this.#isDead) return;
     for (const message of messages) {
-      if (!this.#peers.has(message.to) && !this.#node.heard.has(message.to)) continue;
       this.#world.sending(this.#node, message);
+      if (!this.#peers.has(message.to) && !this.#node.heard.has(message.to)) continue;
       const target = this.#world.nodeOf(message.to);
       if (target === undefined) {
         this.#unreachable(message);
@@ -101,7 +107,7 @@ export class SimTransport implements PeerTransport {
         const bytes = RaftMessage.encode({ ...message, snapshot });
         const { index } = snapshot.metadata;
         const sender = receiver.report();
-        const arrive = (): void => {
+        const finish = (): void => {
           this.#world.onNode(target, () => {
             if (target.receiver === undefined || target.memberId !== message.to) return;
             if (!this.#isAdmitted(target, sender)) return;
@@ -109,19 +115,26 @@ export class SimTransport implements PeerTransport {
             const taken = target.receiver.takesSnapshots();
             if (taken) {
               target.stage(index, store);
-              target.receiver.step(RaftMessage.decode(bytes));
+              this.#deliver(target, RaftMessage.decode(bytes));
             }
             network.carry(target.index, this.#node.index, target.clock.worldMs, QUESTION, () => {
               if (!this.#isDead) this.#world.onNode(this.#node, () => report(taken));
             });
           });
         };
+        const arrive = (): void => this.#afterStall(finish);
         const sentMs = this.#node.clock.worldMs + 5;
         if (!network.carry(this.#node.index, target.index, sentMs, message.type, arrive))
           this.#later(() => report(false));
       },
       () => this.#later(() => report(false)),
     );
+  }
+
+  #afterStall(finish: () => void): void {
+    const { scheduler, settings } = this.#world;
+    if (scheduler.nowMs < settings.snapshotStallMs) scheduler.at(settings.snapshotStallMs, undefined, finish);
+    else finish();
   }
 
   #sendTo(target: SimNode, message: Message): void {
@@ -138,12 +151,20 @@ export class SimTransport implements PeerTransport {
         if (target.memberId !== message.to || !this.#isAdmitted(target, sender)) return;
         if (target.receiver?.isRemoved(this.#node.memberId) === true) return this.#refuseRemoved(target);
         target.heard.add(message.from);
-        target.receiver?.step(open());
+        this.#deliver(target, open());
       });
     };
     const sentMs = this.#node.clock.worldMs;
     if (!network.carry(this.#node.index, target.index, sentMs, message.type, arrive))
       this.#unreachable(message);
+  }
+
+  #deliver(target: SimNode, message: Message): void {
+    if (message.from !== this.#node.memberId && target.receiver?.isRemoved(message.from) === true)
+      coverageMark('a request of a removed member is passed on');
+    const deliver = (): void => target.receiver?.step(message);
+    if (this.#world.receiving === undefined) deliver();
+    else this.#world.receiving(target, message, deliver);
   }
 
   /** As with a stream, the report is checked until it has been admitted once by that life of the target. */

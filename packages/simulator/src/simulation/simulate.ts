@@ -1,10 +1,9 @@
 // One run: a seed in, a result out.
-
-import { withProbes } from '@quorate/base';
+import { type Probes, withProbes } from '@quorate/base';
 import { HealWorld } from './healing/heal-world.ts';
 import { compareRunbook } from './healing/runbooks/compare.ts';
 import { inMacrotask } from './microtasks.ts';
-import { drawSettings, type GivenSettings } from './settings.ts';
+import { drawSettings, type GivenSettings, type SimSettings } from './settings.ts';
 import { type SimResult, World } from './world.ts';
 
 export interface SimulateOptions {
@@ -26,22 +25,26 @@ export const SIMULATION_NODE_OPTIONS: readonly string[] = [
 ];
 
 /** Simulates a cluster under a seed. Runs in one turn of the event loop. */
-export async function simulate(seed: number, options: SimulateOptions = {}): Promise<SimResult> {
+export async function simulate(
+  seed: number,
+  options: SimulateOptions = {},
+): Promise<SimResult & { readonly marks: readonly string[] }> {
   const settings = drawSettings(seed, options.settings);
-  const probes = { limits: { reserveBytes: 32 * 1024, hashThreads: 1 }, marks: new Set<string>() };
+  const probes = { limits: limitsOf(settings), marks: new Set<string>() };
   const strays: unknown[] = [];
   const onStray = (reason: unknown): void => {
     strays.push(reason);
   };
   process.on('unhandledRejection', onStray);
   try {
-    const result = await inMacrotask(() =>
+    const run = await inMacrotask(() =>
       withProbes(probes, () =>
         settings.runbook !== ''
           ? compareRunbook(seed, settings, options.onTrace)
           : new (settings.selfHeal ? HealWorld : World)(seed, settings, options.onTrace).run(),
       ),
     );
+    const result = { ...run, marks: [...probes.marks] };
     // Rejections that nobody handled are told at the end of the turn.
     await new Promise((resolve) => setImmediate(resolve));
     const stray = strays.find((reason) => !isPowerLoss(reason));
@@ -51,6 +54,17 @@ export async function simulate(seed: number, options: SimulateOptions = {}): Pro
   } finally {
     process.off('unhandledRejection', onStray);
   }
+}
+
+function limitsOf({ appendBytes, inflightAppends, limits }: SimSettings): Probes['limits'] {
+  return {
+    appendBytes: appendBytes || undefined,
+    inflightAppends: inflightAppends || undefined,
+    reserveBytes: 16 * 1024,
+    // The product's number depends on the machine's cores.
+    hashThreads: 1,
+    ...limits,
+  };
 }
 
 function isPowerLoss(reason: unknown): boolean {

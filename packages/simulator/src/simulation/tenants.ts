@@ -1,5 +1,6 @@
 // Users who are created, log in, read and write on any member, and lose their access in one of several ways, while faults go on.
 // Every tenant has its own user, role and key, and no grant is retried, so nothing can restore a revoked permission.
+
 import { EtcdError, emptyBytes, errors } from '@quorate/base';
 import { AuthenticateResponse, PermissionType, services } from '@quorate/proto';
 import type { ApplyResult, Member, RaftOp } from '@quorate/server';
@@ -7,15 +8,16 @@ import { RevocationChecker } from './checkers/revocation.ts';
 import { Draw } from './draw.ts';
 import { afterActivity } from './phases.ts';
 import { bytes, op, put, putAll, range } from './requests.ts';
+import { PASSWORD, SimClient } from './sim-client.ts';
 import type { SimNode } from './sim-node.ts';
+import { hashOf } from './sim-platform.ts';
 import type { World } from './world.ts';
 
 const { KV } = services;
 const TIMEOUT_MS = 3000;
 const REQUESTS_PER_TENANT = 30;
 const REQUEST_MEAN_MS = 40;
-/** bcrypt needs real threads, so logins start at the log entry and no password is ever compared. */
-const PASSWORD = { password: '', hashedPassword: btoa('unused') };
+const PASSWORD_FIELDS = { password: '', hashedPassword: btoa(hashOf(PASSWORD)) };
 
 /** Undefined if the member was down or did not respond in time. */
 type Outcome<Result> = Result | EtcdError | undefined;
@@ -44,7 +46,10 @@ export class Tenants {
       await this.#pause(draw.exponential(500));
       if (isEnabled) await this.#serveTenant(`tenant${this.#nextTenant++}`, draw);
       else {
-        await this.#administer(op('authUserAdd', { name: 'root', options: undefined, ...PASSWORD }), draw);
+        await this.#administer(
+          op('authUserAdd', { name: 'root', options: undefined, ...PASSWORD_FIELDS }),
+          draw,
+        );
         await this.#administer(op('authUserGrantRole', { user: 'root', role: 'root' }), draw);
         isEnabled = (await this.#administer(op('authEnable', {}), draw)) !== undefined;
       }
@@ -55,7 +60,7 @@ export class Tenants {
     const keys = { key: bytes(name), rangeEnd: emptyBytes };
     let last: ApplyResult | undefined;
     for (const step of [
-      op('authUserAdd', { name, options: undefined, ...PASSWORD }),
+      op('authUserAdd', { name, options: undefined, ...PASSWORD_FIELDS }),
       op('authRoleAdd', { name }),
       op('authRoleGrantPermission', { name, perm: { permType: PermissionType.READWRITE, ...keys } }),
       op('authUserGrantRole', { user: name, role: name }),
@@ -71,7 +76,7 @@ export class Tenants {
       op('authUserRevokeRole', { name, role: name }),
       op('authRoleDelete', { role: name }),
       op('authUserDelete', { name }),
-      op('authUserChangePassword', { name, ...PASSWORD }),
+      op('authUserChangePassword', { name, ...PASSWORD_FIELDS }),
     ]);
     const checker = new RevocationChecker(`${name} (${revocation.kind})`, this.#world.report);
     for (let number = 0; number < REQUESTS_PER_TENANT && !this.#stopped; number++) {
@@ -95,15 +100,17 @@ export class Tenants {
     const kind = draw.pick(['read', 'read', 'put', 'txn', 'dispatched put'] as const);
     const sentAfterRevocation = checker.isRevoked;
     const outcome = await this.#send<number>(draw, async (member, respond, node) => {
-      const api = this.#world.api(node);
+      const client = new SimClient(this.#world, value, { retries: 'never', credentials: { token } });
       if (kind === 'read')
-        return api.call(KV.Range, range(key), { token }, (outcome) =>
-          respond(outcome instanceof EtcdError ? outcome : 0),
-        );
+        return client.request(KV.Range, range(key), {
+          node,
+          respond: (outcome) => respond(outcome instanceof EtcdError ? outcome : 0),
+        });
       if (kind === 'dispatched put')
-        return api.call(KV.Put, put(key, value), { token }, (outcome) =>
-          respond(outcome instanceof EtcdError ? outcome : outcome.header?.revision),
-        );
+        return client.request(KV.Put, put(key, value), {
+          node,
+          respond: (outcome) => respond(outcome instanceof EtcdError ? outcome : outcome.header?.revision),
+        });
       // The other writes skip the dispatcher's check, so that the one at apply has to hold alone.
       const who = await member.auth.identify(token, undefined);
       if (who instanceof EtcdError) return respond(who);

@@ -1,28 +1,31 @@
-// Clients that watch: each follows a range over members and crashes, and stalls now and then.
-import { latin1Key } from '@quorate/base';
-import { MvccError, type Watcher, type WatchSink } from '@quorate/storage';
+// Clients of the Watch service. Each follows a range, stalls now and then, and resumes on some member when its stream ends: after
+// its last event or progress notification, as etcd's Go client does.
+import { EtcdError } from '@quorate/base';
+import { Event, KeyValue, services, WatchRequest, type WatchResponse } from '@quorate/proto';
+import type { EventType } from '@quorate/storage';
 import { WatchJudge } from './checkers/watches.ts';
+import type { OpenCall } from './connection.ts';
 import { Draw } from './draw.ts';
-import { bytes } from './requests.ts';
+import { afterActivity } from './phases.ts';
+import { watch } from './requests.ts';
+import { drawClientKind, LOGIN_ERRORS, SimClient } from './sim-client.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
 const RETRY_MS = 300;
+const PROGRESS_REQUEST = WatchRequest.create({ progressRequest: {} });
 
-class Follower {
+export class Watcher {
   readonly judge: WatchJudge;
   readonly #world: World;
   readonly #draw: Draw;
-  #node: SimNode | undefined;
-  #life = -1;
-  #watcher: Watcher | undefined;
-  #paused = false;
+  readonly #client: SimClient;
+  #stream: { readonly node: SimNode; readonly call: OpenCall<WatchRequest> } | undefined;
 
   constructor(world: World, number: number) {
     this.#world = world;
     this.#draw = new Draw(world.seed, 'watcher', number);
-    const { keys } = world.settings;
-    const one = `e0000/k${this.#draw.whole(0, keys - 1)}`;
+    const one = `e0000/k${this.#draw.whole(0, world.settings.keys - 1)}`;
     const [start, end] = this.#draw.pick<[string, string]>([
       ['e', 'f'],
       ['\0', '\0'],
@@ -31,118 +34,71 @@ class Follower {
       [one, ''],
     ]);
     this.judge = new WatchJudge(`watcher${number}`, start, end, 1, world.log, world.report);
+    this.#client = new SimClient(world, this.judge.name, drawClientKind(this.#draw));
+    this.#tend();
   }
 
-  /** Looks after the watch; called from time to time. */
-  tend() {
+  /** Reads what has been sent, or opens a stream if there is none. */
+  catchUp(): void {
     const { nodes } = this.#world;
-    if (this.#node !== undefined && this.#isBroken()) this.#forget();
-    if (this.#node === undefined) {
-      const node = this.#draw.pick(nodes);
-      if (node.isUp) this.#begin(node);
-      return;
-    }
-    const { member } = this.#node;
-    const watcher = this.#watcher;
-    if (member === undefined || watcher === undefined) return;
-    if (watcher.cancelled) return this.#forget();
-    if (this.#draw.chance(0.02)) {
-      member.kv.watchHub.cancel(watcher);
-      return this.#forget();
-    }
-    if (this.#paused && this.#draw.chance(0.5)) {
-      this.#paused = false;
-      member.kv.watchHub.resume(watcher);
-    } else {
-      const progress = member.kv.watchHub.progress([watcher]);
-      if (progress !== undefined) this.judge.progress(progress);
-    }
+    if (this.#stream !== undefined && nodes.includes(this.#stream.node)) this.#stream.call.drain();
+    else this.#open(this.#draw.pick(nodes));
   }
 
-  /** Stops stalling. */
-  calm(): void {
-    if (!this.#paused || this.#node?.member === undefined || this.#watcher === undefined) return;
-    this.#paused = false;
-    this.#node.member.kv.watchHub.resume(this.#watcher);
+  #tend(): void {
+    const { scheduler, settings } = this.#world;
+    if (this.#draw.chance(0.02)) this.#close();
+    else if (this.#stream === undefined || this.#draw.chance(0.5)) this.catchUp();
+    else this.#stream.call.send(PROGRESS_REQUEST);
+    scheduler.at(afterActivity(settings, scheduler.nowMs, RETRY_MS), undefined, () => this.#tend());
   }
 
-  #isBroken(): boolean {
-    return this.#node?.isUp !== true || this.#node.clock.life !== this.#life;
-  }
-
-  #forget(): void {
-    this.#node = undefined;
-    this.#watcher = undefined;
-    this.#paused = false;
-  }
-
-  #begin(node: SimNode): void {
-    this.#node = node;
-    this.#life = node.clock.life;
-    this.#watcher = undefined;
-    this.#world.onNode(node, () => {
-      // One that is stopping meanwhile has closed its store.
-      if (!node.isUp || node.member === undefined || this.#node !== node) return;
-      const { start, end, nextRevision } = this.judge;
-      // A member that is behind is asked for a revision of the future: it must hold the watch until then.
-      const query = {
-        key: bytes(start),
-        rangeEnd: bytes(end),
-        startRevision: nextRevision,
-        noPut: false,
-        noDelete: false,
-        prevKv: true,
-      };
-      try {
-        this.#watcher = node.member.kv.watchHub.watch(query, this.#sink(node));
-        this.#world.count('watch begun');
-      } catch (error) {
-        if (!(error instanceof MvccError)) throw error;
-        this.#world.report(
-          'watch',
-          `${this.judge.name} over ${latin1Key(query.key)} was refused: ${error.message}`,
-        );
-      }
+  #open(node: SimNode): void {
+    const { start, end, nextRevision } = this.judge;
+    this.#close();
+    // A member that lags is asked for a future revision, and must hold the watch until then.
+    const call = this.#client.connect(node)?.open(services.Watch.Watch, watch(start, end, nextRevision), {
+      headers: this.#client.headers({ requiresLeader: this.#draw.chance(0.5) }),
+      respond: (outcome) => (outcome instanceof EtcdError ? this.#close() : this.#take(node, outcome)),
     });
+    this.#stream = call && { node, call };
   }
 
-  #sink(node: SimNode): WatchSink {
-    const life = node.clock.life;
-    // What the power's loss keeps from leaving the machine is not seen.
-    const isCurrent = (watcher: Watcher | undefined): boolean =>
-      node.clock.life === life && !node.disk.crashed && this.#watcher === watcher;
-    return {
-      events: ([watcher], events, revision) => {
-        if (!isCurrent(watcher)) return true;
-        this.judge.take(events, revision);
-        this.#paused = this.#draw.chance(0.05);
-        return !this.#paused;
-      },
-      compacted: (watcher, compactRevision) => {
-        if (!isCurrent(watcher)) return;
-        this.judge.compacted(compactRevision, this.#world.compaction.asked);
-        this.#forget();
-      },
-    };
+  #close(): void {
+    this.#stream?.call.cancel();
+    this.#stream = undefined;
+  }
+
+  #take(
+    node: SimNode,
+    { header, created, canceled, cancelReason, compactRevision, events }: WatchResponse,
+  ): void {
+    const { judge } = this;
+    const revision = header?.revision ?? 0;
+    if (canceled) {
+      this.#close();
+      if (compactRevision > 0) judge.compacted(compactRevision, this.#world.compaction.asked);
+      else if (this.#client.kind.credentials === 'certificate')
+        this.#world.report('watch', `${judge.name} was cancelled: ${cancelReason}`);
+      else if (LOGIN_ERRORS.some(({ message }) => cancelReason.endsWith(message)))
+        this.#client.logIn(node, () => {});
+    } else if (created) this.#world.count('watch begun');
+    else if (events.length > 0) {
+      judge.take(events.map(seen), revision);
+      if (this.#draw.chance(0.05)) this.#stream?.call.stall();
+    } else {
+      judge.progress(revision);
+      judge.nextRevision = Math.max(judge.nextRevision, revision + 1);
+    }
   }
 }
 
-export class Watchers {
-  readonly followers: Follower[] = [];
-
-  constructor(world: World) {
-    for (let number = 0; number < world.settings.watchers; number++) {
-      const follower = new Follower(world, number);
-      this.followers.push(follower);
-      const tend = (): void => {
-        follower.tend();
-        world.scheduler.after(RETRY_MS, tend);
-      };
-      world.scheduler.after(RETRY_MS, tend);
-    }
-  }
-
-  get isComplete(): boolean {
-    return this.followers.every((follower) => follower.judge.isComplete);
-  }
+function seen(event: Event) {
+  const kv = event.kv ?? KeyValue.create({});
+  return {
+    type: event.type as EventType,
+    modRevision: kv.modRevision,
+    kv: KeyValue.encode(kv),
+    encodedWithPrev: Event.encode(event),
+  };
 }

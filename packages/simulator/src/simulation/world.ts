@@ -1,8 +1,8 @@
 // A whole cluster, its clients and its troubles under one seed, in one synchronous call. Every event runs to its end,
 // promise continuations included, before the next one; nothing depends on real time.
-import { AssertionError } from '@quorate/base';
+import { AssertionError, coverageMark } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
-import type { Config, Message, RawNode } from '@quorate/raft';
+import type { Message } from '@quorate/raft';
 import type { ClusterInquirer, PeerReceiver, PeerTransport, TransportCluster } from '@quorate/server';
 import { REMOVED_TEXT } from '@quorate/server/internal';
 import { SimCrash } from '../sim-disk.ts';
@@ -10,15 +10,15 @@ import { ArchiveChecker } from './checkers/archive.ts';
 import { ElectionChecker } from './checkers/elections.ts';
 import { LeaderCompletenessChecker } from './checkers/leader-completeness.ts';
 import { LeaseChecker } from './checkers/leases.ts';
-import { LogDriverChecker } from './checkers/log-driver.ts';
+import { OrderChecker } from './checkers/order.ts';
+import { backlogOf } from './checkers/queues.ts';
 import { hasAlarm, QuotaChecker } from './checkers/quota.ts';
 import { RaftChecker } from './checkers/raft/cluster.ts';
-import type { ReadChecker } from './checkers/raft/reads.ts';
-import { stateOf } from './checkers/raft/step.ts';
 import { checkRegisters } from './checkers/registers.ts';
 import { StateChecker } from './checkers/states.ts';
 import { checkWrites } from './checkers/writes.ts';
 import { Clients } from './clients.ts';
+import type { Connection } from './connection.ts';
 import { Draw } from './draw.ts';
 import { Faults } from './faults.ts';
 import { History } from './history.ts';
@@ -27,7 +27,6 @@ import { Operator } from './operator.ts';
 import { RevisionLog } from './revision-log.ts';
 import { Scheduler } from './scheduler.ts';
 import type { SimSettings } from './settings.ts';
-import { SimApi } from './sim-api.ts';
 import { SimClock } from './sim-clock.ts';
 import { type InquirerWorld, SimInquirer } from './sim-inquirer.ts';
 import { SimNetwork } from './sim-network.ts';
@@ -36,13 +35,16 @@ import { SimTransport, type TransportWorld } from './sim-transport.ts';
 import { Tenants } from './tenants.ts';
 import { V2Watchers } from './v2-watchers.ts';
 import type { Report, Violation } from './violation.ts';
-import { Watchers } from './watchers.ts';
+import { Watcher } from './watchers.ts';
 
 /** Virtual time within which a cluster without trouble must be in order again. */
 const RECOVERY_MS = 60_000;
-const RECOVERY_LOOK_MS = 500;
+/** Out of step with the members' periodic proposals. */
+const RECOVERY_LOOK_MS = 470;
 /** A supervisor waits so many times longer at most. */
 const MAX_RESTART_BACKOFF = 64;
+/** A client notices a loss of power after this time. */
+const KEEPALIVE_TIMEOUT_MS = 2000;
 const TRACE_LINES = 4000;
 const MAX_EVENTS = 20_000_000;
 /** Type number for what is not a raft message. */
@@ -82,18 +84,17 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   readonly counts = new Map<string, number>();
   readonly #elections: ElectionChecker;
   readonly #completeness: LeaderCompletenessChecker;
-  readonly #raft: RaftChecker;
-  /** Of each machine's current process. */
-  readonly #logDrivers = new Map<SimNode, LogDriverChecker>();
-  readonly #reads = new Map<SimNode, ReadChecker>();
-  readonly #apis = new Map<SimNode, SimApi>();
+  readonly raft: RaftChecker;
+  readonly order: OrderChecker;
+  /** The clients' connections to running processes. */
+  readonly connections = new Set<Connection>();
   readonly #states: StateChecker;
   readonly #clients: Clients;
   readonly #tenants = new Tenants(this);
   readonly faults: Faults;
   readonly operator: Operator;
   readonly #restarts: Draw;
-  #watchers: Watchers | undefined;
+  #watchers: Watcher[] = [];
   #v2Watchers: V2Watchers | undefined;
   #violation: Violation | undefined;
   #calm = false;
@@ -119,7 +120,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     );
     this.#elections = new ElectionChecker(this.report);
     this.#completeness = new LeaderCompletenessChecker(this.report);
-    this.#raft = new RaftChecker(this.report);
+    this.raft = new RaftChecker(settings.members, this.report);
+    this.order = new OrderChecker(settings, this.report);
     this.#states = new StateChecker(this.report);
     this.archive = settings.archive ? new ArchiveChecker(seed, this.#states, this.report) : undefined;
     this.#restarts = new Draw(seed, 'restarts');
@@ -186,7 +188,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.#tenants.start();
     this.faults.start();
     this.operator.watchSpace(new Draw(this.seed, 'space'));
-    this.#watchers = new Watchers(this);
+    this.#watchers = Array.from({ length: this.settings.watchers }, (_, number) => new Watcher(this, number));
     this.#v2Watchers = new V2Watchers(this);
     this.#advance(this.settings.durationMs);
     if (this.#violation === undefined) this.#recover();
@@ -241,6 +243,10 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
 
   createTransport(node: SimNode, receiver: PeerReceiver, cluster: TransportCluster): PeerTransport {
     node.memberId = cluster.memberId;
+    this.raft.started(node, {
+      appliedState: () => receiver.appliedState(),
+      onMoment: (moment) => this.faults.reached(node, moment),
+    });
     const remotes = cluster.remotes.filter(({ id }) => id !== cluster.memberId);
     return new SimTransport(
       this,
@@ -250,45 +256,9 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     );
   }
 
-  createRaftNode(node: SimNode, config: Config): RawNode {
-    const { appendBytes, inflightAppends } = this.settings;
-    const limited = {
-      ...config,
-      ...(appendBytes > 0 ? { maxSizePerMessage: appendBytes } : {}),
-      ...(inflightAppends > 0 ? { maxInflightMessages: inflightAppends } : {}),
-    };
-    const checked = this.#raft.createNode(node, limited, (raft, step) =>
-      this.faults.stepped(node, raft, step),
-    );
-    this.#reads.set(node, checked.reads);
-    if (node.isRotten) return checked;
-    const driver = new LogDriverChecker(node.disk, stateOf(checked.raft), (checker, message) =>
-      this.report(checker, `${node.name} ${message}`),
-    );
-    checked.onReady = (ready) => driver.ready(ready);
-    this.#logDrivers.set(node, driver);
-    return checked;
-  }
-
-  /** The WAL of a damaged disk is not what the member wrote. */
-  #logDriverOf(node: SimNode): LogDriverChecker | undefined {
-    return node.isRotten ? undefined : this.#logDrivers.get(node);
-  }
-
-  /** The v3 API of a machine that is up. */
-  api(node: SimNode): SimApi {
-    return this.#apis.get(node) as SimApi;
-  }
-
   /** A linearizable read arrives at a machine. @returns the check to run when the member responds */
   readArrived(node: SimNode): () => void {
-    const check = (this.#reads.get(node) as ReadChecker).clientRead();
-    return () => check(node.member?.appliedIndex() ?? 0);
-  }
-
-  walSynced(node: SimNode): void {
-    this.#raft.synced(node);
-    this.#logDriverOf(node)?.synced();
+    return this.raft.of(node)!.reads.clientRead();
   }
 
   inquirer(node: SimNode): ClusterInquirer {
@@ -300,7 +270,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   }
 
   applied(node: SimNode): void {
-    if (node.member !== undefined) this.#logDriverOf(node)?.applied(node.member.appliedIndex());
+    this.raft.of(node)?.applied();
     this.#states.applied(node);
     this.quota.applied(node);
     if (node.member?.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT))
@@ -309,9 +279,17 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
 
   started(node: SimNode): void {
     this.count('start');
-    this.#apis.set(node, new SimApi(node, this.report));
+    if (node.joining !== undefined) this.faults.reached(node, 'joined');
+    this.raft.of(node)?.applied();
+    this.order.follow(node.member!);
     this.#states.follow(node);
     this.#v2Watchers?.follow(node);
+    if (
+      this.nodes.length === 1 &&
+      node.starts > 1 &&
+      node.member!.term() < this.raft.of(node)!.view.wal.written.term
+    )
+      coverageMark('a sole voter is read before it has committed in its term');
     // Clients cannot connect yet, but the member's own services and an embedding program may read.
     const ready = this.readArrived(node);
     node.member?.readBarrier({ cancelled: false, ready, failed() {} });
@@ -343,6 +321,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     const saysWhere = text.includes('/data/member') && (isWithoutSnapshot || /offset \d+/.test(text));
     // What looked like the torn end of the log was cut off, with a warning; that more is missing shows only against the store.
     const isBehindItsStore = text.includes('the log has lost entries') && node.hasNamedDamage;
+    if (isBehindItsStore) coverageMark('a damaged WAL is truncated behind its store');
     if (!saysWhere && !isBehindItsStore)
       this.report('rot-honesty', `${node.name} does not say what is wrong: ${text}`);
   }
@@ -373,15 +352,23 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     for (const other of this.machines) {
       if (other === node || !other.isUp) continue;
       this.network.carry(node.index, other.index, node.clock.worldMs, CONNECTION, () => {
-        if (node.state === 'down') this.onNode(other, () => other.receiver?.peerGone(memberId));
+        if (node.state !== 'down') return;
+        this.onNode(other, () => {
+          this.raft.of(other)?.stability.excuse();
+          other.receiver?.peerGone(memberId);
+        });
       });
     }
   }
 
   /** Every process that ends is started again after a while, later each time as long as its disk lets it down. */
   wentDown(node: SimNode): void {
-    this.#raft.stopped(node);
-    this.#logDrivers.delete(node);
+    this.raft.stopped(node);
+    for (const connection of this.connections) {
+      if (connection.node !== node) continue;
+      this.connections.delete(connection);
+      this.after(node.disk.crashed ? KEEPALIVE_TIMEOUT_MS : 0, () => connection.break());
+    }
     const backoff = Math.min(2 ** node.failedLives, MAX_RESTART_BACKOFF);
     const afterMs = this.#calm ? 100 : this.#restarts.exponential(this.settings.restartMeanMs) * backoff;
     const loss = this.#restarts.random.nextBelow(4);
@@ -407,9 +394,13 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   }
 
   sending(from: SimNode, message: Message): void {
-    this.#raft.sending(from, message);
+    this.raft.of(from)?.sending(message);
     this.#elections.sending(message);
     this.#completeness.sending(message);
+  }
+
+  receiving(to: SimNode, message: Message, deliver: () => void): void {
+    this.raft.of(to)?.receive(message, deliver);
   }
 
   after(delayMs: number, run: () => void): void {
@@ -441,13 +432,16 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
       for (const node of this.nodes) {
         if (node.isUp && !served.has(node)) this.#clients.probe(node, round, () => served.add(node));
       }
-      for (const follower of this.#watchers?.followers ?? []) follower.calm();
+      for (const watcher of this.#watchers) watcher.catchUp();
       for (const follower of this.#v2Watchers?.followers ?? []) follower.calm();
       round++;
       this.#advance(this.scheduler.nowMs + RECOVERY_LOOK_MS);
       const problem = this.#disorder(served);
-      if (problem === undefined) return;
-      if (this.scheduler.nowMs > deadlineMs) this.report('liveness', problem);
+      const [backlog] = this.nodes.flatMap((node) => backlogOf(node, this.connections) ?? []);
+      const found = problem ?? backlog;
+      if (found === undefined) return;
+      if (this.scheduler.nowMs > deadlineMs)
+        this.report(problem === undefined ? 'queues-drain' : 'liveness', found);
     }
   }
 
@@ -465,7 +459,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     const indices = new Set(this.nodes.map((node) => node.member?.appliedIndex()));
     if (indices.size > 1) return `applied indices differ: ${[...indices].join()}`;
     if (this.nodes.some((node) => node.member?.kv.compacting === true)) return 'still compacting';
-    const waiting = this.#watchers?.followers.filter((follower) => !follower.judge.isComplete) ?? [];
+    const waiting = this.#watchers.filter(({ judge }) => !judge.isComplete);
     if (waiting.length > 0)
       return `${waiting.map(({ judge }) => `${judge.name} has not seen everything from ${judge.nextRevision} on`).join('; ')}`;
     const v2 = this.#v2Watchers?.disorder(this.leader());
@@ -481,9 +475,11 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     drainMicrotasks();
     this.#advance(this.scheduler.nowMs + 5000);
     judgeHashes();
-    for (const node of this.nodes) this.#logDriverOf(node)?.expectCommitWritten(appliedIndex);
+    for (const node of this.nodes) this.raft.of(node)?.expectCommitWritten(appliedIndex);
     if (this.archive !== undefined) this.#judgeArchive(this.archive);
     this.#judgePosts();
+    this.order.conclude();
+    this.counts.set('writes checked for order', this.order.checked);
     checkWrites(this.history.operations, this.log, this.report);
     checkRegisters(this.history, this.report, (verdict) => this.count(`key ${verdict}`));
   }

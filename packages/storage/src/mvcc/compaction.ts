@@ -1,7 +1,7 @@
 // Removal of what a compaction made unreachable: a walk over the index that says which revisions go, and their
 // deletion in the backend, both in slices with pauses. Oldest revisions of a key go first, so that a crash in between
 // never makes an overwritten or deleted value look current.
-import { type Clock, clearTimer, type Timer } from '@quorate/base';
+import { type Clock, clearTimer, coverageMark, type Timer } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
 import { indexSliceKeys, scanGraceMs, sliceMs } from './limits.ts';
@@ -79,6 +79,7 @@ export class Compaction {
   pendingInto(out: number[]): void {
     const { mains, subMarks } = this.dropped;
     for (let at = this.droppedAt; at < mains.length; at++) {
+      coverageMark('a hash skips what a compaction is about to remove');
       out.push(mains[at] as number, (subMarks[at] as number) >> 1);
     }
   }

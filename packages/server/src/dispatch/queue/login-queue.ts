@@ -1,5 +1,5 @@
 // Shares bcrypt's threads among callers, so that a flood of wrong passwords does not keep others from logging in.
-import type { Clock } from '@quorate/base';
+import { type Clock, coverageMark, tunable } from '@quorate/base';
 import { MAX_WAITING_HASHES, USUAL_NAME_LENGTH } from '../../auth/limits.ts';
 import { HASH_THREADS, type InTurn, tooManyPasswordChecks } from '../../auth/passwords.ts';
 import type { HeldBack, QueuedCaller } from './held-back.ts';
@@ -13,7 +13,7 @@ interface WaitingCheck {
 export class LoginQueue {
   readonly #clock: Clock;
   readonly #waiting: RequestQueue<WaitingCheck>;
-  #freeThreads = HASH_THREADS;
+  #freeThreads = tunable('hashThreads', HASH_THREADS);
 
   constructor(clock: Clock, heldBack: HeldBack) {
     this.#clock = clock;
@@ -21,7 +21,7 @@ export class LoginQueue {
       name: 'logins',
       clock,
       heldBack,
-      capacity: MAX_WAITING_HASHES,
+      capacity: tunable('queuedLogins', MAX_WAITING_HASHES),
       refuse: ({ refuse }) => refuse(tooManyPasswordChecks),
     });
   }
@@ -31,6 +31,7 @@ export class LoginQueue {
     return async (check) => {
       if (this.#freeThreads > 0) this.#freeThreads--;
       else {
+        coverageMark('a login waits for a thread');
         const share = `${shareOf(caller)} ${name.slice(0, USUAL_NAME_LENGTH)}`;
         await new Promise<void>((start, refuse) => this.#waiting.add(caller, { start, refuse }, 0, share));
       }

@@ -1,6 +1,6 @@
 // Shares the event loop among reads. Each turn of the loop has a budget for them; when it is spent, further reads wait and are
 // served fairly in later turns, so that sockets, Raft and the disk get their turn in between. Nothing here depends on a leader.
-import { type Clock, type EtcdError, errors } from '@quorate/base';
+import { type Clock, coverageMark, type EtcdError, errors, tunable } from '@quorate/base';
 import type { HeldBack, QueuedCaller } from './held-back.ts';
 import { freeReadsPerTurn, maxQueuedRequests, maxReadUnits, readTurnMs, readUnitMs } from './limits.ts';
 import { RequestQueue } from './request-queue.ts';
@@ -14,6 +14,7 @@ export interface WaitingRead {
 export class ReadQueue {
   readonly #clock: Clock;
   readonly #waiting: RequestQueue<WaitingRead>;
+  readonly #turnMs = tunable('readTurnMs', readTurnMs);
   /** Reads of this turn, and when the first began. */
   #reads = 0;
   #startedMs = 0;
@@ -25,7 +26,7 @@ export class ReadQueue {
       name: 'reads',
       clock,
       heldBack,
-      capacity: maxQueuedRequests,
+      capacity: tunable('queuedRequests', maxQueuedRequests),
       refuse: (read) => read.failed(errors.tooManyRequests),
     });
   }
@@ -37,10 +38,11 @@ export class ReadQueue {
       this.#startedMs = this.#clock.nowMs();
       this.#schedule();
     }
-    return this.#reads <= freeReadsPerTurn || this.#clock.nowMs() - this.#startedMs < readTurnMs;
+    return this.#reads <= freeReadsPerTurn || this.#clock.nowMs() - this.#startedMs < this.#turnMs;
   }
 
   add(caller: QueuedCaller, read: WaitingRead, bytes: number): void {
+    coverageMark('a read waits for its turn');
     this.#waiting.add(caller, read, bytes);
     this.#schedule();
   }
@@ -68,6 +70,6 @@ export class ReadQueue {
       read.takeTurn();
       nowMs = this.#clock.nowMs();
       this.#waiting.charge(Math.min((nowMs - beganMs) / readUnitMs, maxReadUnits));
-    } while (nowMs - this.#startedMs < readTurnMs);
+    } while (nowMs - this.#startedMs < this.#turnMs);
   }
 }

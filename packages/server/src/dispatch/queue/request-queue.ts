@@ -1,5 +1,5 @@
 // A fair queue of requests with a capacity. It refuses the heaviest caller when it is full, and reports who waits.
-import type { Clock } from '@quorate/base';
+import { type Clock, coverageMark } from '@quorate/base';
 import { userOf } from '../activity/recorder.ts';
 import { FairQueue } from './fair-queue.ts';
 import type { HeldBack, HeldBackConnection, QueuedCaller, QueueName } from './held-back.ts';
@@ -50,6 +50,7 @@ export class RequestQueue<Request> {
     const counts = heldBack.entered(name, caller, sinceMs);
     entries.push(share, caller.peer, { request, size: bytes + queuedRequestOverheadBytes, sinceMs, counts });
     while (entries.length > capacity || (entries.size > maxQueuedBytes && entries.length > 1)) {
+      coverageMark('a full queue refuses its heaviest caller');
       const evicted = entries.evict() as Entry<Request>;
       heldBack.refused(evicted.counts);
       this.#options.refuse(this.#leave(evicted, sinceMs));

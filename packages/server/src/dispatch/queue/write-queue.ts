@@ -1,6 +1,6 @@
 // Clients' writes on their way to the member. They pass straight through while the window has room, and otherwise wait their
 // turn. A write that waits here has not been proposed, so an error from here means that it will never be applied.
-import { type Clock, errors, type Timer } from '@quorate/base';
+import { type Clock, errors, type Timer, tunable } from '@quorate/base';
 import type { HasFitness } from '../../contracts/fitness.ts';
 import type { MemberApi, RaftOp, ResultSink } from '../../contracts/member-api.ts';
 import type { HasWriteProgress } from '../../contracts/write-progress.ts';
@@ -40,7 +40,7 @@ export class WriteQueue {
       name: 'writes',
       clock,
       heldBack,
-      capacity: maxQueuedRequests,
+      capacity: tunable('queuedRequests', maxQueuedRequests),
       // A sink is never called inside `propose`.
       refuse: ({ sink }) => clock.defer(() => sink.cancelled || sink.failed(errors.tooManyRequests)),
     });

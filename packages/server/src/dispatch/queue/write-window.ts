@@ -1,6 +1,6 @@
 // How much may be proposed and not yet applied. The window follows the latency of writes: it is as large as the disks and the
 // network need to stay busy, and no larger, because whatever is in flight delays every later write of every client.
-import type { Clock } from '@quorate/base';
+import { type Clock, coverageMark, tunable } from '@quorate/base';
 import {
   initialWindowUnits,
   latencyPeriodMs,
@@ -42,7 +42,7 @@ export class WriteWindow {
   #completed = 0;
   /** Units in flight, by pool. */
   readonly #used = [0, 0, 0];
-  #limit = initialWindowUnits;
+  #limit = tunable('windowUnits', initialWindowUnits);
   #sample: Sample | undefined;
   /** Whether the window has been full during the current sample. */
   #wasFull = false;
@@ -61,13 +61,19 @@ export class WriteWindow {
 
   /** The window takes a write of any cost while it is not full, so that large ones are not starved. */
   hasRoom(): boolean {
-    if (this.#used[Pool.window]! < (this.#probe === undefined ? this.#limit : probeUnits)) return true;
+    if (
+      this.#used[Pool.window]! <
+      (this.#probe === undefined ? this.#limit : tunable('windowUnits', probeUnits))
+    )
+      return true;
     this.#wasFull = true;
     return false;
   }
 
   fitsBeyond(pool: Pool, units: number): boolean {
-    return this.#used[pool]! + units <= (pool === Pool.spare ? spareUnits : revocationUnits);
+    return (
+      this.#used[pool]! + units <= (pool === Pool.spare ? tunable('spareUnits', spareUnits) : revocationUnits)
+    );
   }
 
   admit(pool: Pool, units: number): void {
@@ -126,6 +132,7 @@ export class WriteWindow {
       this.#hasProbed = ++probe.samples >= probeSamples || probe.totalMs >= probeMs;
       if (!this.#hasProbed) return;
       this.#probe = undefined;
+      coverageMark('the write window ends a probe');
       this.#probedMs = this.#clock.nowMs();
       // No backlog explains this latency, so a disk or the network has become slower.
       const meanMs = probe.totalMs / probe.samples;
@@ -139,7 +146,7 @@ export class WriteWindow {
       const ratio = this.#targetMs / Math.max(latencyMs, 1);
       if (ratio < 0.5 && this.#clock.nowMs() - this.#probedMs >= probeIntervalMs) this.#hasProbed = false;
       const limit = Math.round(this.#limit * Math.max(0.5, Math.min(ratio, Math.sqrt(ratio), 2)));
-      this.#limit = Math.max(minWindowUnits, Math.min(limit, maxWindowUnits));
+      this.#limit = Math.max(tunable('windowUnits', minWindowUnits), Math.min(limit, maxWindowUnits));
     }
     // By the wall clock, so that all members probe together: each would otherwise take the others' backlog for the disk's latency.
     const period = Math.floor(this.#clock.wallMs() / latencyPeriodMs);

@@ -36,10 +36,7 @@ export interface Platform {
   openObjectStore(url: string, signal: AbortSignal): ObjectStore;
   /** Sizes that have no flag. A server uses their defaults. */
   readonly sizes?: {
-    readonly member: Pick<
-      MemberOptions,
-      'deleteStepKeys' | 'walSegmentBytes' | 'leaseCheckpointIntervalMs' | 'createRaftNode'
-    >;
+    readonly member: Pick<MemberOptions, 'deleteStepKeys' | 'walSegmentBytes' | 'leaseCheckpointIntervalMs'>;
     readonly archiveBuffer: { readonly limitBytes: number; readonly segmentBytes: number };
   };
 }

@@ -1,6 +1,6 @@
 // Watches the free space of the data directory, and of the WAL's if that is another. A write that fails with ENOSPC is fatal, so
 // the member stops taking data before that, and then lives on its reserve.
-import { type Clock, DiskError, type DiskSpace } from '@quorate/base';
+import { type Clock, coverageMark, DiskError, type DiskSpace } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import type { SpaceReserve } from '../../datadir/space-reserve.ts';
 import {
@@ -77,6 +77,7 @@ export class DiskRoom {
       const sizeBytes = reserve.sizeFor(space);
       const neededBytes = (this.isFull ? RECOVERED_ABOVE_RESERVES : 1) * sizeBytes;
       if (space.freeBytes - backend.pendingBytes < neededBytes) {
+        coverageMark('a disk is measured as full');
         isFull = true;
         if (reserve.release()) space = reserve.measure();
       } else if (

@@ -1,7 +1,7 @@
 // Decides when a leader announces its commit index. Under steady load the next batch carries it, which saves each follower a
 // message, a wakeup and a response per batch. If no batch follows, or a follower's client is waiting, it is sent separately,
 // after the responses to the leader's own clients.
-import type { Clock } from '@quorate/base';
+import { type Clock, coverageMark } from '@quorate/base';
 import type { RawNode, ReadState } from '@quorate/raft';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { COMMIT_NOTIFY_DELAY_MS, STEADY_BATCH_GAP_MS } from '../limits.ts';
@@ -93,6 +93,8 @@ export class CommitNotifier {
     if (urgent === undefined) return;
     this.#transport?.send(urgent.messages, 'after-answers');
     // A follower's response arrived in this turn, and the timer fired before the pump.
-    if (urgent.readStates.length > 0) this.#hooks.readStates(urgent.readStates);
+    if (urgent.readStates.length === 0) return;
+    coverageMark('a commit notification finds a confirmed read');
+    this.#hooks.readStates(urgent.readStates);
   }
 }

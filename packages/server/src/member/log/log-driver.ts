@@ -1,6 +1,6 @@
 // Processes Raft's `Ready`s. Entries and hard state are synced to the WAL before a follower sends its responses, and an entry
 // is synced before it is applied. A leader sends its messages in parallel with its own write (Raft thesis, 10.2.1).
-import { assert, type Clock } from '@quorate/base';
+import { assert, type Clock, coverageMark } from '@quorate/base';
 import {
   type Entry,
   EntryType,
@@ -263,6 +263,7 @@ export class LogDriver {
   #takeSnapshot(snapshot: Snapshot, entries: readonly Entry[]): void {
     const hardState = this.#unsavedHardState;
     assert(hardState !== undefined, 'a snapshot moves the commit index');
+    coverageMark('a snapshot from the leader is recorded in the WAL');
     try {
       this.#hooks.snapshot(snapshot);
       this.#wal.save({ ...hardState, commit: snapshot.metadata.index }, []);

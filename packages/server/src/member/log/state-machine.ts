@@ -1,7 +1,7 @@
 // Applies one committed entry to the replicated state, and responds to the request that proposed it. Entries at or below the
 // backend's consistent index are replayed only to the v2 store and the membership.
 
-import { EtcdError, errors, FatalError, GrpcCode, hex64, utf8Text } from '@quorate/base';
+import { coverageMark, EtcdError, errors, FatalError, GrpcCode, hex64, utf8Text } from '@quorate/base';
 import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import type { Backend, MvccStore } from '@quorate/storage';
@@ -298,6 +298,7 @@ export class StateMachine {
         const isLearner = this.#cluster.usesV3Entries()
           ? this.#cluster.member(id)?.isLearner === true
           : member.isLearner;
+        if (isLearner) coverageMark('the URLs of a learner change');
         this.#cluster.updateRaftAttributes(id, { peerURLs: member.peerURLs, isLearner }, isNew);
         this.#listener.memberUpdated(this.#cluster.member(id) as ClusterMember);
         return;

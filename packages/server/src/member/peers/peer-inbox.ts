@@ -1,5 +1,5 @@
 // Receives Raft messages and the transport's reports about peers.
-import { hex64 } from '@quorate/base';
+import { coverageMark, hex64, tunable } from '@quorate/base';
 import { type Message, MessageType, type RawNode } from '@quorate/raft';
 import { UnusableData } from '../../contracts/healing.ts';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
@@ -63,7 +63,7 @@ export class PeerInbox implements PeerReceiver {
       isBehind: () =>
         replica.lifecycle.isRunning &&
         this.#node.isLeader &&
-        replica.log.loop.waitingBytes > PACED_UNAPPLIED_BYTES,
+        replica.log.loop.waitingBytes > tunable('pacedBytes', PACED_UNAPPLIED_BYTES),
       accept: (message) => this.#accept(message),
     });
     this.#messages = new PeerMessages({
@@ -111,9 +111,11 @@ export class PeerInbox implements PeerReceiver {
    * Whether a forwarded proposal must be held back. A follower may apply a membership change and respond before the leader has
    * applied it, and Raft would reject the client's next change. A follower may also learn late that this member has stepped
    * down: Quorate then fails the request when a new leader is elected, but Go etcd waits for the timeout. Raft would also drop a
-   * proposal during a leadership transfer, which may yet fail.
+   * proposal during a leadership transfer, which may yet fail. Later proposals of the same follower wait too, so that
+   * its clients' writes keep their order.
    */
   #mustWait({ from, entries }: Message): boolean {
+    if (this.#waiting.some(({ message }) => message.from === from)) return true;
     const isBusy = this.#node.isChangingMembership || this.#replica.log.loop.isMidEntry;
     if (this.#node.isTransferring || (isBusy && changesMembership(entries))) return true;
     return this.#node.leader === 0n && this.#replica.context.transport?.softwareOf(from)?.isOurs === false;
@@ -165,13 +167,15 @@ export class PeerInbox implements PeerReceiver {
       for (const request of waiting) {
         if (request.untilMs <= nowMs) continue;
         if (this.#mustWait(request.message)) this.#hold(request);
-        else this.step(request.message);
+        // Not through the pacer, which may hold later ones.
+        else if (!this.#replica.historyWatch.isForeign(request.message.from)) this.#accept(request.message);
       }
     });
   }
 
   takesSnapshots(): boolean {
     const { lifecycle, context } = this.#replica;
+    if (this.#node.hasPendingSnapshot) coverageMark('a snapshot arrives while another is pending');
     return lifecycle.isRunning && !this.#node.hasPendingSnapshot && !context.room.isFull;
   }
 

@@ -1,6 +1,6 @@
 // Holds forwarded proposals back while the leader's apply lags. A follower bounds its writes by its own apply, so a flood at a
 // faster follower would otherwise build a backlog here, which the leader's own clients would have to wait for.
-import type { Clock } from '@quorate/base';
+import { type Clock, coverageMark } from '@quorate/base';
 import { type Message, payloadsSize } from '@quorate/raft';
 import { MAX_WAITING_REQUEST_BYTES, MAX_WAITING_REQUESTS, PACED_RETRY_MS } from '../limits.ts';
 
@@ -28,6 +28,7 @@ export class ProposalPacer {
       this.#hooks.accept(message);
       return;
     }
+    coverageMark('a lagging leader holds forwarded proposals');
     this.#held.push(message);
     this.#heldBytes += payloadsSize(message.entries);
     // Go etcd keeps sending, and dropping its proposals would be worse than the backlog.

@@ -1,6 +1,6 @@
 // Queues proposals, encodes them as one batch of entries per turn, and tracks them until they are applied.
 
-import { type Clock, EtcdError, errors, type Random } from '@quorate/base';
+import { type Clock, coverageMark, EtcdError, errors, type Random } from '@quorate/base';
 import { ConfChange, DowngradeInfoSetRequest } from '@quorate/proto';
 import { type Entry, EntryType, newEntry, type RawNode } from '@quorate/raft';
 import type { Alarms } from '../../apply/alarms.ts';
@@ -178,6 +178,7 @@ export class Proposals {
         continue;
       }
       if (proposal.isInternal && this.#isRenewed(proposal.op)) {
+        coverageMark('a queued revocation finds its lease renewed');
         proposal.sink?.failed(errors.leaderChanged);
         continue;
       }
@@ -394,6 +395,7 @@ export class Proposals {
         const { random, lessor } = this.#options;
         // The TTL is fixed in the entry, so that it holds under every leader: members may have different minimum TTLs.
         const TTL = Math.max(op.request.TTL, lessor.minTtlSeconds);
+        if (TTL > op.request.TTL) coverageMark('a TTL is raised to the minimum');
         let { ID } = op.request;
         if (ID !== 0n && TTL === op.request.TTL) return op;
         while (ID === 0n || (op.request.ID === 0n && lessor.has(ID))) ID = randomLeaseId(random);
@@ -429,6 +431,7 @@ export class Proposals {
 
   /** The proposal's entry can never be committed, so a client's request is proposed again. The member's own may be outdated. */
   #lost(proposal: Proposal): void {
+    coverageMark('a proposal is lost in a leader change');
     if (proposal.isInternal || proposal.sink === undefined) this.#fail(proposal, errors.leaderChanged);
     else this.#retried.push(proposal);
   }

@@ -1,6 +1,6 @@
 // This member's NOSPACE alarm. A write that exceeds the quota raises it through the log. Unlike in etcd, the member disarms it
 // when space is available again.
-import { type Clock, type EtcdError, errors } from '@quorate/base';
+import { type Clock, coverageMark, type EtcdError, errors } from '@quorate/base';
 import { AlarmAction, AlarmRequest, AlarmType } from '@quorate/proto';
 import type { Alarms } from '../../apply/alarms.ts';
 import type { InternalOp } from '../../apply/internal-op.ts';
@@ -64,6 +64,7 @@ export class QuotaAlarm {
   /** All entries from before the start have been applied. */
   caughtUp(): void {
     const { alarms, memberId } = this.#options;
+    if (alarms.noSpace) coverageMark('a member restarts under a NOSPACE alarm');
     this.#isOwn ||= alarms.find(memberId, AlarmType.NOSPACE) !== undefined;
   }
 
@@ -90,8 +91,10 @@ export class QuotaAlarm {
     const { alarms, cluster, isLeader } = this.#options;
     if (!isLeader()) return;
     for (const { memberID } of alarms.list(AlarmType.NOSPACE)) {
-      if (memberID !== 0n && cluster.member(memberID) === undefined)
+      if (memberID !== 0n && cluster.member(memberID) === undefined) {
+        coverageMark('the alarm of a removed member is disarmed');
         this.#submit(AlarmAction.DEACTIVATE, () => {}, memberID);
+      }
     }
   }
 

@@ -4,7 +4,7 @@ import { crc32c } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import type { Report } from '../violation.ts';
 
-const LEADERS_MESSAGES: ReadonlySet<number> = new Set([
+export const LEADERS_MESSAGES: ReadonlySet<number> = new Set([
   MessageType.MsgApp,
   MessageType.MsgHeartbeat,
   MessageType.MsgSnap,

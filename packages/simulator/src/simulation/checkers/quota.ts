@@ -1,7 +1,7 @@
 // Quota honesty: while the alarm NOSPACE is in force nothing is put; nobody is told that there is no space without an alarm,
 // or a store that is full; and the store does not outgrow its quota by more than what was under way.
 
-import { errors } from '@quorate/base';
+import { coverageMark, errors } from '@quorate/base';
 import { AlarmMember, AlarmType } from '@quorate/proto';
 import { type Operation, writtenValues } from '../history.ts';
 import type { LoggedEvent, RevisionLog } from '../revision-log.ts';
@@ -19,6 +19,8 @@ const COST_OF_VALUE_BYTES = 320;
 export class QuotaChecker {
   /** Writes that were refused for want of space. */
   refused = 0;
+  /** A member refuses with the same error if its disk is full, or if peers have last reported that theirs are. */
+  hasDiskFilled = false;
   readonly #limitBytes: number;
   readonly #report: Report;
   readonly #nowMs: () => number;
@@ -64,7 +66,9 @@ export class QuotaChecker {
   failed(operation: Operation, node: SimNode, error: unknown): void {
     if (error !== errors.noSpace) return;
     this.refused++;
-    if (this.#alarmedMs >= operation.invokedMs || hasAlarm(node, AlarmType.NOSPACE)) return;
+    if (node.member?.kv.compacting === true) coverageMark('a refusal for lack of space meets a compaction');
+    if (this.hasDiskFilled || this.#alarmedMs >= operation.invokedMs || hasAlarm(node, AlarmType.NOSPACE))
+      return;
     const cost = writtenValues(operation).reduce(
       (sum, { length }) => sum + length + COST_OF_VALUE_BYTES,
       COST_OF_WRITE_BYTES,

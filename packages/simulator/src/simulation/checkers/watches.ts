@@ -6,6 +6,8 @@ import { decodeKeyValue, EventType, type WatchEvent } from '@quorate/storage';
 import type { LoggedEvent, RevisionLog } from '../revision-log.ts';
 import type { Report } from '../violation.ts';
 
+type SeenEvent = Pick<WatchEvent, 'type' | 'modRevision' | 'kv' | 'encodedWithPrev'>;
+
 export class WatchJudge {
   readonly start: string;
   readonly end: string;
@@ -35,7 +37,7 @@ export class WatchJudge {
   }
 
   /** Events came. */
-  take(events: readonly WatchEvent[], headerRevision: number): void {
+  take(events: readonly SeenEvent[], headerRevision: number): void {
     const last = events[events.length - 1];
     if (last === undefined) {
       this.#report('watch', `${this.name} got no events in a response`);
@@ -75,7 +77,7 @@ export class WatchJudge {
     this.nextRevision = last.modRevision + 1;
   }
 
-  #previous(event: WatchEvent, key: string): void {
+  #previous(event: SeenEvent, key: string): void {
     const { prevKv } = Event.decode(event.encodedWithPrev);
     if (prevKv === undefined) return;
     const before = this.#log.stateAt(key, event.modRevision - 1);

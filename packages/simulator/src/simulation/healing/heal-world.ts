@@ -2,7 +2,7 @@
 // hold several logs one after the other, so its checkers belong to a `Lineage`. A runbook uses the same machines, without incidents.
 
 import { AssertionError, crc32c, utf8Bytes } from '@quorate/base';
-import { type Config, type Message, RawNode } from '@quorate/raft';
+import type { Message } from '@quorate/raft';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '@quorate/server';
 import { SimCrash, type SimDisk } from '../../sim-disk.ts';
 import { Draw } from '../draw.ts';
@@ -234,6 +234,8 @@ export class HealWorld implements NodeWorld, TransportWorld {
     const others = remotes.flatMap(({ id }) => (id === memberId ? [] : [id]));
     if (this.incidents !== undefined) return new SimTransport(this, node, receiver, others);
     const view: TransportWorld = {
+      settings: this.settings,
+      scheduler: this.scheduler,
       network: this.network,
       nodeOf: (id) => this.#route(node, id, remotes),
       onNode: (target, run) => this.onNode(target, run),
@@ -254,10 +256,6 @@ export class HealWorld implements NodeWorld, TransportWorld {
         member?.memberId === id && member.membership.member(from.memberId)?.peerURLs.includes(ownUrl),
     );
     return caller?.node ?? listed;
-  }
-
-  createRaftNode(_node: SimNode, config: Config): RawNode {
-    return new RawNode(config);
   }
 
   /** The machine at that member's peer URL, whatever runs there now. */
@@ -302,8 +300,6 @@ export class HealWorld implements NodeWorld, TransportWorld {
   unsettled(): void {
     this.#isUnsettled = true;
   }
-
-  walSynced(): void {}
 
   connectionsBroke(): void {}
 }

@@ -12,13 +12,26 @@ export const EMPTY_LOG: Position = { index: 0, term: 0 };
 export const describePosition = ({ index, term }: Position): string => `entry ${index} of term ${term}`;
 
 /** The founding entries have this term, which has no leader. */
-export const FOUNDING_TERM = 1;
+const FOUNDING_TERM = 1;
 
 export class LogTree {
-  /** The highest entry that any member has committed. */
-  committed = EMPTY_LOG;
+  /** The log starts with one entry for each. */
+  readonly founders: number;
+  /** The highest entry that a leader has been entitled to commit. */
+  committed: Position;
+  /** The highest commit index that a member has shown. */
+  announced = 0;
   /** The log that the leader of each term was elected with. */
   readonly #starts = new Map<number, Position>([[FOUNDING_TERM, EMPTY_LOG]]);
+
+  constructor(founders: number) {
+    this.founders = founders;
+    this.committed = { index: founders, term: FOUNDING_TERM };
+  }
+
+  hasLeader(term: number): boolean {
+    return this.#starts.has(term);
+  }
 
   /** @returns false if the term already had a leader */
   elect(term: number, log: Position): boolean {

@@ -1,96 +1,66 @@
 // Term, vote and log are on disk before a member relies on them, and are still there after a restart (Raft thesis, 3.8).
 // These rules fail on an early response even if no crash follows it.
 import { hex64 } from '@quorate/base';
-import { type Message, MessageType, NO_NODE, type Ready } from '@quorate/raft';
-import type { Report } from '../../violation.ts';
-import { describePosition, EMPTY_LOG, type LogTree, type Position } from './log-tree.ts';
-import type { NodeState } from './step.ts';
+import { type Message, MessageType } from '@quorate/raft';
+import { describePosition } from './log-tree.ts';
+import type { MemberView } from './member-view.ts';
+import type { LogState } from './wal-tail.ts';
 
-interface Persistent {
-  readonly term: number;
-  readonly vote: bigint;
-  readonly log: Position;
+/** A new process must have everything that the previous one had synced. */
+export function checkRecovery(previous: MemberView, view: MemberView): void {
+  const { synced } = previous.wal;
+  if (forgetsVote(synced, view.wal.written))
+    view.reportOfWal(
+      'persistence',
+      `restarts without its term ${synced.term} or its vote for ${hex64(synced.vote)}`,
+    );
+  const kept = previous.undisputed(synced);
+  if (!view.tree.contains(view.wal.written.log, kept))
+    view.reportOfWal('persistence', `restarts without ${describePosition(kept)}`);
 }
 
-/** One per member. It outlives the member's processes. */
-export class PersistenceChecker {
-  readonly #tree: LogTree;
-  readonly #report: Report;
-  #synced: Persistent = { term: 0, vote: NO_NODE, log: EMPTY_LOG };
-  /** What the next sync will make durable. */
-  #written = this.#synced;
-  /** A write that is under way may have replaced the entries after this index. */
-  #intactThrough = Number.POSITIVE_INFINITY;
-  #isInstallingSnapshot = false;
+export function checkWrite(view: MemberView, before: LogState): void {
+  const { tree } = view;
+  const { written } = view.wal;
+  if (forgetsVote(before, written))
+    view.reportOfWal('vote-once', `overwrites its term ${before.term} or its vote for ${hex64(before.vote)}`);
+  // A follower may have acknowledged its entries, so it drops them only if its leader does not have them.
+  if (!tree.contains(written.log, before.log) && !tree.contains(written.log, view.undisputed(before)))
+    view.reportOfWal(
+      'log-matching',
+      `drops ${describePosition(view.undisputed(before))}, which its leader has`,
+    );
+  if (written.commit < before.commit)
+    view.reportOfWal('commit', `lowers its commit index from ${before.commit} to ${written.commit}`);
+  if (!tree.contains(tree.committed, tree.prefix(written.log, written.commit)))
+    view.reportOfWal('commit', `commits an entry ${written.commit} that is not in the committed log`);
+}
 
-  constructor(tree: LogTree, report: Report) {
-    this.#tree = tree;
-    this.#report = report;
+export function checkPromise(view: MemberView, { type, term, from, to, index, reject }: Message): void {
+  const { tree } = view;
+  const { synced } = view.wal;
+  // A later term has superseded the promise, and may have replaced its entries before they were written.
+  if (reject || term < synced.term) return;
+  if (type === MessageType.MsgVote || type === MessageType.MsgVoteResp) {
+    if (term > synced.term || synced.vote !== (type === MessageType.MsgVote ? from : to))
+      view.reportOfWal('persistence', `votes in term ${term} before the vote is synced`);
+  } else if (type === MessageType.MsgAppResp && index > 0) {
+    if (term > synced.term || !tree.contains(synced.log, { index, term: tree.termAt(term, index) ?? 0 }))
+      view.reportOfWal('persistence', `acknowledges entry ${index} in term ${term} before it is synced`);
   }
+}
 
-  hasStored(entry: Position): boolean {
-    return this.#tree.contains(this.#synced.log, entry);
-  }
+export function checkApplied(view: MemberView): void {
+  const { tree, applied, wal } = view;
+  if (!tree.contains(tree.committed, applied))
+    view.report('commit', `applies ${describePosition(applied)}, which is not committed`);
+  if (!tree.contains(wal.synced.log, applied))
+    view.reportOfWal('persistence', `applies ${describePosition(applied)} before it is synced`);
+  const early = view.changes.find((index) => index <= applied.index && index > wal.synced.commit);
+  if (early !== undefined)
+    view.reportOfWal('persistence', `applies membership change ${early} before its commit is synced`);
+}
 
-  /** A new process must have everything that was synced. */
-  expectRecovered({ term, vote, log }: NodeState): void {
-    const synced = this.#synced;
-    if (term < synced.term || (term === synced.term && synced.vote !== NO_NODE && vote !== synced.vote))
-      this.#report(
-        'persistence',
-        `restarts without its term ${synced.term} or its vote for ${hex64(synced.vote)}`,
-      );
-    const kept = this.#tree.prefix(synced.log, this.#intactThrough);
-    if (!this.#tree.contains(log, kept))
-      this.#report('persistence', `restarts without ${describePosition(kept)}`);
-  }
-
-  started(state: NodeState): void {
-    this.#written = state;
-    this.#isInstallingSnapshot = false;
-    this.synced();
-  }
-
-  /** Raft hands out what is to be written; `state` is its state at that moment. */
-  writing({ hardState, entries, snapshot }: Ready, state: NodeState): void {
-    const { term, vote } = hardState ?? this.#written;
-    const log = entries.at(-1) ?? snapshot?.metadata ?? this.#written.log;
-    if (
-      term !== state.term ||
-      vote !== state.vote ||
-      log.index !== state.log.index ||
-      log.term !== state.log.term
-    )
-      this.#report('persistence', 'does not write all changes of its term, vote and log');
-    this.#written = { term, vote, log };
-    if (entries[0] !== undefined) this.#intactThrough = Math.min(this.#intactThrough, entries[0].index - 1);
-    if (snapshot === undefined) return;
-    // Installing takes several syncs and ends in a restart, with either the old log or the snapshot.
-    this.#isInstallingSnapshot = true;
-    const { metadata } = snapshot;
-    let shared = Math.min(this.#synced.log.index, metadata.index);
-    while (!this.#tree.contains(metadata, this.#tree.prefix(this.#synced.log, shared)) && shared > 0)
-      shared--;
-    this.#intactThrough = shared;
-  }
-
-  synced(): void {
-    if (this.#isInstallingSnapshot) return;
-    this.#synced = this.#written;
-    this.#intactThrough = Number.POSITIVE_INFINITY;
-  }
-
-  /** A message leaves the member, or Raft counts its own vote or acknowledgement. */
-  promising({ type, term, from, to, index, reject }: Message): void {
-    const synced = this.#synced;
-    // A later term has superseded the promise, and may have replaced its entries before they were written.
-    if (reject || term < synced.term) return;
-    if (type === MessageType.MsgVote || type === MessageType.MsgVoteResp) {
-      if (term > synced.term || synced.vote !== (type === MessageType.MsgVote ? from : to))
-        this.#report('persistence', `votes in term ${term} before the vote is synced`);
-    } else if (type === MessageType.MsgAppResp && index > 0) {
-      if (term > synced.term || !this.hasStored({ index, term: this.#tree.termAt(term, index) ?? 0 }))
-        this.#report('persistence', `acknowledges entry ${index} in term ${term} before it is synced`);
-    }
-  }
+function forgetsVote(before: LogState, { term, vote }: LogState): boolean {
+  return term < before.term || (term === before.term && before.vote !== 0n && vote !== before.vote);
 }

@@ -1,122 +1,107 @@
 // Read indexes (Raft thesis, 6.4). A stale read needs a deposed leader, a newer write and a client in the right place. These
 // rules fail on any response that could have been stale.
 import { latin1Key } from '@quorate/base';
-import { type Message, MessageType, Role } from '@quorate/raft';
-import type { Report } from '../../violation.ts';
-import type { LogTree } from './log-tree.ts';
-import { isQuorum, type Raft, type Step } from './step.ts';
+import { type Message, MessageType } from '@quorate/raft';
+import type { MemberView } from './member-view.ts';
 
 const contextOf = ({ entries }: Message): string => latin1Key(entries[0]?.data ?? new Uint8Array());
+const roundOf = ({ term, context }: Message): string => `${term} ${latin1Key(context)}`;
+
+/** A read of a client or of a follower. They are numbered from 1 in the order of their arrival. */
+interface Arrival {
+  readonly number: number;
+  readonly configuration: number;
+}
 
 export class ReadChecker {
-  readonly #raft: Raft;
-  readonly #tree: LogTree;
-  readonly #report: Report;
-  /** This member's requests by context: the cluster's commit index then, and the number of client reads that had arrived. */
-  readonly #requests = new Map<string, { readonly floor: number; readonly clientReads: number }>();
-  /** The read indexes that this member has received, each with the number of client reads that it can serve. */
-  readonly #indexes: { readonly index: number; readonly clientReads: number }[] = [];
-  #clientReads = 0;
-  /** The number of client reads that had arrived when this member last led as the only voter. */
-  #soleVoterReads = 0;
-  /** Requests that reached this leader, numbered from 1 in order of arrival, by context. */
-  readonly #arrivals = new Map<string, number>();
-  /** Requests that had arrived when a heartbeat context was first sent. */
-  readonly #heartbeats = new Map<string, number>();
-  /** The latest request after which each peer confirmed this leader. */
+  readonly #view: MemberView;
+  #arrived = 0;
+  /** The requests of followers, by context. */
+  readonly #arrivals = new Map<string, Arrival>();
+  /** The reads that had arrived when a request for a read index, or a round of heartbeats, was first sent. */
+  readonly #covered = new Map<string, number>();
+  /** The read indexes that this member has received, each with the reads that it can serve. */
+  readonly #indexes: { readonly index: number; readonly covered: number }[] = [];
+  /** The latest read after which each peer has confirmed this leader. */
   readonly #confirmed = new Map<bigint, number>();
+  #firstLedTerm = Number.POSITIVE_INFINITY;
 
-  constructor(raft: Raft, tree: LogTree, report: Report) {
-    this.#raft = raft;
-    this.#tree = tree;
-    this.#report = report;
+  constructor(view: MemberView) {
+    this.#view = view;
   }
 
-  requested(context: Uint8Array): void {
-    this.#requests.set(latin1Key(context), {
-      floor: this.#tree.committed.index,
-      clientReads: this.#clientReads,
-    });
+  elected(term: number): void {
+    this.#firstLedTerm = Math.min(this.#firstLedTerm, term);
   }
 
   /**
    * A client's linearizable read arrives. It may be served only from a read index that was requested after now and is applied,
-   * or by a leader that is the only voter.
+   * or by a leader that has committed in its term and that a quorum has confirmed after now.
    * @returns the check to run when the member responds
    */
-  clientRead(): (appliedIndex: number) => void {
-    const number = ++this.#clientReads;
-    const floor = this.#tree.committed.index;
-    this.#noteSoleVoter();
-    return (appliedIndex) => {
-      if (appliedIndex < floor)
-        this.#report(
+  clientRead(): () => void {
+    const arrival = this.#arrive();
+    const floor = this.#view.tree.announced;
+    return () => {
+      const { applied, id, report } = this.#view;
+      if (applied.index < floor)
+        report(
           'read-path',
-          `serves a read at entry ${appliedIndex}; ${floor} was committed before it arrived`,
+          `serves a read at entry ${applied.index}; ${floor} was committed before it arrived`,
         );
-      const isConfirmed =
-        this.#soleVoterReads >= number ||
-        this.#indexes.findLast(({ index, clientReads }) => clientReads >= number && index <= appliedIndex) !==
-          undefined;
-      if (!isConfirmed)
-        this.#report('read-path', 'serves a read without an applied read index from after its arrival');
+      if (applied.term >= this.#firstLedTerm && this.#isConfirmed(arrival, id)) return;
+      if (
+        !this.#indexes.findLast(({ index, covered }) => covered >= arrival.number && index <= applied.index)
+      )
+        report('read-path', 'serves a read without an applied read index from after its arrival');
     };
   }
 
-  #noteSoleVoter(): void {
-    const { id, role, tracker } = this.#raft;
-    if (this.#soleVoterReads === this.#clientReads || role !== Role.leader) return;
-    if (isQuorum(tracker.membership, (voter) => voter === id)) this.#soleVoterReads = this.#clientReads;
-  }
-
-  stepped({ message, before, after, sent, reads }: Step): void {
-    this.#noteSoleVoter();
-    if (after.term !== before.term)
-      for (const map of [this.#arrivals, this.#heartbeats, this.#confirmed]) map.clear();
-    if (after.role === Role.leader && message !== undefined) this.#received(message);
-    for (const one of sent) {
-      if (one.type === MessageType.MsgReadIndexResp) this.#responded(contextOf(one), one.index, one.to);
-      if (one.type !== MessageType.MsgHeartbeat || one.context.length === 0) continue;
-      const context = latin1Key(one.context);
-      if (!this.#heartbeats.has(context)) this.#heartbeats.set(context, this.#arrivals.size);
-    }
-    for (const { index, requestContext } of reads) {
-      const context = latin1Key(requestContext);
-      if (message?.type !== MessageType.MsgReadIndexResp) this.#responded(context, index, this.#raft.id);
-      const { floor, clientReads } = this.#requests.get(context) ?? { floor: 0, clientReads: 0 };
-      this.#indexes.push({ index, clientReads });
-      if (index < floor)
-        this.#report('read-index', `reads at ${index}; ${floor} was committed before the request`);
-    }
-  }
-
-  #received(message: Message): void {
-    const { type, from, term } = message;
+  received(message: Message): void {
+    const { type, from, term, index, context } = message;
     if (type === MessageType.MsgReadIndex) {
-      const context = contextOf(message);
-      if (!this.#arrivals.has(context)) this.#arrivals.set(context, this.#arrivals.size + 1);
-    } else if (
-      type === MessageType.MsgHeartbeatResp &&
-      term === this.#raft.term &&
-      message.context.length > 0
-    ) {
-      const arrival = this.#heartbeats.get(latin1Key(message.context)) ?? 0;
-      this.#confirmed.set(from, Math.max(this.#confirmed.get(from) ?? 0, arrival));
+      if (!this.#arrivals.has(contextOf(message))) this.#arrivals.set(contextOf(message), this.#arrive());
+    } else if (type === MessageType.MsgReadIndexResp && term >= this.#view.wal.written.term) {
+      this.#indexes.push({ index, covered: this.#covered.get(contextOf(message)) ?? 0 });
+    } else if (type === MessageType.MsgHeartbeatResp && context.length > 0) {
+      this.#confirmed.set(
+        from,
+        Math.max(this.#confirmed.get(from) ?? 0, this.#covered.get(roundOf(message)) ?? 0),
+      );
     }
   }
 
-  #responded(context: string, index: number, requester: bigint): void {
-    const { id, log, term, role, tracker } = this.#raft;
-    if (role !== Role.leader || index > log.committed || this.#tree.termAt(term, index) !== term)
-      this.#report(
-        'read-index',
-        `responds with index ${index}, which it did not commit as leader of term ${term}`,
-      );
-    const arrival = this.#arrivals.get(context) ?? Number.POSITIVE_INFINITY;
-    // The requester confirms the leader by accepting the response, which it does only in the same term.
-    const confirms = (voter: bigint): boolean =>
-      voter === id || voter === requester || (this.#confirmed.get(voter) ?? 0) >= arrival;
-    if (!isQuorum(tracker.membership, confirms))
-      this.#report('read-index', `responds to a read that no quorum has confirmed in term ${term}`);
+  sending(message: Message): void {
+    const { type, context } = message;
+    if (type === MessageType.MsgReadIndex) this.#cover(contextOf(message));
+    else if (type === MessageType.MsgHeartbeat && context.length > 0) this.#cover(roundOf(message));
+    else if (type === MessageType.MsgReadIndexResp) this.#responding(message);
+  }
+
+  #responding(response: Message): void {
+    const { tree, report } = this.#view;
+    const { index, term, to } = response;
+    if (!tree.contains(tree.committed, { index, term }))
+      report('read-index', `responds with index ${index}, which it did not commit as leader of term ${term}`);
+    const arrival = this.#arrivals.get(contextOf(response));
+    if (arrival === undefined || !this.#isConfirmed(arrival, to))
+      report('read-index', `responds to a read that no quorum has confirmed in term ${term}`);
+  }
+
+  #arrive(): Arrival {
+    return { number: ++this.#arrived, configuration: this.#view.configuration };
+  }
+
+  #cover(key: string): void {
+    if (!this.#covered.has(key)) this.#covered.set(key, this.#arrived);
+  }
+
+  /** The requester confirms the leader by accepting the response, which it does only in the same term. */
+  #isConfirmed({ number, configuration }: Arrival, requester: bigint): boolean {
+    const view = this.#view;
+    return view.isQuorum(
+      configuration,
+      (id) => id === view.id || id === requester || (this.#confirmed.get(id) ?? 0) >= number,
+    );
   }
 }

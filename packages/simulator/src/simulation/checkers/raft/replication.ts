@@ -1,145 +1,105 @@
-// Appending, acknowledging, committing and applying (Raft thesis, 3.5, 3.6.2, 3.10 and 5.1).
+// Appending and committing (Raft thesis, 3.5, 3.6.2, 3.10 and 5.1).
 import { hex64 } from '@quorate/base';
-import { type Entry, type Message, MessageType, Role } from '@quorate/raft';
-import type { Report } from '../../violation.ts';
-import { describePosition, type LogTree, type Position } from './log-tree.ts';
-import { isQuorum, type Raft, type Step } from './step.ts';
-
-/** Whether a member has `entry` on its disk. */
-export type HasStored = (id: bigint, entry: Position) => boolean;
+import { type Message, MessageType } from '@quorate/raft';
+import { describePosition, type Position } from './log-tree.ts';
+import type { MemberView } from './member-view.ts';
 
 export class ReplicationChecker {
-  readonly #raft: Raft;
-  readonly #tree: LogTree;
-  readonly #hasStored: HasStored;
-  readonly #report: Report;
-  /** The highest index that each member has acknowledged to this leader in its term. */
+  readonly #view: MemberView;
+  /** The highest index that each follower has acknowledged in the term that this member last led. */
   readonly #acknowledged = new Map<bigint, number>();
-  #handedOut: number;
+  /** By a leader's term, the longest log that this member may have accepted from it, written or not. */
+  readonly #accepted = new Map<number, Position>();
+  /** The highest commit index for which this member has evidence. */
+  #provenCommit: number;
 
-  constructor(raft: Raft, tree: LogTree, hasStored: HasStored, report: Report) {
-    this.#raft = raft;
-    this.#tree = tree;
-    this.#hasStored = hasStored;
-    this.#report = report;
-    this.#handedOut = raft.log.applied;
-    this.#expectMatching(raft.log.firstIndex());
-    this.#expectCommitted(raft.log.committed);
+  constructor(view: MemberView) {
+    this.#view = view;
+    this.#provenCommit = Math.max(view.wal.written.commit, view.tree.founders);
   }
 
-  stepped(step: Step): void {
-    const { before, after } = step;
-    if (after.term !== before.term) this.#acknowledged.clear();
-    if (after.log.index !== before.log.index || after.log.term !== before.log.term) this.#logChanged(step);
-    if (after.role === Role.leader) this.#led(step);
-    if (after.committed < before.committed)
-      this.#report('commit', `lowers its commit index from ${before.committed} to ${after.committed}`);
-    if (after.committed > before.committed) {
-      if (after.role === Role.leader) this.#leaderCommitted(after.committed);
-      this.#expectCommitted(after.committed);
-      const { message } = step;
-      if (message?.type === MessageType.MsgApp && after.committed > message.index + message.entries.length)
-        this.#report('commit', `commits entry ${after.committed}, which the append has not checked`);
-    }
-    for (const sent of step.sent) this.#sent(sent);
+  elected(): void {
+    this.#acknowledged.clear();
   }
 
-  /** Entries go to the state machine in order, once, and only when they are committed. */
-  applying(entries: readonly Entry[]): void {
-    for (const entry of entries) {
-      if (entry.index !== ++this.#handedOut || !this.#tree.contains(this.#tree.committed, entry))
-        this.#report(
-          'commit',
-          `applies ${describePosition(entry)} in place of committed entry ${this.#handedOut}`,
-        );
-    }
+  received({ type, term, from, index, logTerm, entries, commit, reject, snapshot }: Message): void {
+    const { tree, wal, ledTerm } = this.#view;
+    if (type === MessageType.MsgApp) {
+      const previous = { index, term: logTerm };
+      const matches = (log: Position): boolean => tree.contains(log, previous);
+      // A deposed leader has sent its own entries before it has written them.
+      if (matches(wal.written.log) || logTerm === ledTerm || [...this.#accepted.values()].some(matches))
+        this.#accept(term, { index: index + entries.length, term: entries.at(-1)?.term ?? logTerm }, commit);
+    } else if (type === MessageType.MsgSnap && snapshot !== undefined) {
+      this.#accept(term, snapshot.metadata, snapshot.metadata.index);
+    } else if (type === MessageType.MsgAppResp && term === ledTerm && !reject) {
+      this.#acknowledged.set(from, Math.max(this.#acknowledgedBy(from), index));
+      if (index > this.#provenCommit) this.countReplicas();
+    } else this.#provenCommit = Math.max(this.#provenCommit, commit);
   }
 
-  #logChanged({ message, before, after }: Step): void {
-    // A follower may have acknowledged its entries, so it drops them only if its leader does not have them.
-    const isKept = this.#tree.contains(after.log, before.log);
-    if (!isKept && this.#tree.termAt(after.term, before.log.index) === before.log.term)
-      this.#report('log-matching', `drops ${describePosition(before.log)}, which its leader has`);
-    if (this.#tree.termAt(after.term, after.log.index) !== after.log.term)
-      this.#report('log-matching', `appends ${describePosition(after.log)}, which its leader does not have`);
-    this.#expectMatching(message?.type === MessageType.MsgApp ? message.index : before.log.index);
+  /**
+   * Every possible next leader must have a committed entry. That holds if a quorum has stored it and it is of the current term:
+   * an older entry can still lose to a log with a later last term (figure 3.7).
+   */
+  countReplicas(): void {
+    const { id, tree, wal, voters, host, ledTerm: term } = this.#view;
+    if (term === 0 || wal.written.term > term) return;
+    const synced = wal.synced.log.term === term ? wal.synced.log.index : 0;
+    const own = host.isRotten ? Math.max(synced, ...this.#acknowledged.values()) : synced;
+    const indexes = voters.map((voter) => (voter === id ? own : this.#acknowledgedBy(voter)));
+    const index = indexes.sort((a, b) => b - a)[voters.length >> 1] ?? 0;
+    if (tree.termAt(term, index) !== term) return;
+    this.#provenCommit = Math.max(this.#provenCommit, index);
+    if (tree.contains({ index, term }, tree.committed)) tree.committed = { index, term };
   }
 
-  /** From `from` on, the log equals every other log with the same last entry. */
-  #expectMatching(from: number): void {
-    const { log } = this.#raft;
-    const lastTerm = log.lastTerm();
-    for (let index = Math.max(from, log.firstIndex()); index <= log.lastIndex(); index++) {
-      const term = log.term(index);
-      if (term !== this.#tree.termAt(lastTerm, index))
-        this.#report('log-matching', `has ${describePosition({ index, term })} in a log of term ${lastTerm}`);
-    }
+  /** The member shows a commit index: in a message, its WAL or its status. */
+  announcing(commit: number): void {
+    const view = this.#view;
+    if (commit > this.#provenCommit)
+      view.reportOfWal(
+        'commit',
+        `commits entry ${commit}; its leader or a quorum has confirmed only ${this.#provenCommit}`,
+      );
+    view.tree.announced = Math.max(view.tree.announced, commit);
   }
 
-  #led({ message, after }: Step): void {
-    if (message?.type === MessageType.MsgAppResp && message.term === after.term && !message.reject)
-      this.#acknowledged.set(message.from, Math.max(this.#acknowledgedBy(message.from), message.index));
-    for (const { id, match } of this.#raft.tracker.members) {
-      if (id !== this.#raft.id && match > this.#acknowledgedBy(id))
-        this.#report('commit', `counts on entry ${match} at ${hex64(id)}, which has not acknowledged it`);
-    }
+  /** A log equals every other log with the same last entry. */
+  writing(entry: Position, log: Position): void {
+    const { tree } = this.#view;
+    if (!tree.contains(entry, entry) || !tree.contains(log, tree.prefix(entry, entry.index - 1)))
+      this.#view.reportOfWal(
+        'log-matching',
+        `writes ${describePosition(entry)} after ${describePosition(log)}`,
+      );
+  }
+
+  sending({ type, term, to, index, logTerm, commit, snapshot }: Message): void {
+    const { tree, report, wal, ledTerm } = this.#view;
+    this.announcing(commit);
+    if (type === MessageType.MsgApp && logTerm !== tree.termAt(term, index))
+      report('log-matching', `misstates its log in an append after entry ${index}`);
+    if (
+      type === MessageType.MsgSnap &&
+      (snapshot === undefined || !tree.contains(tree.committed, snapshot.metadata))
+    )
+      report('commit', `sends ${hex64(to)} a snapshot that is not of the committed log`);
+    if (term !== ledTerm) return;
+    // A heartbeat has no consistency check.
+    if (type === MessageType.MsgHeartbeat && commit > this.#acknowledgedBy(to))
+      report('commit', `tells ${hex64(to)} to commit entry ${commit}, which it may not have`);
+    const { log } = wal.written;
+    if (type === MessageType.MsgTimeoutNow && log.term === term && this.#acknowledgedBy(to) < log.index)
+      report('leader-stability', `transfers leadership to ${hex64(to)}, which is behind`);
+  }
+
+  #accept(term: number, log: Position, commit: number): void {
+    if (log.index > (this.#accepted.get(term)?.index ?? 0)) this.#accepted.set(term, log);
+    this.#provenCommit = Math.max(this.#provenCommit, Math.min(commit, log.index));
   }
 
   #acknowledgedBy(id: bigint): number {
     return this.#acknowledged.get(id) ?? 0;
-  }
-
-  /**
-   * Every possible next leader must have the entry. That holds if a quorum has stored it and it is of the current term:
-   * an older entry can still lose to a log with a later last term (figure 3.7).
-   */
-  #leaderCommitted(index: number): void {
-    const { log, term, tracker } = this.#raft;
-    const entry = { index, term: log.term(index) };
-    if (entry.term !== term)
-      this.#report('commit', `commits ${describePosition(entry)} by counting in term ${term}`);
-    if (
-      !isQuorum(tracker.membership, (id) => this.#acknowledgedBy(id) >= index && this.#hasStored(id, entry))
-    )
-      this.#report(
-        'commit',
-        `commits ${describePosition(entry)}, which no quorum has stored and acknowledged`,
-      );
-    if (this.#tree.contains(entry, this.#tree.committed)) this.#tree.committed = entry;
-  }
-
-  #expectCommitted(index: number): void {
-    const entry = { index, term: this.#raft.log.term(index) };
-    if (!this.#tree.contains(this.#tree.committed, entry))
-      this.#report('commit', `commits ${describePosition(entry)}, which is not in the committed log`);
-  }
-
-  #sent(sent: Message): void {
-    const { log, term } = this.#raft;
-    const { to, index } = sent;
-    switch (sent.type) {
-      case MessageType.MsgAppResp: {
-        const isCompacted = index < log.firstIndex();
-        if (!sent.reject && !isCompacted && log.term(index) !== this.#tree.termAt(term, index))
-          this.#report('log-matching', `acknowledges entry ${index} but does not have the leader's`);
-        return;
-      }
-      case MessageType.MsgApp:
-        if (sent.logTerm !== this.#tree.termAt(term, index) || sent.commit > log.committed)
-          this.#report('log-matching', `misstates its log or commit index in an append after entry ${index}`);
-        return;
-      case MessageType.MsgHeartbeat:
-        // A heartbeat has no consistency check.
-        if (sent.commit > log.committed || sent.commit > this.#acknowledgedBy(to))
-          this.#report('commit', `tells ${hex64(to)} to commit entry ${sent.commit}, which it may not have`);
-        return;
-      case MessageType.MsgSnap:
-        if (sent.snapshot === undefined || !this.#tree.contains(this.#tree.committed, sent.snapshot.metadata))
-          this.#report('commit', `sends ${hex64(to)} a snapshot that is not of the committed log`);
-        return;
-      case MessageType.MsgTimeoutNow:
-        if (this.#acknowledgedBy(to) < log.lastIndex())
-          this.#report('leader-stability', `transfers leadership to ${hex64(to)}, which is behind`);
-    }
   }
 }

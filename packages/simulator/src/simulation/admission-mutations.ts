@@ -1,0 +1,45 @@
+// Bugs in the code that queues, sheds or refuses a request.
+import { DEEP_PIPELINES, HELD_PROPOSALS } from './mutation-settings.ts';
+import type { Mutation } from './mutations.ts';
+
+const WRITE_QUEUE = 'server/dist/dispatch/queue/write-queue.js';
+
+export const ADMISSION_MUTATIONS: readonly Mutation[] = [
+  {
+    name: 'admission: a write overtakes the waiting writes of its connection',
+    file: WRITE_QUEUE,
+    find: 'this.#waiting.hasRequestsOf(caller)',
+    replace: 'false',
+    profile: 'overload',
+    provoke: { seeds: 100, settings: DEEP_PIPELINES },
+  },
+  {
+    name: 'admission: a forwarded write overtakes one that the leader holds',
+    file: 'server/dist/member/peers/peer-inbox.js',
+    find: 'message.from === from',
+    replace: 'false',
+    profile: 'overload',
+    provoke: { seeds: 100, settings: HELD_PROPOSALS },
+  },
+  {
+    name: 'admission: a write is proposed although its prefix quota refuses it',
+    file: 'server/dist/member/prefix-quota/quota-gate.js',
+    find: 'sink.failed(refusal);',
+    replace: '{ sink.failed(refusal); this.#hooks.propose(op, { done() {}, failed() {} }); }',
+    profile: 'overload',
+  },
+  {
+    name: 'admission: a write that is shed stays queued, and its client retries',
+    file: 'server/dist/member/requests/proposals.js',
+    find: 'queue.filter(({ sink }) => sink?.shed?.(sickness) !== true)',
+    replace: 'queue.map((one) => { if (one.sink?.shed?.(sickness)) one.sink = undefined; return one; })',
+    profile: 'sickness',
+  },
+  {
+    name: 'admission: a read that a full queue drops gets no response',
+    file: 'server/dist/dispatch/queue/read-queue.js',
+    find: 'read.failed(errors.tooManyRequests)',
+    replace: '{}',
+    profile: 'overload',
+  },
+];

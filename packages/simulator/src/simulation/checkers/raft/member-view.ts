@@ -1,0 +1,92 @@
+// What can be seen of one process from outside: its messages, its WAL, and what its status and its snapshots say. The Raft checkers
+// know nothing else, and count their own quorums, so they judge any implementation of the protocol.
+import { type Entry, EntryType } from '@quorate/proto';
+import type { Member } from '@quorate/server';
+import type { SimDisk } from '../../../sim-disk.ts';
+import type { Report } from '../../violation.ts';
+import { EMPTY_LOG, type LogTree, type Position } from './log-tree.ts';
+import { type LogState, WalTail } from './wal-tail.ts';
+
+/** What the checkers need of a machine. */
+export interface RaftHost {
+  readonly name: string;
+  readonly memberId: bigint;
+  readonly disk: SimDisk;
+  readonly clock: { nowMs(): number };
+  readonly isRotten: boolean;
+  readonly timing: { readonly heartbeatIntervalMs: number; readonly electionTimeoutMs: number };
+  /** Undefined while the process starts. */
+  readonly member: Pick<Member, 'committedIndex' | 'leaderId' | 'membership'> | undefined;
+}
+
+export class MemberView {
+  readonly id: bigint;
+  readonly host: RaftHost;
+  readonly tree: LogTree;
+  readonly wal: WalTail;
+  readonly report: Report;
+  applied = EMPTY_LOG;
+  /** The voters of each configuration that this process has applied, oldest first. */
+  readonly configurations: (readonly bigint[])[] = [];
+  /** The indexes of the membership changes in its WAL that it has not applied. */
+  changes: number[] = [];
+  /** The last term in which this process has acted as the leader, or 0. */
+  ledTerm = 0;
+  /** The terms of the leaders whose entries or snapshots have reached it. */
+  readonly leaderTerms = new Set<number>();
+
+  constructor(host: RaftHost, tree: LogTree, report: Report) {
+    const { disk, name } = host;
+    this.id = host.memberId;
+    this.host = host;
+    this.tree = tree;
+    this.report = (checker, message) => {
+      if (!disk.crashed) report(checker, `${name} ${message}`);
+    };
+    this.wal = new WalTail(disk, tree, (entry, log) => {
+      // The power may have failed during a leader's first write.
+      tree.elect(entry.term, log);
+      this.noteEntry(entry);
+    });
+  }
+
+  /** For a rule that rests on the WAL. That of a damaged disk is not what the member wrote. */
+  reportOfWal(checker: string, message: string): void {
+    if (!this.host.isRotten) this.report(checker, message);
+  }
+
+  noteEntry({ index, type }: Entry): void {
+    while ((this.changes.at(-1) ?? 0) >= index) this.changes.pop();
+    if (type !== EntryType.EntryNormal) this.changes.push(index);
+  }
+
+  get voters(): readonly bigint[] {
+    return this.configurations.at(-1) ?? [];
+  }
+
+  /** The number of the current configuration, for `isQuorum`. */
+  get configuration(): number {
+    return Math.max(0, this.configurations.length - 1);
+  }
+
+  /** A decision shows later than it is made, so every configuration since its cause counts. */
+  isQuorum(since: number, counts: (id: bigint) => boolean): boolean {
+    return this.configurations
+      .slice(since)
+      .some((voters) => 2 * voters.filter(counts).length > voters.length);
+  }
+
+  /** The part of an earlier log that no leader since then can have told this member to replace. */
+  undisputed({ term, log }: LogState): Position {
+    const { tree } = this;
+    let { index } = log;
+    for (const leaderTerm of this.leaderTerms)
+      while (
+        leaderTerm >= term &&
+        index > 0 &&
+        tree.termAt(leaderTerm, index) !== tree.termAt(log.term, index)
+      )
+        index--;
+    return tree.prefix(log, index);
+  }
+}
