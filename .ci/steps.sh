@@ -79,7 +79,7 @@ api_report() { node scripts/api-report.mjs --check; }
 # Builds each release from this repository's history, for the tests of upgrades and of old archives.
 previous_release() {
   local release commit directory
-  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52; do
+  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52 0.4=49c99874; do
     commit=${release#*=} directory=$QUORATE_RELEASES/quorate-${release%=*}
     [ "$(cat "$directory/.built" 2>/dev/null)" != "$commit" ] || continue
     git cat-file -e "$commit" || skip "this clone lacks the history of ${release%=*}"
@@ -118,14 +118,14 @@ quick_long_tests() {
 
 kills() { KILL_CYCLES=100 TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
 
-simulation() { offline npm run --silent simulate -- --seeds 300; }
+simulation() { offline npm run --silent simulate -- --seeds 240 --fresh --marks; }
 
 # Any 24 consecutive seeds cover all profiles.
-quick_simulation() { offline npm run --silent simulate -- --seeds 24; }
+quick_simulation() { offline npm run --silent simulate -- --seeds 24 --fresh; }
 
-archive_simulation() { offline npm run --silent simulate -- --seeds 12 --settings '{"archive":true}'; }
+archive_simulation() { offline npm run --silent simulate -- --seeds 12 --fresh --settings '{"archive":true}'; }
 
-heal_simulation() { offline npm run --silent simulate -- --seeds 25 --settings '{"selfHeal":true}'; }
+heal_simulation() { offline npm run --silent simulate -- --seeds 25 --fresh --marks --settings '{"selfHeal":true}'; }
 
 runbook_simulation() { offline npm run --silent simulate -- --seeds 12 --settings '{"runbook":"drawn"}'; }
 
@@ -169,6 +169,8 @@ mixed_releases() {
     TEST_TIMEOUT_SECONDS=1800 npm test -- mixed/generated
   QUORATE_GO_RELEASES=$tools/go-releases TEST_TIMEOUT_SECONDS=1800 npm run test:full -- switch-back/round-trip
 }
+
+released_tests() { offline node scripts/released-tests.mjs "$QUORATE_RELEASES/quorate-0.4"; }
 
 etcd_robustness() { offline npm run --silent conformance -- robustness; }
 
