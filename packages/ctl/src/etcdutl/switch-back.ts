@@ -1,8 +1,7 @@
 /** switch-back: prepares a stopped member's data directory for Go etcd. */
-import { lchownSync, lstatSync, readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { statSync } from 'node:fs';
 import { hex64 } from '@quorate/base';
-import { switchBack as convert, type DataPaths, dataPaths } from '@quorate/server/internal';
+import { switchBack as convert, dataPaths } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
@@ -22,7 +21,7 @@ export async function switchBack(invocation: Invocation): Promise<void> {
   const keepAlive = setInterval(() => {}, 60_000);
   try {
     const target = { major: 3, minor: Number(minor) };
-    const { plan, copy } = await convert({ paths, target, releaseWal }).finally(() => restoreOwner(paths));
+    const { plan, copy } = await convert({ paths, target, releaseWal });
     const { size } = statSync(paths.boltPath);
     const lines = [
       copy === undefined
@@ -41,22 +40,4 @@ export async function switchBack(invocation: Invocation): Promise<void> {
     clearInterval(keepAlive);
     release();
   }
-}
-
-/** Gives the files that root has created to the member's user, who could not open them otherwise. */
-function restoreOwner({ dataDir, snapDir, walDir }: DataPaths): void {
-  const { uid, gid } = statSync(snapDir);
-  if (process.geteuid?.() !== 0 || uid === 0) return;
-  const visit = (directory: string, isWanted = (name: string) => name !== 'lost+found'): void => {
-    for (const name of readdirSync(directory).filter(isWanted)) {
-      const path = join(directory, name);
-      const found = lstatSync(path);
-      if (found.isDirectory()) visit(path);
-      // A file with a second link was not created here.
-      if (found.uid === 0 && (found.isDirectory() || found.nlink === 1)) lchownSync(path, uid, gid);
-    }
-  };
-  visit(snapDir);
-  visit(walDir, (name) => /\.(wal|tmp|broken)$/.test(name));
-  visit(dataDir, (name) => name.startsWith('before-switch-back'));
 }
