@@ -11,7 +11,11 @@ export function addAgreementMetrics(
   goDifferences: ReadonlyMap<bigint, boolean> = new Map(),
 ): void {
   page.gauges('quorate_go_member_differs', "Whether a Go etcd member's keys differ from this member's.", () =>
-    Array.from(goDifferences, ([id, differs]) => [{ member: hex64(id) }, Number(differs)]),
+    // A removed member's result stays in the map until the next comparison, which can be minutes away.
+    membership
+      .members()
+      .filter(({ id }) => goDifferences.has(id))
+      .map(({ id }) => [{ member: hex64(id) }, Number(goDifferences.get(id))]),
   );
   page.gauges('quorate_history_info', "The ID of the cluster's history, and how it began.", () => {
     const { id, kind } = agreement.history() ?? {};
