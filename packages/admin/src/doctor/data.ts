@@ -24,7 +24,7 @@ const describeGroups = (parts: readonly MemberFacts[][]): string =>
 
 /** Go members share their faults, so a majority decides nothing between them and Quorate. */
 const MIXED_ADVICE =
-  'Neither side is proven right, even if it is the majority, and nothing was overwritten. Keep the data of every member, save a snapshot of each, and follow "If members differ" in docs/MIGRATION.md.';
+  'Neither side is proven right, even if it is the majority, and nothing was overwritten. Do not migrate any more members. Keep the data of every member, save a snapshot of each, and follow "If members differ" in docs/MIGRATION.md.';
 
 const GO_DIFFERS = 'quorate_go_member_differs';
 
