@@ -146,6 +146,9 @@ const CLOCK_JUMP: Obstacle = {
   expected: { all: 'works', consume: /clock was set back/ },
 };
 
+/** These reports, and no others, are warnings even with `onError`. */
+const NO_FAILURE = /has not returned|TicksSkippedError|clock was set back/;
+
 const warnings: string[] = [];
 process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
 
@@ -246,7 +249,11 @@ async function cross(t: TestContext, kind: Kind, shared: TestCluster, obstacle: 
   await delay(2000);
   for (const cell of cells) {
     assert.ok(reportsOf(cell).length <= 4 + (performance.now() - startMs) / 5000, reportsOf(cell).join('\n'));
-    if (cell.sink === 'onError') assert.deepEqual(warningsOf(cell.name), []);
+    if (cell.sink !== 'onError') continue;
+    assert.deepEqual(
+      warningsOf(cell.name),
+      reportsOf(cell).filter((text) => NO_FAILURE.test(text)),
+    );
   }
 }
 

@@ -28,7 +28,7 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.deepEqual(ticks, [...new Set(ticks)].sort());
     assert.ok(ticks.every((timeMs) => timeMs % 1000 === 0));
     assert.deepEqual(
-      errors.map(String).filter((text) => !/^(ClaimLost|TicksSkipped)Error/.test(text)),
+      errors.map(String).filter((text) => !/^ClaimLostError/.test(text)),
       ['Error: fails'],
     );
   });
@@ -54,6 +54,7 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
         ({ scheduledAt }) => ticks.push(scheduledAt.getTime()),
         {
           maxLatenessMs,
+          tickTimeoutMs: HOUR_MS,
           onError: (error) => {
             reports++;
             errors.push(error);
@@ -77,6 +78,17 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
       errors.filter((error) => !(error instanceof TicksSkippedError)).join('\n'),
       /^Error: no tick runs before .*"skewed\/last".*$/,
     );
+  });
+
+  it('only warns of the ticks that it missed, unless it has a timeout', async (t) => {
+    const warn = t.mock.method(process, 'emitWarning', () => {});
+    const etcd = connect(t);
+    await etcd.put('down/last', new Date(0).toISOString());
+    const errors: unknown[] = [];
+    await using _ = etcd.schedule('down', '0 6 * * *', () => {}, { onError: (error) => errors.push(error) });
+    await until('a report', () => errors.length + warn.mock.callCount() > 0);
+    assert.deepEqual(errors, []);
+    assert.match(String(warn.mock.calls[0]?.arguments[0]), /"down".* skipped at least 100 ticks/);
   });
 
   it('starts no tick while one is running, and lets that one finish when it drains', async (t) => {

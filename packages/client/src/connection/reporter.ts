@@ -52,6 +52,11 @@ export class Reporter {
     else warn(`${what}: ${describe(error)}`);
   }
 
+  /** For what a healthy application may see. It bypasses `onError`, which may exit or page someone. */
+  notice(text: string): void {
+    warn(`${this.label}: ${text}`);
+  }
+
   /** A single event, such as a failed job. `onError` receives each, and warnings are limited. */
   failure(what: string, error: unknown): void {
     if (this.#onError === undefined) {
@@ -76,17 +81,14 @@ export class Reporter {
     return () => this.#checks.delete(check);
   }
 
-  /** Reports application code that has kept the task waiting for `limitMs`, until the returned function is called. */
+  /** Warns of application code that has kept the task waiting for `limitMs`, until the returned function is called. */
   expect(what: string, limitMs: number, isAwaited = (): boolean => true): () => void {
     let sinceMs = performance.now();
     return this.poll(() => {
       const nowMs = performance.now();
       if (!isAwaited()) sinceMs = nowMs;
-      else if (nowMs - sinceMs >= limitMs)
-        this.obstacle(
-          new Error(`${what} has not returned for ${Math.round((nowMs - sinceMs) / 1000)} s`),
-          'handler',
-        );
+      else if (nowMs - sinceMs >= limitMs && this.#isDue('handler'))
+        this.notice(`${what} has not returned for ${Math.round((nowMs - sinceMs) / 1000)} s`);
     });
   }
 

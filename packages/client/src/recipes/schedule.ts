@@ -130,7 +130,10 @@ class Runner {
     this.#scope = scope;
     this.#key = scope.key('last');
     this.#reporter = reporter;
-    this.skipped = new SkippedTicks(ticks, reporter);
+    // Programs written for 0.4 expect no error here. One that exits in `onError` would meet the same missed tick on each start.
+    this.skipped = new SkippedTicks(ticks, reporter, (error) =>
+      options.tickTimeoutMs === undefined ? reporter.notice(String(error)) : reporter.report(reporter.label, error),
+    );
     this.#ticks = ticks;
     this.#task = task;
     this.#timeoutMs = options.tickTimeoutMs;

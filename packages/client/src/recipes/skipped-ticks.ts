@@ -23,15 +23,15 @@ export class TicksSkippedError extends Error {
 
 export class SkippedTicks {
   readonly #ticks: Ticks;
-  readonly #reporter: Reporter;
+  readonly #report: (error: TicksSkippedError) => void;
   /** The end of the span that was last examined. */
   #countedToMs = 0;
   #pending: { firstMs: number; lastMs: number; count: number; readonly reasons: Set<string> } | undefined;
   #nextReportMs = 0;
 
-  constructor(ticks: Ticks, reporter: Reporter) {
+  constructor(ticks: Ticks, reporter: Reporter, report: (error: TicksSkippedError) => void) {
     this.#ticks = ticks;
-    this.#reporter = reporter;
+    this.#report = report;
     reporter.poll(() => this.#flushIfDue());
   }
 
@@ -58,8 +58,7 @@ export class SkippedTicks {
     const { firstMs, lastMs, count, reasons } = this.#pending;
     this.#pending = undefined;
     this.#nextReportMs = performance.now() + SKIP_REPORT_INTERVAL_MS;
-    this.#reporter.report(
-      this.#reporter.label,
+    this.#report(
       new TicksSkippedError(new Date(firstMs), new Date(lastMs), count, [...reasons].join('; ')),
     );
   }

@@ -68,10 +68,7 @@ export function consume<T>(
   reporter.poll(({ clockSetBackMs }) => {
     if (clockSetBackMs === 0) return;
     const jump = `the clock was set back by ${Math.round(clockSetBackMs / 1000)} s`;
-    reporter.failure(
-      reporter.label,
-      new Error(`${jump}; jobs that are already delayed wait that much longer`),
-    );
+    reporter.notice(`${jump}; jobs that are already delayed wait that much longer`);
   });
   const consumer = new Consumer(scope, handler, options, reporter);
   return startTask(scope.client, options, {
