@@ -148,11 +148,9 @@ export class Keyspace<T, Input = T> {
     const stored = this.#scope.key(key);
     const bytes = await codec.encode(value, stored);
     const leases = new WriteLeases(client, options);
-    const put = await leases.putOf(stored, bytes, checkedExpiry(options));
+    const lease = await leases.leaseFor(stored, checkedExpiry(options));
     try {
-      const response = await WriteLeases.send([leases], () => client.kv.put(stored, bytes, put, options));
-      await leases.revokeReplaced([response], revisionOf(response));
-      return revisionOf(response);
+      return revisionOf(await client.kv.put(stored, bytes, { lease }, options));
     } catch (error) {
       await leases.revokeAfter(error);
       throw error;

@@ -1,7 +1,17 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { OutcomeUnknownError, ValidationError } from '@quorate/client';
+import { type EtcdClient, OutcomeUnknownError, ValidationError } from '@quorate/client';
 import { losingResponses, onEveryServer, QUICK_MEMBER, until } from './servers.ts';
+
+const expiry = { ttlSeconds: 600 };
+const leaseOf = async (etcd: EtcdClient, key: string): Promise<bigint> =>
+  (await etcd.entry(key))?.lease ?? assert.fail(`${key} is gone`);
+
+/** Writes a key until it reuses its leases, and returns the current one. */
+async function rewritten(etcd: EtcdClient, key: string): Promise<bigint> {
+  for (let write = 0; write < 4; write++) await etcd.put(key, '1', expiry);
+  return leaseOf(etcd, key);
+}
 
 onEveryServer(QUICK_MEMBER, ({ connect }) => {
   it('gives conditional writes an expiry, and keeps no lease for a write that was not applied', async (t) => {
@@ -50,11 +60,11 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.equal(await ttlOf('h'), 600);
   });
 
-  it('keeps one lease for a key that any client rewrites in any way', async (t) => {
+  it('keeps three leases for a key that any client rewrites in any way', async (t) => {
     const [etcd, other] = [connect(t), connect(t)];
     const leases = async (): Promise<number> => (await etcd.lease.list()).leases.length;
     const before = await leases();
-    const expiry = { ttlSeconds: 600 };
+    await rewritten(etcd, 'slides');
     await Promise.all(
       [etcd, other, etcd].map(async (client) => {
         for (let round = 0; round < 10; round++) {
@@ -64,13 +74,53 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
         }
       }),
     );
-    await until('one lease', async () => (await leases()) === before + 1);
+    assert.equal(await leases(), before + 3);
+
+    for (const ttlSeconds of [700, 600, 700, 600, 600 + 2 ** 15]) {
+      await etcd.put('slides', '1', { ttlSeconds });
+      assert.equal((await etcd.lease.timeToLive(await leaseOf(etcd, 'slides'))).grantedTTL, ttlSeconds);
+    }
+    assert.equal(await leases(), before + 5);
 
     await other.txn().put('slides', '1', expiry).put('sibling', '1', expiry).commit();
-    await etcd.put('slides', '2', expiry);
+    await rewritten(etcd, 'slides');
     assert.equal(await etcd.get('sibling'), '1');
-    await etcd.put('sibling', '2', expiry);
-    await until('two leases', async () => (await leases()) === before + 2);
+  });
+
+  it('leaves a replaced lease usable, and does not reuse it while it has other keys', async (t) => {
+    const [etcd, other] = [connect(t), connect(t)];
+    const lease = await rewritten(etcd, 'parent');
+    await etcd.put('parent', '2', expiry);
+    await etcd.txn().ifAbsent('parent').put('parent', '3', expiry).commit();
+    await other.put('child', '1', { lease });
+    await etcd.put('parent', '4', expiry);
+    assert.notEqual(await leaseOf(etcd, 'parent'), lease);
+    assert.equal(await leaseOf(etcd, 'child'), lease);
+  });
+
+  it('restarts the time on a reused lease, but not for a write that is not applied', async (t) => {
+    const etcd = connect(t);
+    const left = async (key: string): Promise<number> =>
+      (await etcd.lease.timeToLive(await leaseOf(etcd, key))).TTL;
+    await rewritten(etcd, 'renewed');
+    await rewritten(etcd, 'kept');
+    await until('older leases', async () => (await left('kept')) < 598);
+    await etcd.txn().ifAbsent('kept').put('kept', '2', expiry).commit();
+    assert.ok((await left('kept')) < 598);
+    const startMs = performance.now();
+    await etcd.put('renewed', '2', expiry);
+    assert.ok((await left('renewed')) >= 599 - (performance.now() - startMs) / 1000);
+  });
+
+  it('reuses no lease for an application that revokes the replaced ones itself', async (t) => {
+    const etcd = connect(t);
+    const first = await rewritten(etcd, 'tidy');
+    await etcd.put('tidy', '2', expiry);
+    await etcd.lease.revoke(first);
+    const second = await leaseOf(etcd, 'tidy');
+    await rewritten(etcd, 'tidy');
+    await etcd.lease.revoke(second);
+    assert.equal(await etcd.get('tidy'), '1');
   });
 
   it('revokes no lease that the application has granted or used', async (t) => {

@@ -1,16 +1,12 @@
-/**
- * The leases behind `ttlSeconds`. Each is granted just before its write. It is revoked if that write is not applied, or when
- * later writes with `ttlSeconds` have taken all its keys.
- */
+/** The leases behind `ttlSeconds`. Each is granted or renewed just before its write. */
 
-import type { KeyValue, PutResponse } from '@quorate/proto';
 import { waitBriefly } from '../common/abort.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
 import { RELEASE_TIMEOUT_MS } from '../common/limits.ts';
-import { hasReason, NotAppliedError, OutcomeUnknownError } from '../connection/request-error.ts';
+import { OutcomeUnknownError } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
-import { LeaseOrigins, leaseIdFor } from './lease-origins.ts';
-import { positiveInteger, type RequestOptions, revisionOf } from './scope.ts';
+import { leaseForWrite, type WriteLease } from './lease-pairs.ts';
+import { positiveInteger, type RequestOptions } from './scope.ts';
 
 export interface ExpiryOptions {
   /** Attach the key to this lease. */
@@ -23,13 +19,6 @@ export const EXPIRY_OPTIONS: OptionNames<ExpiryOptions> = { ttlSeconds: true, le
 
 const CLEANUP = { timeoutMs: RELEASE_TIMEOUT_MS, idempotent: true };
 
-interface Put {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-  readonly lease: bigint | undefined;
-  prevKv?: boolean;
-}
-
 /** Throws TypeError or RangeError. Returns a copy. */
 export function checkedExpiry({ lease, ttlSeconds }: ExpiryOptions = {}): ExpiryOptions {
   if (ttlSeconds === undefined) return { lease };
@@ -41,81 +30,27 @@ export function checkedExpiry({ lease, ttlSeconds }: ExpiryOptions = {}): Expiry
 export class WriteLeases {
   readonly #client: Services;
   readonly #options: RequestOptions | undefined;
-  readonly #byTtl = new Map<number, bigint>();
-  readonly #expiring: Put[] = [];
+  readonly #byTtl = new Map<number, WriteLease>();
 
   constructor(client: Services, options: RequestOptions | undefined) {
     this.#client = client;
     this.#options = options;
   }
 
-  /** Sends the write. A user who may not read its keys sends it again without asking for what it replaces. */
-  static async send<Response>(
-    branches: readonly WriteLeases[],
-    write: () => Promise<Response>,
-  ): Promise<Response> {
-    try {
-      return await write();
-    } catch (error) {
-      const puts = branches.flatMap((branch) => branch.#expiring);
-      if (puts.length === 0 || !(error instanceof NotAppliedError) || error.reason !== 'permissionDenied')
-        throw error;
-      for (const put of puts) put.prevKv = false;
-      return write();
-    }
+  /** The lease to put a key with. Call it for one key at a time. */
+  async leaseFor(key: Uint8Array, { lease, ttlSeconds }: ExpiryOptions): Promise<bigint | undefined> {
+    if (ttlSeconds === undefined) return lease;
+    const chosen =
+      this.#byTtl.get(ttlSeconds) ?? (await leaseForWrite(this.#client, key, ttlSeconds, this.#options));
+    this.#byTtl.set(ttlSeconds, chosen);
+    return chosen.id;
   }
 
-  /** Call it for one key at a time. `keptLease` applies without an expiry. */
-  async putOf(
-    key: Uint8Array,
-    value: Uint8Array,
-    { lease, ttlSeconds }: ExpiryOptions,
-    keptLease?: bigint,
-  ): Promise<Put> {
-    if (lease !== undefined) LeaseOrigins.of(this.#client).remember(lease, 'application');
-    if (ttlSeconds === undefined) return { key, value, lease: lease ?? keptLease };
-    const id = this.#byTtl.get(ttlSeconds) ?? (await this.#grant(ttlSeconds, key));
-    this.#byTtl.set(ttlSeconds, id);
-    const put = { key, value, lease: id, prevKv: true };
-    this.#expiring.push(put);
-    return put;
-  }
-
-  async #grant(ttlSeconds: number, key: Uint8Array): Promise<bigint> {
-    for (;;) {
-      try {
-        return (await this.#client.lease.grant(ttlSeconds, leaseIdFor(key), this.#options)).ID;
-      } catch (error) {
-        if (!hasReason(error, 'leaseExists')) throw error;
-      }
-    }
-  }
-
-  /** Revokes the leases that the write at `revision` has left without keys. Never rejects. */
-  async revokeReplaced(responses: readonly (PutResponse | undefined)[], revision: number): Promise<void> {
-    if (this.#expiring.length === 0) return;
-    const origins = LeaseOrigins.of(this.#client);
-    const replaced = new Map<bigint, KeyValue>();
-    for (const kv of responses.flatMap((response) => response?.prevKv ?? []))
-      if (origins.isForExpiry(kv)) replaced.set(kv.lease, kv);
-    const revokeIfEmpty = async (kv: KeyValue): Promise<void> => {
-      origins.remember(kv.lease, 'expiry');
-      const state = await this.#client.lease.timeToLive(kv.lease, true, CLEANUP);
-      // A member that lags may not know the lease's other keys yet.
-      if (state.keys.length > 0 || state.TTL < 0 || revisionOf(state) < revision || !origins.isForExpiry(kv))
-        return;
-      origins.forget(kv.lease);
-      await this.#client.lease.revoke(kv.lease, CLEANUP);
-    };
-    await waitBriefly(Promise.allSettled([...replaced.values()].map(revokeIfEmpty)));
-  }
-
-  /** Never rejects: a lease that cannot be revoked expires. */
+  /** For a write that was not applied. Never rejects: a lease that cannot be revoked expires. */
   async revoke(): Promise<void> {
-    if (this.#byTtl.size === 0) return;
-    await waitBriefly(
-      Promise.allSettled([...this.#byTtl.values()].map((id) => this.#client.lease.revoke(id, CLEANUP))),
-    );
+    const unused = [...this.#byTtl.values()].filter(({ isPrivate }) => isPrivate);
+    if (unused.length === 0) return;
+    await waitBriefly(Promise.allSettled(unused.map(({ id }) => this.#client.lease.revoke(id, CLEANUP))));
   }
 
   /** Keeps the leases if the write may have been applied, because revoking them would delete its keys. */

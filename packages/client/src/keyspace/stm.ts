@@ -140,16 +140,14 @@ class Attempt {
       for (const [id, { key, value, expiry = {} }] of this.#writes) {
         if (value === undefined) success.push({ requestDeleteRange: { key } });
         else {
-          const read = await this.#reads.get(id);
-          success.push({ requestPut: await leases.putOf(key, await value, expiry, read?.lease) });
+          const bytes = await value;
+          const lease = (await leases.leaseFor(key, expiry)) ?? (await this.#reads.get(id))?.lease;
+          success.push({ requestPut: { key, value: bytes, lease } });
         }
       }
-      const response = await WriteLeases.send([leases], () =>
-        this.#client.kv.txn({ compare, success }, this.#options),
-      );
-      const puts = response.responses.map(({ responsePut }) => responsePut);
-      await (response.succeeded ? leases.revokeReplaced(puts, revisionOf(response)) : leases.revoke());
-      return response.succeeded;
+      const { succeeded } = await this.#client.kv.txn({ compare, success }, this.#options);
+      if (!succeeded) await leases.revoke();
+      return succeeded;
     } catch (error) {
       await leases.revokeAfter(error);
       throw error;

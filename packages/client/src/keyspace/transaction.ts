@@ -134,7 +134,11 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     const stored = this.#scope.key(key);
     const expiry = checkedExpiry(options);
     return this.#operation(async (leases) => ({
-      requestPut: await leases.putOf(stored, await this.#scope.codec.encode(value, stored), expiry),
+      requestPut: {
+        key: stored,
+        value: await this.#scope.codec.encode(value, stored),
+        lease: await leases.leaseFor(stored, expiry),
+      },
     }));
   }
 
@@ -191,9 +195,7 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     });
     await (response.succeeded ? failure : success).leases.revoke();
     const result = { succeeded: response.succeeded, revision: revisionOf(response) };
-    const { codecs, leases } = response.succeeded ? success : failure;
-    const puts = response.responses.map(({ responsePut }) => responsePut);
-    await leases.revokeReplaced(puts, result.revision);
+    const { codecs } = response.succeeded ? success : failure;
     const values = response.responses.flatMap(({ responseRange }, index) => {
       const kv = responseRange?.kvs[0];
       return responseRange === undefined ? [] : [kv && codecs[index]?.decode(kv.value, kv.key)];
@@ -222,9 +224,9 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
         branch.codecs.push(step.codec);
       }
     }
-    const request = { compare, success: success.operations, failure: failure.operations };
-    return WriteLeases.send([success.leases, failure.leases], () =>
-      this.#scope.client.kv.txn(request, options),
+    return this.#scope.client.kv.txn(
+      { compare, success: success.operations, failure: failure.operations },
+      options,
     );
   }
 

@@ -132,7 +132,9 @@ class Runner {
     this.#reporter = reporter;
     // Programs written for 0.4 expect no error here. One that exits in `onError` would meet the same missed tick on each start.
     this.skipped = new SkippedTicks(ticks, reporter, (error) =>
-      options.tickTimeoutMs === undefined ? reporter.notice(String(error)) : reporter.report(reporter.label, error),
+      options.tickTimeoutMs === undefined
+        ? reporter.notice(String(error))
+        : reporter.report(reporter.label, error),
     );
     this.#ticks = ticks;
     this.#task = task;

@@ -58,9 +58,7 @@ export class SkippedTicks {
     const { firstMs, lastMs, count, reasons } = this.#pending;
     this.#pending = undefined;
     this.#nextReportMs = performance.now() + SKIP_REPORT_INTERVAL_MS;
-    this.#report(
-      new TicksSkippedError(new Date(firstMs), new Date(lastMs), count, [...reasons].join('; ')),
-    );
+    this.#report(new TicksSkippedError(new Date(firstMs), new Date(lastMs), count, [...reasons].join('; ')));
   }
 
   #flushIfDue(): void {
