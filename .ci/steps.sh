@@ -192,6 +192,8 @@ arm64() {
 
 applications() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- kubernetes patroni etcd33; }
 
+nextjs() { node --test test/package/next.test.mjs; }
+
 deploy() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- deploy; }
 
 workflows() { "$tools/conda/bin/actionlint"; }
