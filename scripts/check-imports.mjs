@@ -1,6 +1,6 @@
 // Enforces the architecture's import table: which package may import which, no deep imports into another
 // package, relative imports that stay inside, no cycles between packages, the layers of server and client,
-// no deprecated exports, and the purity of `raft` (no I/O, no clock, no async, no randomness of its own).
+// no deprecated exports, and the purity of the Raft cores (no I/O, no clock, no async, no randomness of its own).
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { filesUnder, root } from './setup.mjs';
@@ -10,6 +10,8 @@ const mayImport = {
   base: [],
   proto: ['base'],
   raft: ['base', 'proto'],
+  // No package may import this one while `raft` exists, because only one core may ship.
+  consensus: ['base', 'proto'],
   tls: ['base'],
   wire: ['base', 'tls'],
   storage: ['base', 'proto'],
@@ -67,6 +69,7 @@ const serverLayers = [
 /** The same for `packages/client/src`. */
 const clientLayers = [['recipes'], ['keyspace'], ['connection', 'v2'], ['common']];
 const layers = { server: serverLayers, client: clientLayers };
+const pure = ['raft', 'consensus'];
 const impure = [
   [/\bDate\b/, 'Date'],
   [/\bMath\.random\b/, 'Math.random'],
@@ -169,15 +172,16 @@ function checkFile(name, file) {
         problems.push(`${where}: product code may not import '${target}'`);
       else if (!mayImport[name].includes(other)) problems.push(`${where}: ${name} may not import ${other}`);
     } else if (target.startsWith('node:')) {
-      if (name === 'raft' && !isTest) problems.push(`${where}: raft is pure and imports no '${target}'`);
+      if (pure.includes(name) && !isTest)
+        problems.push(`${where}: ${name} is pure and imports no '${target}'`);
     } else if (!(isTest && target === 'fast-check') && !libraries[target]?.includes(name)) {
       problems.push(`${where}: library '${target}' is not allowed here`);
     }
   }
-  if (name === 'raft' && !isTest) {
+  if (pure.includes(name) && !isTest) {
     const code = text.replace(/(['"`])(?:\\.|(?!\1)[^\\])*\1/g, "''");
     for (const [pattern, what] of impure) {
-      if (pattern.test(code)) problems.push(`${where}: raft is pure and uses no ${what}`);
+      if (pattern.test(code)) problems.push(`${where}: ${name} is pure and uses no ${what}`);
     }
   }
 }

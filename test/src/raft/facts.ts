@@ -1,5 +1,6 @@
 // Declares the facts of packages/raft/PROTOCOL.md as tests.
 import { test } from 'node:test';
+import { consensus } from './consensus-node.ts';
 import { skip, withGo } from './go-node.ts';
 import { Probe, type ProbeOptions } from './probe.ts';
 import { quorate } from './quorate-node.ts';
@@ -12,9 +13,10 @@ export function goFact(name: string, script: Script, options?: ProbeOptions): vo
 
 export function quorateFact(name: string, script: Script, options?: ProbeOptions): void {
   test(`Quorate: ${name}`, () => script(new Probe(quorate, options)));
+  test(`Quorate's new core: ${name}`, () => script(new Probe(consensus, options)));
 }
 
-/** A fact about both implementations. */
+/** A fact about all implementations. */
 export function fact(name: string, script: Script, options?: ProbeOptions): void {
   goFact(name, script, options);
   quorateFact(name, script, options);

@@ -1,0 +1,2 @@
+export { Consensus } from './consensus.ts';
+export type * from './contract.ts';

@@ -1,0 +1,29 @@
+// Bounds on memory and on the size of messages.
+import type { Entry } from '@quorate/proto';
+
+const MIB = 1 << 20;
+
+/** A single entry or proposal may exceed any of the byte limits, so that it cannot block the log. */
+export const DEFAULT_LIMITS = {
+  appendBytes: MIB,
+  /** Unacknowledged appends to one follower. */
+  windowAppends: 512,
+  windowBytes: 32 * MIB,
+  /** Entries that are delivered and not yet applied. */
+  applyBytes: 64 * MIB,
+  /** Payload that a leader has accepted and not yet committed. */
+  backlogBytes: 1024 * MIB,
+  waitingReads: 65_536,
+};
+
+export type Limits = Readonly<typeof DEFAULT_LIMITS>;
+
+/** Terms and indexes from the network are below this, so that arithmetic on them is exact. */
+export const NUMBER_LIMIT = 2 ** 52;
+
+/** An upper bound on what the encoding adds to an entry's payload. */
+const ENTRY_OVERHEAD_BYTES = 32;
+
+export function entryBytes(entry: Entry): number {
+  return entry.data.length + ENTRY_OVERHEAD_BYTES;
+}
