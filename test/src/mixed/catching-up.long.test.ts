@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '@quorate/base/testing';
 import { AlarmAction, AlarmType, services } from '@quorate/proto';
-import { GO_ETCD, NEWER_GO_ETCD, type TestMember } from '../harness/cluster.ts';
+import { GO_ETCD, NEWER_GO_ETCD, programOf, type TestMember } from '../harness/cluster.ts';
 import { MixedCluster, needs, QUORATE_0_4 } from './mixed-cluster.ts';
 
 const { KV, Maintenance } = services;
@@ -55,12 +55,22 @@ test(
     await cluster.call(go, Maintenance.Alarm, { ...alarm, action: AlarmAction.ACTIVATE });
     await until(() => /alarm remains active|starting resync/.test(ours.log), 30_000);
     assert.doesNotMatch(ours.log, /starting resync/);
-    await ours.call('maintenance/alarm', {
-      action: 'DEACTIVATE',
-      alarm: 'CORRUPT',
-      memberID: String(alarm.memberID),
-    });
+    const jsonAlarm = { alarm: 'CORRUPT', memberID: String(alarm.memberID) };
+    await ours.call('maintenance/alarm', { action: 'DEACTIVATE', ...jsonAlarm });
     assert.equal(await ours.get('b'), 'b');
+
+    // Nor do they once they have been switched to Quorate.
+    await Promise.all(cluster.members.map((member) => member.end('SIGKILL')));
+    for (const member of cluster.members) {
+      member.program = programOf('ours');
+      cluster.startMember(member, 'new');
+    }
+    await cluster.healthy();
+    await ours.call('maintenance/alarm', { action: 'ACTIVATE', ...jsonAlarm }, 30_000);
+    const verdicts = (): number => ours.log.split('alarm remains active').length;
+    const before = verdicts();
+    await until(() => verdicts() > before + 1 || ours.log.includes('starting resync'), 60_000);
+    assert.doesNotMatch(ours.log, /starting resync/);
   },
 );
 

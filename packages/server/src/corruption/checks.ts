@@ -3,7 +3,6 @@ import { type Clock, hex64 } from '@quorate/base';
 import { raiseCorruptAlarm, UNKNOWN_MEMBER } from './alarm.ts';
 import type { Asking } from './ask-all.ts';
 import { CompactionCheck } from './compaction-check.ts';
-import { GoComparison } from './go-comparison.ts';
 import { LeaderTask } from './leader-task.ts';
 import { compareData } from './monitor.ts';
 
@@ -41,9 +40,7 @@ export function startChecks(asking: Asking, settings: CheckSettings, clock: Cloc
     const canBeSettled = member.membership.members().length > 2;
     raiseCorruptAlarm(member, canBeSettled ? member.memberId : UNKNOWN_MEMBER, logger);
   });
-  const comparison = member.goDifferences && new GoComparison(asking, clock, member.goDifferences);
   return () => {
-    comparison?.stop();
     stopDigests?.();
     for (const task of tasks) task.stop();
   };

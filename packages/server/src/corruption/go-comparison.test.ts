@@ -16,7 +16,7 @@ async function beside(t: TestContext) {
   const differs = new Map<bigint, boolean>();
   const goIds = new Set([2n]);
   const member = { ...cluster.member, runsGo: (id: bigint) => goIds.has(id) };
-  const comparison = new GoComparison({ ...cluster.asking, member }, clock, differs);
+  const comparison = new GoComparison({ ...cluster.asking, member }, clock, differs, async () => {});
   comparison.stop();
   const round = async (pauseMs = GO_COMPARISON_MS) => {
     assert.equal(await comparison.run(), pauseMs);

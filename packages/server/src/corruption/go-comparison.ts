@@ -13,17 +13,21 @@ interface Finding {
   readonly compactRevision: number;
 }
 
+type Persist = (id: bigint, differs: boolean) => Promise<void>;
+
 export class GoComparison {
   readonly #asking: Asking;
   readonly #clock: Clock;
   readonly #differs: Map<bigint, boolean>;
   /** Each peer's last finding, and since when it has been the same. */
   readonly #previous = new Map<bigint, { readonly finding: Finding; readonly sinceMs: number }>();
+  readonly #persist: Persist;
   #timer: Timer | undefined;
   #stopped = false;
 
   /** @param differs receives the result for each Go member that has been compared */
-  constructor(asking: Asking, clock: Clock, differs: Map<bigint, boolean>) {
+  constructor(asking: Asking, clock: Clock, differs: Map<bigint, boolean>, persist: Persist) {
+    this.#persist = persist;
     this.#asking = asking;
     this.#clock = clock;
     this.#differs = differs;
@@ -58,7 +62,11 @@ export class GoComparison {
         const finding = await this.#compare(peer);
         pauseMs = Math.max(pauseMs, GO_COMPARISON_PAUSE_FACTOR * (this.#clock.nowMs() - startedMs));
         this.#judge(peer.id, finding);
-        isUnconfirmed ||= finding.kind === 'different' && this.#differs.get(peer.id) !== true;
+        const differs = this.#differs.get(peer.id);
+        // After a restart, a member that is `behind` may be the one that skipped a write.
+        if (!this.#stopped && (differs === true || finding.kind === 'equal'))
+          await this.#persist(peer.id, differs === true);
+        isUnconfirmed ||= finding.kind === 'different' && differs !== true;
       } catch (error) {
         logger.debug('cannot compare keys with a Go etcd member', {
           'remote-peer-id': hex64(peer.id),

@@ -29,6 +29,7 @@ export const SIDE_FILES = {
   forced: 'log',
   'recovered-from': 'log',
   'former-peers': 'log',
+  'go-disputes': 'log',
   recovering: 'work',
   'refill.json': 'work',
   'self-heal-peers': 'join',

@@ -2,7 +2,10 @@
 // other recovered survivors.
 import type { Asking } from '../../corruption/ask-all.ts';
 import { startChecks } from '../../corruption/checks.ts';
+import { GoComparison } from '../../corruption/go-comparison.ts';
+import { isDisputed, recordDispute } from '../../corruption/go-disputes.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
+import { sideFile } from '../../datadir/side-files.ts';
 import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';
@@ -39,11 +42,16 @@ export function startServices(
     },
     clock,
   );
+  const disputes = sideFile(disk, paths, 'go-disputes');
+  const comparison = new GoComparison(asking, clock, member.goDifferences, (id, differs) =>
+    recordDispute(disputes, id, differs),
+  );
   const quarantine = config.refillCorruptMember
     ? new Quarantine({
         ...asking,
         clock,
         resyncs: resyncs.count,
+        holdsGoData: (id) => member.runsGo(id) || isDisputed(disputes, id),
         resync: (order) => {
           store.orderResync(orderPath(paths.memberDir), order);
           restart();
@@ -66,6 +74,7 @@ export function startServices(
     stopWatch();
     compactor?.stop();
     stopChecks();
+    comparison.stop();
     quarantine?.stop();
   };
 }

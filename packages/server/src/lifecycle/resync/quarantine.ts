@@ -12,6 +12,8 @@ export interface QuarantineOptions extends Asking {
   readonly clock: Clock;
   /** Resyncs that this process has attempted. Failed ones count, so that it also stops trying when no member can supply a store. */
   readonly resyncs: number;
+  /** Whether a peer's data is Go etcd's work. All such peers together have one vote against this member. */
+  readonly holdsGoData?: (id: bigint) => boolean;
   /** Persists the order and restarts the member. */
   readonly resync: (order: ResyncOrder) => void;
 }
@@ -78,12 +80,7 @@ export class Quarantine {
     const own: PeerHash = { hash, compactRevision, revision: currentRevision };
     const answers = await askAll(this.#options, 0);
     if (this.#ended || !hasCorruptAlarm(member, memberId)) return;
-    const byHash = judge(
-      own,
-      answers,
-      member.membership.members().length,
-      (id) => member.runsGo?.(id) === true,
-    );
+    const byHash = judge(own, answers, member.membership.members().length, this.#options.holdsGoData);
     const verdict = withDigests(byHash, member.agreement?.digests());
     const fields = {
       'local-member-id': hex64(memberId),
