@@ -185,7 +185,11 @@ test('neither a recovery nor a restore of one member overrules a running quorum'
   cluster.wipe(a);
   const place = ['--name', a.name, '--data-dir', a.dataDir, '--initial-advertise-peer-urls', a.peerURL];
   await utl('snapshot', 'restore', file, ...place, '--initial-cluster', `${a.name}=${a.peerURL}`);
-  await isKeptOut(cluster, a, /was restored, but a majority of its former cluster is running/);
+  await isKeptOut(
+    cluster,
+    a,
+    /was restored, but a majority of its former cluster is running.*stop them, move their data directories aside/,
+  );
   assert.equal(await c.get('newer'), '1');
 
   await end([b, c]);

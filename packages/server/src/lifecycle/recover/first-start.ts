@@ -168,11 +168,13 @@ function refuse({ disk, paths }: FirstStartParts, kind: 'recovered' | 'restored'
     kind === 'recovered' && copy !== undefined
       ? ` To undo the recovery, move ${memberDir} aside and put ${joinPath(joinPath(dataDir, copy), 'member')} in its place${wal}.`
       : '';
+  // Members with data do not give way to one restored member.
+  const clear = kind === 'restored' ? 'stop them, move their data directories aside' : 'stop them';
   const error = new WrongHistoryError(
     'refused',
     `this member was ${kind}, but ${objection}. It will not start until you decide.${undo} ` +
       `To keep their data, move ${describeMemberFiles(paths)} aside and start this member with --self-heal, or remove it from the cluster and use --join. ` +
-      `To replace their data with this member's, stop them, delete ${sidePath(paths, 'superseded')} and start this member first`,
+      `To replace their data with this member's, ${clear}, delete ${sidePath(paths, 'superseded')} and start this member first`,
   );
   markSuperseded(disk, memberDir, error);
   throw error;
