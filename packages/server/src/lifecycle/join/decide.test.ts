@@ -222,6 +222,19 @@ test('an empty member does not give a restored minority its majority', () => {
   assert.equal(outcome(seeing(empty('b'), restored('c'))), 'join, replacing []');
 });
 
+test('a restored minority is not joined when a member of the old cluster falls silent', () => {
+  const after = (lastResponse: Standing, c = restored('c')): string => {
+    const seen = seeing(silent, c);
+    const peers = seen.peers.map((peer) => (peer.standing === silent ? { ...peer, lastResponse } : peer));
+    return outcome({ ...seen, peers });
+  };
+  const survivor = member({ history: old, hasQuorum: false });
+  assert.match(after(survivor), /^wait: http:..c:2380 was restored from a backup.*restart this member/);
+  assert.equal(after(empty('b')), 'join, replacing []');
+  assert.equal(after(survivor, restored('b', 'c')), 'join, replacing []');
+  assert.equal(after(survivor, member({ history: next, members: named('c') })), 'join, replacing []');
+});
+
 test('a cluster that only stored data names is never joined', () => {
   const source = (role: Peer['role']): Peer[] => [{ role, urls: url('d'), standing: member() }];
   assert.equal(outcome(seeing(silent, silent, {}, source('learned'))), REPLACES_A);

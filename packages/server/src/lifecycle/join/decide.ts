@@ -40,7 +40,7 @@ export function decide(seen: Observation): Decision {
   const running = others.filter(isRunning);
   const invitation = invitationToFound(seen, running);
   if (invitation !== undefined) return invitation;
-  const { eligible, stray } = sortOut(seen, running);
+  const { eligible, stray } = sortOut(seen, others);
   const quorate = withQuorum(running).filter((peer) => eligible.includes(peer));
   const relocation = seen.unusable instanceof RelocatedData && relocate(seen, seen.unusable.member, quorate);
   if (relocation) return relocation;
@@ -69,7 +69,8 @@ export function decide(seen: Observation): Decision {
       action: 'exit',
       reason: `${unusable.message}. It can be replaced only while the other members have a quorum`,
     };
-  if (stray !== undefined) return wait(restoredMinorityAdvice(stray.urls));
+  if (stray !== undefined)
+    return wait(`${restoredMinorityAdvice(stray.urls)}. If they are gone for good, restart this member`);
   const established = running.find(({ standing }) => !isFounding(seen, standing));
   if (established !== undefined) return wait(noQuorum(established));
   if (unusable !== undefined) return wait(`no peer has a cluster to join; ${describeAll(others)}`);
@@ -77,16 +78,21 @@ export function decide(seen: Observation): Decision {
 }
 
 /** The peers whose cluster may be joined, and one that is left out because it is a restored minority. */
-function sortOut(seen: Observation, running: readonly RunningPeer[]) {
-  const trusted = running.filter(({ role }) => role !== 'hearsay');
+function sortOut(seen: Observation, others: readonly Peer[]) {
+  const trusted = others.filter(({ role }) => role !== 'hearsay');
+  const running = trusted.filter(isRunning);
   // A cluster that is overruled is about to stop.
-  const lasting = trusted.filter(
-    (peer) => !trusted.some(({ standing }) => overrules(standing, peer.standing)),
-  );
+  const lasts = (peer: RunningPeer) => !running.some(({ standing }) => overrules(standing, peer.standing));
+  const lasting = running.filter(lasts);
+  // A member that reboots or misses a survey still has its data.
+  const witnesses = trusted
+    .map((peer): Peer => ({ ...peer, standing: peer.lastResponse ?? peer.standing }))
+    .filter(isRunning)
+    .filter(lasts);
   const strays = lasting.filter(
     (peer) =>
       vacancyIn(seen, peer) === undefined &&
-      lasting.some(
+      witnesses.some(
         ({ standing }) =>
           standing.members.some(hasStarted) && isRestoredMinority(peer.standing, peer.urls, standing),
       ),

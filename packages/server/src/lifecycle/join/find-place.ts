@@ -158,7 +158,13 @@ class Search {
         targets.push({ role: isTrusted ? 'learned' : 'hearsay', urls });
     }
     const peers = await Promise.all(
-      targets.map(async (target) => ({ ...target, standing: await network.ask(target.urls) })),
+      targets.map(async (target): Promise<Peer> => {
+        const standing = await network.ask(target.urls);
+        if (standing.kind !== 'silent') return { ...target, standing };
+        const before = previous.find(({ urls }) => sharesUrl(urls, target.urls));
+        const lastResponse = before?.standing.kind === 'silent' ? before.lastResponse : before?.standing;
+        return { ...target, standing, lastResponse };
+      }),
     );
     this.#peers = peers;
     for (const { role, urls, standing } of peers) {

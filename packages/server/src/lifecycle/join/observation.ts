@@ -11,6 +11,8 @@ export interface Peer {
    */
   readonly role: 'own' | 'founder' | 'learned' | 'hearsay';
   readonly standing: Standing;
+  /** Its most recent response to this process, if it is silent now. */
+  readonly lastResponse?: Standing | undefined;
 }
 
 export interface RunningPeer extends Peer {
