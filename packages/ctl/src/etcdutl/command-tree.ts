@@ -62,7 +62,12 @@ export const etcdutl: Command = {
     },
   ],
   commands: [
-    { name: 'snapshot', summary: 'Inspect and restore snapshots.', commands: snapshotCommands },
+    {
+      name: 'snapshot',
+      preferred: true,
+      summary: 'Inspect and restore snapshots.',
+      commands: snapshotCommands,
+    },
     archiveCommand,
     {
       name: 'recover',
