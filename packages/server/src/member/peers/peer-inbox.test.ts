@@ -18,7 +18,7 @@ test('entries from peers are dropped while unapplied entries exceed the memory l
   const node = { id: 1n, leader: 1n, lastIndex: 7, step: ({ type }: Message) => void taken.push(type) };
   const loop = { waitingBytes: 0 };
   const replica = {
-    historyWatch: { screen: () => true },
+    historyWatch: { screen: () => true, isForeign: () => false },
     lifecycle: { isOver: false },
     queues: { requests: { scheduleFlush() {} } },
     log: { loop, driver: { followerAwaits() {} } },
@@ -46,7 +46,7 @@ test('a proposal that Go etcd forwards to a deposed leader waits for the next le
   const node = { id: 1n, leader: 0n, step: ({ from }: Message) => void taken.push(from) };
   const clock = new TestClock();
   const replica = {
-    historyWatch: { screen: () => true },
+    historyWatch: { screen: () => true, isForeign: () => false },
     lifecycle: { isOver: false },
     queues: { requests: { scheduleFlush() {} } },
     log: { loop: { waitingBytes: 0 }, driver: { followerAwaits() {} } },

@@ -26,6 +26,7 @@ function post(sender: bigint, message: RaftMessage): { status: number; received:
     transport: {
       identity: identity(LEADER),
       peers: new Map(),
+      noteHeaders() {},
       isRemoved: (id: bigint) => id === REMOVED,
       receive: () => {
         seen.received = true;
