@@ -11,16 +11,19 @@ import { isolated, noIsolation } from '../harness/isolation.ts';
 import { command } from '../harness/process.ts';
 import { logs, READY, setUp } from './healing-cluster.ts';
 
-test('a survivor names the voters that it lacks, and a missing WAL directory replaces nobody', async (t) => {
+test('a survivor names the voters that it lacks, and an unmounted WAL directory replaces nobody', async (t) => {
   const { cluster, directory, start } = await setUp(t, ['ours', 'ours']);
   const [a, b] = cluster.members as [TestMember, TestMember];
-  const wal = join(directory.path, 'wal');
+  const [link, volume] = [join(directory.path, 'mnt'), join(directory.path, 'volume')];
+  const wal = join(link, 'wal');
+  mkdirSync(volume);
+  symlinkSync(volume, link);
   start(a);
   start(b, `--wal-dir=${wal}`);
   await cluster.healthy();
   await a.put('key', 'value');
   for (const member of [b, a]) await member.end('SIGTERM');
-  renameSync(wal, `${wal}.unmounted`);
+  renameSync(volume, `${volume}.unmounted`);
   start(a);
   start(b, `--wal-dir=${wal}`);
   await logs(b, `the WAL directory ${wal} is missing`);

@@ -18,9 +18,17 @@ export function lacksStore(disk: Disk, paths: DataPaths): boolean {
   return hasSeparateWal(paths) && !hasStore(disk, paths);
 }
 
-/** Whether --wal-dir is absent, as opposed to empty. */
-export function lacksWalDirectory(disk: Disk, paths: DataPaths): boolean {
-  return hasSeparateWal(paths) && disk.stat(paths.walDir) === undefined;
+/** Creates --wal-dir if it is absent. @throws FatalError if that fails, as on a mount point without its disk */
+export function expectWalDirectory(disk: Disk, paths: DataPaths): void {
+  try {
+    if (hasSeparateWal(paths)) makeDirectoryDurable(disk, paths.walDir);
+  } catch (cause) {
+    if (!(cause instanceof DiskError)) throw cause;
+    throw new FatalError(
+      `the WAL directory ${paths.walDir} is missing and cannot be created, so its disk may not be mounted; nothing was changed. If the WAL is lost, create the empty directory, and this member replaces itself`,
+      { cause },
+    );
+  }
 }
 
 function hasStore(disk: Disk, { snapDir }: DataPaths): boolean {

@@ -1,9 +1,9 @@
 // --self-heal: a member restarts on its data, or gets a new identity if it has none or cannot use it.
 
-import { FatalError, hex64 } from '@quorate/base';
+import { type FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
 import { sharesUrl } from '../../evidence/authority.ts';
-import { asUnusable, hasData, lacksStore, lacksWalDirectory, setAsideDirectories } from '../local-data.ts';
+import { asUnusable, expectWalDirectory, hasData, lacksStore, setAsideDirectories } from '../local-data.ts';
 import type { HealParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';
@@ -89,10 +89,7 @@ export class HealRoute implements Route {
       if (this.#whenRemoved === 'wait') await this.#idle(signal);
       throw failure;
     }
-    if (unusable?.trouble === 'damaged log' && lacksWalDirectory(parts.disk, parts.paths))
-      throw new FatalError(
-        `the WAL directory ${parts.paths.walDir} is missing, and its disk may not be mounted; nothing was changed. If the WAL is lost, create the empty directory, and this member replaces itself`,
-      );
+    if (unusable?.trouble === 'damaged log') expectWalDirectory(parts.disk, parts.paths);
     if (unusable === undefined && hasData(parts.disk, parts.paths))
       return { ...RESTART, isCopy: isCopy(parts), lacksStore: lacksStore(parts.disk, parts.paths) };
     return findPlace(parts, unusable, signal);
