@@ -36,6 +36,13 @@ export function checkWrite(view: MemberView, before: LogState): void {
     view.reportOfWal('commit', `commits an entry ${written.commit} that is not in the committed log`);
 }
 
+/** A snapshot from the leader replaces the log, so a follower must not install one of a prefix of its log (Raft thesis, 5.1). */
+export function checkInstall(view: MemberView, before: LogState): void {
+  const { snapshot } = view.wal;
+  if (view.tree.contains(view.undisputed(before), snapshot))
+    view.reportOfWal('log-matching', `installs a snapshot of ${describePosition(snapshot)}, which it has`);
+}
+
 export function checkPromise(view: MemberView, { type, term, from, to, index, reject }: Message): void {
   const { tree } = view;
   const { synced } = view.wal;

@@ -7,7 +7,7 @@ import { LEADERS_MESSAGES } from '../elections.ts';
 import type { Position } from './log-tree.ts';
 import type { MemberView } from './member-view.ts';
 import { checkCandidate, checkProposedChange, checkVoters } from './membership.ts';
-import { checkApplied, checkPromise, checkWrite } from './persistence.ts';
+import { checkApplied, checkInstall, checkPromise, checkWrite } from './persistence.ts';
 import { ReadChecker } from './reads.ts';
 import { ReplicationChecker } from './replication.ts';
 import { StabilityChecker } from './stability.ts';
@@ -69,7 +69,7 @@ export class ProcessChecker {
   diskChanged(kind: SimOperationKind): void {
     const { view } = this;
     const { wal } = view;
-    const before = wal.written;
+    const { written: before, snapshot } = wal;
     if (kind === 'write') wal.readNewRecords(this.#onEntry);
     else if (kind === 'rename') wal.readNewSegments(this.#onEntry);
     else if (kind === 'dataSync') {
@@ -81,6 +81,8 @@ export class ProcessChecker {
     // A process that starts from a snapshot has applied nothing yet.
     if (view.configurations.length === 0) this.applied();
     checkWrite(view, before);
+    if (wal.snapshot !== snapshot && wal.snapshot.index > this.#hooks.appliedState().index)
+      checkInstall(view, before);
     this.#replication.announcing(wal.written.commit);
     if (wal.written.vote !== view.id || wal.written.term === before.term) return;
     checkCandidate(view, before);

@@ -24,6 +24,8 @@ export type OnEntry = (entry: Entry, log: Position) => void;
 export class WalTail {
   written: LogState = { term: 0, vote: 0n, commit: 0, log: EMPTY_LOG };
   synced = this.written;
+  /** The snapshot that was recorded last. */
+  snapshot: Position = EMPTY_LOG;
   readonly #disk: SimDisk;
   readonly #tree: LogTree;
   readonly #unsynced: { readonly state: LogState; isDurable(): boolean }[] = [];
@@ -75,7 +77,10 @@ export class WalTail {
       onEntry(entry, log);
       log = { index: entry.index, term: entry.term };
     } else if (type === RecordType.state) ({ term, vote, commit } = HardState.decode(data));
-    else if (type === RecordType.snapshot) this.#snapshots.push(WalSnapshot.decode(data));
+    else if (type === RecordType.snapshot) {
+      this.snapshot = WalSnapshot.decode(data);
+      this.#snapshots.push(this.snapshot);
+    }
     for (const snapshot of this.#snapshots)
       if (snapshot.index <= commit && !this.#tree.contains(log, snapshot)) log = snapshot;
     if (this.#snapshots.length > 0) this.#snapshots = this.#snapshots.filter(({ index }) => index > commit);
