@@ -35,6 +35,7 @@ const SNAPSHOT_TIMEOUT_MS = 5000;
 export class SimTransport implements PeerTransport {
   readonly #world: TransportWorld;
   readonly #node: SimNode;
+  readonly #stalled: (() => void)[] = [];
   readonly #receiver: PeerReceiver;
   readonly #life: number;
   readonly #peers = new Set<bigint>();
@@ -133,8 +134,12 @@ export class SimTransport implements PeerTransport {
 
   #afterStall(finish: () => void): void {
     const { scheduler, settings } = this.#world;
-    if (scheduler.nowMs < settings.snapshotStallMs) scheduler.at(settings.snapshotStallMs, undefined, finish);
-    else finish();
+    if (scheduler.nowMs >= settings.snapshotStallMs) finish();
+    else {
+      this.#stalled.push(finish);
+      // A retry ends first, so that the older snapshot arrives while the newer one is pending.
+      scheduler.at(settings.snapshotStallMs, undefined, () => this.#stalled.pop()?.());
+    }
   }
 
   #sendTo(target: SimNode, message: Message): void {
