@@ -11,7 +11,6 @@ const mayImport = {
   proto: ['base'],
   raft: ['base', 'proto'],
   // No package may import this one while `raft` exists, because only one core may ship.
-  consensus: ['base', 'proto'],
   tls: ['base'],
   wire: ['base', 'tls'],
   storage: ['base', 'proto'],
@@ -69,7 +68,7 @@ const serverLayers = [
 /** The same for `packages/client/src`. */
 const clientLayers = [['recipes'], ['keyspace'], ['connection', 'v2'], ['common']];
 const layers = { server: serverLayers, client: clientLayers };
-const pure = ['raft', 'consensus'];
+const pure = ['raft'];
 const impure = [
   [/\bDate\b/, 'Date'],
   [/\bMath\.random\b/, 'Math.random'],

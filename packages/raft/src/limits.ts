@@ -1,19 +1,27 @@
-// Bounds and defaults of the consensus core.
+// Bounds on memory and on the size of messages.
+import type { Entry } from '@quorate/proto';
 
-/** Means: no bound. */
-export const NO_LIMIT = Number.MAX_SAFE_INTEGER;
+const MIB = 1 << 20;
 
-/** Largest term or index: beyond it `number` would lose units. */
-export const MAX_INDEX = Number.MAX_SAFE_INTEGER;
+/** A single entry or proposal may exceed any of the byte limits, so that it cannot block the log. */
+export const DEFAULT_LIMITS = {
+  appendBytes: MIB,
+  /** Unacknowledged appends to one follower. */
+  windowAppends: 512,
+  windowBytes: 32 * MIB,
+  /** Payload that a leader has accepted and not yet committed. */
+  backlogBytes: 1024 * MIB,
+  waitingReads: 65_536,
+};
 
-/** The in-memory log gives back the slots of compacted entries once this many are free (and half of all are). */
-export const MIN_SLOTS_TO_RECLAIM = 1024;
+export type Limits = Readonly<typeof DEFAULT_LIMITS>;
 
-/** First capacity of the ring of in-flight messages of a follower; it doubles up to the configured maximum. */
-export const INFLIGHTS_INITIAL_CAPACITY = 8;
+/** Terms and indexes from the network are below this, so that arithmetic on them is exact. */
+export const NUMBER_LIMIT = 2 ** 52;
 
-/** Bytes of committed entries read at once when looking for an unapplied membership change. */
-export const CONF_CHANGE_SCAN_BYTES = 1024 * 1024;
+/** An upper bound on what the encoding adds to an entry's payload. */
+const ENTRY_OVERHEAD_BYTES = 32;
 
-/** Read-index requests that a leader holds back until it has committed an entry of its own term. */
-export const MAX_PENDING_READ_INDEX = 65_536;
+export function entryBytes(entry: Entry): number {
+  return entry.data.length + ENTRY_OVERHEAD_BYTES;
+}

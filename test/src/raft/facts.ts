@@ -1,6 +1,5 @@
 // Declares the facts of packages/raft/PROTOCOL.md as tests.
 import { test } from 'node:test';
-import { consensus } from './consensus-node.ts';
 import { skip, withGo } from './go-node.ts';
 import { Probe, type ProbeOptions } from './probe.ts';
 import { quorate } from './quorate-node.ts';
@@ -13,7 +12,6 @@ export function goFact(name: string, script: Script, options?: ProbeOptions): vo
 
 export function quorateFact(name: string, script: Script, options?: ProbeOptions): void {
   test(`Quorate: ${name}`, () => script(new Probe(quorate, options)));
-  test(`Quorate's new core: ${name}`, () => script(new Probe(consensus, options)));
 }
 
 /** A fact about all implementations. */

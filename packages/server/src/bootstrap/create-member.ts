@@ -12,7 +12,6 @@ import type { MemberOptions } from '../member/options.ts';
 import { memberSettings } from '../member/settings.ts';
 import { V2Memory } from '../member/upkeep/v2-memory.ts';
 import { storedMembers } from '../membership/cluster.ts';
-import { withAppendFilter } from './append-filter.ts';
 import { checkIdentity } from './check-identity.ts';
 import { checkForceIsNew } from './forgotten-force.ts';
 import { checkHistoryFiles, openHistory } from './open-history.ts';
@@ -71,10 +70,10 @@ async function assemble(startup: Startup): Promise<Member> {
   if (!settings.forceNewCluster) await checkIdentity(options, memberId, storedMembers(state.backend));
   await checkForceIsNew(startup, log, storedMembers(state.backend));
   const applying = createApplier(startup, state);
-  const raft = startRaft(withAppendFilter(startup), settings, log, { ...state, history });
   if (options.createTransport === undefined && (log.founding?.members.length ?? 1) > 1) {
     throw new FatalError('a cluster of several members needs a peer transport');
   }
+  const node = startRaft(startup, log, { ...state, history });
   const { kv, backend, v2, cluster } = state;
   // The backend's members, because `cluster` is still at the snapshot: later entries are replayed after the start.
   await options.beforeStart?.({ memberId, clusterId, kv, backend, members: storedMembers(backend) });
@@ -82,7 +81,7 @@ async function assemble(startup: Startup): Promise<Member> {
   const member = new Member({
     ...state,
     ...applying,
-    ...raft,
+    node,
     settings,
     clock,
     random,

@@ -1,6 +1,6 @@
 // Opens the backend and the MVCC store, and checks that they belong to the WAL.
 import { FatalError, hex64 } from '@quorate/base';
-import { decodeConfChangeEntry } from '@quorate/raft';
+import { ConfChange, EntryType } from '@quorate/proto';
 import {
   type Backend,
   type BackendOptions,
@@ -127,7 +127,8 @@ function wasAddedBy({ memberId, snapshot, contents }: OpenedLog, index: number):
     contents.entries.some(
       (entry) =>
         entry.index <= index &&
-        decodeConfChangeEntry(entry)?.changes.some(({ nodeID }) => nodeID === memberId) === true,
+        entry.type === EntryType.EntryConfChange &&
+        ConfChange.decode(entry.data).nodeID === memberId,
     )
   );
 }

@@ -1,22 +1,24 @@
-// Creates the Raft node from the opened log.
+// Creates the Raft core from the opened log.
 
-import { emptyBytes, tunable } from '@quorate/base';
-import { committedByChanges, MemoryStorage, type Logger as RaftLogger, RawNode } from '@quorate/raft';
-import { foundingPeers } from '@quorate/storage';
-import { RAFT_LIMITS } from '../member/limits.ts';
+import { tunable } from '@quorate/base';
+import { SnapshotMetadata } from '@quorate/proto';
+import { Consensus, committedByChanges, type Options, type Stored } from '@quorate/raft';
+import { foundingEntries } from '@quorate/storage';
+import { withholdV2Entries } from '../member/features/v2-support.ts';
+import { COMMIT_NOTIFY_DELAY_MS, RAFT_LIMITS } from '../member/limits.ts';
 import type { MemberParts } from '../member/member-parts.ts';
-import type { MemberOptions } from '../member/options.ts';
-import type { MemberSettings } from '../member/settings.ts';
+import { callCreateRaftNode } from './create-raft-node.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import type { OpenedLog } from './open-log.ts';
+import type { Startup } from './startup.ts';
 
 /** @throws FatalError when --force-new-cluster is given to a removed member */
 export function startRaft(
-  options: MemberOptions,
-  settings: MemberSettings,
+  startup: Startup,
   opened: OpenedLog,
   { kv, cluster, history }: Pick<MemberParts, 'kv' | 'cluster' | 'history'>,
-): { node: RawNode; storage: MemoryStorage } {
+): Consensus {
+  const { options, settings } = startup;
   // Whatever the store has applied was committed, even if the WAL's commit index is lower.
   const committed = Math.max(
     opened.contents.hardState.commit,
@@ -28,49 +30,41 @@ export function startRaft(
   const log = isForced
     ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), history)
     : opened;
-  const storage = restoreStorage(log, committed);
-  const { createRaftNode = (config) => new RawNode(config) } = options;
-  const node = createRaftNode({
+  const core: Options = {
     id: log.memberId,
-    electionTicks: settings.electionTicks,
-    heartbeatTicks: 1,
-    storage,
-    random: options.random,
-    applied: log.snapshot?.metadata.index ?? 0,
-    ...RAFT_LIMITS,
-    maxSizePerMessage: tunable('appendBytes', RAFT_LIMITS.maxSizePerMessage),
-    maxInflightMessages: tunable('inflightAppends', RAFT_LIMITS.maxInflightMessages),
-    checkQuorum: true,
-    deferCommitNews: true,
-    requesterConfirmsRead: true,
+    stored: makeDurable(log, committed),
+    nowMs: options.clock.nowMs(),
+    heartbeatMs: settings.heartbeatIntervalMs,
+    electionTimeoutMs: settings.electionTicks * settings.heartbeatIntervalMs,
+    commitDelayMs: COMMIT_NOTIFY_DELAY_MS,
     preVote: settings.preVote,
-    logger: raftLogger(options),
-  });
-  if (log.founding !== undefined) node.bootstrap(foundingPeers(log.founding.members));
-  return { node, storage };
-}
-
-function restoreStorage(log: OpenedLog, committed: number): MemoryStorage {
-  const storage = new MemoryStorage();
-  const { contents, snapshot } = log;
-  if (snapshot !== undefined) storage.applySnapshot({ ...snapshot, data: emptyBytes });
-  storage.append(contents.entries);
-  if (log.founding === undefined) {
-    const commit = Math.max(contents.hardState.commit, committed);
-    const hardState = { ...contents.hardState, commit };
-    storage.setHardState(hardState);
-    // Persist it: the next start ignores snapshots beyond the WAL's commit index.
-    if (commit > contents.hardState.commit) log.wal.save(hardState, []);
-  }
-  return storage;
-}
-
-function raftLogger({ logger }: MemberOptions): RaftLogger {
-  return {
-    debugEnabled: false,
-    debug: (message) => logger.debug(message),
-    info: (message) => logger.info(message),
-    warn: (message) => logger.warn(message),
-    error: (message) => logger.error(message),
+    random: options.random,
+    logger: options.logger,
+    limits: {
+      ...RAFT_LIMITS,
+      appendBytes: tunable('appendBytes', RAFT_LIMITS.appendBytes),
+      windowAppends: tunable('inflightAppends', RAFT_LIMITS.windowAppends),
+    },
+    // The transport is created later.
+    firstWithheld: withholdV2Entries((id) => startup.transport?.softwareOf(id)),
+    bindsProposals: (leader) =>
+      startup.transport?.softwareOf(leader)?.capabilities?.includes('term-bound-proposals') === true,
   };
+  const node = new Consensus(core);
+  callCreateRaftNode(startup, core, node.log);
+  return node;
+}
+
+/** Writes what the start adds to the WAL: a founder's first entries, or a higher commit index. */
+function makeDurable({ wal, contents, snapshot, founding }: OpenedLog, committed: number): Stored {
+  const added = foundingEntries(founding?.members ?? []);
+  const hardState =
+    founding === undefined
+      ? { ...contents.hardState, commit: Math.max(contents.hardState.commit, committed) }
+      : { term: 1, vote: 0n, commit: added.length };
+  if (hardState.commit > contents.hardState.commit) wal.save(hardState, added);
+  wal.sync();
+  const metadata = snapshot?.metadata ?? SnapshotMetadata.create();
+  const entries = contents.entries.filter(({ index }) => index > metadata.index).concat(added);
+  return { hardState, snapshot: metadata, entries };
 }

@@ -1,6 +1,7 @@
 // The member's limits and intervals. Defaults of flags are in the flag table.
 
 import { assert } from '@quorate/base';
+import { DEFAULT_LIMITS } from '@quorate/raft';
 import { memoryShare } from '../contracts/memory.ts';
 
 /** Requests that may wait to be proposed. */
@@ -88,16 +89,9 @@ export const MAX_UNAPPLIED_BYTES = memoryShare(1 / 8, 1024 * 1024 * 1024);
 
 /** Raft's own bounds. */
 export const RAFT_LIMITS = {
-  /** Payload of one append message. */
-  maxSizePerMessage: 1024 * 1024,
-  /** Append messages in flight to a follower, and their payload. All of that may wait for its connection. */
-  maxInflightMessages: 512,
-  maxInflightBytes: 32 * 1024 * 1024,
-  /** Committed entries in one `Ready`. */
-  maxCommittedSizePerReady: 64 * 1024 * 1024,
-  /** Payload of entries proposed and not yet committed. */
-  maxUncommittedSize: memoryShare(1 / 8, 1024 * 1024 * 1024),
-} as const;
+  ...DEFAULT_LIMITS,
+  backlogBytes: memoryShare(1 / 8, DEFAULT_LIMITS.backlogBytes),
+};
 
 /** A snapshot is also due when the entries since the last one hold so many bytes: a restart reads them all. */
 export const SNAPSHOT_LOG_BYTES = 64 * 1024 * 1024;
@@ -174,9 +168,7 @@ assert(MAX_PENDING_PROPOSALS > MAX_APPLY_LAG_ENTRIES + MAX_BATCH_ENTRIES, 'pendi
 /** How long a commit index waits to be persisted with the next batch. */
 export const COMMIT_SAVE_DELAY_MS = 2;
 
-/** While batches are less than this far apart … */
-export const STEADY_BATCH_GAP_MS = 2;
-/** … a commit notification waits this long for the next batch to carry it. */
+/** Under steady load, a commit notification waits this long for the next batch to carry it. */
 export const COMMIT_NOTIFY_DELAY_MS = 1;
 
 /** Pause before a lease request is retried on an unreachable leader, as in etcd. */

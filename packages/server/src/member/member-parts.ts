@@ -1,7 +1,7 @@
 // What bootstrap hands to a member, and what the member shares among its folders.
 
 import type { Clock, FatalError, Random } from '@quorate/base';
-import type { MemoryStorage, RawNode } from '@quorate/raft';
+import type { Consensus } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { Alarms } from '../apply/alarms.ts';
@@ -34,8 +34,7 @@ export interface MemberParts {
   readonly random: Random;
   readonly logger: Logger;
   readonly observer: MemberObserver | undefined;
-  readonly node: RawNode;
-  readonly storage: MemoryStorage;
+  readonly node: Consensus;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
   readonly reserves: readonly SpaceReserve[];

@@ -131,7 +131,7 @@ export class Member implements MemberApi {
   }
 
   committedIndex(): number {
-    return this.#parts.node.committed;
+    return this.#parts.node.log.committed;
   }
 
   appliedIndex(): number {
@@ -153,7 +153,7 @@ export class Member implements MemberApi {
   /** Whether it holds only the founding entries, and has not seen an election. A restored member starts from a snapshot. */
   isPristine(): boolean {
     const { node, snapshotIndex } = this.#parts;
-    return node.term === 1 && snapshotIndex === 0 && node.lastIndex === this.membership.members().length;
+    return node.term === 1 && snapshotIndex === 0 && node.log.last === this.membership.members().length;
   }
 
   isStopping(): boolean {

@@ -1,6 +1,6 @@
 // The options of createMember.
 import type { Clock, Disk, FatalError, Random } from '@quorate/base';
-import type { Entry, Config as RaftConfig, RawNode } from '@quorate/raft';
+import type { Entry } from '@quorate/raft';
 import type { Backend, BackendOptions, IndexBuilder, StorePosition } from '@quorate/storage';
 import type { AuthApplier } from '../apply/applier.ts';
 import type { MemberFields } from '../config/flag-fields.ts';
@@ -8,6 +8,7 @@ import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { MemberOrigin } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
+import type { RaftConfig } from '../contracts/raft-config.ts';
 import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
 import type { Discover, StartingMember } from '../contracts/startup.ts';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '../contracts/transport.ts';
@@ -94,8 +95,8 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly createTransport?: (receiver: PeerReceiver, cluster: TransportCluster) => PeerTransport;
   /** Queries a running cluster. Required for joining; without it, a founder does not check for an existing cluster. */
   readonly inquirer?: ClusterInquirer;
-  /** Creates the Raft node. */
-  readonly createRaftNode?: (config: RaftConfig) => RawNode;
+  /** @deprecated It is called once per start, and may throw to abort it. Its result is not used. */
+  readonly createRaftNode?: (config: RaftConfig) => unknown;
   readonly authSettings?: AuthSettings;
   /** Replaces the built-in handling of auth entries and the permission check at apply. */
   readonly auth?: AuthApplier;

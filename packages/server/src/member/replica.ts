@@ -2,7 +2,6 @@
 // tick, apply, leader change and halt. See DESIGN.md.
 
 import { errors, type Timer } from '@quorate/base';
-import type { SoftState } from '@quorate/raft';
 import { InternalErrors } from '../contracts/internal-errors.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import { FeatureGate } from './features/feature-gate.ts';
@@ -100,12 +99,16 @@ export class Replica {
 
   #logHooks(): LogHooks {
     return {
-      softState: (state) => this.#softState(state),
+      roleChanged: () => this.#roleChanged(),
       termBegan: (term) => this.#termBegan(term),
       applied: () => this.#applied(),
-      confState: (state) => this.leading.leadership.confState(state),
-      synced: (_durationMs, lastIndex) => this.leading.diskWatch.synced(lastIndex),
-      readStates: (states) => this.queues.reads.confirm(states),
+      confState: (state) => {
+        this.leading.leadership.confState(state);
+        // The quorum may have changed, or a new member needs the log.
+        this.queues.requests.scheduleFlush();
+      },
+      synced: () => this.leading.diskWatch.synced(),
+      readsConfirmed: (reads) => this.queues.reads.confirm(reads),
       resumed: () => this.queues.requests.flush(),
       takeProposal: ({ index, term }) => this.queues.proposals.take(index, term),
       takeForwarded: (id) => this.queues.proposals.takeForwarded(id),
@@ -134,11 +137,11 @@ export class Replica {
     if (proposals.queued > 0) requests.scheduleFlush();
   }
 
-  #softState(state: SoftState): void {
+  #roleChanged(): void {
     const { leadership } = this.leading;
     const { requests, reads, lease } = this.queues;
-    if (!leadership.softState(state)) return;
-    if (state.leader !== 0n) {
+    if (!leadership.roleChanged()) return;
+    if (leadership.leaderId !== 0n) {
       this.fitness.leaderKnown();
       reads.leaderChanged();
       this.historyWatch.leaderKnown();
@@ -146,7 +149,7 @@ export class Replica {
       requests.scheduleFlush();
     }
     lease.retry();
-    leadership.changed.notify(state.leader);
+    leadership.changed.notify(leadership.leaderId);
   }
 
   #termBegan(term: number): void {

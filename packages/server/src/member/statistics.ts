@@ -1,6 +1,6 @@
 // Counters for metrics, and the figures of /v2/stats/self and /v2/stats/leader.
 import { type Clock, hex64 } from '@quorate/base';
-import { Role } from '@quorate/raft';
+import type { RoleName } from '@quorate/raft';
 import type { FollowerStats, MemberCounters, SelfStats } from '../contracts/member-api.ts';
 import type { LessorCounters } from '../lease/lessor.ts';
 
@@ -108,7 +108,7 @@ export class Statistics {
     return [...this.#followers].map(([id, follower]) => follower.view(hex64(id)));
   }
 
-  self(role: Role, leaderId: bigint, leaderSinceMs: number): SelfStats {
+  self(role: RoleName, leaderId: bigint, leaderSinceMs: number): SelfStats {
     return {
       name: this.#name,
       id: hex64(this.#id),
@@ -122,15 +122,15 @@ export class Statistics {
   }
 }
 
-function stateName(role: Role): SelfStats['state'] {
+function stateName(role: RoleName): SelfStats['state'] {
   switch (role) {
-    case Role.leader:
+    case 'leader':
       return 'StateLeader';
-    case Role.candidate:
+    case 'candidate':
       return 'StateCandidate';
-    case Role.preCandidate:
+    case 'pre-candidate':
       return 'StatePreCandidate';
-    case Role.follower:
+    case 'follower':
       return 'StateFollower';
   }
 }

@@ -93,8 +93,7 @@ export const QUORUM_WAIT_MS = 500;
 export const STANDING_TIMEOUT_MS = 2000;
 
 assert(
-  STREAM_QUEUE_MESSAGES >= 2 * RAFT_LIMITS.maxInflightMessages &&
-    STREAM_QUEUE_BYTES >= 2 * RAFT_LIMITS.maxInflightBytes,
+  STREAM_QUEUE_MESSAGES >= 2 * RAFT_LIMITS.windowAppends && STREAM_QUEUE_BYTES >= 2 * RAFT_LIMITS.windowBytes,
   'the stream queue holds twice the messages that Raft may have in flight',
 );
 assert(

@@ -59,7 +59,7 @@ test('a fault that waits for a state change hits the member that makes it', asyn
   let leader: string | undefined;
   let hits = 0;
   for (const line of timeline) {
-    leader = /(m\d) +info raft node \w+ is the leader/.exec(line)?.[1] ?? leader;
+    leader = /(m\d) +info Raft state changed {"role":"leader"/.exec(line)?.[1] ?? leader;
     const target = /kill (m\d) .*\(elected\)/.exec(line)?.[1];
     if (target === undefined) continue;
     assert.equal(target, leader);

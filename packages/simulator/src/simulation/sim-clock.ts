@@ -10,6 +10,8 @@ export class SimClock implements Clock, EventOwner {
   busyUntilMs = 0;
   /** Local milliseconds in a millisecond of the world. */
   readonly rate: number;
+  /** The local time that it has spent standing still. */
+  pausedMs = 0;
   wallOffsetMs = 0;
   #latestOffsetMs = 0;
   readonly #scheduler: Scheduler;
@@ -64,6 +66,7 @@ export class SimClock implements Clock, EventOwner {
   /** From now on nothing happens on the machine for so long (world time), whatever else it is busy with. */
   standStill(durationMs: number): void {
     if (this.busyUntilMs > this.#scheduler.nowMs) coverageMark('two pauses overlap');
+    this.pausedMs += Math.max(0, this.#scheduler.nowMs + durationMs - this.worldMs) * this.rate;
     this.busyUntilMs = Math.max(this.busyUntilMs, this.#scheduler.nowMs + durationMs);
   }
 

@@ -1,6 +1,7 @@
 // Founds a cluster: derives the member IDs, the cluster ID and the first log entries from the initial member list. Each founder
 // does this by itself, in the server or in `etcdutl snapshot restore`, and all must get the same result.
 import { FatalError, hex64, utf8Bytes } from '@quorate/base';
+import { ConfChange, ConfChangeType, type Entry, EntryType } from '@quorate/proto';
 import { type ClusterMember, computeClusterId, encodeMember, newMember } from './cluster-member.ts';
 
 export interface FoundedCluster {
@@ -36,7 +37,11 @@ export function foundCluster(
   return { local, clusterId: computeClusterId(members.map((member) => member.id)), members };
 }
 
-/** The content of the first log entries: one addition per founder, with the member as its context. */
-export function foundingPeers(members: readonly ClusterMember[]): { id: bigint; context: Uint8Array }[] {
-  return members.map((member) => ({ id: member.id, context: utf8Bytes(encodeMember(member)) }));
+/** The first log entries: one addition per founder, with the member as its context. */
+export function foundingEntries(members: readonly ClusterMember[]): Entry[] {
+  return members.map((member, at) => {
+    const context = utf8Bytes(encodeMember(member));
+    const change = ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeID: member.id, context });
+    return { type: EntryType.EntryConfChange, term: 1, index: at + 1, data: ConfChange.encode(change) };
+  });
 }

@@ -1,9 +1,9 @@
 // The history and the log of a restored member: one addition for each member, all committed, and the snapshot that stands for them.
 import { type Disk, parentPath } from '@quorate/base';
-import { ConfChange, ConfChangeType, ConfState, type Entry, EntryType, WalMetadata } from '@quorate/proto';
+import { ConfState, WalMetadata } from '@quorate/proto';
 import { Snapshotter } from '../snap/index.ts';
 import { Wal, type WalOptions } from '../wal/index.ts';
-import { type FoundedCluster, foundingPeers } from './founding.ts';
+import { type FoundedCluster, foundingEntries } from './founding.ts';
 import type { History } from './history.ts';
 import { writeHistory } from './history-file.ts';
 
@@ -33,16 +33,12 @@ export function writeRestoredLog(
     history: { kind: 'restored', origin, id: undefined, ancestors, beganMs: 0 },
     originIndex: index,
   });
-  const entries = foundingPeers(members).map(({ id, context }, at): Entry => {
-    const change = ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeID: id, context });
-    return { type: EntryType.EntryConfChange, term, index: at + 1, data: ConfChange.encode(change) };
-  });
   const mark = { index, term, confState: ConfState.create({ voters: members.map(({ id }) => id) }) };
   new Snapshotter(disk, snapDir).save({ data: v2, metadata: mark });
   const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: local.id, clusterID: clusterId }));
   const wal = Wal.create(disk, walDir, metadata, options);
   try {
-    wal.save({ term, vote: members[0]?.id ?? 0n, commit: index }, entries);
+    wal.save({ term, vote: members[0]?.id ?? 0n, commit: index }, foundingEntries(members));
     wal.saveSnapshot(mark);
   } finally {
     wal.close();

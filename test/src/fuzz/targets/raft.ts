@@ -1,17 +1,15 @@
 // Messages that no correct peer sends, handed to a node: it may refuse them, but it keeps its invariants and lives.
 import assert from 'node:assert/strict';
-import { type Random, seededRandom } from '@quorate/base';
+import { FatalError, type Random, seededRandom } from '@quorate/base';
 import { ConfChange, DecodeError, RaftMessage } from '@quorate/proto';
 import {
-  ConfChangeError,
-  decodeConfChangeEntry,
+  ConfChangeType,
+  Consensus,
   type Entry,
   EntryType,
-  isFromPeer,
-  MemoryStorage,
   MessageType,
-  RawNode,
   type Snapshot,
+  type Stored,
 } from '@quorate/raft';
 import { accepts, type FuzzTarget } from '../target.ts';
 
@@ -45,95 +43,90 @@ const STORED = LOG.slice(COMPACTED);
 
 /** A node with a log, and the application around it. */
 class Subject {
-  readonly #storage = new MemoryStorage();
-  readonly #node: RawNode;
+  readonly #preVote: boolean;
+  #node: Consensus;
   /** Terms of committed entries, by index. */
   readonly #committedTerms = new Map<number, number>();
   #term = 0;
+  #nowMs = 0;
 
   constructor(preVote: boolean) {
-    this.#storage.applySnapshot(SNAPSHOT);
-    this.#storage.append(STORED);
-    this.#storage.setHardState({ term: 3, vote: 0n, commit: COMMITTED });
-    this.#node = new RawNode({
-      id: 1n,
-      electionTicks: 4,
-      heartbeatTicks: 1,
-      storage: this.#storage,
-      random: seededRandom(1),
-      applied: COMPACTED,
-      maxSizePerMessage: 64,
-      maxInflightMessages: 4,
-      maxUncommittedSize: 256,
-      checkQuorum: true,
-      preVote,
-    });
+    this.#preVote = preVote;
+    const hardState = { term: 3, vote: 0n, commit: COMMITTED };
+    this.#node = this.#start({ hardState, snapshot: SNAPSHOT.metadata, entries: STORED });
     this.#settle();
   }
 
+  #start(stored: Stored): Consensus {
+    return new Consensus({
+      id: 1n,
+      stored,
+      nowMs: this.#nowMs,
+      heartbeatMs: 1,
+      electionTimeoutMs: 4,
+      random: seededRandom(1),
+      limits: { appendBytes: 64, windowAppends: 4, backlogBytes: 256 },
+      preVote: this.#preVote,
+    });
+  }
+
   step(message: RaftMessage): void {
-    if (!isFromPeer(message, this.#node.id)) return;
-    this.#node.step(message);
+    this.#node.receive(message);
     this.#settle();
   }
 
   act(kind: number, count: number): void {
-    if (kind === 0) for (let tick = 0; tick <= count % 8; tick++) this.#node.tick();
+    this.#node.heartbeat();
+    const peer = VOTERS[count % 3] as bigint;
+    if (kind === 0) for (let tick = 0; tick <= count % 8; tick++) this.#node.beginTurn(++this.#nowMs);
     else if (kind === 1) this.#node.campaign();
-    else if (kind === 2) this.#node.propose(Buffer.alloc(count % 32));
-    else if (kind === 3) this.#node.readIndex(Buffer.from([count]));
-    else if (kind === 4) this.#node.reportUnreachable(VOTERS[count % 3] as bigint);
-    else if (kind === 5)
-      this.#node.reportSnapshot(VOTERS[count % 3] as bigint, count < 128 ? 'finished' : 'failed');
-    else if (kind === 6) this.#node.transferLeader(VOTERS[count % 3] as bigint);
-    else this.#node.forgetLeader();
+    else if (kind === 2)
+      this.#node.propose([{ type: EntryType.EntryNormal, data: Buffer.alloc(count % 32) }]);
+    else if (kind === 3) this.#node.read(Buffer.from([count]));
+    else if (kind === 4) this.#node.unreachable(peer);
+    else if (kind === 5) this.#node.snapshotEnded(peer, count < 128 ? 'delivered' : 'failed');
+    else if (kind === 6) this.#node.handOver(peer);
+    else this.#node.leaderExited();
     this.#settle();
   }
 
-  /** Does what the node wants done, as a server does. */
+  /** Carries out the effects, as a server does. */
   #settle(): void {
-    const node = this.#node;
-    while (node.hasReady()) {
-      const ready = node.ready();
-      if (ready.hardState !== undefined) this.#storage.setHardState(ready.hardState);
-      if (ready.snapshot !== undefined && ready.snapshot.metadata.index > 0) {
-        this.#storage.applySnapshot(ready.snapshot);
-        this.#committedTerms.clear();
-      }
-      this.#storage.append(ready.entries);
-      for (const entry of ready.committedEntries) this.#apply(entry);
-      for (const message of ready.messages) RaftMessage.encode(message);
-      node.advance(ready);
+    for (;;) {
+      const { write, committed, messages } = this.#node.endTurn();
+      for (const entry of committed) this.#apply(entry);
+      for (const message of messages) RaftMessage.encode(message);
+      if (write?.snapshot !== undefined)
+        this.#node = this.#start({ ...write, snapshot: write.snapshot.metadata });
+      else if (write !== undefined) this.#node.written();
+      else if (committed.length === 0) break;
     }
-    assert.ok(node.term >= this.#term, 'the term never decreases');
-    this.#term = node.term;
-    assert.ok(
-      node.applied <= node.committed && node.committed <= node.lastIndex,
-      'applied ≤ committed ≤ last',
-    );
-    for (const [index, term] of this.#committedTerms) {
-      if (index >= this.#storage.firstIndex()) {
-        assert.ok(this.#storage.term(index) === term, 'what is committed stays');
-      }
+    const { term, log } = this.#node;
+    assert.ok(term >= this.#term, 'the term never decreases');
+    this.#term = term;
+    assert.ok(log.committed <= log.last, 'committed ≤ last');
+    for (const [index, entryTerm] of this.#committedTerms) {
+      assert.ok(index <= log.committed, 'applied ≤ committed');
+      assert.ok(index < log.first || log.termAt(index) === entryTerm, 'what is committed stays');
     }
+    this.#node.replication();
   }
 
-  /** What operators see of it. Asked for at the end: what an input goes through is the end of a shorter one. */
-  describe(): void {
-    this.#node.status();
-  }
-
-  #apply(entry: Entry): void {
-    this.#committedTerms.set(entry.index, entry.term);
-    // A server ends when it cannot read a change that is committed; here it goes on without.
-    accepts(
-      () => {
-        const change = decodeConfChangeEntry(entry);
-        if (change !== undefined) this.#node.applyConfChange(change);
-      },
-      DecodeError,
-      ConfChangeError,
-    );
+  #apply({ type, index, term, data }: Entry): void {
+    this.#committedTerms.set(index, term);
+    if (type === EntryType.EntryNormal) {
+      this.#node.applied(index);
+      return;
+    }
+    // A server exits on a committed change that it cannot read, and refuses a demotion. Here both change nothing.
+    let change = ConfChange.create();
+    accepts(() => (change = ConfChange.decode(data)), DecodeError);
+    if (
+      change.type === ConfChangeType.ConfChangeAddLearnerNode &&
+      this.#node.confState.voters.includes(change.nodeID)
+    )
+      change.nodeID = 0n;
+    this.#node.appliedChange(index, change);
   }
 }
 
@@ -154,7 +147,6 @@ function converse(input: Buffer): void {
     let message = RaftMessage.create();
     if (accepts(() => (message = RaftMessage.decode(bytes)), DecodeError)) subject.step(message);
   }
-  subject.describe();
 }
 
 const ABSURD = [2 ** 31, 2 ** 53 - 1, 2 ** 53 - 2, 2 ** 40];
@@ -252,5 +244,13 @@ function generate(random: Random): Buffer {
 }
 
 export const targets: readonly FuzzTarget[] = [
-  { name: 'raft', run: converse, maxBytes: 2048, memoryBytes: 8 << 20, seeds: () => [], generate },
+  // A committed entry of an unknown type stops the member with a clear error.
+  {
+    name: 'raft',
+    run: (input) => void accepts(() => converse(input), FatalError),
+    maxBytes: 2048,
+    memoryBytes: 8 << 20,
+    seeds: () => [],
+    generate,
+  },
 ];

@@ -1,7 +1,6 @@
 // Finds the members to resync from when the store, which lists them, is damaged: the snapshot and the WAL list them too.
 import type { Clock, Disk } from '@quorate/base';
-import { ConfChangeType, WalMetadata } from '@quorate/proto';
-import { decodeConfChangeEntry } from '@quorate/raft';
+import { ConfChange, ConfChangeType, EntryType, WalMetadata } from '@quorate/proto';
 import { MemoryBackend, Snapshotter, Wal } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { DataPaths } from '../../datadir/data-dir.ts';
@@ -25,15 +24,13 @@ export function damageOrder(disk: Disk, clock: Clock, paths: DataPaths): ResyncO
   cluster.recover();
   const peers = new Map(cluster.members().map(({ id, peerURLs }) => [id, peerURLs]));
   for (const entry of contents.entries) {
-    const change = decodeConfChangeEntry(entry);
-    if (change === undefined) continue;
-    for (const { type, nodeID } of change.changes) {
-      if (type === ConfChangeType.ConfChangeRemoveNode) peers.delete(nodeID);
-      else {
-        // An update may have been rejected, so the earlier URLs stay as candidates.
-        const { peerURLs } = parseMemberContext(Buffer.from(change.context ?? []).toString()).member;
-        peers.set(nodeID, [...new Set([...peerURLs, ...(peers.get(nodeID) ?? [])])]);
-      }
+    if (entry.type !== EntryType.EntryConfChange) continue;
+    const { type, nodeID, context } = ConfChange.decode(entry.data);
+    if (type === ConfChangeType.ConfChangeRemoveNode) peers.delete(nodeID);
+    else {
+      // An update may have been rejected, so the earlier URLs stay as candidates.
+      const { peerURLs } = parseMemberContext(Buffer.from(context).toString()).member;
+      peers.set(nodeID, [...new Set([...peerURLs, ...(peers.get(nodeID) ?? [])])]);
     }
   }
   peers.delete(memberId);

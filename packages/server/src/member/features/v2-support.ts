@@ -2,7 +2,7 @@
 // restart, and its snapshots omit v2 keys. So a cluster can have v2 keys or such members, but not both.
 import { EtcdError, GrpcCode, hex64 } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
-import { type AppendFilter, type Entry, EntryType } from '@quorate/raft';
+import { type Entry, EntryType, type Options } from '@quorate/raft';
 import type { V2Store } from '@quorate/v2store';
 import { concernsBackendOnly, decodeEntry } from '../../apply/entry-decode.ts';
 import { ROLES_PATH, USERS_PATH } from '../../auth/v2/records.ts';
@@ -71,11 +71,11 @@ export function v2MustWait({
 /** Withholds entries for v2 keys from members without the v2 API, and from those that have yet to say what they run. */
 export function withholdV2Entries(
   softwareOf: (id: bigint) => PeerSoftware | undefined,
-): AppendFilter['firstWithheld'] {
-  return ({ id, match }, entries) => {
+): NonNullable<Options['firstWithheld']> {
+  return (id, acknowledged, entries) => {
     const software = softwareOf(id);
-    const mayCrash = software === undefined ? match === 0 : hasNoV2(software);
-    return mayCrash ? entries.findIndex(holdsKeyRequest) : -1;
+    const mayCrash = software === undefined ? acknowledged === 0 : hasNoV2(software);
+    return mayCrash ? entries.find(holdsKeyRequest)?.index : undefined;
   };
 }
 

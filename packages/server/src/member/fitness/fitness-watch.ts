@@ -106,14 +106,14 @@ export class FitnessWatch implements Fitness {
   }
 
   #watchSync(nowMs: number): void {
-    const { node, storage, settings } = this.#context;
+    const { node, settings } = this.#context;
     const { driver, loop } = this.#log;
     const isSlow = driver.stalledMs(nowMs) > settings.heartbeatIntervalMs;
-    const coversSync = (index: number): boolean => index > loop.appliedIndex && index >= storage.lastIndex();
+    const coversSync = (index: number): boolean => index > loop.appliedIndex && index >= node.log.handed;
     // A member that has not acknowledged its leader's first append is told no commit index, so the peers' reports count too.
     const isOutrun =
       isSlow &&
-      (coversSync(node.committed) ||
+      (coversSync(node.log.committed) ||
         this.#othersAreQuorum((id) => coversSync(this.#reportOf(id)?.appliedIndex ?? 0)));
     this.#syncTicks = isSlow ? this.#syncTicks + 1 : 0;
     this.#outrunTicks = isOutrun ? this.#outrunTicks + 1 : 0;

@@ -1,5 +1,5 @@
 // What this member can show of its committed entries, so that a peer can tell whether it has the same ones.
-import { EntryType, type MemoryStorage } from '@quorate/raft';
+import { EntryType, type LogView } from '@quorate/raft';
 import type { EntryIdentity, LogPosition } from '../../contracts/peer-report.ts';
 import { fingerprintOf } from '../../evidence/log-position.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
@@ -8,16 +8,15 @@ import type { ApplyLoop } from '../log/apply-loop.ts';
 const MAX_SKIPPED_ENTRIES = 64;
 
 export class CommittedLog {
-  readonly #storage: MemoryStorage;
+  readonly #log: LogView;
   readonly #loop: Pick<ApplyLoop, 'appliedIndex' | 'appliedTerm'>;
   /** The replay takes a while to get this far. */
   readonly #atStart: LogPosition;
 
-  constructor(storage: MemoryStorage, loop: Pick<ApplyLoop, 'appliedIndex' | 'appliedTerm'>) {
-    this.#storage = storage;
+  constructor(log: LogView, loop: Pick<ApplyLoop, 'appliedIndex' | 'appliedTerm'>) {
+    this.#log = log;
     this.#loop = loop;
-    const index = Math.min(storage.initialState().hardState.commit, storage.lastIndex());
-    this.#atStart = { index, term: index < storage.firstIndex() - 1 ? 0 : storage.term(index) };
+    this.#atStart = { index: log.committed, term: log.termAt(log.committed)! };
   }
 
   get position(): LogPosition {
@@ -25,18 +24,18 @@ export class CommittedLog {
     return index >= this.#atStart.index ? { index, term } : this.#atStart;
   }
 
-  /** The end of the stable log, committed or not. */
+  /** The end of what was written, committed or not. */
   get last(): LogPosition {
-    const index = this.#storage.lastIndex();
-    return { index, term: this.#storage.term(index) };
+    const index = this.#log.handed;
+    return { index, term: this.#log.termAt(index)! };
   }
 
   /** The newest committed request that is still in memory. */
   get lastRequest(): EntryIdentity | undefined {
-    const newest = Math.min(this.position.index, this.#storage.lastIndex());
-    const oldest = Math.max(this.#storage.firstIndex(), newest - MAX_SKIPPED_ENTRIES);
+    const newest = Math.min(this.position.index, this.#log.handed);
+    const oldest = Math.max(this.#log.first, newest - MAX_SKIPPED_ENTRIES);
     for (let index = newest; index >= oldest; index--) {
-      const { type, data } = this.#storage.entry(index);
+      const { type, data } = this.#log.entryAt(index)!;
       if (type === EntryType.EntryNormal && data.length > 0) return this.identityAt(index);
     }
     return undefined;
@@ -44,10 +43,9 @@ export class CommittedLog {
 
   /** Undefined unless the entry is committed and in memory. */
   identityAt(index: number): EntryIdentity | undefined {
-    const storage = this.#storage;
-    if (index < storage.firstIndex() || index > Math.min(this.position.index, storage.lastIndex()))
-      return undefined;
-    const { term, data } = storage.entry(index);
+    const log = this.#log;
+    if (index < log.first || index > Math.min(this.position.index, log.handed)) return undefined;
+    const { term, data } = log.entryAt(index)!;
     return { index, term, fingerprint: fingerprintOf(data) };
   }
 }

@@ -8,7 +8,7 @@ const MAX_HELD_MESSAGES = 64;
 
 const FROM_LEADER: ReadonlySet<number> = new Set([MessageType.MsgApp, MessageType.MsgHeartbeat]);
 
-export const ELECTION: ReadonlySet<number> = new Set([
+const ELECTION: ReadonlySet<number> = new Set([
   MessageType.MsgVote,
   MessageType.MsgPreVote,
   MessageType.MsgVoteResp,

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryStorage } from '@quorate/raft';
 import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';
 import { REPORT_POLL_MS } from '../limits.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
@@ -19,11 +18,10 @@ function setUp() {
     clock: { nowMs: () => nowMs, wallMs: () => nowMs },
     logger: { warn: (message: string) => warnings.push(message) },
     backend: { range: () => [] },
-    storage: new MemoryStorage(),
     history: { replaysFrom: () => {}, isFresh: () => false, doubt: {}, terms: { load: () => {} } },
     digests: { report: () => {}, compare: () => {}, received: () => {} },
     lifecycle: { isRunning: true },
-    node: {},
+    node: { log: { first: 1, last: 0, handed: 0, committed: 0, termAt: () => 0 }, setEligibility() {} },
     cluster: {
       localId: 1n,
       clusterId: 9n,

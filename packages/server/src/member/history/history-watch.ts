@@ -19,7 +19,7 @@ import {
 import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { CommittedLog } from './committed-log.ts';
-import { ELECTION, HeldMessages } from './held-messages.ts';
+import { HeldMessages } from './held-messages.ts';
 import { VoteGuard } from './vote-guard.ts';
 
 /** What responded to the last request at a member's peer URLs. */
@@ -64,7 +64,8 @@ export class HistoryWatch {
   #nextWarningMs = 0;
 
   constructor(context: MemberContext, loop: ApplyLoop, fail: (cause: unknown) => void) {
-    const { clock, storage, backend, history } = context;
+    const { clock, backend, history } = context;
+    const { log } = context.node;
     this.#context = context;
     this.#loop = loop;
     this.#fail = fail;
@@ -73,8 +74,9 @@ export class HistoryWatch {
     this.#startedBefore = storedMembers(backend).flatMap(({ id, clientURLs }) =>
       clientURLs.length > 0 ? [id] : [],
     );
-    this.committed = new CommittedLog(storage, loop);
+    this.committed = new CommittedLog(log, loop);
     this.#guard = new VoteGuard(context);
+    context.node.setEligibility({ mayElect: (last) => this.#guard.mayElect(last) });
     const { localId } = context.cluster;
     this.#hasDataAtStake =
       this.#startedBefore.includes(localId) && context.transport?.askReport !== undefined;
@@ -85,12 +87,9 @@ export class HistoryWatch {
     terms.load(history.current?.id, { index: context.snapshotIndex, term: context.snapshotTerm });
     // Ahead of the replay, because the first reports decide whether a leader may overwrite this log.
     for (let index = context.snapshotIndex + 1; index <= this.committed.position.index; index++)
-      terms.committed(storage.entry(index));
+      terms.committed(log.entryAt(index)!);
     this.#local = {
-      termAt: (index) =>
-        index < storage.firstIndex() || index > storage.lastIndex()
-          ? terms.termAt(index)
-          : storage.term(index),
+      termAt: (index) => (index < log.first || index > log.handed ? terms.termAt(index) : log.termAt(index)),
       termStarts: () => terms.all,
       identityAt: (index) => this.committed.identityAt(index),
       isVouchedFor: (started) =>
@@ -111,7 +110,7 @@ export class HistoryWatch {
       instance: this.#instance,
       uptimeMs: Math.floor(clock.nowMs() - this.#startedMs),
       history: history.current,
-      isFresh: history.isFresh(node.lastIndex),
+      isFresh: history.isFresh(node.log.last),
       isDeriving: history.isDeriving,
       hasRunBefore: this.#startedBefore.includes(cluster.localId),
       started: [...new Set([...this.#startedBefore, ...published])],
@@ -141,8 +140,7 @@ export class HistoryWatch {
   /** Whether a message may reach Raft now. If it must wait for a report, it is passed to `deliver` later. */
   screen(message: Message, deliver: (message: Message) => void): boolean {
     if (this.isForeign(message.from) || this.#held.holds(message, deliver)) return false;
-    if (message.type === MessageType.MsgSnap) return this.#mayOverwrite(message.from);
-    return !ELECTION.has(message.type) || this.#guard.allows(message);
+    return message.type !== MessageType.MsgSnap || this.#mayOverwrite(message.from);
   }
 
   /** Only the leader may be able to see a fork, and its silence does not say that there is none. It sends the snapshot again. */

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MessageType, newMessage } from '@quorate/raft';
 import { silentLogger } from '../../contracts/logger.ts';
 import { stoppedReport } from '../../contracts/peer-report.ts';
 import type { MemberContext } from '../member-parts.ts';
@@ -12,7 +11,7 @@ function setUp(doubt: number | undefined, transport?: unknown) {
   const guard = new VoteGuard({
     clock,
     logger: silentLogger,
-    storage: { lastIndex: () => 10, term: () => 2 },
+    node: { log: { end: { index: 10, term: 2 } } },
     history: { doubt: { index: doubt }, current: { id: 'history' } },
     transport,
     cluster: { localId: 1n, votingMembers: () => [1n, 2n, 3n].map((id) => ({ id })) },
@@ -20,8 +19,8 @@ function setUp(doubt: number | undefined, transport?: unknown) {
   return {
     guard,
     clock,
-    votesFor: (index: number) => guard.allows({ ...newMessage(MessageType.MsgVote, 1n), index, logTerm: 2 }),
-    mayWin: () => guard.allows(newMessage(MessageType.MsgVoteResp, 1n)),
+    votesFor: (index: number) => guard.mayElect({ index, term: 2 }),
+    mayWin: () => guard.mayElect({ index: 10, term: 2 }),
     hears: (id: bigint, last: number, committed = 1) =>
       guard.responded(id, {
         ...stoppedReport(id, 9n, undefined),

@@ -1,7 +1,6 @@
 // Keeps this member from electing a leader that lacks committed entries. Raft guarantees that by itself as long as no disk
 // forgets, and then this guard changes no result. It matters after a disk was reverted or a WAL was truncated.
 import { hex64 } from '@quorate/base';
-import { type Message, MessageType } from '@quorate/raft';
 import type { LogPosition, PeerReport } from '../../contracts/peer-report.ts';
 import { comparePositions, mayHold } from '../../evidence/log-position.ts';
 import { REJECTION_REPORT_INTERVAL_MS } from '../limits.ts';
@@ -12,7 +11,7 @@ export const TORN_TAIL_WAIT_MS = 60_000;
 
 type Context = Pick<
   MemberContext,
-  'clock' | 'logger' | 'cluster' | 'storage' | 'node' | 'history' | 'lifecycle' | 'transport'
+  'clock' | 'logger' | 'cluster' | 'node' | 'history' | 'lifecycle' | 'transport'
 >;
 
 export class VoteGuard {
@@ -49,19 +48,17 @@ export class VoteGuard {
   tick(): void {
     const { history, lifecycle, node } = this.#context;
     const { index } = history.doubt;
-    if (index !== undefined && lifecycle.isReady && node.committed >= index) history.doubt.clear();
+    if (index !== undefined && lifecycle.isReady && node.log.committed >= index) history.doubt.clear();
   }
 
-  /** Whether a request for a vote, or a granted vote, may reach Raft. */
-  allows(message: Message): boolean {
-    const { storage, clock, logger } = this.#context;
-    const isRequest = message.type === MessageType.MsgVote || message.type === MessageType.MsgPreVote;
-    if (!isRequest && message.reject) return true;
-    const own = { index: storage.lastIndex(), term: storage.term(storage.lastIndex()) };
+  /** Whether this member may support a candidate, including itself, whose log ends at `last`. */
+  mayElect(last: LogPosition): boolean {
+    const { node, cluster, clock, logger } = this.#context;
+    const voters = cluster.votingMembers();
+    // Nobody else could be elected.
+    if (voters.length === 1 && voters[0]?.id === cluster.localId) return true;
     // If this member's log is complete, Raft's own comparison is enough.
-    const reason =
-      this.#objection(own) &&
-      this.#objection(isRequest ? { index: message.index, term: message.logTerm } : own);
+    const reason = this.#objection(node.log.end) && this.#objection(last);
     if (reason === undefined) return true;
     if (clock.nowMs() >= this.#nextWarningMs) {
       this.#nextWarningMs = clock.nowMs() + REJECTION_REPORT_INTERVAL_MS;

@@ -36,8 +36,8 @@ export function assembleLeadership(
     diskWatch,
     tick(nowMs) {
       counters.heartbeatSendFailures += lateHeartbeats.tick(nowMs);
-      // A sole voter waits only for its own vote to be synced. An election timeout would just restart that wait.
-      if (!leadership.isSoleVoter || !node.awaitsVotes) node.tick();
+      node.beginTurn(context.clock.nowMs());
+      node.heartbeat();
       elections.campaignIfAlone();
       diskWatch.tick(nowMs);
       if (node.isLeader && room.isFull && nowMs >= nextFullTransferMs && fitness.othersHaveRoom) {

@@ -1,7 +1,7 @@
 // A leader that cannot write must not lead: its heartbeats would prevent the election of one that can. When its WAL sync
 // stalls, or stays slower than a follower's, it transfers leadership, and steps down if that fails.
 import { type Clock, hex64 } from '@quorate/base';
-import type { RawNode } from '@quorate/raft';
+import type { Consensus } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import {
@@ -14,7 +14,7 @@ import {
 import type { MemberSettings } from '../settings.ts';
 
 export interface DiskWatchOptions {
-  readonly node: RawNode;
+  readonly node: Consensus;
   readonly transport: PeerTransport | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -36,17 +36,20 @@ export class DiskWatch {
     this.#options = options;
   }
 
-  /** A sync has ended; `lastIndex` is the end of the log. */
-  synced(lastIndex: number): void {
+  /** A sync has ended. */
+  synced(): void {
     const { node, settings, averageSyncMs } = this.#options;
     this.#offered = false;
+    node.setEligibility({ mayLead: true });
     if (averageSyncMs() < SLOW_DISK_SHARE * settings.electionTimeoutMs || !node.isLeader) {
       this.#outrun = 0;
       return;
     }
     const isOutrun = node
-      .status()
-      .progress.some(({ id, isLearner, match }) => id !== node.id && !isLearner && match >= lastIndex);
+      .replication()
+      .some(
+        ({ id, isLearner, acknowledged }) => id !== node.id && !isLearner && acknowledged >= node.log.handed,
+      );
     this.#outrun = isOutrun ? this.#outrun + 1 : 0;
   }
 
@@ -64,7 +67,7 @@ export class DiskWatch {
         'local-member-id': hex64(node.id),
         'sync-took': `${Math.round(stalled)}ms`,
       });
-      node.stepDown();
+      node.setEligibility({ mayLead: false });
       return true;
     }
     if (stalled >= TRANSFER_AFTER_SHARE * settings.electionTimeoutMs) {
@@ -83,33 +86,25 @@ export class DiskWatch {
 
   #hasOtherVoters(): boolean {
     const { node } = this.#options;
-    return node.status().progress.some(({ id, isLearner }) => id !== node.id && !isLearner);
+    return node.replication().some(({ id, isLearner }) => id !== node.id && !isLearner);
   }
 
   /** Transfers to the connected voter with the longest log, preferring recently active ones. */
   #transferLeadership(message: string, syncMs: number): boolean {
     const { node, transport, logger } = this.#options;
-    let transferee:
-      | { readonly id: bigint; readonly match: number; readonly recentActive: boolean }
-      | undefined;
-    for (const candidate of node.status().progress) {
-      const { id, isLearner, match, recentActive } = candidate;
-      if (id === node.id || isLearner || transport?.activeSinceMs(id) === undefined) continue;
-      if (
-        transferee === undefined ||
-        (recentActive && !transferee.recentActive) ||
-        (recentActive === transferee.recentActive && match > transferee.match)
-      ) {
-        transferee = candidate;
-      }
-    }
+    const [transferee] = node
+      .replication()
+      .filter(
+        ({ id, isLearner }) => id !== node.id && !isLearner && transport?.activeSinceMs(id) !== undefined,
+      )
+      .sort((a, b) => Number(b.isResponding) - Number(a.isResponding) || b.acknowledged - a.acknowledged);
     if (transferee === undefined) return false;
     logger.warn(message, {
       'local-member-id': hex64(node.id),
       'transferee-member-id': hex64(transferee.id),
       'sync-took': `${Math.round(syncMs)}ms`,
     });
-    node.transferLeader(transferee.id);
+    node.handOver(transferee.id);
     return true;
   }
 }

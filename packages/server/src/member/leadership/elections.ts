@@ -1,6 +1,6 @@
 // Campaigns early when no other leader can exist, and transfers leadership at shutdown or on request.
 import { type Clock, errors, hex64, type Random } from '@quorate/base';
-import type { RawNode } from '@quorate/raft';
+import type { Consensus } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Cluster } from '../../membership/cluster.ts';
@@ -12,7 +12,7 @@ import type { MemberSettings } from '../settings.ts';
 import type { Leadership } from './leadership.ts';
 
 export interface ElectionsOptions {
-  readonly node: RawNode;
+  readonly node: Consensus;
   readonly driver: LogDriver;
   readonly loop: ApplyLoop;
   readonly leadership: Leadership;
@@ -66,7 +66,7 @@ export class Elections {
     logger.warn('leader is down; skipping the election timeout', {
       'leader-member-id': hex64(id),
     });
-    node.forgetLeader();
+    node.leaderExited();
     driver.pump();
     this.#campaignSoon(EARLY_CAMPAIGNS);
   }
@@ -74,12 +74,12 @@ export class Elections {
   /** The best transferee: of the connected voters with the longest log, the one connected longest. */
   transferee(excluded: readonly bigint[] = []): bigint | undefined {
     const { cluster, node, transport } = this.#options;
-    const candidates = node.status().progress.flatMap(({ id, isLearner, match }) => {
+    const candidates = node.replication().flatMap(({ id, isLearner, acknowledged }) => {
       const isEligible = id !== cluster.localId && !isLearner && !excluded.includes(id);
       const sinceMs = isEligible ? transport?.activeSinceMs(id) : undefined;
-      return sinceMs === undefined ? [] : [{ id, match, sinceMs }];
+      return sinceMs === undefined ? [] : [{ id, acknowledged, sinceMs }];
     });
-    return candidates.sort((a, b) => b.match - a.match || a.sinceMs - b.sinceMs)[0]?.id;
+    return candidates.sort((a, b) => b.acknowledged - a.acknowledged || a.sinceMs - b.sinceMs)[0]?.id;
   }
 
   /** Transfers leadership before a stop, to spare the others an election. Best effort. */
@@ -143,7 +143,8 @@ export class Elections {
   }
 
   #transfer(target: bigint): void {
-    this.#options.node.transferLeader(target);
+    this.#options.node.beginTurn(this.#options.clock.nowMs());
+    this.#options.node.handOver(target);
     this.#options.driver.pump();
   }
 
@@ -157,13 +158,8 @@ export class Elections {
     });
   }
 
-  /**
-   * Votes, including this member's own, count only once synced. That may take longer than the retry interval, so a running
-   * campaign is not restarted.
-   */
   #campaign(): void {
     const { node, driver } = this.#options;
-    if (node.awaitsVotes) return;
     node.campaign();
     driver.pump();
   }

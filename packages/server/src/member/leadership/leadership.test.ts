@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Role } from '@quorate/raft';
 import { Leadership, type LeadershipOptions } from './leadership.ts';
 
 test('the lessor is promoted once per term, not at each empty entry', () => {
-  const node = { isLeader: true, term: 4 };
+  const node = { isLeader: true, leader: 0n, term: 4 };
   let promotions = 0;
   const lessor = { promote: () => promotions++, demote() {} };
   const leadership = new Leadership({
@@ -19,7 +18,9 @@ test('the lessor is promoted once per term, not at each empty entry', () => {
     [3, 4, 4].map((term) => leadership.termBegan(term)),
     [false, true, false],
   );
-  leadership.softState({ leader: 0n, role: Role.follower });
+  node.isLeader = false;
+  leadership.roleChanged();
+  node.isLeader = true;
   node.term = 5;
   assert.deepEqual(
     [4, 5].map((term) => leadership.termBegan(term)),

@@ -1,6 +1,6 @@
 // Tracks the leader, promotes and demotes the lessor, and decides whether reads need a quorum.
 import { type Clock, type EtcdError, errors } from '@quorate/base';
-import { type ConfState, type RawNode, Role, type SoftState } from '@quorate/raft';
+import type { ConfState, Consensus } from '@quorate/raft';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import type { Cluster } from '../../membership/cluster.ts';
@@ -9,7 +9,7 @@ import type { MemberSettings } from '../settings.ts';
 import type { Counters } from '../statistics.ts';
 
 export interface LeadershipOptions {
-  readonly node: RawNode;
+  readonly node: Consensus;
   readonly cluster: Cluster;
   readonly lessor: Lessor;
   readonly clock: Clock;
@@ -45,30 +45,30 @@ export class Leadership {
   confState(state: ConfState): void {
     const { voters } = state;
     const { localId } = this.#options.cluster;
-    this.#isSoleVoter = voters.length === 1 && state.votersOutgoing.length === 0 && voters[0] === localId;
+    this.#isSoleVoter = voters.length === 1 && voters[0] === localId;
     this.#options.counters.isLearner = state.learners.includes(localId);
   }
 
-  /** Raft's soft state changed. @returns whether the leader changed, including to none */
-  softState(state: SoftState): boolean {
-    const { counters, lessor, clock } = this.#options;
-    const isNew = state.leader !== this.leaderId;
-    this.leaderId = state.leader;
-    counters.hasLeader = state.leader !== 0n;
-    counters.isLeader = state.role === Role.leader;
-    if (state.role !== Role.leader) {
+  /** The leader or this member's role has changed. @returns whether the leader changed, including to none */
+  roleChanged(): boolean {
+    const { node, counters, lessor, clock } = this.#options;
+    const isNew = node.leader !== this.leaderId;
+    this.leaderId = node.leader;
+    counters.hasLeader = node.leader !== 0n;
+    counters.isLeader = node.isLeader;
+    if (!node.isLeader) {
       this.#begunTerm = 0;
       lessor.demote();
     }
     if (!isNew) return false;
-    lessor.leaderChanged(state.leader);
+    lessor.leaderChanged(node.leader);
     this.leaderSinceMs = clock.wallMs();
-    if (state.leader !== 0n) counters.leaderChangesSeen++;
+    if (node.leader !== 0n) counters.leaderChangesSeen++;
     return true;
   }
 
   /**
-   * An empty entry was applied: the first of a term, or Raft's replacement for a rejected membership change.
+   * An empty entry was applied: the first of a term, or an older leader's replacement for a rejected membership change.
    * @returns whether it begins this member's term as leader
    */
   termBegan(term: number): boolean {
@@ -83,7 +83,9 @@ export class Leadership {
   /** The commit index, if this member leads as the only voter: reads then need no confirmation. */
   ownReadIndex(): number | undefined {
     const { node } = this.#options;
-    return this.#isSoleVoter && this.#begunTerm === node.term && node.isLeader ? node.committed : undefined;
+    return this.#isSoleVoter && this.#begunTerm === node.term && node.isLeader
+      ? node.log.committed
+      : undefined;
   }
 
   /** The most likely reason why a request timed out. */

@@ -3,7 +3,7 @@
 // memory.
 
 import { assert, type Clock } from '@quorate/base';
-import { type Entry, payloadsSize } from '@quorate/raft';
+import { type Entry, EntryType, payloadBytes } from '@quorate/raft';
 import type { Steps } from '../../apply/large-deletes.ts';
 import { APPLY_SLICE_MS, ENTRY_OVERHEAD_BYTES, STORE_POLL_MS } from '../limits.ts';
 
@@ -75,10 +75,7 @@ export class ApplyLoop {
     if (!this.#running && !this.#scheduled) this.#slice(APPLY_SLICE_MS);
   }
 
-  /**
-   * Applies all queued entries, ignoring the time slice and the backend's lag: a membership change must be in effect before
-   * Raft continues.
-   */
+  /** Applies all queued entries, ignoring the time slice and the backend's lag. */
   drain(): void {
     if (!this.#running) this.#slice(Number.POSITIVE_INFINITY);
   }
@@ -163,6 +160,10 @@ export class ApplyLoop {
   };
 }
 
+export function changesMembership(entries: readonly Entry[]): boolean {
+  return entries.some(({ type }) => type !== EntryType.EntryNormal);
+}
+
 function memoryOf(entries: readonly Entry[]): number {
-  return payloadsSize(entries) + entries.length * ENTRY_OVERHEAD_BYTES;
+  return payloadBytes(entries) + entries.length * ENTRY_OVERHEAD_BYTES;
 }

@@ -4,8 +4,8 @@ import type { ConfState, Entry } from '@quorate/raft';
 import { MAX_UNCOMMITTED_BYTES, SLOW_DISK_SYNC_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { Proposal } from '../requests/pending.ts';
-import { ApplyLoop } from './apply-loop.ts';
-import { changesMembership, LogDriver, type LogDriverHooks } from './log-driver.ts';
+import { ApplyLoop, changesMembership } from './apply-loop.ts';
+import { LogDriver, type LogDriverHooks } from './log-driver.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
 import { type MembershipListener, StateMachine, type StateMachineHooks } from './state-machine.ts';
 
@@ -28,15 +28,14 @@ export interface Log {
 }
 
 export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
-  const { node, storage, counters, observer } = context;
+  const { node, counters, observer } = context;
   const snapshots: SnapshotKeeper = new SnapshotKeeper({
     ...context,
     record: async (mark) => {
       await context.history.saveTerms();
       return new Promise((resolve) => driver.recordSnapshot(mark, resolve));
     },
-    confState: storage.initialState().confState,
-    followers: () => node.status().progress,
+    confState: node.confState,
     onSaved: (durationMs) => {
       counters.snapshotsSaved++;
       observer?.snapshotSaved(durationMs);
@@ -52,7 +51,7 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
       committed: (entries) => {
         counters.proposalsCommitted = (entries[entries.length - 1] as Entry).index;
         loop.push(entries);
-        // Raft must not send or count votes until a committed membership change is in effect.
+        // A member cannot campaign until a committed membership change is in effect, so that does not wait for a time slice.
         if (!loop.isIdle && changesMembership(entries)) loop.drain();
       },
       snapshot: (snapshot) => {
@@ -73,7 +72,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
     listener: hooks.membership,
     hooks: {
       ...hooks,
-      applyConfChange: (change) => node.applyConfChange(change),
+      applyConfChange: (index, change) => node.appliedChange(index, change),
       voters: () => snapshots.confState.voters,
       confState: (state) => {
         hooks.confState(state);
@@ -103,6 +102,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
       prepare: ({ data, index }) => index <= kv.consistentIndex || entryPasswords.prepare(data, index),
       isStoreBehind: () => backend.pendingBytes > MAX_UNCOMMITTED_BYTES || snapshots.isBehind,
       progressed: (entries, durationMs) => {
+        node.applied(loop.appliedIndex);
         counters.proposalsApplied = loop.appliedIndex;
         observer?.applied(durationMs, entries);
         if (durationMs > settings.warningApplyDurationMs) {

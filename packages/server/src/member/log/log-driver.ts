@@ -1,38 +1,33 @@
-// Processes Raft's `Ready`s. Entries and hard state are synced to the WAL before a follower sends its responses, and an entry
-// is synced before it is applied. A leader sends its messages in parallel with its own write (Raft thesis, 10.2.1).
-import { assert, type Clock, coverageMark } from '@quorate/base';
+// Runs the turns of the Raft core and carries out their effects: it sends messages, writes the WAL and passes on committed entries.
+// The core decides what must wait for the disk, so no effect of a turn waits for another.
+import { type Clock, coverageMark, FatalError, type Timer } from '@quorate/base';
 import {
+  type ConfirmedRead,
+  type Consensus,
   type Entry,
-  EntryType,
-  type HardState,
-  type MemoryStorage,
-  NO_NODE,
-  type RawNode,
-  type ReadState,
-  type Ready,
-  Role,
+  type Message,
+  MessageType,
+  type RoleName,
   type Snapshot,
-  type SoftState,
+  type Write,
 } from '@quorate/raft';
 import type { Wal, WalSnapshotRecord } from '@quorate/storage';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { COMMIT_SAVE_DELAY_MS } from '../limits.ts';
-import { CommitNotifier } from './commit-notifier.ts';
 import { SyncPolicy } from './sync-policy.ts';
 
 export interface LogDriverHooks {
-  /** Leader or role changed. */
-  softState(state: SoftState): void;
-  /** Read indices were confirmed. */
-  readStates(states: readonly ReadState[]): void;
+  /** The leader or this member's role has changed. */
+  roleChanged(): void;
+  readsConfirmed(reads: readonly ConfirmedRead[]): void;
   /** Entries were committed; called in log order. */
   committed(entries: readonly Entry[]): void;
   /** Persists a snapshot from the leader. @throws FatalError */
   snapshot(snapshot: Snapshot): void;
   /** The snapshot is recorded in the WAL and the driver has stopped: the member must restart from it. */
   replaced(): void;
-  /** A sync has ended, all entries up to `lastIndex` are in the log. */
-  synced(durationMs: number, lastIndex: number): void;
+  /** A sync has ended. */
+  synced(): void;
   /** An asynchronous sync has finished, so the queued requests can be proposed. */
   resumed(): void;
   /** The log cannot be written: nothing may be acknowledged any more. */
@@ -40,8 +35,7 @@ export interface LogDriverHooks {
 }
 
 export interface LogDriverOptions {
-  readonly node: RawNode;
-  readonly storage: MemoryStorage;
+  readonly node: Consensus;
   readonly wal: Wal;
   readonly clock: Clock;
   readonly transport: PeerTransport | undefined;
@@ -51,44 +45,36 @@ export interface LogDriverOptions {
 }
 
 export class LogDriver {
-  readonly node: RawNode;
-  readonly storage: MemoryStorage;
+  readonly #node: Consensus;
   readonly #wal: Wal;
   readonly #clock: Clock;
   readonly #transport: PeerTransport | undefined;
   readonly #hooks: LogDriverHooks;
   readonly #inlineLimitMs: number;
   readonly #policy = new SyncPolicy();
-  readonly #commitNotifier: CommitNotifier;
-  /** A commit index that is not in the log yet; it is not worth a write of its own. */
-  #unsavedHardState: HardState | undefined;
-  #reportedLeader = NO_NODE;
-  #reportedRole: Role = Role.follower;
-  /** Whether the current Ready's messages were sent in parallel with its write. */
-  #messagesSent = false;
+  /** WAL writes that wait for the current sync: at most one of the core, and one snapshot record. */
+  readonly #waiting: (() => void)[] = [];
+  /** The commit index in the WAL, synced or not. */
+  #savedCommit: number;
+  #reportedLeader = 0n;
+  #reportedRole: RoleName = 'follower';
+  #wake: { readonly atMs: number; readonly timer: Timer } | undefined;
   #syncingSinceMs = 0;
   #pumping = false;
-  /** A write of the commit index is scheduled. */
-  #commitTimer = false;
+  /** The core may have had input since its last turn. */
+  #needsTurn = false;
+  #isCommitSaveScheduled = false;
   #syncing = false;
   #stopped = false;
-  /** A snapshot that is to be recorded after the current sync. */
-  #dueSnapshot: (() => void) | undefined;
 
   constructor(options: LogDriverOptions) {
-    this.node = options.node;
-    this.storage = options.storage;
+    this.#node = options.node;
     this.#wal = options.wal;
     this.#clock = options.clock;
     this.#transport = options.transport;
     this.#hooks = options.hooks;
     this.#inlineLimitMs = options.inlineLimitMs ?? Number.POSITIVE_INFINITY;
-    this.#commitNotifier = new CommitNotifier(options);
-  }
-
-  /** A follower waits for `index` to be committed, and is notified without delay. */
-  followerAwaits(id: bigint, index: number): void {
-    this.#commitNotifier.followerAwaits(id, index);
+    this.#savedCommit = options.node.synced.commit;
   }
 
   /** Whether a sync is under way: proposals wait, so that they make one batch. */
@@ -106,17 +92,23 @@ export class LogDriver {
     return this.#policy.averageMs;
   }
 
-  /** Processes Readys until none is left or an asynchronous sync starts. Nested calls return at once. */
+  /** Runs turns until the core has no new input. A nested call only asks for another turn. */
   pump(): void {
+    this.#needsTurn = true;
     if (this.#pumping || this.#stopped) return;
     this.#pumping = true;
     try {
-      if (this.#syncing || !this.#policy.inline) {
-        this.#relay();
-        this.#applyStable();
+      this.#node.beginTurn(this.#clock.nowMs());
+      while (this.#needsTurn && !this.#stopped) {
+        let committed = this.#turn();
+        // After an inline sync, a follower acknowledges before it spends time on applying.
+        if (this.#needsTurn && !this.#stopped) committed = committed.concat(this.#turn());
+        if (committed.length === 0 || this.#stopped) continue;
+        this.#hooks.committed(committed);
       }
-      while (!this.#syncing && !this.#stopped && this.node.hasReady()) this.#turn(this.node.ready());
-      if (!this.#stopped) this.#commitNotifier.pumped();
+    } catch (error) {
+      if (!(error instanceof FatalError)) throw error;
+      this.#fail(error);
     } finally {
       this.#pumping = false;
     }
@@ -127,76 +119,118 @@ export class LogDriver {
    * `done` learns whether the record is durable. It is not if the driver has stopped or failed.
    */
   recordSnapshot(mark: WalSnapshotRecord, done: (isDurable: boolean) => void): void {
-    assert(this.#dueSnapshot === undefined, 'one snapshot is recorded at a time');
     if (this.#syncing) {
-      this.#dueSnapshot = () => this.recordSnapshot(mark, done);
+      this.#waiting.push(() => this.recordSnapshot(mark, done));
       return;
     }
     // A restart ignores snapshots beyond the commit index.
     this.saveCommit();
-    const write = (): void => this.#wal.appendSnapshot(mark);
     if (this.#stopped) done(false);
-    else this.#persist(write, done);
+    else this.#persist(() => this.#wal.appendSnapshot(mark), done);
   }
 
-  /** Persists a commit index that no later batch has carried. */
+  /** Writes a commit index that no later batch has carried. */
   saveCommit(): void {
-    const state = this.#unsavedHardState;
-    if (state === undefined || this.#syncing || this.#stopped) return;
-    this.#unsavedHardState = undefined;
+    const { log, synced } = this.#node;
+    const commit = Math.min(log.committed, log.durable);
+    if (commit <= this.#savedCommit || this.#syncing || this.#stopped) return;
+    this.#savedCommit = commit;
     try {
-      this.#wal.save(state, []);
+      this.#wal.save({ ...synced, commit }, []);
     } catch (error) {
       this.#fail(error);
     }
   }
+
+  /** Runs no more turns. */
+  stop(): void {
+    this.#stopped = true;
+    this.#wake?.timer.cancel();
+  }
+
+  /** @returns the entries to apply */
+  #turn(): readonly Entry[] {
+    this.#needsTurn = false;
+    const { messages, reads, write, committed, wakeAtMs } = this.#node.endTurn();
+    this.#wakeAt(wakeAtMs);
+    this.#reportRole();
+    if (messages.length > 0)
+      this.#transport?.send(messages, messages.every(isEmptyAppend) ? 'after-answers' : 'now');
+    if (reads.length > 0) {
+      this.#needsTurn = true;
+      this.#hooks.readsConfirmed(reads);
+    }
+    if (write !== undefined) this.#store(write);
+    return committed;
+  }
+
+  #wakeAt(atMs: number): void {
+    if (atMs >= (this.#wake?.atMs ?? Number.POSITIVE_INFINITY)) return;
+    this.#wake?.timer.cancel();
+    const timer = this.#clock.setTimer(Math.max(0, Math.ceil(atMs - this.#clock.nowMs())), () => {
+      this.#wake = undefined;
+      this.pump();
+    });
+    this.#wake = { atMs, timer };
+  }
+
+  #reportRole(): void {
+    const { leader, role } = this.#node;
+    if (leader === this.#reportedLeader && role === this.#reportedRole) return;
+    this.#reportedLeader = leader;
+    this.#reportedRole = role;
+    this.#needsTurn = true;
+    this.#hooks.roleChanged();
+  }
+
+  #store(write: Write): void {
+    const { snapshot, entries, hardState, needsSync } = write;
+    if (this.#stopped) return;
+    if (!needsSync) {
+      this.#node.written();
+      this.#saveCommitSoon();
+    } else if (this.#syncing) {
+      coverageMark('a batch waits for the sync of a snapshot record');
+      this.#waiting.push(() => this.#store(write));
+    } else if (snapshot !== undefined) this.#install(snapshot, hardState);
+    else {
+      this.#savedCommit = hardState.commit;
+      this.#persist(() => this.#wal.save(hardState, entries), this.#written);
+    }
+  }
+
+  readonly #written = (isDurable: boolean): void => {
+    if (!isDurable) return;
+    this.#node.written();
+    this.#needsTurn = true;
+  };
 
   /**
    * Under load the next batch carries the commit index. Otherwise it is written shortly afterwards, because tools that read the
    * WAL, and --force-new-cluster, trust entries only up to the commit index.
    */
   #saveCommitSoon(): void {
-    if (this.#commitTimer || this.#unsavedHardState === undefined) return;
-    this.#commitTimer = true;
+    if (this.#isCommitSaveScheduled) return;
+    this.#isCommitSaveScheduled = true;
     this.#clock.setTimer(COMMIT_SAVE_DELAY_MS, () => {
-      this.#commitTimer = false;
+      this.#isCommitSaveScheduled = false;
       this.saveCommit();
     });
   }
 
-  /** Processes no more Readys. */
-  stop(): void {
-    this.#stopped = true;
-    this.#commitNotifier.stop();
-  }
-
-  #turn(ready: Ready): void {
-    this.#reportSoftState();
-    if (ready.readStates.length > 0) this.#hooks.readStates(ready.readStates);
-    this.#messagesSent = this.#reportedRole === Role.leader;
-    if (this.#messagesSent && ready.messages.length > 0) this.#transport?.send(ready.messages, 'now');
-    if (this.#messagesSent && ready.entries.length > 0) this.#commitNotifier.batchSent();
-    if (ready.hardState !== undefined) this.#unsavedHardState = ready.hardState;
-    if (ready.snapshot !== undefined && ready.snapshot.metadata.index > 0) {
-      this.#takeSnapshot(ready.snapshot, ready.entries);
+  /** The snapshot becomes valid with the commit index that follows it. */
+  #install(snapshot: Snapshot, hardState: Write['hardState']): void {
+    coverageMark('a snapshot from the leader is recorded in the WAL');
+    try {
+      this.#hooks.snapshot(snapshot);
+      this.#wal.save(hardState, []);
+      this.#wal.sync();
+    } catch (error) {
+      this.#fail(error);
       return;
     }
-    // A removed member never votes again. If the remaining member crashed and forgot that the removal was committed, it would
-    // wait for that vote forever. So the commit index is synced before a membership change is applied.
-    if (ready.entries.length === 0 && !ready.mustSync && !changesMembership(ready.committedEntries)) {
-      this.#finish(ready);
-      this.#saveCommitSoon();
-      return;
-    }
-    const hardState = this.#unsavedHardState;
-    this.#unsavedHardState = undefined;
-    const write = (): void => {
-      this.#wal.save(hardState, ready.entries);
-      this.storage.append(ready.entries);
-    };
-    this.#persist(write, (isDurable) => {
-      if (isDurable && !this.#stopped) this.#finish(ready);
-    });
+    this.stop();
+    this.#hooks.replaced();
   }
 
   /** Writes to the WAL and syncs it. `done` runs at once after an inline sync, and otherwise later. */
@@ -213,92 +247,29 @@ export class LogDriver {
       this.#syncing = true;
       this.#syncingSinceMs = this.#clock.nowMs();
     } catch (error) {
-      this.#syncing = false;
       this.#fail(error);
       done(false);
     }
   }
 
-  /** A leader's messages, a follower's requests, and the report of a new role do not wait for a slow sync. */
-  #relay(): void {
-    this.#reportSoftState();
-    const urgent = this.node.takeUrgent();
-    if (urgent === undefined) return;
-    if (urgent.messages.length > 0) this.#transport?.send(urgent.messages, 'now');
-    if (urgent.readStates.length > 0) this.#hooks.readStates(urgent.readStates);
-  }
-
-  /**
-   * A batch usually commits just after the sync of the next one has begun. Through a Ready it would wait for that sync and
-   * one more, which on a slow disk doubles the latency of a write.
-   */
-  #applyStable(): void {
-    this.#reportSoftState();
-    const stable = this.#stopped ? undefined : this.node.takeStableCommitted();
-    if (stable === undefined) return;
-    this.#unsavedHardState = stable.hardState;
-    this.#hooks.committed(stable.entries);
-    this.node.reportApplied(stable.entries);
-    this.#saveCommitSoon();
-  }
-
-  #reportSoftState(): void {
-    const { leader, role } = this.node;
-    if (leader === this.#reportedLeader && role === this.#reportedRole) return;
-    this.#reportedLeader = leader;
-    this.#reportedRole = role;
-    this.#hooks.softState({ leader, role });
-  }
-
   #observe(): void {
     this.#policy.observe(this.#wal.lastSyncMs);
-    this.#hooks.synced(this.#wal.lastSyncMs, this.storage.lastIndex());
-  }
-
-  /**
-   * The entries that follow the snapshot in the same Ready are written with it: the hard state may mark them committed, and the
-   * WAL may hold uncommitted entries at their indexes. The commit index that validates the snapshot is written first. Otherwise
-   * a torn write could leave entries after an invalid snapshot, which is a gap in the log.
-   */
-  #takeSnapshot(snapshot: Snapshot, entries: readonly Entry[]): void {
-    const hardState = this.#unsavedHardState;
-    assert(hardState !== undefined, 'a snapshot moves the commit index');
-    coverageMark('a snapshot from the leader is recorded in the WAL');
-    try {
-      this.#hooks.snapshot(snapshot);
-      this.#wal.save({ ...hardState, commit: snapshot.metadata.index }, []);
-      this.#wal.save(hardState, entries);
-      this.#wal.sync();
-    } catch (error) {
-      this.#fail(error);
-      return;
-    }
-    this.#stopped = true;
-    this.#hooks.replaced();
+    this.#hooks.synced();
   }
 
   #synced(error: unknown, done: (isDurable: boolean) => void): void {
-    assert(this.#syncing, 'a sync ends once');
     this.#syncing = false;
+    this.#node.beginTurn(this.#clock.nowMs());
     if (error === undefined) this.#observe();
     else this.#fail(error);
     done(error === undefined);
-    // Also after a failure, so that its caller does not hang.
-    const record = this.#dueSnapshot;
-    this.#dueSnapshot = undefined;
-    record?.();
+    // Also after a failure, so that their callers do not hang.
+    for (const write of this.#waiting.splice(0)) write();
     if (error !== undefined) return;
     // Before the next sync starts: other members' entries may keep this one syncing without a pause.
     this.#hooks.resumed();
     this.pump();
-    if (!this.#syncing) this.#saveCommitSoon();
-  }
-
-  // Called once the Ready's entries and hard state are durable.
-  #finish(ready: Ready): void {
-    if (!this.#messagesSent && ready.messages.length > 0) this.#transport?.send(ready.messages, 'now');
-    if (ready.committedEntries.length > 0) this.#hooks.committed(ready.committedEntries);
-    this.node.advance();
+    if (!this.#syncing && this.#node.log.committed > this.#savedCommit) this.#saveCommitSoon();
   }
 
   #fail(error: unknown): void {
@@ -307,10 +278,7 @@ export class LogDriver {
   }
 }
 
-/** Whether the entries include a membership change. */
-export function changesMembership(committed: readonly Entry[]): boolean {
-  for (let at = 0; at < committed.length; at++) {
-    if ((committed[at] as Entry).type !== EntryType.EntryNormal) return true;
-  }
-  return false;
+/** It usually only announces the commit index, which is less urgent than the responses to the leader's own clients. */
+function isEmptyAppend({ type, entries }: Message): boolean {
+  return type === MessageType.MsgApp && entries.length === 0;
 }

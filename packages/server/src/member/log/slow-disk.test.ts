@@ -101,6 +101,6 @@ test("a follower's requests do not wait for its next sync, but its acknowledgeme
   await put('c', followers[0]);
   assert.deepEqual(sent.splice(0), [MessageType.MsgReadIndex]);
   await endSync(followers[0]);
-  assert.deepEqual(sent, [MessageType.MsgAppResp, MessageType.MsgProp]);
+  assert.deepEqual(sent, [MessageType.MsgProp, MessageType.MsgAppResp]);
   await release();
 });

@@ -1,7 +1,7 @@
 // Takes snapshots of the v2 store and the membership, so that the log can be compacted. The key-value store is not included:
 // the backend commits the snapshot's index, or a later one, before the snapshot is recorded.
-import { assert, type Clock, emptyBytes } from '@quorate/base';
-import { type ConfState, type MemoryStorage, ProgressState, type Snapshot } from '@quorate/raft';
+import { assert, type Clock } from '@quorate/base';
+import type { ConfState, Consensus, Snapshot } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal, WalSnapshotRecord } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { Logger } from '../../contracts/logger.ts';
@@ -25,7 +25,7 @@ export interface SnapshotKeeperOptions {
   readonly v2: V2Store;
   readonly backend: Backend;
   readonly kv: MvccStore;
-  readonly storage: MemoryStorage;
+  readonly node: Consensus;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
   /** Records a durable snapshot file in the WAL, so that a restart begins with it. False if the log has stopped. */
@@ -33,12 +33,6 @@ export interface SnapshotKeeperOptions {
   readonly settings: MemberSettings;
   readonly snapshotIndex: number;
   readonly confState: ConfState;
-  /** The followers' progress; empty unless this member leads. */
-  readonly followers: () => readonly {
-    readonly id: bigint;
-    readonly state: ProgressState;
-    readonly match: number;
-  }[];
   readonly onSaved: (durationMs: number) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -172,16 +166,15 @@ export class SnapshotKeeper {
     });
     if (this.#stopped) return;
     if (!(await this.#options.record({ index, term, confState })) || this.#stopped) return;
-    this.#releaseLog(index, confState, job.sizeBytes);
+    this.#releaseLog(index, job.sizeBytes);
     const durationMs = clock.nowMs() - startedMs;
     logger.info('saved snapshot', { 'snapshot-index': index });
     this.#options.onSaved(durationMs);
   }
 
   /** Frees the entries and files that a recorded snapshot has made obsolete. */
-  #releaseLog(index: number, confState: ConfState, sizeBytes: number): void {
+  #releaseLog(index: number, sizeBytes: number): void {
     const { wal, snapshotter } = this.#options;
-    this.#markSnapshot(index, confState);
     this.#snapshotIndex = index;
     this.#lastBytes = sizeBytes;
     wal.releaseTo(index);
@@ -197,25 +190,18 @@ export class SnapshotKeeper {
    */
   #isLogHeld(): boolean {
     const nowMs = this.#options.clock.nowMs();
-    const followers = this.#options.followers();
+    const followers = this.#options.node.replication();
     for (const [id, untilMs] of this.#resuming) {
       const follower = followers.find((one) => one.id === id);
-      if (nowMs >= untilMs || follower === undefined || follower.state === ProgressState.replicate)
-        this.#resuming.delete(id);
+      if (nowMs >= untilMs || follower === undefined || follower.isStreaming) this.#resuming.delete(id);
     }
     if (this.#bytesSinceCompaction > LOG_HOLD_BYTES) return false;
-    return this.#resuming.size > 0 || followers.some(({ state }) => state === ProgressState.snapshot);
-  }
-
-  /** Raft needs only the position: a follower is sent the state of that moment, not this one. */
-  #markSnapshot(index: number, confState: ConfState): void {
-    const { storage } = this.#options;
-    if (index !== storage.snapshot()?.metadata.index) storage.createSnapshot(index, confState, emptyBytes);
+    return this.#resuming.size > 0 || followers.some(({ awaitsSnapshot }) => awaitsSnapshot);
   }
 
   /** Between snapshots, frees the entries before the catch-up window. A leader keeps those that any member still lacks. */
   #maybeTrim(index: number): void {
-    const { storage, settings, followers } = this.#options;
+    const { node, settings } = this.#options;
     const last = this.#lastTrim;
     const bytes = this.#bytesSinceCompaction;
     if (
@@ -224,32 +210,28 @@ export class SnapshotKeeper {
     )
       return;
     this.#lastTrim = { index, bytes };
-    // Raft does not know yet that the newest entries are applied, so they stay.
-    const matches = followers().map(({ match }) => match);
-    const compactIndex = Math.min(last.index, this.#compactIndex(index), ...matches);
-    if (compactIndex < storage.firstIndex()) return;
-    this.#markSnapshot(index, this.#confState);
-    storage.compact(compactIndex);
+    const held = node.replication().map(({ acknowledged }) => acknowledged);
+    node.discardThrough(Math.min(last.index, this.#compactIndex(index), ...held));
   }
 
   #compactLog(index: number): void {
-    const { storage, logger } = this.#options;
+    const { node, logger } = this.#options;
     this.#bytesSinceCompaction = 0;
     this.#lastTrim.bytes = 0;
     const compactIndex = this.#compactIndex(index);
-    if (compactIndex < storage.firstIndex()) return;
-    storage.compact(compactIndex);
+    if (compactIndex < node.log.first) return;
+    node.discardThrough(compactIndex);
     logger.info('compacted Raft logs', { 'compact-index': compactIndex });
   }
 
   /** Some entries stay for followers that lag a little, as many as are asked for and fit. */
   #compactIndex(index: number): number {
-    const { storage, settings } = this.#options;
-    const oldest = Math.max(index - settings.snapshotCatchupEntries, storage.firstIndex() - 1);
+    const { node, settings } = this.#options;
+    const oldest = Math.max(index - settings.snapshotCatchupEntries, node.log.first - 1);
     let bytes = 0;
     let keepFrom = index;
     while (keepFrom > oldest) {
-      bytes += storage.entry(keepFrom).data.length;
+      bytes += node.log.entryAt(keepFrom)!.data.length;
       if (bytes > CATCH_UP_BYTES) break;
       keepFrom--;
     }

@@ -1,7 +1,7 @@
 // Applies one committed entry to the replicated state, and responds to the request that proposed it. Entries at or below the
 // backend's consistent index are replayed only to the v2 store and the membership.
 
-import { coverageMark, EtcdError, errors, FatalError, GrpcCode, hex64, utf8Text } from '@quorate/base';
+import { coverageMark, EtcdError, errors, FatalError, hex64, utf8Text } from '@quorate/base';
 import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import type { Backend, MvccStore } from '@quorate/storage';
@@ -20,7 +20,7 @@ import type { Proposal } from '../requests/pending.ts';
 
 export interface StateMachineHooks {
   /** Applies a membership change to Raft. */
-  applyConfChange(change: ConfChange): ConfState;
+  applyConfChange(index: number, change: ConfChange): ConfState;
   /** The voters as of the last applied entry. */
   voters(): readonly bigint[];
   /** The configuration changed. */
@@ -55,11 +55,6 @@ export interface StateMachineOptions {
 }
 
 type Outcome<Kind> = Extract<ApplyOutcome, { kind: Kind }>;
-
-const anotherChangePending = new EtcdError(
-  GrpcCode.Unavailable,
-  'etcdserver: another membership change is in progress',
-);
 
 export class StateMachine {
   readonly #kv: MvccStore;
@@ -104,7 +99,7 @@ export class StateMachine {
     switch (entry.type) {
       case EntryType.EntryNormal:
         if (entry.data.length === 0) {
-          this.#applyEmpty(entry, proposal);
+          this.#hooks.termBegan(entry.term);
           return;
         }
         if (proposal === undefined) return this.#applyBytes(entry, isNew);
@@ -117,15 +112,6 @@ export class StateMachine {
           `log entry ${entry.index} has a type that this version does not support (${entry.type})`,
         );
     }
-  }
-
-  #applyEmpty(entry: Entry, proposal: Proposal | undefined): void {
-    // Raft puts an empty entry in the place of a membership change that it cannot accept now.
-    if (proposal !== undefined) {
-      fail(proposal.sink, anotherChangePending);
-      return;
-    }
-    this.#hooks.termBegan(entry.term);
   }
 
   #applyBytes(entry: Entry, isNew: boolean): Steps | undefined {
@@ -254,11 +240,11 @@ export class StateMachine {
     const refusal = this.#cluster.refusal(change, this.#hooks.voters());
     if (refusal !== undefined) {
       // Raft must learn that the change is no longer pending; node ID 0 means no change.
-      this.#hooks.applyConfChange({ ...change, nodeID: 0n });
+      this.#hooks.applyConfChange(entry.index, { ...change, nodeID: 0n });
       fail(owner?.sink, refusal);
       return;
     }
-    const confState = this.#hooks.applyConfChange(change);
+    const confState = this.#hooks.applyConfChange(entry.index, change);
     this.#hooks.confState(confState);
     this.#changeMembers(change, isNew);
     if (owner?.sink === undefined) return;

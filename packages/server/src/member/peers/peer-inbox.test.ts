@@ -5,6 +5,7 @@ import { EntryType, type Message, MessageType, newEntry, newMessage } from '@quo
 import { FOLLOWERS_RETRY_MS, MAX_UNAPPLIED_BYTES, MAX_WAITING_REQUEST_BYTES } from '../limits.ts';
 import type { MemberParts } from '../member-parts.ts';
 import { TestClock } from '../testing/test-clock.ts';
+import { testCore } from '../testing/test-core.ts';
 import { type InboxTarget, PeerInbox } from './peer-inbox.ts';
 
 const context = {
@@ -14,42 +15,54 @@ const context = {
 };
 
 test('entries from peers are dropped while unapplied entries exceed the memory limit', () => {
-  const taken: number[] = [];
-  const node = { id: 1n, leader: 1n, lastIndex: 7, step: ({ type }: Message) => void taken.push(type) };
+  const node = testCore({ voters: [1n, 2n] });
   const loop = { waitingBytes: 0 };
   const replica = {
     historyWatch: { screen: () => true, isForeign: () => false },
     lifecycle: { isOver: false },
     queues: { requests: { scheduleFlush() {} } },
-    log: { loop, driver: { followerAwaits() {} } },
+    log: { loop },
     context,
   };
-  const inbox = new PeerInbox({ node } as unknown as MemberParts, replica as unknown as InboxTarget);
-  const { MsgApp, MsgHeartbeat, MsgProp } = MessageType;
-  const receive = (): number[] => {
-    for (const type of [MsgApp, MsgHeartbeat, MsgProp]) {
-      const entries = type === MsgHeartbeat ? [] : [newEntry(EntryType.EntryNormal, new Uint8Array())];
-      inbox.step({ ...newMessage(type, 1n), from: 2n, entries });
-    }
-    inbox.step({ ...newMessage(MsgApp, 1n), from: 2n });
-    return taken.splice(0);
+  const inbox = new PeerInbox(
+    { node, clock: new TestClock() } as unknown as MemberParts,
+    replica as unknown as InboxTarget,
+  );
+  const { MsgApp, MsgHeartbeat, MsgHeartbeatResp, MsgProp } = MessageType;
+  const receive = () => {
+    const { index, term } = node.log.end;
+    const entries = [{ ...newEntry(EntryType.EntryNormal, new Uint8Array()), index: index + 1, term }];
+    inbox.step({ ...newMessage(MsgApp, 1n), from: 2n, term, index, logTerm: term, entries });
+    inbox.step({ ...newMessage(MsgHeartbeat, 1n), from: 2n, term });
+    inbox.step({ ...newMessage(MsgProp, 1n), from: 3n, entries });
+    inbox.step({ ...newMessage(MsgApp, 1n), from: 2n, term, index, logTerm: term, commit: index });
+    assert.equal(node.log.committed, index, 'an empty append always counts');
+    const sent = node.endTurn().messages.map(({ type }) => type);
+    return [node.log.last - index, sent.filter((type) => type !== MessageType.MsgAppResp)];
   };
-  assert.deepEqual(receive(), [MsgApp, MsgHeartbeat, MsgProp, MsgApp]);
+  assert.deepEqual(receive(), [1, [MsgHeartbeatResp, MsgProp]]);
   loop.waitingBytes = MAX_UNAPPLIED_BYTES + 1;
-  assert.deepEqual(receive(), [MsgHeartbeat, MsgApp]);
+  assert.deepEqual(receive(), [0, [MsgHeartbeatResp]]);
   loop.waitingBytes = 0;
-  assert.deepEqual(receive(), [MsgApp, MsgHeartbeat, MsgProp, MsgApp]);
+  assert.deepEqual(receive(), [1, [MsgHeartbeatResp, MsgProp]]);
 });
 
 test('a proposal that Go etcd forwards to a deposed leader waits for the next leader', async () => {
   const taken: bigint[] = [];
-  const node = { id: 1n, leader: 0n, step: ({ from }: Message) => void taken.push(from) };
+  const node = {
+    id: 1n,
+    leader: 0n,
+    obstacle() {},
+    beginTurn() {},
+    setEligibility() {},
+    receive: ({ from }: Message) => void taken.push(from),
+  };
   const clock = new TestClock();
   const replica = {
     historyWatch: { screen: () => true, isForeign: () => false },
     lifecycle: { isOver: false },
     queues: { requests: { scheduleFlush() {} } },
-    log: { loop: { waitingBytes: 0 }, driver: { followerAwaits() {} } },
+    log: { loop: { waitingBytes: 0 } },
     context: {
       ...context,
       transport: { softwareOf: (id: bigint) => ({ version: '3.7.4', isOurs: id !== 2n }) },

@@ -1,6 +1,6 @@
 // Receives Raft messages and the transport's reports about peers.
 import { coverageMark, hex64, tunable } from '@quorate/base';
-import { type Message, MessageType, type RawNode } from '@quorate/raft';
+import { type Consensus, type Message, MessageType } from '@quorate/raft';
 import { UnusableData } from '../../contracts/healing.ts';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
@@ -16,8 +16,8 @@ import {
   MAX_WAITING_REQUESTS,
   PACED_UNAPPLIED_BYTES,
 } from '../limits.ts';
+import { changesMembership } from '../log/apply-loop.ts';
 import type { Log } from '../log/assemble.ts';
-import { changesMembership } from '../log/log-driver.ts';
 import type { MemberContext, MemberParts } from '../member-parts.ts';
 import type { Requests } from '../requests/requests.ts';
 import type { Shutdown } from '../shutdown.ts';
@@ -46,7 +46,7 @@ export interface InboxTarget {
 
 export class PeerInbox implements PeerReceiver {
   readonly #parts: MemberParts;
-  readonly #node: RawNode;
+  readonly #node: Consensus;
   readonly #replica: InboxTarget;
   readonly #messages: PeerMessages;
   readonly #pacer: ProposalPacer;
@@ -95,15 +95,12 @@ export class PeerInbox implements PeerReceiver {
       if (this.#node.isLeader && this.#node.term === message.term) this.#accept({ ...message, term: 0 });
       return;
     }
-    // Dropped, or the log would grow at the cluster's pace until memory or disk space runs out. The leader sends them again.
-    if (bringsEntries(message) && (log.loop.waitingBytes > MAX_UNAPPLIED_BYTES || context.room.isExhausted))
-      return;
-    const lastIndex = this.#node.lastIndex;
+    // Otherwise the log would grow at the cluster's pace until memory or disk space runs out. The leader sends them again.
+    const mayAppend = log.loop.waitingBytes <= MAX_UNAPPLIED_BYTES && !context.room.isExhausted;
+    if (message.type === MessageType.MsgProp && !mayAppend) return;
+    this.#node.setEligibility({ mayAppend });
     this.#messages.step(message);
     if (message.type === MessageType.MsgHeartbeat) this.#checkLog(message);
-    // A client of that follower waits.
-    if (message.type === MessageType.MsgProp && this.#node.lastIndex > lastIndex)
-      log.driver.followerAwaits(message.from, this.#node.lastIndex);
     queues.requests.scheduleFlush();
   }
 
@@ -116,8 +113,9 @@ export class PeerInbox implements PeerReceiver {
    */
   #mustWait({ from, entries }: Message): boolean {
     if (this.#waiting.some(({ message }) => message.from === from)) return true;
-    const isBusy = this.#node.isChangingMembership || this.#replica.log.loop.isMidEntry;
-    if (this.#node.isTransferring || (isBusy && changesMembership(entries))) return true;
+    const obstacle = this.#node.obstacle('change');
+    const isBusy = obstacle === 'change-pending' || this.#replica.log.loop.isMidEntry;
+    if (obstacle === 'transferring' || (isBusy && changesMembership(entries))) return true;
     return this.#node.leader === 0n && this.#replica.context.transport?.softwareOf(from)?.isOurs === false;
   }
 
@@ -128,7 +126,7 @@ export class PeerInbox implements PeerReceiver {
   #checkLog({ from, term, commit }: Message): void {
     const { node, clock, settings } = this.#parts;
     if (from !== node.leader || term !== node.term) return;
-    if (commit <= node.lastIndex) {
+    if (commit <= node.log.last) {
       this.#logLostSinceMs = undefined;
       return;
     }
@@ -142,7 +140,7 @@ export class PeerInbox implements PeerReceiver {
     this.reportFailure(
       new UnusableData(
         'reverted',
-        `the log has lost entries: member ${hex64(node.id)} acknowledged index ${commit}, but its log ends at ${node.lastIndex}. ` +
+        `the log has lost entries: member ${hex64(node.id)} acknowledged index ${commit}, but its log ends at ${node.log.last}. ` +
           `Its data was wiped or rolled back. ${replacementAdvice(node.id)}`,
       ),
     );
@@ -175,8 +173,8 @@ export class PeerInbox implements PeerReceiver {
 
   takesSnapshots(): boolean {
     const { lifecycle, context } = this.#replica;
-    if (this.#node.hasPendingSnapshot) coverageMark('a snapshot arrives while another is pending');
-    return lifecycle.isRunning && !this.#node.hasPendingSnapshot && !context.room.isFull;
+    if (this.#node.isInstallingSnapshot) coverageMark('a snapshot arrives while another is pending');
+    return lifecycle.isRunning && !this.#node.isInstallingSnapshot && !context.room.isFull;
   }
 
   isRemoved(id: bigint): boolean {
@@ -194,12 +192,12 @@ export class PeerInbox implements PeerReceiver {
   }
 
   reportUnreachable(id: bigint): void {
-    this.#node.reportUnreachable(id);
+    this.#node.unreachable(id);
     this.#replica.queues.requests.scheduleFlush();
   }
 
   reportSnapshot(id: bigint, succeeded: boolean): void {
-    this.#node.reportSnapshot(id, succeeded ? 'finished' : 'failed');
+    this.#node.snapshotEnded(id, succeeded ? 'delivered' : 'failed');
     if (succeeded) this.#replica.log.snapshots.snapshotSent(id);
     this.#replica.queues.requests.scheduleFlush();
   }
@@ -215,7 +213,7 @@ export class PeerInbox implements PeerReceiver {
   peerReachable(id: bigint): void {
     if (!this.#replica.lifecycle.isRunning) return;
     this.#replica.context.contact.peerReachable(id);
-    this.#node.reportReachable(id);
+    this.#node.reachable(id);
     this.#replica.leading.elections.peerReachable(id);
     this.#replica.queues.requests.scheduleFlush();
   }
@@ -234,9 +232,4 @@ export class PeerInbox implements PeerReceiver {
   reportFailure(cause: unknown): void {
     this.#replica.shutdown.fail(cause);
   }
-}
-
-/** Whether the log would grow by a message. */
-function bringsEntries({ type, entries }: Message): boolean {
-  return entries.length > 0 && (type === MessageType.MsgApp || type === MessageType.MsgProp);
 }

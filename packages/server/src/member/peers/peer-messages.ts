@@ -3,14 +3,11 @@ import { type Clock, FatalError, hex64, utf8Text } from '@quorate/base';
 import { ConfChange, DecodeError } from '@quorate/proto';
 import {
   ConfChangeType,
+  type Consensus,
   type Entry,
   EntryType,
-  INVALID_MESSAGE,
-  isFromPeer,
-  LOCAL_MESSAGE,
   type Message,
   MessageType,
-  type RawNode,
 } from '@quorate/raft';
 import { decodeEntry } from '../../apply/entry-decode.ts';
 import { toLogOp } from '../../apply/internal-op.ts';
@@ -20,7 +17,7 @@ import { holdsKeyRequest } from '../features/v2-support.ts';
 import { REJECTION_REPORT_INTERVAL_MS } from '../limits.ts';
 
 export interface PeerMessagesOptions {
-  readonly node: RawNode;
+  readonly node: Consensus;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Whether entries for v2 keys may be proposed. */
@@ -38,16 +35,21 @@ export class PeerMessages {
 
   /** Hands a message to raft. */
   step(message: Message): void {
-    const { node, acceptsV2 } = this.#options;
-    const isAcceptable =
-      isFromPeer(message, node.id) &&
-      (message.type !== MessageType.MsgProp ||
-        (message.entries.every(isApplicable) && (acceptsV2() || !message.entries.some(holdsKeyRequest))));
-    const refusal = isAcceptable ? node.step(message) : INVALID_MESSAGE;
-    if (refusal === INVALID_MESSAGE || refusal === LOCAL_MESSAGE) this.#report(message);
+    const { node, clock, acceptsV2 } = this.#options;
+    const { type, entries } = message;
+    if (
+      type === MessageType.MsgProp &&
+      !(entries.every(isApplicable) && (acceptsV2() || !entries.some(holdsKeyRequest)))
+    ) {
+      this.#report(message, 'the proposal cannot be applied');
+      return;
+    }
+    node.beginTurn(clock.nowMs());
+    const problem = node.receive(message);
+    if (problem?.kind === 'invalid') this.#report(message, problem.reason);
   }
 
-  #report(message: Message): void {
+  #report(message: Message, reason: string): void {
     const { clock, logger } = this.#options;
     this.#refused++;
     const nowMs = clock.nowMs();
@@ -57,6 +59,7 @@ export class PeerMessages {
       from: hex64(message.from),
       type: message.type,
       term: message.term,
+      reason,
       'refused-so-far': this.#refused,
     });
   }

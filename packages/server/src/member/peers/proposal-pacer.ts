@@ -1,7 +1,7 @@
 // Holds forwarded proposals back while the leader's apply lags. A follower bounds its writes by its own apply, so a flood at a
 // faster follower would otherwise build a backlog here, which the leader's own clients would have to wait for.
 import { type Clock, coverageMark } from '@quorate/base';
-import { type Message, payloadsSize } from '@quorate/raft';
+import { type Message, payloadBytes } from '@quorate/raft';
 import { MAX_WAITING_REQUEST_BYTES, MAX_WAITING_REQUESTS, PACED_RETRY_MS } from '../limits.ts';
 
 export interface PacerHooks {
@@ -30,7 +30,7 @@ export class ProposalPacer {
     }
     coverageMark('a lagging leader holds forwarded proposals');
     this.#held.push(message);
-    this.#heldBytes += payloadsSize(message.entries);
+    this.#heldBytes += payloadBytes(message.entries);
     // Go etcd keeps sending, and dropping its proposals would be worse than the backlog.
     if (this.#held.length > MAX_WAITING_REQUESTS || this.#heldBytes > MAX_WAITING_REQUEST_BYTES)
       this.#release();

@@ -45,8 +45,6 @@ export function assembleRequests(
       v2MustWait: () => context.node.isLeader && v2MustWait(context),
       v2Rejection: () => v2Rejection(context),
       isHeld: () => fitness.holdsProposals,
-      leaderChecksTerm: () =>
-        transport?.softwareOf(node.leader)?.capabilities?.includes('term-bound-proposals') === true,
       claimDisk: (costBytes) =>
         costBytes === 0 ? !room.isExhausted : !fitness.isQuorumFull && room.claim(costBytes),
       failed: () => {
@@ -56,7 +54,7 @@ export function assembleRequests(
   });
   const reads: ReadBarriers = new ReadBarriers(cluster.localId, clock, settings.requestTimeoutMs, {
     ownReadIndex: () => leadership.ownReadIndex(),
-    requestReadIndex: (readContext) => node.readIndex(readContext),
+    requestReadIndex: (readContext) => node.read(readContext),
     appliedIndex: () => loop.appliedIndex,
     settled: () => lease.leadershipSettled(),
   });

@@ -1,7 +1,7 @@
 // Membership requests: what must hold before one is proposed, and the conf change it becomes.
 import { type Clock, errors, FatalError, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
-import { ConfChangeType, type RawNode } from '@quorate/raft';
+import { ConfChangeType, type Consensus } from '@quorate/raft';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Cluster } from '../../membership/cluster.ts';
@@ -19,7 +19,7 @@ export function isMembershipOp(op: { readonly kind: string }): op is MembershipO
 
 export interface MembershipChangesOptions {
   readonly cluster: Cluster;
-  readonly node: RawNode;
+  readonly node: Consensus;
   readonly transport: PeerTransport | undefined;
   readonly clock: Clock;
   readonly settings: Pick<MemberSettings, 'strictReconfigCheck'>;
@@ -27,7 +27,7 @@ export interface MembershipChangesOptions {
 
 export class MembershipChanges {
   readonly #cluster: Cluster;
-  readonly #node: RawNode;
+  readonly #node: Consensus;
   readonly #transport: PeerTransport | undefined;
   readonly #clock: Clock;
   readonly #strict: boolean;
@@ -114,11 +114,15 @@ export class MembershipChanges {
   }
 
   #checkProgress(id: bigint): void {
-    const { progress } = this.#node.status();
+    const progress = this.#node.replication();
     if (progress.length === 0) throw errors.notLeader;
     const learner = progress.find((member) => member.id === id);
     const leader = progress.find((member) => member.id === this.#node.id);
-    if (learner !== undefined && leader !== undefined && learner.match < leader.match * LEARNER_READY_SHARE) {
+    if (
+      learner !== undefined &&
+      leader !== undefined &&
+      learner.acknowledged < leader.acknowledged * LEARNER_READY_SHARE
+    ) {
       throw errors.learnerNotReady;
     }
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type EtcdError, errors, seededRandom } from '@quorate/base';
-import type { Entry, RawNode } from '@quorate/raft';
+import type { Entry } from '@quorate/raft';
 import { InternalErrors, internalError } from '../../contracts/internal-errors.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
@@ -16,7 +16,7 @@ function setUp(node: object, unappliedBytes: () => number): Proposals {
   return new Proposals({
     clock: new TestClock(),
     random: seededRandom(1),
-    node: node as RawNode,
+    node: { log: { committed: 7 }, obstacle() {}, ...node },
     memberId: 1n,
     quota: { fits: () => true },
     alarms: { noSpace: false },
@@ -27,7 +27,6 @@ function setUp(node: object, unappliedBytes: () => number): Proposals {
       appliedIndex: () => 7,
       unappliedBytes,
       isHeld: () => false,
-      leaderChecksTerm: () => false,
       claimDisk: () => true,
       failed() {},
     },
@@ -37,7 +36,14 @@ function setUp(node: object, unappliedBytes: () => number): Proposals {
 test('nothing is proposed while unapplied entries exceed the memory limit', () => {
   let unappliedBytes = MAX_UNAPPLIED_BYTES + 1;
   let proposed = 0;
-  const node = { leader: 2n, committed: 7, term: 1, proposeEntries: () => void proposed++ };
+  const node = {
+    leader: 2n,
+    term: 1,
+    propose: () => {
+      proposed++;
+      return { kind: 'forwarded' };
+    },
+  };
   const proposals = setUp(node, () => unappliedBytes);
   proposals.add(putOp('a', '1'), NO_SINK, 0);
   assert.equal(proposals.flush(), false);
@@ -53,9 +59,11 @@ test('a replaced proposal is proposed again only once another entry is committed
   const node = {
     isLeader: true,
     leader: 1n,
-    committed: 7,
-    proposeEntries(entries: Entry[]) {
-      for (const entry of entries) Object.assign(entry, { term: log.term, index: ++log.last });
+
+    propose(entries: Entry[]) {
+      const firstIndex = log.last + 1;
+      log.last += entries.length;
+      return { kind: 'appended', term: log.term, firstIndex };
     },
   };
   const proposals = setUp(node, () => 0);
@@ -78,8 +86,11 @@ test('a replaced proposal is proposed again only once another entry is committed
 
 test('a request that cannot be encoded fails alone, but one of the member crashes it', () => {
   const batches: number[] = [];
-  const proposeEntries = (entries: Entry[]): void => void batches.push(entries.length);
-  const proposals = setUp({ leader: 2n, committed: 7, term: 1, proposeEntries }, () => 0);
+  const propose = (entries: Entry[]) => {
+    batches.push(entries.length);
+    return { kind: 'forwarded' };
+  };
+  const proposals = setUp({ leader: 2n, term: 1, propose }, () => 0);
   const request = { revision: Number.NaN, physical: false };
   const broken: RaftOp = { kind: 'compaction', request, raw: undefined, requester: undefined };
   const told: EtcdError[] = [];

@@ -2,7 +2,7 @@
 
 import { type Clock, coverageMark, EtcdError, errors, type Random } from '@quorate/base';
 import { ConfChange, DowngradeInfoSetRequest } from '@quorate/proto';
-import { type Entry, EntryType, newEntry, type RawNode } from '@quorate/raft';
+import { type Consensus, type Entry, EntryType, newEntry } from '@quorate/raft';
 import type { Alarms } from '../../apply/alarms.ts';
 import type { InternalOp, LogOp } from '../../apply/internal-op.ts';
 import { isCapped, leaseGrantCost, putCost, type Quota, txnCost } from '../../apply/quota.ts';
@@ -29,7 +29,7 @@ import { encodeV2Entry } from './v2-entry.ts';
 export interface ProposalsOptions {
   readonly clock: Clock;
   readonly random: Random;
-  readonly node: RawNode;
+  readonly node: Consensus;
   readonly memberId: bigint;
   readonly lessor: Lessor;
   readonly quota: Quota;
@@ -59,8 +59,6 @@ export interface ProposalHooks {
   v2MustWait(): boolean;
   /** Whether nothing may be proposed now, because it would probably get no response. */
   isHeld(): boolean;
-  /** Whether the leader appends a forwarded proposal only in the term that it names. */
-  leaderChecksTerm(): boolean;
   /** Whether the disk has room for an entry that adds this much data, or for one that adds none. */
   claimDisk(costBytes: number): boolean;
   /** A request was refused, failed or timed out. */
@@ -80,7 +78,7 @@ class InternalSink implements ResultSink {
 
 export class Proposals {
   readonly #options: ProposalsOptions;
-  readonly #node: RawNode;
+  readonly #node: Consensus;
   readonly #hooks: ProposalHooks;
   readonly #ids: RequestIds;
   /** Not proposed yet, oldest first. */
@@ -158,14 +156,14 @@ export class Proposals {
     this.#requeue(this.#retried);
     const queue = this.#queue;
     if (queue.length === 0 || this.#node.leader === 0n || this.#hooks.isHeld()) return false;
-    if (this.#node.committed - this.#hooks.appliedIndex() > MAX_APPLY_LAG_ENTRIES) return false;
+    if (this.#node.log.committed - this.#hooks.appliedIndex() > MAX_APPLY_LAG_ENTRIES) return false;
     if (this.#hooks.unappliedBytes() > MAX_UNAPPLIED_BYTES) return false;
     if (this.#pending.length + MAX_BATCH_ENTRIES > MAX_PENDING_PROPOSALS) return false;
     const proposals: Proposal[] = [];
     const entries: Entry[] = [];
     let bytes = 0;
     let taken = 0;
-    let isChanging = this.#node.isChangingMembership;
+    let isChanging = this.#node.obstacle('change') === 'change-pending';
     while (taken < queue.length && entries.length < MAX_BATCH_ENTRIES && bytes < MAX_BATCH_BYTES) {
       const proposal = queue[taken] as Proposal;
       // Once committed, a membership change forces everything before it to be applied in one go.
@@ -182,7 +180,7 @@ export class Proposals {
         proposal.sink?.failed(errors.leaderChanged);
         continue;
       }
-      // Raft takes one membership change at a time, and would replace this one by an empty entry.
+      // Raft takes one membership change at a time, and would refuse the whole batch.
       if (isChanging && isMembershipOp(proposal.op)) {
         this.#postponed.push(proposal);
         continue;
@@ -285,16 +283,16 @@ export class Proposals {
   }
 
   #propose(proposals: Proposal[], entries: Entry[]): boolean {
-    const termBound = !this.#node.isLeader && this.#hooks.leaderChecksTerm();
-    if (this.#node.proposeEntries(entries, { termBound }) !== undefined) {
+    const result = this.#node.propose(entries);
+    if (result.kind === 'refused') {
       // A leadership transfer is in progress, or too much is uncommitted: they stay queued until their deadlines.
       this.#queue = [...proposals, ...this.#queue];
       return false;
     }
-    if (!this.#node.isLeader) {
+    if (result.kind === 'forwarded') {
       for (const proposal of proposals) {
         proposal.term = this.#node.term;
-        proposal.isTermBound = termBound;
+        proposal.isTermBound = result.isTermBound;
         this.#forwarded.set(proposal.id, proposal);
         proposal.sink?.proposed?.();
       }
@@ -302,9 +300,8 @@ export class Proposals {
     }
     for (let at = 0; at < proposals.length; at++) {
       const proposal = proposals[at] as Proposal;
-      const entry = entries[at] as Entry;
-      proposal.index = entry.index;
-      proposal.term = entry.term;
+      proposal.index = result.firstIndex + at;
+      proposal.term = result.term;
       this.#pending.add(proposal, this.#replacedBound);
       proposal.sink?.proposed?.();
     }

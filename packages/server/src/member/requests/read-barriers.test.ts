@@ -27,9 +27,9 @@ test('a read index response from before a restart confirms nothing', async () =>
   assert.equal(asked.length, 2);
   assert.equal(new Set(asked.map(latin1Key)).size, 2);
   // The leader was slow, and responds to the request from before the restart.
-  after.confirm([{ index: 7, requestContext: asked[0] as Uint8Array }]);
+  after.confirm([{ index: 7, context: asked[0] as Uint8Array }]);
   assert.equal(ready, 0);
-  after.confirm([{ index: 9, requestContext: asked[1] as Uint8Array }]);
+  after.confirm([{ index: 9, context: asked[1] as Uint8Array }]);
   assert.equal(ready, 1);
 });
 
@@ -50,7 +50,7 @@ test('a retried read index request has a new context, and a response to either c
     await clock.advance(READ_INDEX_RETRY_MS);
     reads.tick();
     assert.equal(new Set(asked.map(latin1Key)).size, 2);
-    reads.confirm([{ index: 7, requestContext: asked[answered] as Uint8Array }]);
+    reads.confirm([{ index: 7, context: asked[answered] as Uint8Array }]);
     assert.equal(ready, answered + 1);
   }
 });

@@ -2,7 +2,7 @@
 // applied. All reads of a turn share one read index. A leader that is the only voter needs no confirmation, because no other
 // member can commit.
 import { type Clock, equalBytes, errors } from '@quorate/base';
-import type { ReadState } from '@quorate/raft';
+import type { ConfirmedRead } from '@quorate/raft';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import { MAX_QUEUED_READS, READ_INDEX_RETRY_MS } from '../limits.ts';
@@ -118,11 +118,11 @@ export class ReadBarriers {
   }
 
   /** Raft confirmed read indices. */
-  confirm(states: readonly ReadState[]): void {
+  confirm(states: readonly ConfirmedRead[]): void {
     const requested = this.#requested;
     if (requested === undefined) return;
     for (const state of states) {
-      if (!requested.contexts.some((context) => equalBytes(state.requestContext, context))) continue;
+      if (!requested.contexts.some((context) => equalBytes(state.context, context))) continue;
       this.#requested = undefined;
       this.#confirmedAt(state.index, requested);
       this.flush();

@@ -1,6 +1,7 @@
 // Accepts requests. Those of one event loop turn are handled together, in one flush at its end.
 
 import { type Clock, EtcdError, errors } from '@quorate/base';
+import type { Consensus } from '@quorate/raft';
 import type { MvccStore } from '@quorate/storage';
 import type { InternalOp } from '../../apply/internal-op.ts';
 import type {
@@ -24,6 +25,7 @@ import type { Proposals } from './proposals.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
 export interface RequestsOptions extends RefusalState {
+  readonly node: Consensus;
   readonly clock: Clock;
   readonly lifecycle: Lifecycle;
   readonly proposals: Proposals;
@@ -121,6 +123,7 @@ export class Requests {
     this.#flushScheduled = false;
     this.deliverRejections();
     if (this.#lifecycle.isOver) return;
+    this.#options.node.beginTurn(this.#clock.nowMs());
     // Reads first: they need not wait for this turn's sync.
     this.#reads.flush();
     if (!this.#driver.isSyncing) this.#options.room.check(this.#turnMs);

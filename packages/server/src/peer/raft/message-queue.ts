@@ -1,9 +1,9 @@
 // A queue of outgoing messages, bounded by count and by payload size.
 import { BoundedQueue } from '@quorate/base';
-import { type Message, payloadsSize } from '@quorate/raft';
+import { type Message, payloadBytes } from '@quorate/raft';
 
 function payloadOf(message: Message): number {
-  return payloadsSize(message.entries) + (message.snapshot?.data.length ?? 0);
+  return payloadBytes(message.entries) + (message.snapshot?.data.length ?? 0);
 }
 
 export class MessageQueue {

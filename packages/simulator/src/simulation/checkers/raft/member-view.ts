@@ -12,7 +12,7 @@ export interface RaftHost {
   readonly name: string;
   readonly memberId: bigint;
   readonly disk: SimDisk;
-  readonly clock: { nowMs(): number };
+  readonly clock: { nowMs(): number; readonly pausedMs: number };
   readonly isRotten: boolean;
   readonly timing: { readonly heartbeatIntervalMs: number; readonly electionTimeoutMs: number };
   /** Undefined while the process starts. */

@@ -8,6 +8,8 @@ export class ReplicationChecker {
   readonly #view: MemberView;
   /** The highest index that each follower has acknowledged in the term that this member last led. */
   readonly #acknowledged = new Map<bigint, number>();
+  /** The highest index that a heartbeat of that term has told each follower to commit. */
+  readonly #confirmed = new Map<bigint, number>();
   /** By a leader's term, the longest log that this member may have accepted from it, written or not. */
   readonly #accepted = new Map<number, Position>();
   /** The highest commit index for which this member has evidence. */
@@ -20,6 +22,7 @@ export class ReplicationChecker {
 
   elected(): void {
     this.#acknowledged.clear();
+    this.#confirmed.clear();
   }
 
   received({ type, term, from, index, logTerm, entries, commit, reject, snapshot }: Message): void {
@@ -89,6 +92,13 @@ export class ReplicationChecker {
     // A heartbeat has no consistency check.
     if (type === MessageType.MsgHeartbeat && commit > this.#acknowledgedBy(to))
       report('commit', `tells ${hex64(to)} to commit entry ${commit}, which it may not have`);
+    const confirmed = this.#confirmed.get(to) ?? 0;
+    if (type === MessageType.MsgHeartbeat) this.#confirmed.set(to, Math.max(confirmed, commit));
+    if (type === MessageType.MsgApp && index < confirmed)
+      report(
+        'replication',
+        `goes back to entry ${index}, although it knew that ${hex64(to)} has ${confirmed}`,
+      );
     const { log } = wal.written;
     if (type === MessageType.MsgTimeoutNow && log.term === term && this.#acknowledgedBy(to) < log.index)
       report('leader-stability', `transfers leadership to ${hex64(to)}, which is behind`);

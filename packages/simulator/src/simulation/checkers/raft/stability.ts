@@ -15,6 +15,8 @@ export class StabilityChecker {
   /** Until then the leader of `#activeTerm` is certainly active, because the member has responded to its heartbeat at once. */
   #activeUntilMs = 0;
   #activeTerm = 0;
+  /** The total pause of the process at that response. */
+  #pausedMs = 0;
   /** The highest term that the member has had a reason to enter or to vote in. */
   #openTerm = 0;
 
@@ -44,11 +46,18 @@ export class StabilityChecker {
     if (isGrant && this.#mustIgnore(term))
       view.report('leader-stability', `accepts a campaign for term ${term} while its leader is active`);
     if (
+      type === MessageType.MsgPreVote &&
+      this.#activeUntilMs > 0 &&
+      this.#mustIgnore(term, clock.pausedMs - this.#pausedMs)
+    )
+      view.report('leader-stability', 'campaigns although it has hardly run since the last heartbeat');
+    if (
       type === MessageType.MsgHeartbeatResp &&
       clock.nowMs() - this.#heartbeatMs < 0.1 &&
       view.host.member?.leaderId() === to
     ) {
       this.#activeTerm = term;
+      this.#pausedMs = clock.pausedMs;
       this.#activeUntilMs = clock.nowMs() + timing.heartbeatIntervalMs;
     }
     if (type !== MessageType.MsgHeartbeat) return;
@@ -63,12 +72,12 @@ export class StabilityChecker {
     this.excuse();
   }
 
-  #mustIgnore(term: number): boolean {
+  #mustIgnore(term: number, pausedMs = 0): boolean {
     const { host, wal } = this.#view;
     return (
       term === this.#activeTerm + 1 &&
       term > Math.max(this.#openTerm, wal.written.term) &&
-      host.clock.nowMs() < this.#activeUntilMs
+      host.clock.nowMs() - pausedMs < this.#activeUntilMs
     );
   }
 }

@@ -1,2 +1,0 @@
-export { Consensus } from './consensus.ts';
-export type * from './contract.ts';

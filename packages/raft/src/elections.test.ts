@@ -1,0 +1,91 @@
+// Campaigns, eligibility and time. testing/driver.ts describes the initial state.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ConfChangeType, RaftMessageType as Type } from '@quorate/proto';
+import { append, change, Driver } from './testing/driver.ts';
+
+test('a member does not campaign while a committed change is unapplied', () => {
+  const node = new Driver({
+    entries: [{ ...change(ConfChangeType.ConfChangeAddNode, 4n), index: 11, term: 1 }],
+  });
+  node.holdsApply = true;
+  node.receive(Type.MsgHeartbeat, { commit: 11 });
+  node.receive(Type.MsgTimeoutNow);
+  node.wait(30);
+  assert.deepEqual([node.core.campaign(), node.core.term], [false, 2]);
+  node.apply();
+  assert.ok(node.core.campaign());
+});
+
+test("a pause of the process does not count as the peers' silence", () => {
+  for (const [node, before, after] of [
+    [new Driver().lead(), 'leader', 'follower'],
+    [new Driver(), 'follower', 'candidate'],
+  ] as const) {
+    node.nowMs += 60_000;
+    node.wait(1);
+    assert.deepEqual(node.core.role, before);
+    node.wait(before === 'leader' ? 19 : 14);
+    assert.deepEqual(node.core.role, after);
+  }
+});
+
+test('a sole voter neither leads nor times out while its vote is being synced', () => {
+  const node = new Driver({ voters: [1n], preVote: true });
+  node.holdsDisk = true;
+  node.wait(100);
+  assert.deepEqual([node.core.role, node.core.term], ['candidate', 3]);
+  node.finishWrite();
+  assert.deepEqual([node.core.role, node.core.term], ['leader', 3]);
+});
+
+test('an early campaign keeps an election that can succeed, and replaces a split one', () => {
+  const node = new Driver();
+  node.receive(Type.MsgHeartbeat, { from: 3n });
+  node.turn((core) => core.leaderExited());
+  for (let count = 0; count < 2; count++) node.turn((core) => core.campaign());
+  node.receive(Type.MsgVoteResp, { reject: true });
+  node.turn((core) => core.campaign());
+  assert.deepEqual(node.sent(Type.MsgVote, 'term'), [3, 3, 4]);
+});
+
+test('a follower whose leader has exited votes at once, and then lets that election finish', () => {
+  const node = new Driver();
+  node.receive(Type.MsgHeartbeat, { from: 3n });
+  node.turn((core) => core.leaderExited());
+  node.receive(Type.MsgVote, { ...append(12, 1), term: 3 });
+  assert.deepEqual([node.sent(Type.MsgVoteResp, 'reject'), node.core.campaign()], [[false], false]);
+});
+
+test('an ineligible leader steps down within its term, and campaigns when it is eligible again', () => {
+  const node = new Driver().lead();
+  node.turn((core) => core.setEligibility({ mayLead: false }));
+  node.wait(30);
+  assert.deepEqual([node.core.role, node.core.term], ['follower', 3]);
+  node.turn((core) => core.setEligibility({ mayLead: true }));
+  node.wait(15);
+  assert.deepEqual(node.core.role, 'candidate');
+});
+
+test('a member with a doubtful log judges every candidate, including itself', () => {
+  const node = new Driver();
+  node.core.setEligibility({ mayElect: ({ index }) => index >= 20 });
+  node.receive(Type.MsgVote, { ...append(19, 1), term: 3 });
+  assert.deepEqual([node.core.campaign(), node.core.term], [false, 2]);
+  node.receive(Type.MsgVote, { ...append(20, 1), term: 3 });
+  assert.deepEqual(node.sent(Type.MsgVoteResp, 'reject'), [false]);
+});
+
+test("a candidate learns of its committed removal from a non-voter's rejection", () => {
+  const entries = [{ ...change(ConfChangeType.ConfChangeRemoveNode, 1n), index: 11, term: 1 }];
+  const removed = new Driver({ entries });
+  removed.receive(Type.MsgApp, { ...append(11, 1, 2), commit: 11 });
+  removed.receive(Type.MsgVote, append(11, 1));
+  assert.deepEqual(removed.sent(Type.MsgVoteResp, 'commit'), [11]);
+  const node = new Driver({ entries });
+  node.turn((core) => core.campaign());
+  node.receive(Type.MsgVoteResp, { reject: true, commit: 11, logTerm: 2 });
+  assert.deepEqual(node.core.log.committed, 10);
+  node.receive(Type.MsgVoteResp, { reject: true, commit: 11, logTerm: 1 });
+  assert.deepEqual([node.core.log.committed, node.core.role, node.core.campaign()], [11, 'follower', false]);
+});

@@ -1,0 +1,178 @@
+// The current role and every change of it: terms, votes, campaigns and the election timer.
+import { equalBytes, hex64 } from '@quorate/base';
+import { type RaftMessage, RaftMessageType as Type } from '@quorate/proto';
+import { type Ballot, Candidate, TRANSFER_CONTEXT } from './candidate.ts';
+import type { Eligibility } from './contract.ts';
+import { Follower } from './follower.ts';
+import { Leader } from './leader.ts';
+import type { Shared } from './shared.ts';
+
+type Role = Follower | Candidate | Leader;
+
+export class Elections {
+  role: Role;
+  readonly eligibility: Eligibility = { mayLead: true, mayAppend: true, mayElect: () => true };
+  readonly #shared: Shared;
+  #timeoutAtMs = 0;
+  /** The previous leader, if its process has exited and no other has appeared. */
+  #departed = 0n;
+
+  constructor(shared: Shared) {
+    this.#shared = shared;
+    this.role = new Follower(shared);
+    this.#restartTimer();
+  }
+
+  get leading(): Leader | undefined {
+    return this.role instanceof Leader ? this.role : undefined;
+  }
+
+  get deadlineMs(): number {
+    return this.leading?.deadlineMs ?? this.#timeoutAtMs;
+  }
+
+  #restartTimer(): void {
+    const { timeMs, options } = this.#shared;
+    this.#timeoutAtMs = timeMs + options.electionTimeoutMs * (1 + options.random.nextFloat());
+  }
+
+  /** An election's time does not run while this member's vote is being synced. */
+  allowForSync(): void {
+    const { journal } = this.#shared;
+    if (this.role.leader === 0n && journal.vote !== 0n && !journal.isVoteDurable) this.#restartTimer();
+  }
+
+  #assume<Next extends Role>(role: Next, reason: string): Next {
+    const { options, journal } = this.#shared;
+    // A follower's timer runs on, so that a candidate with an outdated log cannot keep it from campaigning.
+    if (!(this.role instanceof Follower && role instanceof Follower)) this.#restartTimer();
+    if (role.leader !== 0n) this.#departed = 0n;
+    this.role = role;
+    options.logger?.info('Raft state changed', {
+      role: role.name,
+      term: journal.term,
+      leader: hex64(role.leader),
+      reason,
+    });
+    return role;
+  }
+
+  /** Becomes a follower without a leader, in the current term. */
+  withdraw(reason: string): Follower {
+    return this.#assume(new Follower(this.#shared), reason);
+  }
+
+  observeTerm(term: number): void {
+    if (term <= this.#shared.journal.term) return;
+    this.#shared.journal.enterTerm(term, 0n);
+    this.withdraw('a peer has a higher term');
+  }
+
+  follow(leader: bigint): Follower {
+    const follower =
+      this.role instanceof Follower && this.role.leader === leader
+        ? this.role
+        : this.#assume(new Follower(this.#shared, leader), 'the leader made contact');
+    follower.heardMs = this.#shared.timeMs;
+    this.#restartTimer();
+    return follower;
+  }
+
+  leaderExited(): void {
+    if (this.role instanceof Leader || this.role.leader === 0n) return;
+    this.#departed = this.role.leader;
+    this.withdraw('the leader has exited');
+  }
+
+  get #mayCampaign(): boolean {
+    const { isVoter, log, journal } = this.#shared;
+    if (!isVoter || !this.eligibility.mayLead || journal.incoming !== undefined) return false;
+    return !log.hasCommittedChange() && this.eligibility.mayElect(log.end);
+  }
+
+  /** Starts a ballot, if this member is eligible. */
+  stand(ballot: Ballot = this.#shared.options.preVote ? 'pre-vote' : 'vote'): boolean {
+    if (this.role instanceof Leader || !this.#mayCampaign) return false;
+    const { id, journal } = this.#shared;
+    if (ballot !== 'pre-vote') journal.enterTerm(journal.term + 1, id);
+    this.#assume(new Candidate(this.#shared, ballot), `started a ${ballot}`);
+    return true;
+  }
+
+  /** Campaigns before the timeout, but never abandons an election that can still succeed. */
+  standEarly(): boolean {
+    const { role } = this;
+    if (role instanceof Follower && role.leader === 0n && this.#shared.isRecent(role.votedMs)) return false;
+    if (!(role instanceof Candidate && role.canWinWithout(this.#departed))) return this.stand();
+    role.askAgain();
+    return true;
+  }
+
+  onVoteRequest(request: RaftMessage): void {
+    const shared = this.#shared;
+    const { log, journal } = shared;
+    const { from, term, index, logTerm } = request;
+    if (term < journal.term) {
+      // This type conveys the term without counting as a vote in it.
+      shared.send(from, Type.MsgPreVoteResp, { reject: true });
+      return;
+    }
+    if (this.#abstains(request)) return;
+    const isPreVote = request.type === Type.MsgPreVote;
+    if (!isPreVote) this.observeTerm(term);
+    const isFree =
+      term > journal.term || journal.vote === from || (journal.vote === 0n && this.role.leader === 0n);
+    const isOutdated = (logTerm - log.end.term || index - log.last) < 0;
+    if (isOutdated || !isFree) {
+      // A non-voter never campaigns, so this is its only way to tell the candidate about a committed change.
+      const hint =
+        isOutdated && !shared.isVoter ? { commit: log.committed, logTerm: log.termAt(log.committed)! } : {};
+      shared.send(from, isPreVote ? Type.MsgPreVoteResp : Type.MsgVoteResp, { reject: true, ...hint });
+    } else if (isPreVote) shared.send(from, Type.MsgPreVoteResp, { term });
+    else {
+      (this.role instanceof Follower ? this.role : this.withdraw('voted for a peer')).voteFor(from);
+      this.#restartTimer();
+    }
+  }
+
+  #abstains({ term, index, logTerm, context }: RaftMessage): boolean {
+    const { journal } = this.#shared;
+    const { role } = this;
+    // Thesis, 4.2.3: a live leader is not deposed, unless it has asked for that.
+    const hasLiveLeader =
+      role instanceof Leader || (role instanceof Follower && this.#shared.isRecent(role.heardMs));
+    if (hasLiveLeader && term > journal.term && !equalBytes(context, TRANSFER_CONTEXT)) return true;
+    return journal.incoming !== undefined || !this.eligibility.mayElect({ index, term: logTerm });
+  }
+
+  onVoteResponse(response: RaftMessage): void {
+    const { type, term, reject, commit, logTerm } = response;
+    const { log } = this.#shared;
+    if (this.role instanceof Candidate && reject && log.termAt(commit) === logTerm) log.commit(commit);
+    // A granted pre-vote echoes a term that has not begun.
+    if (reject || type === Type.MsgVoteResp) this.observeTerm(term);
+    if (this.role instanceof Candidate) this.role.count(response);
+  }
+
+  /** Makes the changes of role that follow from this turn's input and time. */
+  settle(): void {
+    if (this.role instanceof Leader) {
+      if (!this.role.hasQuorum) this.withdraw('no quorum has responded');
+      return;
+    }
+    this.allowForSync();
+    this.#concludeBallots();
+    if (this.#shared.timeMs < this.#timeoutAtMs) return;
+    this.#restartTimer();
+    if (this.stand()) this.#concludeBallots();
+    else if (this.role.leader !== 0n) this.withdraw('the leader is silent');
+  }
+
+  #concludeBallots(): void {
+    const { role } = this;
+    if (!(role instanceof Candidate)) return;
+    if (!this.#mayCampaign) this.withdraw('not eligible to lead');
+    else if (role.hasWon && role.isPreVote) this.stand('vote');
+    else if (role.hasWon) this.#assume(new Leader(this.#shared), 'won the election');
+  }
+}

@@ -1,0 +1,190 @@
+// What a leader knows about one follower, and the planner that decides what that follower gets next.
+import { emptyBytes, hex64 } from '@quorate/base';
+import { type Entry, type RaftMessage, RaftMessageType as Type } from '@quorate/proto';
+import { entryBytes } from './limits.ts';
+import type { Shared } from './shared.ts';
+
+/** An unacknowledged append of the entries in (`after`, `through`]. */
+interface Span {
+  readonly after: number;
+  readonly through: number;
+  readonly bytes: number;
+}
+
+export class Feed {
+  /** The follower durably holds the leader's log up to here. It never decreases. */
+  acknowledged = 0;
+  /** Whether the follower has confirmed the cursor. Until then, the window holds one append. */
+  isStreaming = false;
+  /** The index of the snapshot that the transport is sending. */
+  snapshotIndex: number | undefined;
+  /** The time of the last response. A new follower counts as just heard. */
+  heardMs: number;
+  /** The newest round of reads that it has confirmed. */
+  round = 0;
+  owesHeartbeat = false;
+  readonly #shared: Shared;
+  readonly #id: bigint;
+  /** Where the follower's log ends if everything sent arrives and fits. It is at least `acknowledged`. */
+  #cursor: number;
+  #window: Span[] = [];
+  #windowBytes = 0;
+  #contact: 'untried' | 'responding' | 'interrupted' = 'untried';
+  /** A response from this time on, while entries are unacknowledged, suggests that a message was lost. */
+  #overdueMs = 0;
+  /** The index of the last empty append. */
+  #checkedIndex: number | undefined;
+  #nextSnapshotMs = 0;
+  /** The commit index that follows from the last append. */
+  #announced = 0;
+  #awaited = 0;
+
+  constructor(shared: Shared, id: bigint) {
+    this.#shared = shared;
+    this.#id = id;
+    this.#cursor = shared.log.last - 1;
+    this.heardMs = shared.timeMs;
+  }
+
+  heard(): void {
+    this.heardMs = this.#shared.timeMs;
+    this.#contact = 'responding';
+  }
+
+  /** A client of this follower waits until the follower knows that `index` is committed. */
+  expedite(index: number): void {
+    this.#awaited = Math.max(this.#awaited, index);
+  }
+
+  onAcknowledgement(index: number): void {
+    // Index 0 responds to a message of an earlier term.
+    if (index === 0 || index > this.#shared.log.last) return;
+    this.heard();
+    if (index < this.acknowledged) return;
+    if (index > this.acknowledged) this.#expectResponse();
+    this.acknowledged = index;
+    const endsSearch = !this.isStreaming && index > (this.#window[0]?.after ?? Infinity);
+    if (index >= this.#cursor || endsSearch) {
+      this.#restartAt(index);
+      this.isStreaming = true;
+    }
+    while (this.#window[0] !== undefined && this.#window[0].through <= index)
+      this.#windowBytes -= this.#window.shift()!.bytes;
+  }
+
+  onRejection({ index, rejectHint, logTerm }: RaftMessage): void {
+    this.heard();
+    const isOutstanding = index === this.#checkedIndex || this.#window.some(({ after }) => after === index);
+    if (!isOutstanding || index <= this.acknowledged) return;
+    const bound = Math.min(rejectHint, index - 1);
+    this.#restartAt(this.#shared.log.lastAtMost(bound, logTerm || Infinity));
+  }
+
+  /** Only heartbeats follow until it responds. */
+  interrupt(): void {
+    this.#contact = 'interrupted';
+    this.isStreaming = false;
+    this.#overdueMs = 0;
+  }
+
+  onSnapshotEnd(outcome: 'delivered' | 'failed'): void {
+    if (this.snapshotIndex === undefined) return;
+    const { log, timeMs, options } = this.#shared;
+    // The transport may have sent a newer snapshot, so an append is worth trying even after a compaction.
+    this.#restartAt(outcome === 'delivered' ? Math.max(this.snapshotIndex, log.first - 1) : 0);
+    this.#nextSnapshotMs = timeMs + options.heartbeatMs;
+    this.interrupt();
+  }
+
+  #restartAt(index: number): void {
+    this.#cursor = Math.max(index, this.acknowledged);
+    this.#window = [];
+    this.#windowBytes = 0;
+    this.#checkedIndex = undefined;
+    this.#overdueMs = 0;
+    this.snapshotIndex = undefined;
+    this.isStreaming = false;
+  }
+
+  #expectResponse(): void {
+    this.#overdueMs = this.#shared.timeMs + this.#shared.options.heartbeatMs;
+  }
+
+  /**
+   * @param context what a heartbeat must carry to confirm the waiting reads
+   * @param announceAtMs when the commit index stops waiting for entries to carry it
+   */
+  plan(context: Uint8Array, announceAtMs: number): void {
+    if (this.snapshotIndex === undefined && this.#contact !== 'interrupted') this.#replicate(announceAtMs);
+    if (!this.owesHeartbeat) return;
+    this.owesHeartbeat = false;
+    const commit = Math.min(this.#shared.log.committed, this.acknowledged);
+    this.#shared.send(this.#id, Type.MsgHeartbeat, { commit, context });
+  }
+
+  #replicate(announceAtMs: number): void {
+    if (this.#cursor < this.#shared.log.first - 1 || this.#fillWindow() === 'needs-snapshot') {
+      this.#offerSnapshot();
+      return;
+    }
+    // An empty append bypasses the window. Either response to it opens the window again.
+    const isOverdue = this.acknowledged < this.#cursor && this.heardMs >= this.#overdueMs;
+    if (isOverdue) this.#expectResponse();
+    if (isOverdue || this.#needsCommit(announceAtMs)) {
+      this.#checkedIndex = this.#cursor;
+      this.#append([]);
+    }
+  }
+
+  #fillWindow(): 'needs-snapshot' | undefined {
+    const { log, limits, options, delivery } = this.#shared;
+    while (this.#cursor < log.last && this.#window.length < (this.isStreaming ? limits.windowAppends : 1)) {
+      const after = this.#cursor;
+      const freeBytes = limits.windowBytes - this.#windowBytes;
+      if (this.#window.length > 0 && entryBytes(log.entryAt(after + 1)!) > freeBytes) break;
+      let batch = log.read(after, log.last, Math.min(limits.appendBytes, freeBytes));
+      const withheld = options.firstWithheld?.(this.#id, this.acknowledged, batch);
+      if (withheld !== undefined) batch = batch.filter(({ index }) => index < withheld);
+      if (batch.length === 0)
+        return this.acknowledged === after && delivery.applied > after ? 'needs-snapshot' : undefined;
+      if (this.#window.length === 0) this.#expectResponse();
+      this.#append(batch);
+      const bytes = batch.reduce((sum, entry) => sum + entryBytes(entry), 0);
+      this.#window.push({ after, through: this.#cursor, bytes });
+      this.#windowBytes += bytes;
+    }
+    return undefined;
+  }
+
+  #needsCommit(announceAtMs: number): boolean {
+    const { log, timeMs } = this.#shared;
+    if (Math.min(log.committed, this.#cursor) <= this.#announced) return false;
+    if (log.hasCommittedChange(this.#announced)) return true;
+    return this.isStreaming && (timeMs >= announceAtMs || this.#awaited > this.#announced);
+  }
+
+  #append(entries: Entry[]): void {
+    const { log } = this.#shared;
+    const index = this.#cursor;
+    this.#shared.send(this.#id, Type.MsgApp, {
+      index,
+      logTerm: log.termAt(index)!,
+      entries,
+      commit: log.committed,
+    });
+    this.#cursor += entries.length;
+    this.#announced = Math.min(log.committed, this.#cursor);
+  }
+
+  #offerSnapshot(): void {
+    const { log, delivery, members, options, timeMs } = this.#shared;
+    const isAlive = this.#contact === 'responding' && this.#shared.isRecent(this.heardMs);
+    if (!isAlive || timeMs < this.#nextSnapshotMs) return;
+    const index = delivery.applied;
+    const metadata = { index, term: log.termAt(index)!, confState: members.toConfState() };
+    this.#restartAt(index);
+    this.snapshotIndex = index;
+    this.#shared.send(this.#id, Type.MsgSnap, { snapshot: { data: emptyBytes, metadata } });
+    options.logger?.info('a follower needs a snapshot', { follower: hex64(this.#id), index });
+  }
+}

@@ -1,0 +1,87 @@
+// A follower in one term. It records the responses that it owes, and sends them when the disk has caught up.
+import { type RaftMessage, type RaftSnapshot, RaftMessageType as Type } from '@quorate/proto';
+import type { MessageProblem } from './contract.ts';
+import type { Shared } from './shared.ts';
+
+export class Follower {
+  readonly name = 'follower';
+  /** 0 if it is unknown. */
+  readonly leader: bigint;
+  heardMs = -Infinity;
+  votedMs = -Infinity;
+  readonly #shared: Shared;
+  #owesVote = false;
+  /** The lowest and the highest index that await an acknowledgement. The log matches the leader's up to both. */
+  #owed: { low: number; high: number } | undefined;
+
+  constructor(shared: Shared, leader = 0n) {
+    this.#shared = shared;
+    this.leader = leader;
+  }
+
+  voteFor(candidate: bigint): void {
+    this.#shared.journal.vote = candidate;
+    this.votedMs = this.#shared.timeMs;
+    this.#owesVote = true;
+  }
+
+  onAppend({ index, logTerm, entries, commit }: RaftMessage): void {
+    const { log } = this.#shared;
+    if (index < log.committed) this.#owe(log.committed);
+    else if (log.termAt(index) === logTerm) {
+      const verified = index + entries.length;
+      log.merge(entries);
+      log.commit(Math.min(commit, verified));
+      this.#owe(verified);
+    } else {
+      const rejectHint = log.lastAtMost(index, logTerm);
+      this.#shared.send(this.leader, Type.MsgAppResp, {
+        reject: true,
+        index,
+        rejectHint,
+        logTerm: log.termAt(rejectHint) ?? 0,
+      });
+    }
+  }
+
+  onHeartbeat({ commit, context }: RaftMessage): MessageProblem | undefined {
+    const { log, journal } = this.#shared;
+    if (journal.incoming === undefined) {
+      if (commit > log.last) return { kind: 'commit-beyond-log' };
+      log.commit(commit);
+    }
+    this.#shared.send(this.leader, Type.MsgHeartbeatResp, { context });
+    return undefined;
+  }
+
+  onSnapshot(snapshot: RaftSnapshot): void {
+    const { id, log, journal } = this.#shared;
+    const { index, term, confState } = snapshot.metadata;
+    if (index > log.committed && [...confState.voters, ...confState.learners].includes(id)) {
+      if (log.termAt(index) !== term) {
+        journal.incoming = snapshot;
+        return;
+      }
+      log.commit(index);
+    }
+    this.#owe(log.committed);
+  }
+
+  #owe(index: number): void {
+    const { low = index, high = index } = this.#owed ?? {};
+    this.#owed = { low: Math.min(low, index), high: Math.max(high, index) };
+  }
+
+  plan(): void {
+    const { log, journal } = this.#shared;
+    if (!journal.isVoteDurable) return;
+    if (this.#owesVote) this.#shared.send(journal.vote, Type.MsgVoteResp);
+    this.#owesVote = false;
+    if (this.#owed === undefined) return;
+    const { low, high } = this.#owed;
+    const index = Math.min(high, log.durable);
+    if (index < low) return;
+    this.#shared.send(this.leader, Type.MsgAppResp, { index });
+    this.#owed = index < high ? { low: index + 1, high } : undefined;
+  }
+}

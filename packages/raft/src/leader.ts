@@ -1,0 +1,158 @@
+// A leader in one term: it admits proposals, commits entries, and hands over its leadership.
+import { Entry, EntryType, type RaftMessage, RaftMessageType as Type } from '@quorate/proto';
+import type { MemberStatus, Proposal, ProposalResult, Refusal } from './contract.ts';
+import { payloadBytes } from './entries.ts';
+import { Feed } from './feed.ts';
+import { ReadRounds } from './read-rounds.ts';
+import type { Shared } from './shared.ts';
+
+const isChange = ({ type }: Proposal): boolean => type === EntryType.EntryConfChange;
+
+export class Leader {
+  readonly name = 'leader';
+  readonly leader: bigint;
+  /** One for each other member. */
+  readonly feeds = new Map<bigint, Feed>();
+  readonly reads: ReadRounds;
+  handover: { readonly target: bigint; readonly startedMs: number; isSignalled: boolean } | undefined;
+  readonly #shared: Shared;
+  /** The index of this term's first entry. */
+  readonly #termStart: number;
+  /** The uncommitted payload of this term. */
+  #backlogBytes = 0;
+  #committedAtMs = -Infinity;
+  /** Whether the last proposal came so soon after a commit that the next one probably will too. */
+  #isBusy = false;
+  #announceAtMs = 0;
+
+  constructor(shared: Shared) {
+    this.#shared = shared;
+    this.leader = shared.id;
+    this.reads = new ReadRounds(shared, this.feeds);
+    this.#termStart = shared.log.last + 1;
+    shared.log.push(Entry.create({ index: this.#termStart, term: shared.journal.term }));
+    this.onMembersChanged();
+  }
+
+  get deadlineMs(): number {
+    return this.feeds.size > 0 && this.#announceAtMs > this.#shared.timeMs ? this.#announceAtMs : Infinity;
+  }
+
+  /** Whether a quorum has responded within the longest time that a follower waits for its leader (thesis, 6.2). */
+  get hasQuorum(): boolean {
+    const { members, timeMs, options } = this.#shared;
+    const sinceMs = timeMs - 2 * options.electionTimeoutMs;
+    return members.isQuorum((id) => id === this.leader || this.feeds.get(id)!.heardMs > sinceMs);
+  }
+
+  onMembersChanged(): void {
+    const { all, voters } = this.#shared.members;
+    for (const id of this.feeds.keys()) if (!all.has(id)) this.feeds.delete(id);
+    for (const id of all)
+      if (id !== this.leader && !this.feeds.has(id)) this.feeds.set(id, new Feed(this.#shared, id));
+    if (this.handover !== undefined && !voters.has(this.handover.target)) this.handover = undefined;
+  }
+
+  obstacle(kind: 'entry' | 'change'): Refusal | undefined {
+    const { isVoter, log, delivery } = this.#shared;
+    if (!isVoter) return 'removed';
+    if (this.handover !== undefined) return 'transferring';
+    const isUnsettled = log.changes.length > 0 || delivery.applied < this.#termStart - 1;
+    return kind === 'change' && isUnsettled ? 'change-pending' : undefined;
+  }
+
+  propose(batch: readonly Proposal[]): ProposalResult {
+    const { log, limits, journal, timeMs, options } = this.#shared;
+    const changes = batch.filter(isChange).length;
+    const reason = changes > 1 ? 'invalid' : this.obstacle(changes > 0 ? 'change' : 'entry');
+    if (reason !== undefined) return { kind: 'refused', reason };
+    const bytes = payloadBytes(batch);
+    if (bytes > 0 && this.#backlogBytes > 0 && this.#backlogBytes + bytes > limits.backlogBytes)
+      return { kind: 'refused', reason: 'overloaded' };
+    this.#backlogBytes += bytes;
+    this.#isBusy = timeMs - this.#committedAtMs < 2 * (options.commitDelayMs ?? 0);
+    const firstIndex = log.last + 1;
+    for (const { type, data } of batch) log.push({ type, term: journal.term, index: log.last + 1, data });
+    return { kind: 'appended', firstIndex, term: journal.term };
+  }
+
+  /** The sender learns of no refusal, so a change that comes too early is dropped without the rest of its batch. */
+  onProposal({ from, entries }: RaftMessage): void {
+    const admitted = this.obstacle('change') === undefined ? entries.findIndex(isChange) : -1;
+    const { kind } = this.propose(entries.filter((entry, at) => !isChange(entry) || at === admitted));
+    if (kind === 'appended') this.feeds.get(from)?.expedite(this.#shared.log.last);
+  }
+
+  /** Requires that the sender is another member. */
+  onResponse(message: RaftMessage): void {
+    const feed = this.feeds.get(message.from)!;
+    if (message.type === Type.MsgHeartbeatResp) {
+      feed.heard();
+      this.reads.onEcho(feed, message.context);
+    } else if (message.reject) feed.onRejection(message);
+    else feed.onAcknowledgement(message.index);
+  }
+
+  handOver(target: bigint): Refusal | undefined {
+    if (target === this.leader) this.handover = undefined;
+    else if (!this.#shared.members.voters.has(target)) return 'invalid';
+    else if (target !== this.handover?.target)
+      this.handover = { target, startedMs: this.#shared.timeMs, isSignalled: false };
+    return undefined;
+  }
+
+  heartbeat(): void {
+    for (const feed of this.feeds.values()) feed.owesHeartbeat = true;
+    // The signal may have been lost, or the target may not have been able to campaign yet.
+    if (this.handover !== undefined) this.handover.isSignalled = false;
+  }
+
+  plan(): void {
+    const { log } = this.#shared;
+    this.#commit();
+    if (log.committed >= this.#termStart) this.reads.plan();
+    for (const feed of this.feeds.values()) feed.plan(this.reads.context, this.#announceAtMs);
+    this.#planHandover();
+  }
+
+  #heldBy(id: bigint): number {
+    return id === this.leader ? this.#shared.log.durable : this.feeds.get(id)!.acknowledged;
+  }
+
+  #commit(): void {
+    const { log, members, timeMs, options } = this.#shared;
+    const index = members.reachedByQuorum((id) => this.#heldBy(id));
+    if (index <= log.committed) return;
+    // An entry of an earlier term can still be replaced, however many members hold it (paper, 5.4.2).
+    if (index < this.#termStart) return;
+    for (let at = Math.max(log.committed, this.#termStart) + 1; at <= index; at++)
+      this.#backlogBytes -= log.entryAt(at)!.data.length;
+    log.commit(index);
+    this.#committedAtMs = timeMs;
+    // A separate announcement costs each follower a wakeup and a response.
+    this.#announceAtMs = timeMs + (this.#isBusy || index < log.last ? (options.commitDelayMs ?? 0) : 0);
+  }
+
+  /** Thesis, 3.10. */
+  #planHandover(): void {
+    const { handover } = this;
+    if (handover === undefined) return;
+    if (!this.#shared.isRecent(handover.startedMs)) this.handover = undefined;
+    else if (!handover.isSignalled && this.#heldBy(handover.target) === this.#shared.log.last) {
+      handover.isSignalled = true;
+      this.#shared.send(handover.target, Type.MsgTimeoutNow);
+    }
+  }
+
+  status(): MemberStatus[] {
+    const { all, voters } = this.#shared.members;
+    return Array.from(all, (id) => ({
+      id,
+      isLearner: !voters.has(id),
+      acknowledged: this.#heldBy(id),
+      isResponding: this.#shared.isRecent(this.feeds.get(id)?.heardMs ?? Infinity),
+      isStreaming: this.feeds.get(id)?.isStreaming ?? true,
+      awaitsSnapshot: this.feeds.get(id)?.snapshotIndex !== undefined,
+    }));
+  }
+}
