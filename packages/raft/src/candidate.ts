@@ -11,12 +11,12 @@ export class Candidate {
   readonly name: 'pre-candidate' | 'candidate';
   readonly leader = 0n;
   readonly isPreVote: boolean;
+  wasRejected = false;
   readonly #shared: Shared;
   readonly #context: Uint8Array;
   /** The term in which it wants to lead. */
   readonly #term: number;
   readonly #supporters: Set<bigint>;
-  readonly #opponents = new Set<bigint>();
   #owesRequests = true;
 
   constructor(shared: Shared, ballot: Ballot) {
@@ -37,15 +37,10 @@ export class Candidate {
     return !this.#awaitsDisk && this.#shared.members.isQuorum((id) => this.#supporters.has(id));
   }
 
-  canWinWithout(absent: bigint): boolean {
-    return this.#shared.members.isQuorum(
-      (id) => this.#supporters.has(id) || (id !== absent && !this.#opponents.has(id)),
-    );
-  }
-
   count({ type, from, term, reject }: RaftMessage): void {
     if (type !== (this.isPreVote ? Type.MsgPreVoteResp : Type.MsgVoteResp) || term !== this.#term) return;
-    (reject ? this.#opponents : this.#supporters).add(from);
+    if (reject) this.wasRejected = true;
+    else this.#supporters.add(from);
   }
 
   askAgain(): void {

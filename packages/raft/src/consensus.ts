@@ -93,14 +93,14 @@ export class Consensus {
 
   /** @throws FatalError if an entry of an unsupported type is committed */
   endTurn(): Effects {
-    const { journal, delivery, messages, reads, options, timeMs } = this.#shared;
+    const { journal, delivery, messages, reads, options, limits, timeMs } = this.#shared;
     this.#elections.settle();
     this.#elections.role.plan();
     const delayMs = this.#elections.deadlineMs - timeMs;
     return {
-      write: journal.nextWrite(),
+      write: journal.nextWrite(timeMs),
       messages: messages.splice(0),
-      committed: this.isInstallingSnapshot ? [] : delivery.take(journal.synced.commit),
+      committed: this.isInstallingSnapshot ? [] : delivery.take(journal.synced.commit, limits.applyBytes),
       reads: reads.splice(0),
       wakeAtMs: delayMs < options.heartbeatMs ? this.#nowMs + Math.ceil(delayMs) : Infinity,
     };

@@ -28,7 +28,10 @@ export interface Options {
   readonly commitDelayMs?: number;
   readonly preVote: boolean;
   readonly random: Pick<Random, 'nextFloat'>;
-  readonly logger?: { info(message: string, fields: Record<string, string | number>): void };
+  readonly logger?: Record<
+    'info' | 'warn',
+    (message: string, fields: Record<string, string | number>) => void
+  >;
   readonly limits?: Partial<Limits>;
   /** The index of the first entry of `batch` that the follower must get through a snapshot, if any. */
   readonly firstWithheld?: (
@@ -85,7 +88,7 @@ export interface Effects {
   /** No other write follows until the caller has called `written`. */
   readonly write: Write | undefined;
   readonly messages: RaftMessage[];
-  /** The next entries to apply. They are durable on this member. */
+  /** The next entries to apply. They are durable on this member. If more are committed, another turn may deliver them. */
   readonly committed: Entry[];
   readonly reads: ConfirmedRead[];
   /** When a turn is due, on the caller's clock. It is infinite if the turn of the next `heartbeat` comes soon enough. */

@@ -16,11 +16,10 @@ export class Delivery {
   }
 
   /** @param syncedCommit the durable commit index. A change waits for it, so that a restart cannot undo the change. */
-  take(syncedCommit: number): Entry[] {
+  take(syncedCommit: number, maxBytes: number): Entry[] {
     const log = this.#log;
     const batch: Entry[] = [];
-    while (this.#delivered < Math.min(log.committed, log.durable)) {
-      const entry = log.entryAt(this.#delivered + 1)!;
+    for (const entry of log.read(this.#delivered, Math.min(log.committed, log.durable), maxBytes)) {
       if (entry.type === EntryType.EntryConfChange) {
         if (entry.index > syncedCommit) break;
       } else if (entry.type !== EntryType.EntryNormal) {

@@ -89,3 +89,11 @@ test("a candidate learns of its committed removal from a non-voter's rejection",
   node.receive(Type.MsgVoteResp, { reject: true, commit: 11, logTerm: 1 });
   assert.deepEqual([node.core.log.committed, node.core.role, node.core.campaign()], [11, 'follower', false]);
 });
+
+test('a split vote is repeated early even if a voter that is down could still decide it', () => {
+  const node = new Driver();
+  node.turn((core) => core.campaign());
+  node.receive(Type.MsgVoteResp, { reject: true });
+  node.turn((core) => core.campaign());
+  assert.deepEqual(node.sent(Type.MsgVote, 'term'), [3, 4]);
+});

@@ -14,8 +14,6 @@ export class Elections {
   readonly eligibility: Eligibility = { mayLead: true, mayAppend: true, mayElect: () => true };
   readonly #shared: Shared;
   #timeoutAtMs = 0;
-  /** The previous leader, if its process has exited and no other has appeared. */
-  #departed = 0n;
 
   constructor(shared: Shared) {
     this.#shared = shared;
@@ -43,14 +41,11 @@ export class Elections {
   }
 
   #assume<Next extends Role>(role: Next, reason: string): Next {
-    const { options, journal } = this.#shared;
     // A follower's timer runs on, so that a candidate with an outdated log cannot keep it from campaigning.
     if (!(this.role instanceof Follower && role instanceof Follower)) this.#restartTimer();
-    if (role.leader !== 0n) this.#departed = 0n;
     this.role = role;
-    options.logger?.info('Raft state changed', {
+    this.#shared.report('info', 'Raft state changed', {
       role: role.name,
-      term: journal.term,
       leader: hex64(role.leader),
       reason,
     });
@@ -80,7 +75,6 @@ export class Elections {
 
   leaderExited(): void {
     if (this.role instanceof Leader || this.role.leader === 0n) return;
-    this.#departed = this.role.leader;
     this.withdraw('the leader has exited');
   }
 
@@ -99,11 +93,11 @@ export class Elections {
     return true;
   }
 
-  /** Campaigns before the timeout, but never abandons an election that can still succeed. */
+  /** Campaigns before the timeout, but abandons an election only after a rejection: votes may be waiting for slow disks. */
   standEarly(): boolean {
     const { role } = this;
     if (role instanceof Follower && role.leader === 0n && this.#shared.isRecent(role.votedMs)) return false;
-    if (!(role instanceof Candidate && role.canWinWithout(this.#departed))) return this.stand();
+    if (!(role instanceof Candidate) || role.wasRejected) return this.stand();
     role.askAgain();
     return true;
   }
@@ -117,18 +111,30 @@ export class Elections {
       shared.send(from, Type.MsgPreVoteResp, { reject: true });
       return;
     }
-    if (this.#abstains(request)) return;
     const isPreVote = request.type === Type.MsgPreVote;
+    const report = (response: string): void =>
+      shared.report('info', `a peer asks for a ${isPreVote ? 'pre-vote' : 'vote'}`, {
+        candidate: hex64(from),
+        response,
+      });
+    if (this.#abstains(request)) {
+      report('none, because this member has a live leader or may not vote now');
+      return;
+    }
     if (!isPreVote) this.observeTerm(term);
     const isFree =
       term > journal.term || journal.vote === from || (journal.vote === 0n && this.role.leader === 0n);
     const isOutdated = (logTerm - log.end.term || index - log.last) < 0;
     if (isOutdated || !isFree) {
+      report(isOutdated ? 'rejected, because its log is behind' : 'rejected, because the vote is taken');
       // A non-voter never campaigns, so this is its only way to tell the candidate about a committed change.
       const hint =
         isOutdated && !shared.isVoter ? { commit: log.committed, logTerm: log.termAt(log.committed)! } : {};
       shared.send(from, isPreVote ? Type.MsgPreVoteResp : Type.MsgVoteResp, { reject: true, ...hint });
-    } else if (isPreVote) shared.send(from, Type.MsgPreVoteResp, { term });
+      return;
+    }
+    report('granted');
+    if (isPreVote) shared.send(from, Type.MsgPreVoteResp, { term });
     else {
       (this.role instanceof Follower ? this.role : this.withdraw('voted for a peer')).voteFor(from);
       this.#restartTimer();
@@ -157,7 +163,10 @@ export class Elections {
   /** Makes the changes of role that follow from this turn's input and time. */
   settle(): void {
     if (this.role instanceof Leader) {
-      if (!this.role.hasQuorum) this.withdraw('no quorum has responded');
+      if (!this.role.hasQuorum) {
+        this.#shared.report('warn', 'the leader steps down, because no quorum has responded');
+        this.withdraw('no quorum has responded');
+      }
       return;
     }
     this.allowForSync();

@@ -177,7 +177,7 @@ export class Feed {
   }
 
   #offerSnapshot(): void {
-    const { log, delivery, members, options, timeMs } = this.#shared;
+    const { log, delivery, members, timeMs } = this.#shared;
     const isAlive = this.#contact === 'responding' && this.#shared.isRecent(this.heardMs);
     if (!isAlive || timeMs < this.#nextSnapshotMs) return;
     const index = delivery.applied;
@@ -185,6 +185,6 @@ export class Feed {
     this.#restartAt(index);
     this.snapshotIndex = index;
     this.#shared.send(this.#id, Type.MsgSnap, { snapshot: { data: emptyBytes, metadata } });
-    options.logger?.info('a follower needs a snapshot', { follower: hex64(this.#id), index });
+    this.#shared.report('info', 'a follower needs a snapshot', { follower: hex64(this.#id), index });
   }
 }

@@ -45,12 +45,14 @@ export class Follower {
   }
 
   onHeartbeat({ commit, context }: RaftMessage): MessageProblem | undefined {
-    const { log, journal } = this.#shared;
+    const { log, journal, timeMs, options } = this.#shared;
     if (journal.incoming === undefined) {
       if (commit > log.last) return { kind: 'commit-beyond-log' };
       log.commit(commit);
     }
-    this.#shared.send(this.leader, Type.MsgHeartbeatResp, { context });
+    // A member that cannot write must not count towards its leader's quorum. Go etcd would also send more entries for each response.
+    if (journal.writingMs(timeMs) < options.electionTimeoutMs / 2)
+      this.#shared.send(this.leader, Type.MsgHeartbeatResp, { context });
     return undefined;
   }
 

@@ -98,3 +98,23 @@ test('after a torn write, the log supplies the term and the commit of all change
   });
   assert.deepEqual([core.term, core.log.committed], [4, 12]);
 });
+
+test('a follower whose disk has stalled does not respond to heartbeats until the write ends', () => {
+  const node = new Driver();
+  node.holdsDisk = true;
+  node.receive(Type.MsgApp, append(12, 1, 2));
+  node.wait(5);
+  node.receive(Type.MsgHeartbeat);
+  assert.deepEqual(node.sent(Type.MsgHeartbeatResp, 'term'), []);
+  node.finishWrite();
+  node.receive(Type.MsgHeartbeat);
+  assert.deepEqual(node.sent(Type.MsgHeartbeatResp, 'term'), [2]);
+});
+
+test('the target of a transfer does not depose its leader with a term that it cannot store', () => {
+  const node = new Driver();
+  node.holdsDisk = true;
+  node.receive(Type.MsgTimeoutNow);
+  node.receive(Type.MsgHeartbeat, { term: 2 });
+  assert.deepEqual([node.core.term, node.sent(Type.MsgAppResp, 'term')], [3, []]);
+});

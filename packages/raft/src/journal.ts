@@ -13,6 +13,7 @@ export class Journal {
   readonly #log: Log;
   #handedCommit: number;
   #running: Write | undefined;
+  #startedMs = 0;
   #isClosed = false;
 
   constructor(log: Log, stored: HardState) {
@@ -35,8 +36,14 @@ export class Journal {
     this.vote = vote;
   }
 
-  nextWrite(): Write | undefined {
+  /** How long the write in progress has taken; 0 if there is none. */
+  writingMs(timeMs: number): number {
+    return this.#running === undefined ? 0 : timeMs - this.#startedMs;
+  }
+
+  nextWrite(timeMs: number): Write | undefined {
     if (this.#running !== undefined || this.#isClosed) return undefined;
+    this.#startedMs = timeMs;
     const { term, vote, incoming: snapshot } = this;
     if (snapshot !== undefined) {
       this.#isClosed = true;

@@ -58,7 +58,7 @@ test('a change waits until the inherited entries and the previous change are app
   assert.deepEqual(node.core.obstacle('change'), undefined);
 });
 
-test('the backlog is bounded, but admits one large proposal and empty entries', () => {
+test('the backlog is bounded, but admits one large proposal', () => {
   const node = new Driver({ limits: { backlogBytes: 10 } }).lead();
   const large = payload(50);
   assert.deepEqual(
@@ -66,7 +66,7 @@ test('the backlog is bounded, but admits one large proposal and empty entries', 
     { kind: 'appended', firstIndex: 14, term: 3 },
   );
   assert.equal(node.core.log.entryAt(14)?.data, large.data);
-  assert.deepEqual([node.propose(payload()), node.propose(payload(0))], ['overloaded', 'appended']);
+  assert.deepEqual(node.propose(payload()), 'overloaded');
   node.receive(Type.MsgAppResp, { index: 14 });
   assert.deepEqual(node.propose(large), 'appended');
 });

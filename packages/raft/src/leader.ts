@@ -1,4 +1,5 @@
 // A leader in one term: it admits proposals, commits entries, and hands over its leadership.
+import { hex64 } from '@quorate/base';
 import { Entry, EntryType, type RaftMessage, RaftMessageType as Type } from '@quorate/proto';
 import type { MemberStatus, Proposal, ProposalResult, Refusal } from './contract.ts';
 import { payloadBytes } from './entries.ts';
@@ -66,10 +67,8 @@ export class Leader {
     const changes = batch.filter(isChange).length;
     const reason = changes > 1 ? 'invalid' : this.obstacle(changes > 0 ? 'change' : 'entry');
     if (reason !== undefined) return { kind: 'refused', reason };
-    const bytes = payloadBytes(batch);
-    if (bytes > 0 && this.#backlogBytes > 0 && this.#backlogBytes + bytes > limits.backlogBytes)
-      return { kind: 'refused', reason: 'overloaded' };
-    this.#backlogBytes += bytes;
+    if (this.#backlogBytes >= limits.backlogBytes) return { kind: 'refused', reason: 'overloaded' };
+    this.#backlogBytes += payloadBytes(batch);
     this.#isBusy = timeMs - this.#committedAtMs < 2 * (options.commitDelayMs ?? 0);
     const firstIndex = log.last + 1;
     for (const { type, data } of batch) log.push({ type, term: journal.term, index: log.last + 1, data });
@@ -96,8 +95,10 @@ export class Leader {
   handOver(target: bigint): Refusal | undefined {
     if (target === this.leader) this.handover = undefined;
     else if (!this.#shared.members.voters.has(target)) return 'invalid';
-    else if (target !== this.handover?.target)
+    else if (target !== this.handover?.target) {
+      this.#shared.report('info', 'starting a leadership transfer', { target: hex64(target) });
       this.handover = { target, startedMs: this.#shared.timeMs, isSignalled: false };
+    }
     return undefined;
   }
 

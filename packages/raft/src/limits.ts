@@ -9,7 +9,9 @@ export const DEFAULT_LIMITS = {
   /** Unacknowledged appends to one follower. */
   windowAppends: 512,
   windowBytes: 32 * MIB,
-  /** Payload that a leader has accepted and not yet committed. */
+  /** Entries that one turn delivers for applying. */
+  applyBytes: 64 * MIB,
+  /** A leader refuses proposals while this much of their payload is uncommitted. */
   backlogBytes: 1024 * MIB,
   waitingReads: 65_536,
 };

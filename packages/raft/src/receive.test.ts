@@ -91,3 +91,13 @@ test('no sequence of messages reaches an assertion', () => {
     }
   }
 });
+
+test('a turn delivers a bounded batch, and the next one continues', () => {
+  const node = new Driver({ limits: { applyBytes: 1 } });
+  node.holdsApply = true;
+  node.holdsDisk = true;
+  node.receive(Type.MsgHeartbeat, { commit: 12 });
+  assert.equal(node.unapplied.length, 1);
+  node.turn();
+  assert.equal(node.unapplied.length, 2);
+});

@@ -1,5 +1,5 @@
 // The state that outlives a change of role, and the output of the current turn.
-import { assert } from '@quorate/base';
+import { assert, hex64 } from '@quorate/base';
 import type { RaftMessage, RaftMessageType } from '@quorate/proto';
 import type { ConfirmedRead, Options } from './contract.ts';
 import { Delivery } from './delivery.ts';
@@ -45,6 +45,14 @@ export class Shared {
   /** Whether less than an election timeout has passed since then. */
   isRecent(timeMs: number): boolean {
     return this.timeMs < timeMs + this.options.electionTimeoutMs;
+  }
+
+  report(level: 'info' | 'warn', message: string, fields: Record<string, string | number> = {}): void {
+    this.options.logger?.[level](message, {
+      ...fields,
+      term: this.journal.term,
+      'local-member-id': hex64(this.id),
+    });
   }
 
   /** The message leaves at the end of this turn, so whatever it promises must already be durable. */

@@ -23,7 +23,7 @@ export function callCreateRaftNode(startup: Startup, core: Options, log: LogView
     random,
     applied: snapshot.index,
     maxSizePerMessage: RAFT_LIMITS.appendBytes,
-    maxCommittedSizePerReady: 64 * 1024 * 1024,
+    maxCommittedSizePerReady: RAFT_LIMITS.applyBytes,
     maxUncommittedSize: RAFT_LIMITS.backlogBytes,
     maxInflightMessages: RAFT_LIMITS.windowAppends,
     maxInflightBytes: RAFT_LIMITS.windowBytes,

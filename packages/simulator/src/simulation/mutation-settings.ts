@@ -143,3 +143,30 @@ export const ROT: GivenSettings = {
   quotaBytes: 0,
   faults: { rot: 8, kill: 1, partition: 1, leaderTransfer: 1 },
 };
+
+/** Appends of one entry, and their responses, arrive twice and out of order. */
+export const SHUFFLED_APPENDS: GivenSettings = {
+  ...LATE_SNAPSHOTS,
+  members: 3,
+  durationMs: 8000,
+  clients: 2,
+  snapshotCount: 1_000_000,
+  snapshotCatchUpEntries: 5000,
+  appendBytes: 1,
+  inflightAppends: 4,
+  duplication: 0.5,
+};
+
+/** Leaders remove themselves while they serve reads. */
+export const REMOVED_LEADERS: GivenSettings = {
+  profile: 'membership',
+  members: 2,
+  loss: 0,
+  pipeline: 6,
+  syncMeanMs: 0,
+  networkMeanMs: 30,
+  thinkMeanMs: 30,
+  faults: { replaceMember: 1 },
+  operations: { get: 1 },
+  moments: ['readRequested'],
+};

@@ -1,5 +1,11 @@
 // One-line violations of the safety arguments in the Raft thesis, each with its section.
-import { INHERITED_CHANGES, LATE_SNAPSHOTS, LONG_PARTITIONS } from './mutation-settings.ts';
+import {
+  INHERITED_CHANGES,
+  LATE_SNAPSHOTS,
+  LONG_PARTITIONS,
+  REMOVED_LEADERS,
+  SHUFFLED_APPENDS,
+} from './mutation-settings.ts';
 import type { Mutation } from './mutations.ts';
 
 export const RAFT_MUTATIONS: readonly Mutation[] = [
@@ -16,6 +22,7 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     find: 'this.termAt(entry.index) === entry.term',
     replace: 'false',
     profile: 'replication',
+    provoke: { seeds: 100, settings: SHUFFLED_APPENDS },
   },
   {
     name: 'thesis 3.5: a follower commits beyond the entries that an append has checked',
@@ -23,6 +30,7 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     find: 'Math.min(commit, verified)',
     replace: 'Math.min(commit, log.last)',
     profile: 'replication',
+    provoke: { seeds: 100, settings: SHUFFLED_APPENDS },
   },
   {
     name: 'thesis 3.5: a leader keeps match indexes from an earlier term',
@@ -117,12 +125,11 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     profile: 'disks',
   },
   {
-    name: 'core: a write that ends after a truncation covers the new entries',
-    file: 'raft/dist/journal.js',
-    find: 'this.#log.durable = this.#log.handed;',
-    replace:
-      'this.#log.durable = Math.min(this.#log.last, this.#running.entries.at(-1)?.index ?? this.#log.handed);',
-    profile: 'disks',
+    name: 'core: after a truncation, the write of the old entries counts for the new ones',
+    file: 'raft/dist/log.js',
+    find: 'this.handed = Math.min(this.handed, index);',
+    replace: 'this.handed = Math.min(this.handed, index + 1);',
+    profile: 'replication',
   },
   {
     name: 'core: a write that ends after a snapshot has arrived counts as its installation',
@@ -137,6 +144,7 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     find: 'if (!isOutstanding || index <= this.acknowledged)',
     replace: 'this.acknowledged = Math.min(this.acknowledged, rejectHint); if (false)',
     profile: 'replication',
+    provoke: { seeds: 100, settings: SHUFFLED_APPENDS },
   },
   {
     name: 'thesis 6.4: a leader serves reads before it has committed in its term',
@@ -150,8 +158,9 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     file: 'raft/dist/read-rounds.js',
     find: 'const { id: self, members, log, isVoter } = this.#shared;',
     replace:
-      'const { id: self, log } = this.#shared; const isVoter = true; const members = Object.create(this.#shared.members); if (!members.voters.has(self)) members.isQuorum = () => members.voters.size === 1;',
+      'const { id: self, log } = this.#shared; const isVoter = true; const members = Object.create(this.#shared.members); if (!members.voters.has(self)) members.isQuorum = (has) => 2 * [self, ...members.voters].filter(has).length > members.voters.size;',
     profile: 'membership',
+    provoke: { seeds: 100, settings: REMOVED_LEADERS },
   },
   {
     name: 'thesis 4.1: a member campaigns while a committed membership change is not applied',
@@ -159,6 +168,7 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     find: '!log.hasCommittedChange() &&',
     replace: '',
     profile: 'membership',
+    provoke: { seeds: 100, settings: { ...INHERITED_CHANGES, networkMeanMs: 5, syncMeanMs: 30 } },
   },
   {
     name: 'thesis 4.1: a leader accepts a second membership change',
@@ -180,6 +190,7 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     find: 'if (this.snapshotIndex === undefined)\n',
     replace: "if (this.snapshotIndex === undefined || outcome === 'failed')\n",
     profile: 'snapshots',
+    provoke: { seeds: 100, settings: { ...LATE_SNAPSHOTS, clients: 2, loss: 0.3 } },
   },
   {
     name: 'core: a pause of the process counts as the silence of its peers',
@@ -187,5 +198,9 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     find: 'Math.min(nowMs - this.#nowMs, this.#shared.options.heartbeatMs)',
     replace: 'nowMs - this.#nowMs',
     profile: 'elections',
+    provoke: {
+      seeds: 100,
+      settings: { ...LONG_PARTITIONS, preVote: true, faultMeanMs: 1000, faults: { pause: 1 } },
+    },
   },
 ];

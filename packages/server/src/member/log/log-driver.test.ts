@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { nodeDisk, systemClock } from '@quorate/base';
-import { ConfState } from '@quorate/proto';
+import { ConfChange, ConfChangeType, ConfState, EntryType } from '@quorate/proto';
 import { type Entry, type Message, MessageType, newMessage, type Snapshot } from '@quorate/raft';
 import { Snapshotter, Wal } from '@quorate/storage';
 import { readLog } from '../../datadir/read-log.ts';
@@ -24,7 +24,7 @@ function entries(from: number, to: number, term: number): Entry[] {
   }));
 }
 
-function follower(wal: object, given: object) {
+function follower(wal: object, given: object, transport?: object) {
   const node = testCore(confState);
   const hooks = {
     synced() {},
@@ -34,7 +34,13 @@ function follower(wal: object, given: object) {
     failed: assert.ifError,
     ...given,
   };
-  const driver = new LogDriver({ node, wal, clock: new TestClock(), hooks } as unknown as LogDriverOptions);
+  const driver = new LogDriver({
+    node,
+    wal,
+    transport,
+    clock: new TestClock(),
+    hooks,
+  } as unknown as LogDriverOptions);
   const receive = (type: MessageType, fields: Partial<Message>): void => {
     assert.equal(node.receive({ ...newMessage(type, 1n), from: 2n, term: 2, ...fields }), undefined);
     driver.pump();
@@ -43,7 +49,7 @@ function follower(wal: object, given: object) {
     const { index, term } = node.log.end;
     receive(MessageType.MsgApp, { index, logTerm: term, entries: entries(index + 1, index + 1, 2) });
   };
-  return { driver, receive, append };
+  return { node, driver, receive, append };
 }
 
 /** Its syncs end when the test says so. */
@@ -129,4 +135,25 @@ test('the WAL is readable after any torn write of a snapshot and the entries aft
   }
   assert.deepEqual([...begins], [0, 200]);
   rmSync(root, { recursive: true, force: true });
+});
+
+test('the commit of a removal is sent at once, because applying it closes the connection', () => {
+  const modes: string[] = [];
+  const wal = { lastSyncMs: 0, save() {}, syncWithin: () => true };
+  const { node, driver, receive } = follower(
+    wal,
+    {},
+    { send: (_: unknown, mode: string) => modes.push(mode) },
+  );
+  node.campaign();
+  driver.pump();
+  receive(MessageType.MsgVoteResp, {});
+  receive(MessageType.MsgAppResp, { index: 2 });
+  assert.equal(modes.at(-1), 'after-answers');
+  const removal = ConfChange.create({ type: ConfChangeType.ConfChangeRemoveNode, nodeID: 2n });
+  node.propose([{ type: EntryType.EntryConfChange, data: ConfChange.encode(removal) }]);
+  driver.pump();
+  modes.length = 0;
+  receive(MessageType.MsgAppResp, { index: 3 });
+  assert.deepEqual(modes, ['now']);
 });

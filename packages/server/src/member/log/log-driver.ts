@@ -104,6 +104,7 @@ export class LogDriver {
         // After an inline sync, a follower acknowledges before it spends time on applying.
         if (this.#needsTurn && !this.#stopped) committed = committed.concat(this.#turn());
         if (committed.length === 0 || this.#stopped) continue;
+        this.#needsTurn ||= committed.at(-1)!.index < this.#node.log.committed;
         this.#hooks.committed(committed);
       }
     } catch (error) {
@@ -154,8 +155,9 @@ export class LogDriver {
     const { messages, reads, write, committed, wakeAtMs } = this.#node.endTurn();
     this.#wakeAt(wakeAtMs);
     this.#reportRole();
-    if (messages.length > 0)
-      this.#transport?.send(messages, messages.every(isEmptyAppend) ? 'after-answers' : 'now');
+    // A sync may be that of a committed removal, after which nothing more reaches the removed member.
+    const mayWait = write?.needsSync !== true && messages.every(isEmptyAppend);
+    if (messages.length > 0) this.#transport?.send(messages, mayWait ? 'after-answers' : 'now');
     if (reads.length > 0) {
       this.#needsTurn = true;
       this.#hooks.readsConfirmed(reads);
