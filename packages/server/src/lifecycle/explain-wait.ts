@@ -15,6 +15,9 @@ export interface PeerLinks {
   isConnected(id: bigint): boolean;
 }
 
+const OUTVOTED_ADVICE =
+  '. To go back to a backup, restore the other members from the same file. To keep their data, stop this member, move its data directory aside, and start it with --self-heal';
+
 const nameOf = ({ id, name, peerURLs }: ClusterMember): string => `${name || hex64(id)} (${peerURLs})`;
 
 export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks): string {
@@ -35,7 +38,8 @@ export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks
     voters.length - absent.length < quorum
       ? `a quorum of ${quorum} of the ${voters.length} voters`
       : 'the election of a leader';
-  return [`waiting for ${what}`, ...absent].join('; ');
+  const foreign = voters.filter(({ id }) => member.agreement?.isForeign(id)).length;
+  return [`waiting for ${what}`, ...absent].join('; ') + (foreign >= quorum ? OUTVOTED_ADVICE : '');
 }
 
 /** @returns the function that ends it */
