@@ -9,11 +9,13 @@ import { isInstalled, runCommand } from '../run-command.ts';
 import { compose, systemdUnit } from './deploy-members.ts';
 import { monitoring } from './deploy-monitoring.ts';
 import { etcd33 } from './etcd33.ts';
+import { bitnami } from './helm/bitnami.ts';
 import { chart } from './helm/chart.ts';
 import { conventions } from './helm/conventions.ts';
 import { helmLifecycle } from './helm/lifecycle.ts';
 import { names } from './helm/names.ts';
 import { standardTools } from './helm/standard-tools.ts';
+import { upgrades } from './helm/upgrades.ts';
 import { kubernetes } from './kubernetes.ts';
 import { kubernetesFlood } from './kubernetes-flood.ts';
 import { kubernetesQuota } from './kubernetes-quota.ts';
@@ -26,7 +28,18 @@ const SCENARIO_TIMEOUT_MS = 900_000;
 const LOG_TAIL_CHARACTERS = 1500;
 
 export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
-  deploy: [compose, systemdUnit, monitoring, chart, conventions, names, ...standardTools, ...helmLifecycle],
+  deploy: [
+    compose,
+    systemdUnit,
+    monitoring,
+    chart,
+    conventions,
+    names,
+    bitnami,
+    ...upgrades,
+    ...standardTools,
+    ...helmLifecycle,
+  ],
   kubernetes: [kubernetes, kubernetesFlood, kubernetesQuota, apiServerIncidents],
   shedding: [clientLibraries],
   patroni: [patroni],

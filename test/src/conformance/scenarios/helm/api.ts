@@ -54,6 +54,11 @@ export interface Pod {
     readonly nodeName?: string;
     readonly hostname?: string;
     readonly subdomain?: string;
+    readonly securityContext: {
+      readonly runAsUser?: number;
+      readonly runAsGroup?: number;
+      readonly fsGroup?: number;
+    };
     readonly restartPolicy: string;
     readonly serviceAccountName: string;
   };
@@ -61,8 +66,8 @@ export interface Pod {
 }
 
 /** Whether the Services select the pod. A copy made by `kubectl debug` has a member's host name, but not its labels. */
-export const isMember = ({ metadata }: Pod): boolean =>
-  metadata.labels?.['app.kubernetes.io/name'] === 'quorate';
+export const isMember = ({ metadata, spec }: Pod): boolean =>
+  spec.subdomain === `${metadata.labels?.['app.kubernetes.io/name']}-peers`;
 
 /** Deleting an object that is already gone succeeds. */
 export async function api<T>(method: string, path: string, body?: object): Promise<T> {
@@ -77,9 +82,9 @@ export async function api<T>(method: string, path: string, body?: object): Promi
   return JSON.parse(text);
 }
 
-export async function exists(kind: 'services' | 'secrets', name: string): Promise<boolean> {
-  const { items } = await api<{ items: unknown[] }>('GET', `${kind}?fieldSelector=metadata.name=${name}`);
-  return items.length > 0;
+export async function listNames(kind: 'services' | 'secrets' | 'statefulsets'): Promise<string[]> {
+  const { items } = await api<{ items: { metadata: { name: string } }[] }>('GET', kind);
+  return items.map(({ metadata }) => metadata.name).sort();
 }
 
 export async function listPods(): Promise<readonly Pod[]> {

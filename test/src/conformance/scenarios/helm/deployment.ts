@@ -1,4 +1,4 @@
-// The release "quorate" on a real control plane, with a client that writes throughout. Outside a deliberate outage, the
+// A release on a real control plane, with a client that writes throughout. Outside a deliberate outage, the
 // scenario fails if a pod is stopped whose vote the quorum needs, or if writes stall.
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -10,13 +10,16 @@ import { projectRoot } from '../../../harness/process.ts';
 import { KUBERNETES_PROGRAMS, kubectl, startControlPlane } from '../control-plane.ts';
 import { retry, run, start } from '../scenario.ts';
 import { api, isMember, listPods, NAMESPACE, type Pod } from './api.ts';
+import { IMAGE_BIN } from './image.ts';
 import { Kubelet } from './kubelet.ts';
 
 export const CHART = join(projectRoot, 'deploy/helm');
-export const DEPLOYMENT_PROGRAMS = [...KUBERNETES_PROGRAMS, 'kube-controller-manager', 'nsenter'];
-/** The build of an earlier release, such as 0.3. The image `quorate:released-0.3` runs it; any other runs this checkout. */
-export const released = (version: string): string =>
-  join(process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache/tools'), `quorate-${version}`);
+export const DEPLOYMENT_PROGRAMS = [
+  ...KUBERNETES_PROGRAMS,
+  'kube-controller-manager',
+  'nsenter',
+  join(IMAGE_BIN, 'etcd'),
+];
 
 const CONTROLLERS =
   'statefulset,deployment,replicaset,job,disruption,serviceaccount,garbagecollector,pvc-protection,resourcequota';
@@ -29,42 +32,40 @@ const SETTLE_TIMEOUT_MS = 300_000;
 
 type Access = Pick<ClientOptions, 'tls' | 'username' | 'password'>;
 
-export const podNames = (count: number): string[] =>
-  Array.from({ length: count }, (_, at) => `quorate-${at}`);
+export const podNames = (count: number, name = 'quorate'): string[] =>
+  Array.from({ length: count }, (_, at) => `${name}-${at}`);
 
 export const inNamespace = (...args: string[]): Promise<string> =>
   kubectl(`--namespace=${NAMESPACE}`, ...args);
 
-export function helm(...args: string[]): Promise<string> {
-  const env = {
-    HELM_CACHE_HOME: resolve('helm'),
-    HELM_CONFIG_HOME: resolve('helm'),
-    HELM_DATA_HOME: resolve('helm'),
-  };
-  return run('helm', [`--namespace=${NAMESPACE}`, ...args], {
-    env: { ...env, KUBECONFIG: resolve('super-admin.conf') },
-  });
-}
+export const helmVariables = (): Record<string, string> => ({
+  HELM_CACHE_HOME: resolve('helm'),
+  HELM_CONFIG_HOME: resolve('helm'),
+  HELM_DATA_HOME: resolve('helm'),
+  KUBECONFIG: resolve('super-admin.conf'),
+});
+
+export const helm = (...args: string[]): Promise<string> =>
+  run('helm', [`--namespace=${NAMESPACE}`, ...args], { env: helmVariables() });
 
 export class Deployment {
   readonly kubelet = new Kubelet({
-    binOf: (image) => {
-      const [, version] = image.split(':released-');
-      return join(version === undefined ? projectRoot : released(version), 'bin');
-    },
     beforeStop: (pod) => this.#checkQuorumWithout(pod),
   });
   readonly client: EtcdClient;
   readonly #access: Access;
+  readonly #name: string;
   readonly #acknowledged: string[] = [];
   #writes = 0;
   #isOutage = true;
   #isWriting = false;
   #writer: Promise<void> | undefined;
 
-  constructor(access: Access = {}) {
+  /** @param name the StatefulSet's name */
+  constructor(access: Access = {}, name = 'quorate') {
+    this.#name = name;
     this.#access = access;
-    this.client = this.connect(podNames(MAX_MEMBERS));
+    this.client = this.connect(podNames(MAX_MEMBERS, name));
   }
 
   /** Starts Kubernetes with an empty namespace, and the writer. */
@@ -81,7 +82,7 @@ export class Deployment {
 
   connect(pods: readonly string[], access = this.#access): EtcdClient {
     const scheme = this.#access.tls === undefined ? 'http' : 'https';
-    const endpoints = pods.map((pod) => `${scheme}://${pod}.quorate-peers.${NAMESPACE}.svc:2379`);
+    const endpoints = pods.map((pod) => `${scheme}://${pod}.${this.#name}-peers.${NAMESPACE}.svc:2379`);
     return new EtcdClient({ endpoints, timeoutMs: REQUEST_TIMEOUT_MS, ...access });
   }
 
@@ -115,13 +116,13 @@ export class Deployment {
 
   /** Waits until exactly these pods are current, ready and voting, then looks for every acknowledged write on each. */
   async settle(replicas: number): Promise<void> {
-    const names = podNames(replicas);
+    const names = podNames(replicas, this.#name);
     await eventually('the release did not settle', SETTLE_TIMEOUT_MS, async () => {
       await sleep(1000);
       const { metadata, status } = await api<{
         metadata: { generation: number };
         status: { observedGeneration: number; updateRevision: string };
-      }>('GET', 'statefulsets/quorate');
+      }>('GET', `statefulsets/${this.#name}`);
       assert.equal(status.observedGeneration, metadata.generation);
       const pods = (await this.memberPods()).map(({ metadata: { name, labels } }) => [
         name,

@@ -14,8 +14,6 @@ const RESTART_DELAY_MS = 1_000;
 const STOP_TIMEOUT_MS = 30_000;
 
 export interface KubeletOptions {
-  /** The directory of an image's programs. */
-  binOf(image: string): string;
   /** Called when a running pod has been deleted and its preStop hook has ended, before it gets SIGTERM. */
   beforeStop(pod: Pod): Promise<void>;
 }
@@ -48,10 +46,10 @@ export class Kubelet {
   }
 
   /** What `kubectl exec` does. The command must succeed. */
-  async exec(name: string, command: readonly string[]): Promise<void> {
+  async exec(name: string, command: readonly string[], input?: Uint8Array): Promise<void> {
     const worker = this.#worker(name);
     assert.ok(worker, `there is no pod ${name}`);
-    await worker.exec(command);
+    await worker.exec(command, input);
   }
 
   /** Whether the process runs, has passed its readiness probe and is not being stopped. */
@@ -120,8 +118,10 @@ class PodWorker {
     process.kill(this.#child?.pid as number, 'SIGSTOP');
   }
 
-  async exec(command: readonly string[]): Promise<void> {
-    const [code] = await once(await this.#sandbox.start(this.#bin(), command), 'exit');
+  async exec(command: readonly string[], input?: Uint8Array): Promise<void> {
+    const child = await this.#sandbox.start(command);
+    child.stdin?.end(input);
+    const [code] = await once(child, 'exit');
     assert.equal(code, 0, command.join(' '));
   }
 
@@ -142,7 +142,7 @@ class PodWorker {
     await this.#whileNodeIsDown();
     await this.#sandbox.create();
     while (!this.#isDeleted()) {
-      const child = await this.#sandbox.start(this.#bin());
+      const child = await this.#sandbox.start();
       await this.#supervise(child);
       await this.#whileNodeIsDown();
       const isJob = spec.restartPolicy === 'Never';
@@ -209,10 +209,7 @@ class PodWorker {
     const startMs = performance.now();
     this.#isInPreStop = true;
     // Process 1 is not the container's here, and the hook's own output already goes to the pod's log.
-    const hook = await this.#sandbox.start(
-      this.#bin(),
-      command.map((one) => one.replace('/proc/1/fd/1', '/dev/null')),
-    );
+    const hook = await this.#sandbox.start(command.map((one) => one.replace('/proc/1/fd/1', '/dev/null')));
     const isDue = (): boolean =>
       performance.now() - startMs > 1000 * (this.pod.metadata.deletionGracePeriodSeconds ?? 0);
     while (hook.exitCode === null && container.exitCode === null && !container.killed && !isDue())
@@ -225,10 +222,6 @@ class PodWorker {
   #killStuck(reason: string): void {
     assert.ok(this.#isFrozen, reason);
     this.kill();
-  }
-
-  #bin(): string {
-    return this.#kubelet.options.binOf(this.pod.spec.containers[0].image);
   }
 
   async #passes(probe: Probe | undefined): Promise<boolean> {

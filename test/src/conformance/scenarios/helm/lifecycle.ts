@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { command, projectRoot } from '../../../harness/process.ts';
 import { check, retry, run, type Scenario, whenOk } from '../scenario.ts';
 import { api, listPods, NAMESPACE } from './api.ts';
-import { DEPLOYMENT_PROGRAMS, Deployment, helm, inNamespace, podNames, released } from './deployment.ts';
+import { DEPLOYMENT_PROGRAMS, Deployment, helm, inNamespace, podNames } from './deployment.ts';
+import { released } from './image.ts';
 import {
   allFeatures,
   createPassword,

@@ -1,35 +1,24 @@
 // A release must keep its name, because another name means other volumes and so an empty cluster. No pod runs here.
 import assert from 'node:assert/strict';
-import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { kubectl, startControlPlane } from '../control-plane.ts';
 import { check, retry, type Scenario, start } from '../scenario.ts';
-import { api, NAMESPACE } from './api.ts';
-import { CHART, DEPLOYMENT_PROGRAMS, helm, released } from './deployment.ts';
+import { api, listNames, NAMESPACE } from './api.ts';
+import { CHART, DEPLOYMENT_PROGRAMS, helm } from './deployment.ts';
+import { released } from './image.ts';
+import { writeParent } from './release.ts';
 
 const RELEASED_CHART = join(released('0.3'), 'deploy/helm');
-
-/** Writes the chart `parent`, which depends on `chart` once under each alias. */
-function writeParent(chart: string, ...aliases: string[]): void {
-  rmSync('parent', { recursive: true, force: true });
-  cpSync(chart, 'parent/charts/quorate', { recursive: true });
-  const dependencies = aliases.map((alias) => ({ name: 'quorate', version: '*', alias }));
-  writeFileSync(
-    'parent/Chart.yaml',
-    JSON.stringify({ apiVersion: 'v2', name: 'parent', version: '1.0.0', dependencies }),
-  );
-}
 
 /** @returns the names of all StatefulSets afterwards */
 async function deploy(release: string, chart: string, ...flags: string[]): Promise<string[]> {
   await helm('upgrade', '--install', '--no-hooks', release, chart, ...flags);
-  const { items } = await api<{ items: { metadata: { name: string } }[] }>('GET', 'statefulsets');
-  return items.map(({ metadata }) => metadata.name).sort();
+  return listNames('statefulsets');
 }
 
 export const names: Scenario = {
   title: 'deploy/helm: names across upgrades',
-  programs: [...DEPLOYMENT_PROGRAMS, 'helm', join(released('0.3'), 'bin/etcd')],
+  programs: [...DEPLOYMENT_PROGRAMS, 'helm', ...['0.3', '0.4'].map((one) => join(released(one), 'bin/etcd'))],
   async run() {
     await startControlPlane();
     const flags = ['--kubeconfig=super-admin.conf', '--leader-elect=false', '--secure-port=0'];
@@ -38,6 +27,8 @@ export const names: Scenario = {
 
     check('a subchart that 0.3 installed keeps its name in every later upgrade');
     writeParent(RELEASED_CHART, 'quorate');
+    assert.deepEqual(await deploy('shop', 'parent'), ['shop']);
+    writeParent(join(released('0.4'), 'deploy/helm'), 'quorate');
     assert.deepEqual(await deploy('shop', 'parent'), ['shop']);
     writeParent(CHART, 'quorate');
     assert.deepEqual(await deploy('shop', 'parent'), ['shop']);

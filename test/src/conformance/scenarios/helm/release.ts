@@ -1,5 +1,5 @@
 // Installs and upgrades the release "quorate", and creates what its values refer to.
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { projectRoot } from '../../../harness/process.ts';
 import { run, writeDocuments } from '../scenario.ts';
@@ -16,6 +16,17 @@ export function install(values: object, chart = CHART): Promise<string> {
 
 export function upgrade(...settings: string[]): Promise<string> {
   return helm('upgrade', 'quorate', CHART, '--reuse-values', ...settings.map((one) => `--set=${one}`));
+}
+
+/** Writes the chart `parent`, which depends on `chart` once under each alias. */
+export function writeParent(chart: string, ...aliases: string[]): void {
+  rmSync('parent', { recursive: true, force: true });
+  cpSync(chart, 'parent/charts/quorate', { recursive: true });
+  const dependencies = aliases.map((alias) => ({ name: 'quorate', version: '*', alias }));
+  writeFileSync(
+    'parent/Chart.yaml',
+    JSON.stringify({ apiVersion: 'v2', name: 'parent', version: '1.0.0', dependencies }),
+  );
 }
 
 /** @returns the chart's `auth` values */

@@ -2,35 +2,33 @@
 // mount namespaces inside the scenario's, so its command runs unchanged.
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { NODE_ADDRESS } from '../control-plane.ts';
 import { run } from '../scenario.ts';
-import { api, exists, isMember, NAMESPACE, type Pod, type Volume } from './api.ts';
+import { api, isMember, listNames, NAMESPACE, type Pod, type Volume } from './api.ts';
+import { enterImage } from './image.ts';
 
 const SUBNET = '10.244.0';
 const HOSTS_FILE_BYTES = 4096;
-/** Arguments: pairs of a directory and its mount point, `--`, and the command. */
-const MOUNT_AND_RUN = `set -e
-mount -n -t tmpfs none /var/lib; mount -n -t tmpfs none /run
-while [ "$1" != -- ]; do mkdir -p "$2"; mount -n --bind "$1" "$2"; shift 2; done
-shift; exec "$@"`;
 
 const addresses = new Map<string, string>();
 let lastHost = 1;
-let hasPeerService = true;
+let services: readonly string[] = [];
 
 /** Overwrites without truncating, so that a concurrent lookup never finds the file empty. */
 function writeHosts(flag = 'r+'): void {
-  const lines = [...(hasPeerService ? addresses : [])].map(([host, address]) => `${address} ${host}\n`);
+  const lines = [...addresses]
+    .filter(([host]) => services.includes(host.split('.')[1] as string))
+    .map(([host, address]) => `${address} ${host}\n`);
   writeFileSync('hosts', `127.0.0.1 localhost\n${lines.join('')}`.padEnd(HOSTS_FILE_BYTES, '\n'), { flag });
 }
 
 /** The members' names resolve only while their headless Service exists. */
 export async function syncDns(): Promise<void> {
-  const had = hasPeerService;
-  hasPeerService = await exists('services', 'quorate-peers');
-  if (had !== hasPeerService) writeHosts();
+  const before = services.join();
+  services = await listNames('services');
+  if (before !== services.join()) writeHosts();
 }
 
 const shell = (...commands: string[]): Promise<string> => run('sh', ['-ec', commands.join('\n')]);
@@ -49,7 +47,7 @@ export async function createPodNetwork(): Promise<void> {
 }
 
 async function secret(name: string, { optional }: { optional?: boolean }): Promise<Record<string, string>> {
-  if (optional && !(await exists('secrets', name))) return {};
+  if (optional && !(await listNames('secrets')).includes(name)) return {};
   const { data } = await api<{ data: Record<string, string> }>('GET', `secrets/${name}`);
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
 }
@@ -75,7 +73,13 @@ async function filesOf({ spec }: Pod, volume: Volume): Promise<Record<string, st
 }
 
 async function directoryOf(pod: Pod, volume: Volume): Promise<string> {
-  if (volume.persistentVolumeClaim) return claimDirectory(volume.persistentVolumeClaim.claimName);
+  if (volume.persistentVolumeClaim) {
+    const claimed = await claimDirectory(volume.persistentVolumeClaim.claimName);
+    // A volume belongs to root, and only `fsGroup` lets the pod write to it.
+    chownSync(claimed, 0, pod.spec.securityContext.fsGroup ?? 0);
+    chmodSync(claimed, 0o2775);
+    return claimed;
+  }
   const directory = resolve('volumes', pod.metadata.uid, volume.name);
   mkdirSync(directory, { recursive: true });
   for (const [name, content] of Object.entries(await filesOf(pod, volume)))
@@ -111,10 +115,10 @@ export class Sandbox {
   }
 
   /**
-   * Starts the container with the programs in `bin`. Its output goes to POD.log.
+   * Starts the container. Its output goes to POD.log.
    * @param exec a command to run in place of the container's
    */
-  async start(bin: string, exec?: readonly string[]): Promise<ChildProcess> {
+  async start(exec?: readonly string[]): Promise<ChildProcess> {
     const { metadata, spec } = this.#pod;
     const [{ command, env: variables = [], volumeMounts = [] }] = spec.containers;
     const fields: Record<string, string> = {
@@ -136,11 +140,13 @@ export class Sandbox {
       const volume = spec.volumes?.find((one) => one.name === name) as Volume;
       mounts.push(await directoryOf(this.#pod, volume), mountPath);
     }
-    const enter = [`--net=/run/netns/${this.#id}`, 'unshare', '--mount', 'sh', '-c', MOUNT_AND_RUN, '-'];
+    const assignments = Object.entries(env).flatMap(([name, value]) =>
+      value === undefined ? [] : `${name}=${value}`,
+    );
+    const enter = [`--net=/run/netns/${this.#id}`, ...enterImage(this.#pod, mounts), ...assignments];
     const log = openSync(`${metadata.name}.log`, 'a');
-    const child = spawn('nsenter', [...enter, ...mounts, '--', ...(exec ?? command.map(expand))], {
-      env: { ...env, PATH: `${bin}:${process.env['PATH']}` },
-      stdio: ['ignore', log, log],
+    const child = spawn('nsenter', [...enter, ...(exec ?? command.map(expand))], {
+      stdio: [exec === undefined ? 'ignore' : 'pipe', log, log],
     });
     closeSync(log);
     return child;

@@ -5,15 +5,8 @@ import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { check, retry, type Scenario, writeDocuments } from '../scenario.ts';
 import { api, listPods } from './api.ts';
-import {
-  CHART,
-  DEPLOYMENT_PROGRAMS,
-  Deployment,
-  helm,
-  inNamespace,
-  podNames,
-  released,
-} from './deployment.ts';
+import { CHART, DEPLOYMENT_PROGRAMS, Deployment, helm, inNamespace, podNames } from './deployment.ts';
+import { released } from './image.ts';
 import { createPassword, install, ROOT, startWithTls, upgrade } from './release.ts';
 
 const programs = [...DEPLOYMENT_PROGRAMS, 'helm'];

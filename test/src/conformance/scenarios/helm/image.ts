@@ -1,0 +1,46 @@
+// Runs a pod's command in the image that `.ci/run deploy` has built: unprivileged, and with a read-only root.
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { projectRoot } from '../../../harness/process.ts';
+import type { Pod } from './api.ts';
+
+const IMAGE = process.env['QUORATE_IMAGE'] ?? join(projectRoot, '.cache/image');
+export const IMAGE_BIN = join(IMAGE, 'root/usr/local/bin');
+
+/** The build of an earlier release, such as 0.3. The tag `released-0.3` runs it in place of the image's commands. */
+export const released = (version: string): string =>
+  join(process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache/tools'), `quorate-${version}`);
+
+/** Arguments: the root, pairs of a directory and its mount point, `--`, and the command. */
+const MOUNT_AND_RUN = `set -e; umask 022; root=$1; shift
+touch "$root/etc/hosts"; mount -n --bind -o ro "$root" "$root"
+for path in /dev /proc /etc/hosts /etc/nsswitch.conf; do mount -n --rbind $path "$root$path"; done
+for path in /var/lib /run; do mount -n -t tmpfs -o mode=755 none "$root$path"; done
+while [ "$1" != -- ]; do mkdir -p "$root$2"; mount -n --bind "$1" "$root$2"; shift 2; done
+shift; mkdir -p "$root/var/lib/quorate"; exec "$@"`;
+
+/**
+ * The command line to which a container's variables, as NAME=VALUE, and its command are appended.
+ * @param volumes pairs of a directory and its mount point
+ */
+export function enterImage({ spec }: Pod, volumes: readonly string[]): string[] {
+  const config: { Env: string[]; User: string; WorkingDir: string } = JSON.parse(
+    readFileSync(join(IMAGE, 'config.json'), 'utf8'),
+  );
+  const root = join(IMAGE, 'root');
+  // /var/run is an absolute link, which would lead out of the root.
+  const mounts = volumes.map((path) => path.replace(/^\/var\/run\//, '/run/'));
+  const [, version] = spec.containers[0].image.split(':released-');
+  if (version !== undefined) {
+    mounts.push(released(version), '/run/released', dirname(process.execPath), '/run/node');
+    config.Env.push('PATH=/run/released/bin:/run/node:/usr/bin');
+  }
+  const [user, group] = config.User.split(':');
+  const { runAsUser = user, runAsGroup = group, fsGroup = runAsGroup } = spec.securityContext;
+  return [
+    ...['unshare', '--mount', 'sh', '-c', MOUNT_AND_RUN, '-', root, ...mounts, '--'],
+    ...['unshare', `--root=${root}`, `--wd=${config.WorkingDir}`],
+    ...['setpriv', `--reuid=${runAsUser}`, `--regid=${runAsGroup}`, `--groups=${fsGroup}`],
+    ...['--no-new-privs', '--bounding-set=-all', 'env', '-i', ...config.Env],
+  ];
+}
