@@ -1,4 +1,4 @@
-// Runs a pod's command in the image that `.ci/run deploy` has built: unprivileged, and with a read-only root.
+// Runs a pod's command in the image that `.ci/run image` has built: unprivileged, and with a read-only root.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { projectRoot } from '../../../harness/process.ts';
