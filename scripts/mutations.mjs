@@ -5,19 +5,20 @@
 //   --seeds N    the most seeds to try for one mutation
 //   --rate N     run N seeds of each mutation and print how many catch it, to tune its settings
 //   --jobs N     processes (default: one per core)
-import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import { build } from 'esbuild';
 import { root, setUp } from './setup.mjs';
 
 const HINTS = join(root, 'test', 'simulation', 'mutation-seeds.json');
 const SEARCH_SEEDS = 100;
 /** A mutation can make a member loop forever. */
 const RUN_TIMEOUT_MS = 180_000;
+/** Node.js 20 and 22 have no mid-tier compiler to fall back on. */
+const LIGHT_COMPILATION =
+  Number.parseInt(process.versions.node, 10) >= 24 ? '--no-turbofan' : '--no-turbo-inlining';
 
 const { values: options, positionals: names } = parseArgs({
   allowPositionals: true,
@@ -30,46 +31,8 @@ const { values: options, positionals: names } = parseArgs({
   },
 });
 setUp();
+const { bundleSimulator, forkSimulator } = await import('./simulation-bundle.mjs');
 const { MUTATIONS, profileOf, SIMULATION_NODE_OPTIONS } = await import('../packages/simulator/dist/index.js');
-
-/** Runs the seeds that it reads from standard input, one JSON line each. */
-const RUNNER = `
-  import { createInterface } from 'node:readline';
-  import { simulate } from './packages/simulator/dist/index.js';
-  for await (const line of createInterface(process.stdin)) {
-    const { seed, settings } = JSON.parse(line);
-    console.log(JSON.stringify((await simulate(seed, { settings })).violation ?? null));
-  }`;
-
-/** One file starts several times faster than the packages' modules do. It lies in the project, to find the libraries. */
-async function bundleWith(mutation, outfile) {
-  const target = mutation && join(root, 'packages', mutation.file);
-  let isApplied = false;
-  const setup = (bundler) => {
-    bundler.onResolve({ filter: /^[^./]/ }, ({ path }) =>
-      path.startsWith('@quorate/') ? undefined : { external: true, sideEffects: false },
-    );
-    bundler.onLoad({ filter: /\.js$/ }, ({ path }) => {
-      if (path !== target) return undefined;
-      const parts = readFileSync(path, 'utf8').split(mutation.find);
-      isApplied = parts.length === 2;
-      return { contents: parts.join(mutation.replace) };
-    });
-  };
-  const stdin = { contents: RUNNER, resolveDir: root };
-  const plugins = [{ name: 'mutation', setup }];
-  await build({
-    stdin,
-    outfile,
-    plugins,
-    bundle: true,
-    format: 'esm',
-    platform: 'node',
-    keepNames: false,
-    logLevel: 'silent',
-  });
-  if (mutation && !isApplied) throw new Error(`its target text must occur exactly once in ${mutation.file}`);
-}
 
 /** A clock that stands still while the process waits for a core, as it mostly does at CI's low priority. Only Linux reports that. */
 function ownTimeMs(pid) {
@@ -82,22 +45,18 @@ function ownTimeMs(pid) {
 
 /** A process with the simulator, and with the mutation if one is given. A run stops at its first violation. */
 async function startSimulator(mutation) {
-  const file = join(mkdtempSync(join(scratch, 'run-')), 'simulator.mjs');
-  await bundleWith(mutation, file);
-  const child = spawn(process.execPath, [...SIMULATION_NODE_OPTIONS, file], {
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  child.stdin.on('error', () => {});
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  // A mutation mostly runs one seed, which is too short to repay V8's most expensive compiler.
+  const nodeOptions = [...SIMULATION_NODE_OPTIONS, ...(mutation ? [LIGHT_COMPILATION] : [])];
+  const { child, run } = forkSimulator(await bundleSimulator(mutation), nodeOptions);
   let queue = Promise.resolve();
   const runNow = async (seed, settings) => {
     const deadlineMs = ownTimeMs(child.pid) + RUN_TIMEOUT_MS;
     const timer = setInterval(() => ownTimeMs(child.pid) > deadlineMs && child.kill('SIGKILL'), 1000);
-    child.stdin.write(`${JSON.stringify({ seed, settings })}\n`);
-    const { value } = await lines.next();
+    const { violation = null } = await run(seed, settings);
     clearInterval(timer);
-    if (value === undefined) throw new Error(`seed ${seed} crashed the simulator, or did not end`);
-    return JSON.parse(value);
+    if (violation?.checker === 'process')
+      throw new Error(`seed ${seed} crashed the simulator, or did not end`);
+    return violation;
   };
   return {
     run: (seed, settings) => (queue = queue.then(() => runNow(seed, settings))),
@@ -163,9 +122,6 @@ const chosen = MUTATIONS.filter(
 );
 if (chosen.length === 0) throw new Error(`no mutation has a name that contains ${names.join(' or ')}`);
 const hints = JSON.parse(readFileSync(HINTS, 'utf8'));
-mkdirSync(join(root, '.cache'), { recursive: true });
-const scratch = mkdtempSync(join(root, '.cache', 'mutations-'));
-process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 const unmutated = await startSimulator();
 const waiting = chosen.values();
 let failed = 0;

@@ -6,7 +6,6 @@
 //   --jobs N       processes (default: one per core)     --mutations, --refresh  see mutations.mjs
 //   --fresh        derive the second half of the seeds from the commit, or from QUORATE_SEED_SOURCE
 //   --marks        fail unless the other seeds reach every coverage mark
-import { fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { setUp } from './setup.mjs';
@@ -34,6 +33,7 @@ const { values: options } = parseArgs({
 });
 
 setUp();
+const { bundleSimulator, forkSimulator } = await import('./simulation-bundle.mjs');
 const {
   changedSettings,
   PROFILE_NAMES,
@@ -98,8 +98,11 @@ async function runSeeds() {
     toldMs = performance.now();
     process.stderr.write(process.stderr.isTTY ? `\r${figures()}   ` : `${figures()}\n`);
   };
-  const jobs = Math.min(Number(options.jobs), count);
-  const runners = options.trace || jobs <= 1 ? [inThisProcess()] : Array.from({ length: jobs }, inAProcess);
+  const jobs = Math.max(1, Math.min(Number(options.jobs), count));
+  // A replay runs the modules, so that its stack traces name them.
+  const bundle = options.trace || count <= 1 ? undefined : await bundleSimulator();
+  const runners =
+    bundle === undefined ? [inThisProcess()] : Array.from({ length: jobs }, () => inAProcess(bundle));
   await Promise.all(
     runners.map(async ({ run, end }) => {
       while (!isOver()) {
@@ -139,28 +142,14 @@ function inThisProcess() {
 }
 
 /** Runs seeds in a process of its own. One that ends by itself has failed in the seed that it was at; another follows. */
-function inAProcess() {
-  let child;
+function inAProcess(bundle) {
+  let simulator;
   return {
-    run: (seed, settings) =>
-      new Promise((resolve) => {
-        if (child?.connected !== true) {
-          child = fork(new URL('simulation-process.mjs', import.meta.url), {
-            execArgv: SIMULATION_NODE_OPTIONS,
-          });
-        }
-        const ended = (code, signal) => {
-          const violation = { checker: 'process', message: `the process exited: ${signal ?? code}`, atMs: 0 };
-          resolve({ seed, violation, virtualMs: 0, events: 0, counts: [], marks: [], timeline: [] });
-        };
-        child.once('exit', ended);
-        child.once('message', (result) => {
-          child.off('exit', ended);
-          resolve(result);
-        });
-        child.send({ seed, settings });
-      }),
-    end: () => child?.connected && child.disconnect(),
+    run(seed, settings) {
+      if (simulator?.child.connected !== true) simulator = forkSimulator(bundle, SIMULATION_NODE_OPTIONS);
+      return simulator.run(seed, settings);
+    },
+    end: () => simulator?.child.connected && simulator.child.disconnect(),
   };
 }
 

@@ -22,6 +22,8 @@ export const SIMULATION_NODE_OPTIONS: readonly string[] = [
   '--min-semi-space-size=32',
   '--initial-old-space-size=256',
   '--single-threaded-gc',
+  // Code that only one profile runs would be discarded and compiled again between its seeds.
+  '--no-flush-bytecode',
 ];
 
 /** Simulates a cluster under a seed. Runs in one turn of the event loop. */
