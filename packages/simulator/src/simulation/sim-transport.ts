@@ -51,14 +51,15 @@ export class SimTransport implements PeerTransport {
     this.#life = node.clock.life;
     this.#remotes = remotes;
     for (const id of remotes) this.#peers.add(id);
-    if (remotes.length > 0) this.#dial();
+    this.#dial();
   }
 
   /** The real transport asks for streams of messages, and is told if this member was removed. */
   #dial(): void {
     if (this.#isDead) return;
     const { network } = this.#world;
-    for (const id of this.#remotes) {
+    // A member that abstains from elections sends nothing else. One that has a leader also has its streams.
+    for (const id of this.#node.member?.leaderId() === 0n ? this.#peers : this.#remotes) {
       const target = this.#world.nodeOf(id);
       if (target === undefined) continue;
       network.carry(this.#node.index, target.index, this.#node.clock.worldMs, QUESTION, () => {
@@ -69,7 +70,7 @@ export class SimTransport implements PeerTransport {
         });
       });
     }
-    if (this.#remotes.length > 0) this.#node.clock.setTimer(DIAL_MS, () => this.#dial());
+    this.#node.clock.setTimer(DIAL_MS, () => this.#dial());
   }
 
   get #isDead(): boolean {
