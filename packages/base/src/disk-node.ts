@@ -1,6 +1,7 @@
 // The process's own file system: node:fs behind the Disk interface.
 import * as fs from 'node:fs';
 import { FatalError } from './assert.ts';
+import { MAX_CALL_BYTES, writeInPool, writeWithin } from './bounded-write.ts';
 import {
   type Disk,
   type DiskCallback,
@@ -10,16 +11,14 @@ import {
   type DiskOpenMode,
   type DiskSpace,
   type DiskStat,
+  type DiskWrite,
   parentPath,
 } from './disk.ts';
 import { lockNodeDirectory } from './disk-lock.ts';
-import { SyncThread } from './sync-thread.ts';
+import { withPoolThread } from './pool-share.ts';
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
-
-/** Node.js reads and writes less than 2 GiB in one call. */
-const MAX_CALL_BYTES = 1024 * 1024 * 1024;
 
 const { O_RDONLY, O_RDWR, O_CREAT, O_TRUNC, O_EXCL } = fs.constants;
 
@@ -62,8 +61,20 @@ function attempt<T>(operation: string, path: string, call: () => T): T {
   }
 }
 
-/** Shared by all files of the process, and started by the first that needs it. */
-let syncThread: SyncThread | undefined;
+/** `attempt` in the thread pool. */
+function attemptAsync(
+  operation: string,
+  path: string,
+  done: DiskCallback,
+  call: (ended: (error: unknown) => void) => void,
+): void {
+  withPoolThread((release) =>
+    call((error) => {
+      release();
+      done(error ? diskError(error, operation, path) : undefined);
+    }),
+  );
+}
 
 class NodeFile implements DiskFile {
   readonly path: string;
@@ -103,11 +114,8 @@ class NodeFile implements DiskFile {
   }
 
   writeAsync(from: Uint8Array, start: number, length: number, position: number, done: DiskCallback): void {
-    fs.write(this.#fd, from, start, Math.min(length, MAX_CALL_BYTES), position, (error, count) => {
-      if (error !== null) done(diskError(error, 'write', this.path));
-      else if (count < length) this.writeAsync(from, start + count, length - count, position + count, done);
-      else done(undefined);
-    });
+    const write = { bytes: from.subarray(start, start + length), position, sync: false };
+    attemptAsync('write', this.path, done, (ended) => writeInPool(this.#fd, write, ended));
   }
 
   dataSync(): void {
@@ -119,24 +127,21 @@ class NodeFile implements DiskFile {
   }
 
   dataSyncAsync(done: DiskCallback): void {
-    fs.fdatasync(this.#fd, (error) =>
-      done(error === null ? undefined : diskError(error, 'fdatasync', this.path)),
-    );
+    attemptAsync('fdatasync', this.path, done, (ended) => fs.fdatasync(this.#fd, ended));
   }
 
-  dataSyncWithin(waitMs: number, late: DiskCallback): boolean {
-    syncThread ??= new SyncThread();
-    if (syncThread.isReady) {
-      return syncThread.sync(this.#fd, waitMs, (error) =>
-        late(error && diskError(error, 'fdatasync', this.path)),
-      );
-    }
-    this.dataSyncAsync(late);
-    return false;
+  writeWithin(write: DiskWrite, waitMs: number, late: DiskCallback): boolean {
+    return writeWithin(this.#fd, write, waitMs, (error) =>
+      late(error && diskError(error, error.syscall ?? 'write', this.path)),
+    );
   }
 
   truncate(size: number): void {
     attempt('truncate', this.path, () => fs.ftruncateSync(this.#fd, size));
+  }
+
+  truncateAsync(size: number, done: DiskCallback): void {
+    attemptAsync('truncate', this.path, done, (ended) => fs.ftruncate(this.#fd, size, ended));
   }
 
   size(): number {
@@ -153,6 +158,20 @@ class NodeFile implements DiskFile {
 class NodeDisk implements Disk {
   open(path: string, mode: DiskOpenMode): DiskFile {
     return attempt('open', path, () => new NodeFile(path, fs.openSync(path, OPEN_FLAGS[mode], FILE_MODE)));
+  }
+
+  openAsync(
+    path: string,
+    mode: DiskOpenMode,
+    done: (error: DiskError | undefined, file?: DiskFile) => void,
+  ): void {
+    withPoolThread((release) =>
+      fs.open(path, OPEN_FLAGS[mode], FILE_MODE, (error, fd) => {
+        release();
+        if (error === null) done(undefined, new NodeFile(path, fd));
+        else done(diskError(error, 'open', path));
+      }),
+    );
   }
 
   list(path: string): string[] {
@@ -172,12 +191,16 @@ class NodeDisk implements Disk {
     attempt('rename', from, () => fs.renameSync(from, to));
   }
 
+  renameAsync(from: string, to: string, done: DiskCallback): void {
+    attemptAsync('rename', from, done, (ended) => fs.rename(from, to, ended));
+  }
+
   remove(path: string): void {
     attempt('unlink', path, () => fs.unlinkSync(path));
   }
 
   removeAsync(path: string, done: DiskCallback): void {
-    fs.unlink(path, (error) => done(error === null ? undefined : diskError(error, 'unlink', path)));
+    attemptAsync('unlink', path, done, (ended) => fs.unlink(path, ended));
   }
 
   removeTree(path: string): void {
@@ -196,6 +219,7 @@ class NodeDisk implements Disk {
     });
   }
 
+  /** Outside the disk's share of the thread pool, which a hung backup volume must not use up. */
   syncDirectoryAsync(path: string, done: DiskCallback): void {
     if (process.platform === 'win32') {
       setImmediate(done, undefined);

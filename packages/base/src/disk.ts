@@ -47,6 +47,18 @@ export type DiskCallback = (error: DiskError | undefined) => void;
  */
 export type DiskOpenMode = 'read' | 'update' | 'replace' | 'createNew';
 
+/** A write that another thread makes. */
+export interface DiskWrite {
+  /** Must not change until the write has ended. */
+  readonly bytes: Uint8Array;
+  /** -1 for the descriptor's own position. */
+  readonly position: number;
+  /** Whether `dataSync` follows. */
+  readonly sync: boolean;
+  /** Set by a disk that measures it: the duration without the sync. */
+  writeMs?: number;
+}
+
 /** An open file. Positions and lengths are bytes. @throws DiskError from every method */
 export interface DiskFile {
   /** The path it was opened under (a later rename does not change it). */
@@ -61,12 +73,15 @@ export interface DiskFile {
   dataSync(): void;
   dataSyncAsync(done: DiskCallback): void;
   /**
-   * `dataSync` that blocks for at most `waitMs`. Returns true if it has succeeded; otherwise `late` gets the outcome, as from
-   * `dataSyncAsync`. A disk that cannot hang need not have it.
+   * Writes and syncs in one hand-over to another thread, and blocks for at most `waitMs`. Returns true if that has succeeded;
+   * otherwise `late` gets the outcome. A disk that cannot hang needs neither this nor the other optional methods.
    */
+  writeWithin?(write: DiskWrite, waitMs: number, late: DiskCallback): boolean;
+  /** The same for a sync alone. Used only without `writeWithin`. */
   dataSyncWithin?(waitMs: number, late: DiskCallback): boolean;
   /** Cuts or extends the file; an extension reads as zeros and reserves no space. */
   truncate(size: number): void;
+  truncateAsync?(size: number, done: DiskCallback): void;
   size(): number;
   close(): void;
 }
@@ -96,6 +111,11 @@ export interface DiskLock {
 /** A file system. @throws DiskError from every method */
 export interface Disk {
   open(path: string, mode: DiskOpenMode): DiskFile;
+  openAsync?(
+    path: string,
+    mode: DiskOpenMode,
+    done: (error: DiskError | undefined, file?: DiskFile) => void,
+  ): void;
   /** Names in a directory (not `.` and `..`), sorted by code unit. */
   list(path: string): string[];
   /** undefined if nothing is there. */
@@ -104,6 +124,7 @@ export interface Disk {
   makeDirectory(path: string): void;
   /** Atomically gives a file or directory a new name, replacing a file that has it. */
   rename(from: string, to: string): void;
+  renameAsync?(from: string, to: string, done: DiskCallback): void;
   /** Removes a file; ENOENT if there is none. */
   remove(path: string): void;
   /** `remove` off the event loop: freeing a large file's blocks takes a while. */

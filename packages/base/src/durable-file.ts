@@ -5,6 +5,7 @@
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { type Disk, type DiskCallback, DiskError, isDirectorySyncUnsupported, parentPath } from './disk.ts';
 import { nodeDisk } from './disk-node.ts';
+import { type DiskSteps, openStep, renameDurablySteps, runDiskSteps } from './disk-steps.ts';
 
 export interface DurableRenameOptions {
   /** Succeed even if the directory cannot be synced, as on some network file systems. Never for a member's data. */
@@ -129,19 +130,22 @@ export async function writeFileDurablyAsync(
 }
 
 /**
- * `writeFileDurably` with only the syncs off the event loop. A failure may leave the temporary file.
+ * `writeFileDurably` off the event loop. A failure may leave the temporary file.
  * @throws DiskError (rejects)
  */
-export async function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
-  const file = disk.open(`${path}.tmp`, 'replace');
+export function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
+  return completion((done) => runDiskSteps(replaceSteps(disk, path, bytes), done));
+}
+
+function* replaceSteps(disk: Disk, path: string, bytes: Uint8Array): DiskSteps {
+  const file = yield* openStep(disk, `${path}.tmp`, 'replace');
   try {
-    file.write(bytes, 0, bytes.length, 0);
-    await completion((done) => file.dataSyncAsync(done));
+    yield (done) => file.writeAsync(bytes, 0, bytes.length, 0, done);
+    yield (done) => file.dataSyncAsync(done);
   } finally {
     file.close();
   }
-  disk.rename(file.path, path);
-  await syncDirectoryAsync(disk, parentPath(path));
+  yield* renameDurablySteps(disk, file.path, path);
 }
 
 function completion(start: (done: DiskCallback) => void): Promise<void> {

@@ -9,6 +9,7 @@ export * from './clock.ts';
 export * from './crc32c.ts';
 export * from './disk.ts';
 export * from './disk-node.ts';
+export * from './disk-steps.ts';
 export * from './durable-file.ts';
 export * from './duration.ts';
 export * from './edit-distance.ts';

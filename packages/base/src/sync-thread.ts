@@ -1,17 +1,21 @@
-// Runs fdatasync on a thread of its own while the caller waits, but only for a limited time. A sync on the calling thread could
-// block it for ever, and one in the thread pool returns through the event loop, after everything else that is ready.
+// Writes and syncs on a thread of its own while the caller waits, but only for a limited time. Either call could block the calling
+// thread for ever, and one in the thread pool returns through the event loop, after everything else that is ready.
 import { Worker } from 'node:worker_threads';
 import { WORKER_CODE_RANGE_MB } from './address-space.ts';
+import type { DiskWrite } from './disk.ts';
 
-/** Indexes into the shared array. */
+/** The largest write. Its bytes are copied to shared memory. */
+export const MAX_THREAD_WRITE_BYTES = 4 * 1024 * 1024;
+
 const STATE = 0;
-const DESCRIPTOR = 1;
+/** Indexes into the shared fields of a request. */
+const Field = { descriptor: 0, length: 1, position: 2, sync: 3, writeMs: 4 } as const;
 const State = { starting: 0, idle: 1, requested: 2, overdue: 3, failed: 4 } as const;
 
 /** Inline, so that it survives an application's bundler. A failure, or the end of an overdue sync, is sent as a message. */
 const THREAD_SOURCE = `
-const { fdatasyncSync } = require('node:fs');
-const { parentPort, workerData: shared } = require('node:worker_threads');
+const { fdatasyncSync, writeSync } = require('node:fs');
+const { parentPort, workerData: { shared, fields, bytes } } = require('node:worker_threads');
 Atomics.store(shared, ${STATE}, ${State.idle});
 for (;;) {
   const state = Atomics.load(shared, ${STATE});
@@ -19,11 +23,16 @@ for (;;) {
     Atomics.wait(shared, ${STATE}, state);
     continue;
   }
-  let failure;
+  let failure, written = 0;
   try {
-    fdatasyncSync(Atomics.load(shared, ${DESCRIPTOR}));
-  } catch ({ code, message }) {
-    failure = { code, message };
+    const descriptor = fields[${Field.descriptor}], length = fields[${Field.length}], position = fields[${Field.position}];
+    const began = process.uptime();
+    while (written < length)
+      written += writeSync(descriptor, bytes, written, length - written, position < 0 ? null : position + written);
+    fields[${Field.writeMs}] = 1000 * (process.uptime() - began);
+    if (fields[${Field.sync}] === 1) fdatasyncSync(descriptor);
+  } catch ({ code, message, syscall }) {
+    failure = { code, message, syscall, written };
   }
   const outcome = failure === undefined ? ${State.idle} : ${State.failed};
   const isInTime = Atomics.compareExchange(shared, ${STATE}, ${State.requested}, outcome) === ${State.requested};
@@ -32,8 +41,15 @@ for (;;) {
   if (!isInTime || failure !== undefined) parentPort.postMessage(failure);
 }`;
 
+/** A system error, with the number of bytes that were written before it. */
+export type WriteFailure = NodeJS.ErrnoException & { readonly written?: number };
+
 export class SyncThread {
-  readonly #shared = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+  readonly #shared = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  readonly #fields = new Float64Array(
+    new SharedArrayBuffer(Object.keys(Field).length * Float64Array.BYTES_PER_ELEMENT),
+  );
+  readonly #bytes = Buffer.from(new SharedArrayBuffer(MAX_THREAD_WRITE_BYTES));
   #worker: Worker | undefined;
   #late: ((error: Error | undefined) => void) | undefined;
   #isBroken = false;
@@ -45,7 +61,7 @@ export class SyncThread {
     try {
       this.#worker = new Worker(THREAD_SOURCE, {
         eval: true,
-        workerData: this.#shared,
+        workerData: { shared: this.#shared, fields: this.#fields, bytes: this.#bytes },
         name: 'sync',
         execArgv: [],
         env: {},
@@ -55,7 +71,7 @@ export class SyncThread {
       return;
     }
     this.#worker.on('message', (failure: { code: string; message: string } | undefined) =>
-      this.#ended(failure && Object.assign(new Error(failure.message), { code: failure.code })),
+      this.#ended(failure && Object.assign(new Error(failure.message), failure)),
     );
     this.#worker.on('error', (error) => {
       this.#isBroken = true;
@@ -70,15 +86,31 @@ export class SyncThread {
     );
   }
 
-  /** Requires `isReady`. @returns true if the sync succeeded within `waitMs`; otherwise `late` gets its outcome in a later turn */
-  sync(descriptor: number, waitMs: number, late: (error: Error | undefined) => void): boolean {
+  /** Requires `isReady`. @returns true if the write succeeded within `waitMs`; otherwise `late` gets its outcome in a later turn */
+  write(
+    descriptor: number,
+    write: DiskWrite,
+    waitMs: number,
+    late: (error: WriteFailure | undefined) => void,
+  ): boolean {
     const shared = this.#shared;
-    Atomics.store(shared, DESCRIPTOR, descriptor);
+    const fields = this.#fields;
+    this.#bytes.set(write.bytes);
+    fields[Field.descriptor] = descriptor;
+    fields[Field.length] = write.bytes.length;
+    fields[Field.position] = write.position;
+    fields[Field.sync] = write.sync ? 1 : 0;
     Atomics.store(shared, STATE, State.requested);
     Atomics.notify(shared, STATE);
     Atomics.wait(shared, STATE, State.requested, waitMs);
-    if (Atomics.compareExchange(shared, STATE, State.requested, State.overdue) === State.idle) return true;
-    this.#late = late;
+    if (Atomics.compareExchange(shared, STATE, State.requested, State.overdue) === State.idle) {
+      write.writeMs = fields[Field.writeMs] as number;
+      return true;
+    }
+    this.#late = (error) => {
+      write.writeMs = fields[Field.writeMs] as number;
+      late(error);
+    };
     this.#worker?.ref();
     return false;
   }

@@ -422,3 +422,29 @@ test('saving while a sync is under way is a bug', () => {
   wal.save({ term: 1, vote: 0n, commit: 1 }, []);
   wal.sync();
 });
+
+test('saving, syncing and changing segments never block the caller on the disk', () => {
+  const run = new Run(new SimDisk({ random: seededRandom(4) }), 4);
+  run.create();
+  run.disk.fault = ({ background, kind }) => void assert.ok(background, kind);
+  for (let round = 1; round < 30; round++) {
+    run.save(round);
+    run.syncAsync();
+  }
+  assert.ok(run.disk.list(DIRECTORY).length > 5);
+});
+
+test('a closed log stays locked while its last write may still arrive', async () => {
+  const run = new Run(new SimDisk({ random: seededRandom(5) }), 5);
+  run.create();
+  run.save(1);
+  const wal = run.wal as Wal;
+  assert.equal(wal.syncWithin(1, assert.ifError), false);
+  wal.close();
+  assert.throws(() => run.check(), /ELOCKED/);
+  const unlocked = wal.unlocked();
+  run.disk.complete();
+  await unlocked;
+  run.model.sync();
+  run.check();
+});

@@ -15,6 +15,7 @@ import {
   type DiskOpenMode,
   type DiskSpace,
   type DiskStat,
+  type DiskWrite,
   type Random,
 } from '@quorate/base';
 import { SIM_SECTOR_BYTES, SimContent, type SimLoss } from './sim-disk-content.ts';
@@ -57,7 +58,9 @@ export interface SimDiskOptions {
   /** With a clock, asynchronous operations end after `latencyMs`; without, when the test calls `complete`. */
   readonly clock?: Clock;
   readonly latencyMs?: number | (() => number);
-  /** Blocks the caller of a bounded sync. Without it, syncs cannot be bounded. */
+  /** The same for operations that change only the page cache. Default 0. */
+  readonly cacheLatencyMs?: () => number;
+  /** Blocks the caller of a bounded write. Without it, every such write ends late. */
   readonly block?: (durationMs: number) => void;
 }
 
@@ -222,6 +225,18 @@ export class SimDisk implements Disk {
     return this.#handle(path, node);
   }
 
+  openAsync(
+    path: string,
+    mode: DiskOpenMode,
+    done: (error: DiskError | undefined, file?: DiskFile) => void,
+  ): void {
+    let file: DiskFile | undefined;
+    const open = (): void => {
+      file = this.open(path, mode);
+    };
+    this.#later((error) => done(error, file), open, this.#cacheLatencyMs());
+  }
+
   list(path: string): string[] {
     this.#alive();
     return [...this.#directory(path, 'readdir').live.keys()].sort();
@@ -271,6 +286,10 @@ export class SimDisk implements Disk {
         add: { to: target.directory, name: target.name, node },
       }),
     );
+  }
+
+  renameAsync(from: string, to: string, done: DiskCallback): void {
+    this.#later(done, () => this.rename(from, to), this.#cacheLatencyMs());
   }
 
   remove(path: string): void {
@@ -401,16 +420,27 @@ export class SimDisk implements Disk {
         () => content.failSync(mark),
       );
     const { block } = this.#options;
-    const dataSyncWithin = (waitMs: number, late: DiskCallback): boolean => {
-      usable('fdatasync');
-      const [{ mark }, durationMs] = [content, this.#latencyMs()];
-      block?.(Math.min(durationMs, waitMs));
-      if (durationMs > waitMs) {
-        coverageMark('an inline sync continues in the background');
-        this.#later(late, () => dataSync(mark), durationMs - waitMs);
+    const writeWithin = (
+      { bytes, position, sync }: DiskWrite,
+      waitMs: number,
+      late: DiskCallback,
+    ): boolean => {
+      usable('write');
+      const writeMs = this.#cacheLatencyMs();
+      const durationMs = Math.max(writeMs, sync ? this.#latencyMs() : 0);
+      // The bytes are not copied, so that a caller who changes them too early is caught.
+      const writeBytes = (): void => write(bytes, position);
+      const syncBytes = (): void => (sync ? dataSync(content.mark) : undefined);
+      if (waitMs > 0) block?.(Math.min(durationMs, waitMs));
+      if (block === undefined || durationMs >= waitMs) {
+        if (waitMs > 0) coverageMark('an inline sync continues in the background');
+        const restMs = Math.max(0, durationMs - Math.max(writeMs, waitMs));
+        const written: DiskCallback = (error) =>
+          error === undefined ? this.#later(late, syncBytes, restMs) : late(error);
+        this.#later(written, writeBytes, Math.max(0, writeMs - waitMs));
         return false;
       }
-      const failure = this.#runInBackground(() => dataSync(mark));
+      const failure = this.#runInBackground(writeBytes) ?? this.#runInBackground(syncBytes);
       if (failure !== undefined)
         this.#later(
           () => late(failure),
@@ -421,7 +451,7 @@ export class SimDisk implements Disk {
     };
     return {
       path,
-      ...(block === undefined ? {} : { dataSyncWithin }),
+      writeWithin,
       read: (into, start, length, position) => {
         usable('read');
         return content.read(into, start, length, position);
@@ -447,6 +477,14 @@ export class SimDisk implements Disk {
       truncate: (size) => {
         usable('truncate');
         this.#mutate('truncate', path, () => content.truncate(size));
+      },
+      truncateAsync: (size, done) => {
+        usable('truncate');
+        this.#later(
+          done,
+          () => this.#mutate('truncate', path, () => content.truncate(size)),
+          this.#cacheLatencyMs(),
+        );
       },
       size: () => {
         usable('stat');
@@ -485,6 +523,10 @@ export class SimDisk implements Disk {
   #latencyMs(): number {
     const { latencyMs = 1 } = this.#options;
     return typeof latencyMs === 'function' ? latencyMs() : latencyMs;
+  }
+
+  #cacheLatencyMs(): number {
+    return this.#options.cacheLatencyMs?.() ?? 0;
   }
 
   #alive(): void {

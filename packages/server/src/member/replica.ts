@@ -172,7 +172,7 @@ export class Replica {
     this.fitness.tick(nowMs);
     this.leading.tick(nowMs);
     this.log.driver.pump();
-    if (this.queues.proposals.pending === 0) this.log.driver.saveCommit();
+    if (this.queues.proposals.pending === 0) this.log.driver.flushCommit();
     this.queues.tick(nowMs);
     this.upkeep.tick(nowMs);
     this.historyWatch.tick(nowMs);

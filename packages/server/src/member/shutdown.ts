@@ -149,6 +149,7 @@ export class Shutdown {
     }
     await backend.close().catch((error) => problems.push(error));
     if (!failed) closeLog();
+    await wal.unlocked();
     // After a failure, further disk errors are expected, and the cause has been reported.
     if (!failed && problems.length > 0) throw problems[0];
   }

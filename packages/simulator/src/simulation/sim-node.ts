@@ -154,6 +154,7 @@ export class SimNode {
       random: this.#diskDraw.random,
       clock: this.clock,
       latencyMs: () => this.#syncMs(),
+      cacheLatencyMs: () => this.#cacheMs(),
       block: (durationMs) => this.clock.consume(durationMs),
     });
     disk.fault = (operation) => this.#onOperation(operation);
@@ -373,6 +374,12 @@ export class SimNode {
     const mean = Math.max(syncMeanMs, this.syncFactor > 1 ? 1 : 0) * this.syncFactor;
     const hungMs = Math.max(0, this.hungUntilMs - this.clock.worldMs);
     return hungMs + (mean === 0 ? 0 : Math.min(this.#diskDraw.exponential(mean), MAX_SYNC_MS));
+  }
+
+  /** A hung disk may block a write too, as a frozen file system does. */
+  #cacheMs(): number {
+    const hungMs = this.hungUntilMs - this.clock.worldMs;
+    return hungMs > 0 && this.#diskDraw.whole(0, 1) === 0 ? hungMs : 0;
   }
 
   #onOperation(operation: SimOperation): { code: 'EIO' | 'ENOSPC'; writtenBytes: number } | undefined {

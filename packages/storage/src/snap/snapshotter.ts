@@ -5,12 +5,14 @@ import {
   type Clock,
   crc32c,
   type Disk,
-  type DiskCallback,
   DiskError,
-  type DiskFile,
+  type DiskSteps,
   FatalError,
   joinPath,
   makeDirectoryDurable,
+  openStep,
+  renameDurablySteps,
+  runDiskSteps,
   systemClock,
   writeFileDurably,
 } from '@quorate/base';
@@ -84,85 +86,37 @@ export class Snapshotter {
     metadata: SnapshotMetadata,
     done: (error: FatalError | undefined) => void,
   ): void {
-    this.#writeAsync(
-      metadata,
-      this.#marshal(() => snapshotParts(data, metadata)),
-      done,
-    );
+    const payload = this.#marshal(() => snapshotParts(data, metadata));
+    runDiskSteps(this.#writeSteps(metadata, payload), (error) => {
+      const failure = error && new FatalError(`cannot save a snapshot: ${error.message}`, { cause: error });
+      this.#clock.defer(() => done(failure));
+    });
   }
 
-  #writeAsync(
-    place: SnapPosition | undefined,
-    payload: readonly Uint8Array[],
-    done: (error: FatalError | undefined) => void,
-  ): void {
+  *#writeSteps(place: SnapPosition, payload: readonly Uint8Array[]): DiskSteps {
     const { path, temporary } = this.#pathsOf(place);
     const totalBytes = payload.reduce((sum, { length }) => sum + length, 0);
-    const [toCheck, toWrite] = [chunksOf(payload, totalBytes), chunksOf(payload, totalBytes)];
-    let file: DiskFile | undefined;
-    const finish: DiskCallback = (error) => {
-      const failure =
-        error === undefined
-          ? undefined
-          : new FatalError(`cannot save a snapshot: ${error.message}`, { cause: error });
-      done(failure);
-    };
-    const step =
-      (action: () => void): DiskCallback =>
-      (before) => {
-        try {
-          if (before !== undefined) throw before;
-          action();
-        } catch (error) {
-          if (!(error instanceof DiskError)) throw error;
-          file?.close();
-          this.#clock.defer(() => finish(error));
-        }
-      };
-    const checksum = (from: number, crc: number): void => {
-      const chunk = toCheck.next().value as Uint8Array;
-      const to = from + chunk.length;
-      const sum = crc32c(chunk, crc);
-      if (to < totalBytes) this.#clock.defer(() => checksum(to, sum));
-      else write(snapFileHead(sum, totalBytes));
-    };
-    const write = (head: Uint8Array): void =>
-      step(() => {
-        const target = this.#disk.open(temporary, 'replace');
-        file = target;
-        const body = (from: number): void => {
-          const chunk = toWrite.next().value;
-          if (chunk === undefined) {
-            const began = this.#clock.nowMs();
-            const synced = (): void => {
-              this.#options.onSynced?.(this.#clock.nowMs() - began);
-              publish();
-            };
-            target.dataSyncAsync(step(synced));
-            return;
-          }
-          const { length } = chunk;
-          const next = step(() => body(from + length));
-          target.writeAsync(chunk, 0, length, head.length + from, next);
-        };
-        target.writeAsync(
-          head,
-          0,
-          head.length,
-          0,
-          step(() => body(0)),
-        );
-      })(undefined);
-    const publish = (): void => {
-      file?.close();
-      file = undefined;
-      this.#disk.rename(temporary, path);
-      this.#disk.syncDirectoryAsync(
-        this.directory,
-        step(() => this.#clock.defer(() => finish(undefined))),
-      );
-    };
-    this.#clock.defer(() => checksum(0, 0));
+    let crc = 0;
+    for (const chunk of chunksOf(payload, totalBytes)) {
+      yield (done) => this.#clock.defer(() => done(undefined));
+      crc = crc32c(chunk, crc);
+    }
+    const file = yield* openStep(this.#disk, temporary, 'replace');
+    try {
+      const head = snapFileHead(crc, totalBytes);
+      yield (done) => file.writeAsync(head, 0, head.length, 0, done);
+      let position = head.length;
+      for (const chunk of chunksOf(payload, totalBytes)) {
+        yield (done) => file.writeAsync(chunk, 0, chunk.length, position, done);
+        position += chunk.length;
+      }
+      const began = this.#clock.nowMs();
+      yield (done) => file.dataSyncAsync(done);
+      this.#options.onSynced?.(this.#clock.nowMs() - began);
+    } finally {
+      file.close();
+    }
+    yield* renameDurablySteps(this.#disk, temporary, path);
   }
 
   /**

@@ -11,8 +11,8 @@ export const FRAME_HEADER_BYTES = 8;
 export const FRAME_ALIGNMENT_BYTES = 8;
 /** The longest record that is written or accepted. etcd's request size limit is far lower. */
 export const MAX_RECORD_BYTES = 512 * 1024 * 1024;
-/** A batch larger than this is written in pieces, so that the encode buffer stays small. */
-export const WRITE_BUFFER_BYTES = 4 * 1024 * 1024;
+/** An encode buffer that has grown beyond this is dropped after its write. */
+export const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
 /** First size of the encode buffer. */
 export const INITIAL_WRITE_BUFFER_BYTES = 256 * 1024;
 /** What the reader takes from the disk at a time. */

@@ -11,6 +11,7 @@ import {
   FRAME_HEADER_BYTES,
   INITIAL_WRITE_BUFFER_BYTES,
   MAX_RECORD_BYTES,
+  WRITE_BUFFER_BYTES,
 } from './limits.ts';
 import { RecordType } from './record-type.ts';
 import type { WalSnapshotRecord } from './types.ts';
@@ -37,6 +38,7 @@ export class RecordWriter {
   /** Forgets the encoded bytes (they have been written); the CRC goes on. */
   clear(): void {
     this.length = 0;
+    if (this.buffer.length > WRITE_BUFFER_BYTES) this.buffer = Buffer.allocUnsafeSlow(WRITE_BUFFER_BYTES);
   }
 
   entry(entry: Entry): void {

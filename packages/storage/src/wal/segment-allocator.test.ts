@@ -6,12 +6,17 @@ import { test } from 'node:test';
 import { type Disk, DiskError, nodeDisk } from '@quorate/base';
 import { SegmentAllocator } from './segment-allocator.ts';
 
+/** Opens files at once, through `open`. */
+function promptDisk(): Disk {
+  return Object.create(nodeDisk, { openAsync: { value: undefined } });
+}
+
 test('a segment still being prepared when its log is closed does not take that of the next log along', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-segments-'));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
   // Writes are reported when the test says so.
   const reports: (() => void)[] = [];
-  const disk: Disk = Object.create(nodeDisk);
+  const disk = promptDisk();
   disk.open = (path, mode) => {
     const file = nodeDisk.open(path, mode);
     file.writeAsync = (_from, _start, _length, _position, done) => reports.push(() => done(undefined));
@@ -41,7 +46,7 @@ test('a segment is only prepared where it leaves room, and not again and again w
   t.after(() => rmSync(directory, { recursive: true, force: true }));
   let freeBytes = 100_000;
   let opened = 0;
-  const disk: Disk = Object.create(nodeDisk);
+  const disk = promptDisk();
   disk.space = () => ({ freeBytes, totalBytes: 1_000_000 });
   disk.open = (path, mode) => {
     opened++;
@@ -62,7 +67,7 @@ test('a segment is only prepared where it leaves room, and not again and again w
 
 test('no segment is filled with zeros while saves are large', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-segments-'));
-  const allocator = new SegmentAllocator(nodeDisk, directory, 64_000, () => {});
+  const allocator = new SegmentAllocator(promptDisk(), directory, 64_000, () => {});
   t.after(() => {
     allocator.close();
     rmSync(directory, { recursive: true, force: true });

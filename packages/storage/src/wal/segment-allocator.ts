@@ -1,7 +1,16 @@
 // Prepares the next segment ahead of time, off the event loop: a file of zeros, synced, that waits under a
 // temporary name (`0.tmp`, `1.tmp` in turn, as etcd's) until a cut takes it. Node cannot fallocate; zeros really
 // reserve the space, and later appends then change no metadata of the file.
-import { type Disk, type DiskError, type DiskFile, joinPath } from '@quorate/base';
+import {
+  type Disk,
+  type DiskError,
+  type DiskFile,
+  type DiskSteps,
+  joinPath,
+  openStep,
+  runDiskSteps,
+  truncateStep,
+} from '@quorate/base';
 import {
   INITIAL_ZERO_BYTES,
   LARGE_SAVE_BYTES,
@@ -45,8 +54,8 @@ export class SegmentAllocator {
   readonly #segmentBytes: number;
   readonly #warn: WalWarn;
   #count = 0;
-  /** Being filled by an operation under way. */
-  #filling: DiskFile | undefined;
+  /** The path of the file that is being created, filled or removed. */
+  #filling: string | undefined;
   #ready: DiskFile | undefined;
   /** Preallocation failed, so the next cut creates its own segment. Retrying would keep the disk full. */
   #gaveUp = false;
@@ -68,28 +77,30 @@ export class SegmentAllocator {
   prepare(): void {
     if (this.#averageSaveBytes >= LARGE_SAVE_BYTES) return;
     if (this.#closed || this.#gaveUp || this.#filling !== undefined || this.#ready !== undefined) return;
-    try {
-      checkRoom(this.#disk, this.#directory, this.#segmentBytes);
-      const file = this.#create();
-      this.#filling = file;
-      file.truncate(this.#segmentBytes);
-      this.#fill(file, 0);
-    } catch (error) {
-      this.#failed(error as DiskError);
-    }
+    this.#filling = this.#freePath();
+    runDiskSteps(this.#prepareSteps(this.#filling), (error) => {
+      this.#filling = undefined;
+      if (error === undefined || this.#closed) return;
+      this.#gaveUp = true;
+      this.#warn('failed to preallocate the next WAL segment', { error: error.message });
+    });
   }
 
   /** The prepared segment, or one made on the spot. It is the caller's from here on. @throws DiskError */
   take(): DiskFile {
-    this.#gaveUp = false;
-    const ready = this.#ready;
-    if (ready !== undefined) {
-      this.#ready = undefined;
-      return ready;
-    }
-    this.missed++;
-    const file = this.#create();
+    const ready = this.#takeReady();
+    if (ready !== undefined) return ready;
+    const file = this.#disk.open(this.#freePath(), 'replace');
     reserveHead(file, this.#segmentBytes);
+    return file;
+  }
+
+  /** `take` off the event loop. A segment that was not prepared is sparse, because requests are waiting for it. */
+  *takeSteps(): DiskSteps<DiskFile> {
+    const ready = this.#takeReady();
+    if (ready !== undefined) return ready;
+    const file = yield* openStep(this.#disk, this.#freePath(), 'replace');
+    yield* truncateStep(file, this.#segmentBytes);
     return file;
   }
 
@@ -98,68 +109,48 @@ export class SegmentAllocator {
    * unlinked file.
    */
   close(): void {
-    const ready = this.#ready;
-    const filling = this.#filling;
-    this.#ready = undefined;
-    if (ready !== undefined) this.#discard(ready);
-    if (filling !== undefined) this.#tidyUp(() => this.#disk.remove(filling.path));
     this.#closed = true;
-  }
-
-  /** The name alternates, so that a cut never meets the file being filled or the one just taken. */
-  #create(): DiskFile {
-    let path = this.#nextPath();
-    if (path === this.#filling?.path) path = this.#nextPath();
-    return this.#disk.open(path, 'replace');
-  }
-
-  #nextPath(): string {
-    return joinPath(this.#directory, TEMPORARY_NAMES[this.#count++ % 2] as string);
-  }
-
-  #fill(file: DiskFile, from: number): void {
-    const length = Math.min(ZERO_CHUNK_BYTES, this.#segmentBytes - from);
-    file.writeAsync(zeros(), 0, length, from, (writeError) => {
-      const next = from + length;
-      if (writeError !== undefined) this.#failed(writeError);
-      else if (this.#closed) this.#failed(undefined);
-      else if (next < this.#segmentBytes && next % ZERO_SYNC_BYTES !== 0) this.#fill(file, next);
-      else {
-        file.dataSyncAsync((syncError) => {
-          if (syncError !== undefined) this.#failed(syncError);
-          else if (this.#closed) this.#failed(undefined);
-          else if (next < this.#segmentBytes) this.#fill(file, next);
-          else {
-            this.#filling = undefined;
-            this.#ready = file;
-          }
-        });
-      }
-    });
-  }
-
-  #failed(error: DiskError | undefined): void {
-    const file = this.#filling;
-    this.#filling = undefined;
-    this.#gaveUp = true;
-    if (file !== undefined) this.#discard(file);
-    if (error !== undefined) {
-      this.#warn('failed to preallocate the next WAL segment', { error: error.message });
-    }
-  }
-
-  #discard(file: DiskFile): void {
-    this.#tidyUp(() => {
-      file.close();
-      if (!this.#closed) this.#disk.remove(file.path);
-    });
-  }
-
-  #tidyUp(step: () => void): void {
+    const path = this.#ready?.path ?? this.#filling;
     try {
-      step();
+      this.#ready?.close();
+      this.#ready = undefined;
+      if (path !== undefined) this.#disk.removeTree(path);
     } catch (error) {
       this.#warn('could not remove a temporary WAL segment', { error: (error as DiskError).message });
     }
+  }
+
+  #takeReady(): DiskFile | undefined {
+    const ready = this.#ready;
+    this.#ready = undefined;
+    this.#gaveUp = false;
+    if (ready === undefined) this.missed++;
+    return ready;
+  }
+
+  /** The name alternates, so that a cut never meets the file being filled or the one just taken. */
+  #freePath(): string {
+    const path = joinPath(this.#directory, TEMPORARY_NAMES[this.#count++ % 2] as string);
+    return path === this.#filling ? this.#freePath() : path;
+  }
+
+  *#prepareSteps(path: string): DiskSteps {
+    checkRoom(this.#disk, this.#directory, this.#segmentBytes);
+    // An `open` that ends after `close` must not empty a file of the next WAL.
+    const file = yield* openStep(this.#disk, path, 'createNew');
+    try {
+      for (let at = 0; at < this.#segmentBytes && !this.#closed; ) {
+        const length = Math.min(ZERO_CHUNK_BYTES, this.#segmentBytes - at);
+        yield (done) => file.writeAsync(zeros(), 0, length, at, done);
+        at += length;
+        if (at === this.#segmentBytes || at % ZERO_SYNC_BYTES === 0) yield (done) => file.dataSyncAsync(done);
+      }
+    } catch (error) {
+      file.close();
+      if (!this.#closed) yield (done) => this.#disk.removeAsync(path, done);
+      throw error;
+    }
+    if (this.#closed) file.close();
+    else this.#ready = file;
   }
 }

@@ -274,6 +274,8 @@ test('a log that is closed while its segment is being cut leaves the directory t
   wal.save({ term: 1, vote: 1n, commit: 1 }, entries(1, 100, 1, 700));
   const ended = new Promise((resolve) => wal.syncAsync(resolve));
   wal.close();
+  assert.throws(() => reopened(), /in use/);
+  await wal.unlocked();
   const { wal: next, contents } = reopened();
   assert.equal(contents.entries.length, 100);
   next.save(undefined, entries(101, 102));
@@ -495,9 +497,10 @@ test('a failed operation poisons the log: reported once, refused ever after, als
       if (failing) throw new DiskError('EIO', 'fdatasync', at);
       file.dataSync();
     };
-    wrapped.dataSyncAsync = (done) => {
-      if (failing) setImmediate(done, new DiskError('EIO', 'fdatasync', at));
-      else file.dataSyncAsync(done);
+    wrapped.writeWithin = (write, waitMs, late) => {
+      if (!failing) return file.writeWithin!(write, waitMs, late);
+      setImmediate(late, new DiskError('EIO', 'fdatasync', at));
+      return false;
     };
     return wrapped;
   };

@@ -1,6 +1,6 @@
 // The write-ahead log: a member's persistent Raft state, in etcd's file format.
 //
-// A write is `save` (one write to the page cache), then `sync` or `syncAsync`. Only data covered by a completed sync
+// `save` only encodes. A sync writes the records and makes them durable, and only data covered by a completed sync
 // may be acknowledged. Any failed operation poisons the log, and all later ones are rejected: after a failed fsync it
 // is unknown whether the data is on disk, and a second fsync would falsely report success.
 
@@ -12,19 +12,18 @@ import {
   DiskError,
   type DiskFile,
   type DiskLock,
+  type DiskSteps,
+  type DiskWrite,
   joinPath,
   parentPath,
+  renameDurablySteps,
+  runDiskSteps,
+  truncateStep,
 } from '@quorate/base';
 import type { Entry, HardState } from '@quorate/proto';
 import { BEGINNING, createLog } from './create.ts';
 import { WalError } from './errors.ts';
-import {
-  MIN_SEGMENTS_KEPT,
-  PREPARE_AT_FRACTION,
-  SEGMENT_BYTES,
-  SLOW_SYNC_MS,
-  WRITE_BUFFER_BYTES,
-} from './limits.ts';
+import { MIN_SEGMENTS_KEPT, PREPARE_AT_FRACTION, SEGMENT_BYTES, SLOW_SYNC_MS } from './limits.ts';
 import { listSegments, parseSegmentName, type SegmentName, segmentFileName, segmentsFrom } from './names.ts';
 import { assertAppendable } from './preconditions.ts';
 import {
@@ -80,6 +79,9 @@ export class Wal {
   #releasedBefore = 0;
   #failure: WalError | undefined;
   #syncing = false;
+  /** Another thread is changing the segments, so the directory must stay locked even after `close`. */
+  #isWriting = false;
+  #onUnlocked: (() => void) | undefined;
   #purging = false;
   #closed = false;
 
@@ -231,28 +233,26 @@ export class Wal {
   }
 
   /**
-   * Writes the entries, then any hard state, in one write and without syncing. Entries must be consecutive, and the
+   * Encodes the entries, then any hard state, for the next sync or flush. Entries must be consecutive, and the
    * first may overwrite earlier ones. Must not be called during a `syncAsync`.
-   * @throws WalError DISK, and POISONED from then on
+   * @throws WalError POISONED
    */
   save(hardState: HardState | undefined, entries: readonly Entry[]): void {
     const tail = this.#writable();
     assertAppendable(entries, this.#lastIndex);
     const writer = this.#writer;
-    const startOffset = tail.offset;
+    const lengthBefore = writer.length;
     for (let at = 0; at < entries.length; at++) {
       const entry = entries[at] as Entry;
       writer.entry(entry);
       this.#lastIndex = entry.index;
-      if (writer.length >= WRITE_BUFFER_BYTES) this.#write(tail);
     }
     if (hardState !== undefined && !isEmpty(hardState)) {
       writer.hardState(hardState);
       this.#hardState = hardState;
     }
-    this.#write(tail);
-    this.#allocator.noteSave(tail.offset - startOffset);
-    if (tail.offset >= this.#prepareAt) this.#allocator.prepare();
+    this.#allocator.noteSave(writer.length - lengthBefore);
+    if (tail.offset + writer.length >= this.#prepareAt) this.#allocator.prepare();
   }
 
   /**
@@ -260,10 +260,9 @@ export class Wal {
    * @throws WalError
    */
   appendSnapshot(snapshot: WalSnapshotRecord): void {
-    const tail = this.#writable();
+    this.#writable();
     this.#writer.snapshot(snapshot);
     if (snapshot.index > this.#lastIndex) this.#lastIndex = snapshot.index;
-    this.#write(tail);
   }
 
   /** `appendSnapshot` and `sync`. @throws WalError */
@@ -281,11 +280,10 @@ export class Wal {
     assertAppendable(entries, snapshot.index);
     try {
       this.#cut(tail, () => {
-        const next = this.#startSegment(snapshot.index);
+        const next = this.#startSegment(this.#allocator.take(), snapshot.index);
         this.#writer.snapshot(snapshot);
         for (const entry of entries) this.#writer.entry(entry);
         this.#writer.hardState(hardState);
-        this.#write(next);
         return next;
       });
     } catch (error) {
@@ -299,8 +297,8 @@ export class Wal {
   sync(): void {
     const tail = this.#writable();
     try {
-      if (tail.offset < this.#segmentBytes) this.#dataSync(tail.file);
-      else this.#cut(tail);
+      if (this.#isFull(tail)) this.#cut(tail);
+      else this.#writeAndSync(tail);
     } catch (error) {
       throw this.#poison(error);
     }
@@ -313,14 +311,12 @@ export class Wal {
   syncAsync(done: WalCallback): void {
     const tail = this.#writable();
     this.#syncing = true;
-    const finish: DiskCallback = (error) => this.#asyncSyncEnded(error, done);
-    try {
-      if (tail.offset < this.#segmentBytes) this.#dataSyncAsync(tail.file, finish);
-      else this.#cutAsync(tail, finish);
-    } catch (error) {
-      this.#syncing = false;
-      throw this.#poison(error);
-    }
+    let isLater = false;
+    runDiskSteps(this.#isFull(tail) ? this.#cutSteps(tail) : this.#syncSteps(tail), (error) => {
+      if (isLater) this.#asyncSyncEnded(error, done);
+      else this.#clock.defer(() => this.#asyncSyncEnded(error, done));
+    });
+    isLater = true;
   }
 
   /**
@@ -328,23 +324,25 @@ export class Wal {
    * and `late` follows. @throws WalError
    */
   syncWithin(waitMs: number, late: WalCallback): boolean {
-    const { file, offset } = this.#writable();
-    if (file.dataSyncWithin === undefined || this.#unsafeNoSync || waitMs === Number.POSITIVE_INFINITY) {
+    const tail = this.#writable();
+    if (
+      waitMs === Number.POSITIVE_INFINITY ||
+      (tail.file.writeWithin ?? tail.file.dataSyncWithin) === undefined
+    ) {
       this.sync();
       return true;
     }
-    if (offset >= this.#segmentBytes) {
-      this.syncAsync(late);
-      return false;
-    }
-    const began = this.#clock.nowMs();
-    const isDone = file.dataSyncWithin(waitMs, (error) => {
-      if (error === undefined) this.#synced(began);
-      this.#asyncSyncEnded(error, late);
-    });
-    if (isDone) this.#synced(began);
-    else this.#syncing = true;
-    return isDone;
+    if (this.#isFull(tail)) this.syncAsync(late);
+    else this.#syncing = !this.#handOver(tail, 'sync', waitMs, (error) => this.#asyncSyncEnded(error, late));
+    return !this.#syncing;
+  }
+
+  /** `syncWithin` without the sync: other processes can read what was saved, but a power failure may lose it. @throws WalError */
+  flushWithin(waitMs: number, late: WalCallback): boolean {
+    const tail = this.#writable();
+    if (waitMs === Number.POSITIVE_INFINITY) this.#write(tail);
+    else this.#syncing = !this.#handOver(tail, 'flush', waitMs, (error) => this.#asyncSyncEnded(error, late));
+    return !this.#syncing;
   }
 
   /**
@@ -384,15 +382,23 @@ export class Wal {
     this.#closed = true;
     try {
       const tail = this.#tail;
-      if (tail !== undefined && this.#failure === undefined && !this.#syncing) this.#dataSync(tail.file);
+      if (tail !== undefined && this.#failure === undefined && !this.#syncing) this.#writeAndSync(tail);
     } catch (error) {
       throw this.#poison(error);
     } finally {
       this.#allocator.close();
       // A sync under way still needs the descriptor, and closes it when it is over.
       if (!this.#syncing) this.#tail?.file.close();
-      this.#lock.release();
+      if (!this.#isWriting) this.#lock.release();
     }
+  }
+
+  /** After `close`, resolves when a write that was in flight has ended and the log can be opened again. For one caller. */
+  async unlocked(): Promise<void> {
+    if (!this.#isWriting) return;
+    await new Promise<void>((resolve) => {
+      this.#onUnlocked = resolve;
+    });
   }
 
   #purge(names: readonly string[], at: number): void {
@@ -445,39 +451,91 @@ export class Wal {
     } catch (error) {
       throw this.#poison(error);
     }
-    tail.offset += length;
-    this.bytesWritten += length;
-    this.#onWrite?.(length, this.#clock.nowMs() - began);
-    writer.clear();
+    this.#written(tail, this.#onWrite === undefined ? 0 : this.#clock.nowMs() - began);
   }
 
-  #dataSync(file: DiskFile): void {
+  #written(tail: Tail, durationMs: number): void {
+    const { length } = this.#writer;
+    tail.offset += length;
+    this.bytesWritten += length;
+    if (length > 0) this.#onWrite?.(length, durationMs);
+    this.#writer.clear();
+  }
+
+  #isFull(tail: Tail): boolean {
+    return tail.offset + this.#writer.length >= this.#segmentBytes;
+  }
+
+  #writeAndSync(tail: Tail): void {
+    this.#write(tail);
     if (this.#unsafeNoSync) return;
     const began = this.#clock.nowMs();
-    file.dataSync();
+    tail.file.dataSync();
     this.#synced(began);
   }
 
-  #dataSyncAsync(file: DiskFile, done: DiskCallback): void {
-    if (this.#unsafeNoSync) {
-      this.#clock.defer(() => done(undefined));
-      return;
-    }
+  /** Has another thread write what is encoded. @returns true if that succeeded within `waitMs`; otherwise `late` follows */
+  #handOver(tail: Tail, mode: 'sync' | 'flush', waitMs: number, late: DiskCallback): boolean {
+    const { file, offset } = tail;
+    const { buffer, length } = this.#writer;
+    const write: DiskWrite = {
+      bytes: buffer.subarray(0, length),
+      position: offset,
+      sync: mode === 'sync' && !this.#unsafeNoSync,
+    };
     const began = this.#clock.nowMs();
-    file.dataSyncAsync((error) => {
-      if (error === undefined) this.#synced(began);
-      done(error);
-    });
+    const succeeded = (): void => {
+      this.#written(tail, write.writeMs ?? 0);
+      if (write.sync) this.#synced(began + (write.writeMs ?? 0));
+    };
+    const ended: DiskCallback = (error) => {
+      if (error === undefined) succeeded();
+      late(error);
+    };
+    const isDone = file.writeWithin?.(write, waitMs, ended) ?? this.#writeHere(file, write, waitMs, ended);
+    if (isDone) succeeded();
+    else this.#isWriting ||= file.writeWithin !== undefined;
+    return isDone;
+  }
+
+  /** `writeWithin` for a disk that lacks it. */
+  #writeHere(
+    file: DiskFile,
+    { bytes, position, sync }: DiskWrite,
+    waitMs: number,
+    late: DiskCallback,
+  ): boolean {
+    try {
+      file.write(bytes, 0, bytes.length, position);
+      if (!sync) return true;
+      if (waitMs > 0 && file.dataSyncWithin !== undefined) return file.dataSyncWithin(waitMs, late);
+      file.dataSyncAsync(late);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#clock.defer(() => late(error));
+    }
+    return false;
+  }
+
+  *#syncSteps(tail: Tail): DiskSteps {
+    yield (done) => {
+      if (this.#handOver(tail, 'sync', 0, done)) done(undefined);
+    };
   }
 
   #asyncSyncEnded(error: DiskError | undefined, done: WalCallback): void {
+    if (this.#closed) {
+      this.#tail?.file.close();
+      if (this.#isWriting) this.#lock.release();
+      this.#onUnlocked?.();
+    }
     this.#syncing = false;
-    if (this.#closed) this.#tail?.file.close();
+    this.#isWriting = false;
     done(error === undefined ? undefined : this.#poison(error));
   }
 
   #synced(began: number): void {
-    this.lastSyncMs = this.#clock.nowMs() - began;
+    this.lastSyncMs = Math.max(0, this.#clock.nowMs() - began);
     this.#onSync?.(this.lastSyncMs);
     if (this.lastSyncMs > SLOW_SYNC_MS) {
       this.#warn('slow fdatasync', {
@@ -491,71 +549,41 @@ export class Wal {
    * Closes a full segment and continues in the next. The new segment's header is written only once the old segment is
    * durable, and it is renamed only once the header is durable, so a crash at any point leaves no gap.
    */
-  #cut(full: Tail, start = () => this.#startSegment()): void {
+  #cut(full: Tail, start = () => this.#startSegment(this.#allocator.take())): void {
+    this.#write(full);
     full.file.truncate(full.offset);
-    this.#dataSync(full.file);
+    this.#writeAndSync(full);
     const next = start();
-    this.#dataSync(next.file);
-    this.#nameSegment(next);
+    this.#writeAndSync(next);
+    this.#lock.addSegment?.(next.file.path);
+    this.#disk.rename(next.file.path, segmentPath(this.directory, next.segment));
     this.#disk.syncDirectory(this.directory);
     this.#switchTo(full, next);
   }
 
-  #cutAsync(full: Tail, done: DiskCallback): void {
-    full.file.truncate(full.offset);
-    let next = full;
-    this.#dataSyncAsync(
-      full.file,
-      nextStep(done, () => {
-        this.#checkStillOurs();
-        next = this.#startSegment();
-        this.#dataSyncAsync(
-          next.file,
-          nextStep(done, () => {
-            if (this.#closed) next.file.close();
-            this.#checkStillOurs();
-            this.#nameSegment(next);
-            this.#disk.syncDirectoryAsync(
-              this.directory,
-              nextStep(done, () => {
-                this.#switchTo(full, next);
-                this.#clock.defer(() => done(undefined));
-              }),
-            );
-          }),
-        );
-      }),
-    );
-  }
-
-  /**
-   * After `close`, another WAL may own the directory, and a segment renamed now would collide with its segments.
-   * @throws DiskError
-   */
-  #checkStillOurs(): void {
+  /** `#cut` off the event loop. */
+  *#cutSteps(full: Tail): DiskSteps {
+    this.#isWriting = true;
+    yield* truncateStep(full.file, full.offset + this.#writer.length);
+    yield* this.#syncSteps(full);
     if (this.#closed)
       throw new DiskError('ECANCELED', 'cut', this.directory, { detail: 'the log was closed' });
+    const next = this.#startSegment(yield* this.#allocator.takeSteps());
+    this.#switchTo(full, next);
+    yield* this.#syncSteps(next);
+    this.#lock.addSegment?.(next.file.path);
+    yield* renameDurablySteps(this.#disk, next.file.path, segmentPath(this.directory, next.segment));
   }
 
-  /** Writes the head of the next segment under its temporary name. */
-  #startSegment(firstIndex = this.#lastIndex + 1): Tail {
+  /** Encodes the head of the next segment, whose file still has its temporary name. */
+  #startSegment(file: DiskFile, firstIndex = this.#lastIndex + 1): Tail {
     const sequence = (this.#tail as Tail).segment.sequence + 1;
     const segment = parseSegmentName(segmentFileName(sequence, firstIndex)) as SegmentName;
-    const next: Tail = { file: this.#allocator.take(), segment, offset: 0 };
     const writer = this.#writer;
     writer.crcRecord();
     writer.metadata(this.#metadata);
     if (!isEmpty(this.#hardState)) writer.hardState(this.#hardState);
-    next.file.write(writer.buffer, 0, writer.length, 0);
-    next.offset = writer.length;
-    this.bytesWritten += writer.length;
-    writer.clear();
-    return next;
-  }
-
-  #nameSegment(next: Tail): void {
-    this.#lock.addSegment?.(next.file.path);
-    this.#disk.rename(next.file.path, joinPath(this.directory, next.segment.name));
+    return { file, segment, offset: 0 };
   }
 
   #switchTo(full: Tail, next: Tail): void {
@@ -566,19 +594,6 @@ export class Wal {
 
 function isEmpty(state: HardState): boolean {
   return state.term === 0 && state.vote === 0n && state.commit === 0;
-}
-
-/** A step of an asynchronous chain: taken if the one before succeeded; a DiskError of either ends the chain. */
-function nextStep(done: DiskCallback, step: () => void): DiskCallback {
-  return (before) => {
-    if (before !== undefined) return done(before);
-    try {
-      step();
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      done(error);
-    }
-  };
 }
 
 /** Turns a failed disk operation into a WalError. */

@@ -51,7 +51,7 @@ function killedAt(step: number): Disk {
       (disk, name: keyof Disk) =>
       (...args: unknown[]) => {
         if (['rename', 'remove', 'removeTree'].includes(name) && ++steps >= step) throw new Error('killed');
-        return Reflect.apply(disk[name], disk, args);
+        return Reflect.apply(disk[name]!, disk, args);
       },
   });
 }

@@ -130,7 +130,7 @@ export class LogDriver {
     else this.#persist(() => this.#wal.appendSnapshot(mark), done);
   }
 
-  /** Writes a commit index that no later batch has carried. */
+  /** Adds a commit index that no later batch has carried to the WAL's next write. */
   saveCommit(): void {
     const { log, synced } = this.#node;
     const commit = Math.min(log.committed, log.durable);
@@ -216,8 +216,22 @@ export class LogDriver {
     this.#isCommitSaveScheduled = true;
     this.#clock.setTimer(COMMIT_SAVE_DELAY_MS, () => {
       this.#isCommitSaveScheduled = false;
-      this.saveCommit();
+      this.flushCommit();
     });
+  }
+
+  /** `saveCommit` with a write of its own. If that blocks, it is watched like a sync, and delays the next batch like one. */
+  flushCommit(): void {
+    const before = this.#savedCommit;
+    this.saveCommit();
+    if (this.#savedCommit === before || this.#stopped) return;
+    try {
+      if (this.#wal.flushWithin(this.#inlineLimitMs, (error) => this.#synced(error, undefined))) return;
+      this.#syncing = true;
+      this.#syncingSinceMs = this.#clock.nowMs();
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
   /** The snapshot becomes valid with the commit index that follows it. */
@@ -259,12 +273,13 @@ export class LogDriver {
     this.#hooks.synced();
   }
 
-  #synced(error: unknown, done: (isDurable: boolean) => void): void {
+  /** @param done undefined after a write without a sync */
+  #synced(error: unknown, done: ((isDurable: boolean) => void) | undefined): void {
     this.#syncing = false;
     this.#node.beginTurn(this.#clock.nowMs());
-    if (error === undefined) this.#observe();
-    else this.#fail(error);
-    done(error === undefined);
+    if (error !== undefined) this.#fail(error);
+    else if (done !== undefined) this.#observe();
+    done?.(error === undefined);
     // Also after a failure, so that their callers do not hang.
     for (const write of this.#waiting.splice(0)) write();
     if (error !== undefined) return;

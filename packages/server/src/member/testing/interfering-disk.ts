@@ -54,6 +54,7 @@ export function interferingDisk(interference: Interference): Disk {
           return path.endsWith('.wal') || path.endsWith('/0.tmp') ? wrap(file) : file;
         };
       }
+      if (name === 'openAsync') return undefined;
       if (name === 'space') return (path: string) => interference.space ?? target.space(path);
       const value: unknown = Reflect.get(target, name);
       return typeof value === 'function' ? value.bind(target) : value;
