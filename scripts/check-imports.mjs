@@ -58,6 +58,7 @@ const serverLayers = [
   ['corruption', 'compactor', 'backup', 'archive', 'tls'],
   ['peer', 'snapshot', 'discovery'],
   ['member'],
+  ['admission'],
   ['evidence'],
   ['apply', 'datadir'],
   ['auth', 'lease', 'membership'],

@@ -212,3 +212,7 @@ export function isFragmented(pieces: number, bytes: number): boolean {
 export const PROBE_CONNECTION_MS = 10_000;
 /** A connection with open streams gets a ping after so long without output. Load balancers usually close it after 50 or 60 s. */
 export const QUIET_PING_MS = 20_000;
+
+/** A client that is to stay away waits this long for its handshake, and then has a moment to send the calls that it has queued. */
+export const RETURN_DELAY_MS = 2000;
+export const RETURN_WINDOW_MS = 100;

@@ -46,6 +46,11 @@ export interface CallContext {
   meter?: CallMeter | undefined;
   /** As that of `HttpResponse`, for calls that come as plain HTTP. */
   isOpenEnded?: boolean;
+  /**
+   * Asks the client to use a new connection for its later calls, with a GOAWAY or `Connection: close`. Open calls continue.
+   * @param delaysReturn while it is true, the handshakes of this client's new HTTP/2 connections are delayed
+   */
+  drainConnection?(delaysReturn?: () => boolean): void;
   /** First value of a request header (lower-case name), undefined if absent. */
   header(name: string): string | undefined;
   /** Decoded value of a `-bin` request header. */

@@ -14,6 +14,8 @@ export interface Sickness {
   readonly othersServe: 'likely' | 'doubtful' | 'no';
   /** It has lasted much longer than an election, and nothing suggests that it is about to end. For `disk-full`: the reserve is used up. */
   readonly isLasting: boolean;
+  /** The stall is over and only still reported, or enough peers respond for an election. */
+  readonly isEnding?: boolean;
 }
 
 export interface Fitness {
@@ -25,6 +27,8 @@ export interface Fitness {
   readonly isOutOfTouch: boolean;
   /** The file system of the data directory, as last measured. */
   readonly space: DiskSpace | undefined;
+  /** The revision up to which the other members may have compacted by now. Infinite if there is no telling. */
+  readonly compactionBound?: number;
   /** Called after `sickness` or `isOutOfTouch` has changed. Returns the function that stops it. */
   onChange(listener: () => void): () => void;
 }

@@ -79,6 +79,8 @@ export interface PeerReport {
   readonly digest?: DigestReport | undefined;
   /** Its disk is full, so it refuses writes that add data. */
   readonly isDiskFull?: boolean;
+  /** Quorate 0.4 does not send it. */
+  readonly compactRevision?: number;
   /** In a response: why it rejects the member that asked. */
   readonly rejection?: Rejection | undefined;
 }

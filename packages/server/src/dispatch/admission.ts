@@ -91,11 +91,7 @@ export class Admission {
   refuse<Request>(method: Method<Request>, call: CallContext, request?: Request): EtcdError | undefined {
     const member = this.#member;
     const lacksLeader = this.lacksLeaderFor(call);
-    if (method.isProbe) {
-      // Quorate's client leaves a member on this error.
-      const isShedding = this.fitness?.sickness?.othersServe === 'likely' && requiresLeader(call);
-      return lacksLeader || isShedding ? errors.noLeader : undefined;
-    }
+    if (method.isProbe) return lacksLeader || this.shedding.failsProbe(call) ? errors.noLeader : undefined;
     if (member.isLearner() && !holds(method.onLearner, request)) return errors.notSupportedForLearner;
     const version = call.header(versionHeader) ?? 'unknown';
     if (request === undefined) this.#counter?.stream(version);

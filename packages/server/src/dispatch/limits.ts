@@ -43,3 +43,6 @@ export const refusalsBeforeServing = 6;
 export const repeatedWithinMs = 1_000;
 export const sameDeadlineMs = 50;
 export const maxRememberedRefusals = 10_000;
+/** In election timeouts: how long a call waits for a late refusal, and how often open watches are judged again. */
+export const lateRefusalTimeouts = 4;
+export const watchReviewTimeouts = 3;

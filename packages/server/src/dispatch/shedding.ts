@@ -1,20 +1,37 @@
-// Sends the clients of a sick member elsewhere. Only a call that has not been proposed is ever refused, so that a retry cannot
+// Carries out admission/shed-policy.ts. Only a call that has not been proposed is ever refused, so that a retry cannot
 // apply it twice. See member/fitness/DESIGN.md.
-import { type Clock, coverageMark, crc32c, EtcdError, errors, GrpcCode, tunable } from '@quorate/base';
-import type { CallContext, ServerStream } from '@quorate/wire';
+import {
+  type Clock,
+  coverageMark,
+  crc32c,
+  EtcdError,
+  errors,
+  GrpcCode,
+  type Timer,
+  tunable,
+} from '@quorate/base';
+import type { CallContext, PeerInfo, ServerStream } from '@quorate/wire';
+import {
+  type CallKind,
+  clientKindOf,
+  followsRefusals,
+  type ShedCall,
+  shedPolicy,
+  type Verdict,
+} from '../admission/shed-policy.ts';
+import { loginIndexOf } from '../auth/simple-tokens.ts';
 import { type Fitness, type Sickness, sickText } from '../contracts/fitness.ts';
 import {
   goClientAttempts,
+  lateRefusalTimeouts,
   maxCallsAwaitingLeader,
   maxRefusalPauseMs,
-  maxRememberedRefusals,
   maxWaitingRequestBytes,
   minRefusalPauseMs,
-  refusalsBeforeServing,
-  repeatedWithinMs,
-  sameDeadlineMs,
+  watchReviewTimeouts,
 } from './limits.ts';
 import { methods } from './methods.ts';
+import { RefusalHistory } from './refusal-history.ts';
 
 /** etcd's Go client retries a write only after this text, which otherwise comes from its own balancer. */
 export const tryElsewhere = new EtcdError(GrpcCode.Unavailable, 'there is no connection available');
@@ -31,6 +48,8 @@ export interface Diversion {
 
 export interface AbortableStream {
   abort(error: EtcdError): void;
+  /** Of a watch: whether its client could resume it on a member that has compacted this far. It may send progress notifications. */
+  prepareToMove?(compactRevision: number): boolean;
 }
 
 export interface SheddingOptions {
@@ -40,18 +59,17 @@ export interface SheddingOptions {
   readonly lacksLeader: () => boolean;
 }
 
-/** Whether the caller is etcd's Go client or Quorate's, which send a call again after `tryElsewhere`. */
 function retries(call: CallContext): boolean {
-  if (call.header('quorate-retries') === 'true') return true;
-  return (
-    call.header('client-api-version') !== undefined &&
-    call.header('user-agent')?.includes('grpc-go/') === true
-  );
+  return followsRefusals(clientKindOf(call));
+}
+
+function describe(call: CallContext, kind: CallKind): ShedCall {
+  return { client: clientKindOf(call), kind, requiresLeader: requiresLeader(call) };
 }
 
 /** Whether to refuse a call that was already waiting, unproposed, when the member fell sick. */
 export function shedsWaiting(call: CallContext, sickness: Sickness): boolean {
-  return sickness.othersServe === 'likely' && !hasReserve(sickness) && retries(call);
+  return shedPolicy({ sickness }, describe(call, 'waiting-request')) === 'refuse';
 }
 
 export function requiresLeader(call: CallContext): boolean {
@@ -63,16 +81,21 @@ export class Shedding {
   readonly #options: SheddingOptions;
   readonly #unsubscribe: (() => void) | undefined;
   readonly #streams = new Map<AbortableStream, CallContext>();
-  /** Recent refusals by connection and request. */
-  readonly #refusals = new Map<string, { count: number; atMs: number }>();
+  readonly #history: RefusalHistory;
+  /** The connections with a watch that could not be resumed elsewhere, as of the last review. */
+  readonly #anchored = new Set<PeerInfo>();
   /** Calls in `unlessShed`, by the function that refuses them. */
   readonly #waiting = new Map<() => void, CallContext>();
-  #pausedCalls = 0;
+  /** The functions that end the pauses, in order of arrival. */
+  readonly #paused = new Set<() => void>();
+  #reviewTimer: Timer | undefined;
+  #isClosed = false;
   #pausedBytes = 0;
 
   constructor(fitness: Fitness | undefined, options: SheddingOptions) {
     this.#fitness = fitness;
     this.#options = options;
+    this.#history = new RefusalHistory(options.clock);
     this.#unsubscribe = fitness?.onChange(() => this.#changed());
   }
 
@@ -83,50 +106,82 @@ export class Shedding {
   /** For a unary call that needs the cluster, or a login. Undefined: it is served, or waits, as usual. */
   divertCall(call: CallContext, request: Uint8Array): Diversion | undefined {
     const sickness = this.#fitness?.sickness;
-    if (sickness === undefined || sickness.othersServe === 'no') return undefined;
-    if (!retries(call)) return call.path === LOGIN ? undefined : this.#divertOther(call, sickness);
-    if (
-      call.path === LOGIN ||
-      hasReserve(sickness) ||
-      (requiresLeader(call) && this.#options.lacksLeader())
-    ) {
-      const isDiverted = sickness.othersServe === 'likely' && this.#hasAlternative(call, crc32c(request));
-      return isDiverted ? { error: tryElsewhere, pauseMs: 0 } : undefined;
+    if (sickness === undefined) return undefined;
+    const kind = call.path === LOGIN ? 'new-login' : 'new-request';
+    const verdict = this.#judge(call, kind);
+    switch (verdict) {
+      case 'wait':
+        return undefined;
+      case 'drain':
+        this.#drainIfStuck(call);
+        return undefined;
+      case 'drain-and-delay': {
+        const later = describe(call, kind);
+        call.drainConnection?.(() => !this.#isClosed && this.#verdictOn(later) === verdict);
+        return undefined;
+      }
+      case 'offer':
+        return this.#offers(call, crc32c(request)) ? { error: tryElsewhere, pauseMs: 0 } : undefined;
+      case 'refuse':
+        this.#drainIfStuck(call);
+        return { error: tryElsewhere, pauseMs: this.#pauseMs(call, sickness) };
+      case 'refuse-late':
+        if (sickness.isLasting) call.drainConnection?.();
+        return {
+          error: sickness.reason === 'no-leader' ? errors.noLeader : this.#sickError,
+          pauseMs: (sickness.isLasting ? 1 : lateRefusalTimeouts) * this.#options.electionTimeoutMs,
+        };
     }
-    return { error: tryElsewhere, pauseMs: this.#pauseMs(call, sickness) };
   }
 
   /** For a stream that is being opened. Only watch and keep-alive streams are diverted. */
   divertStream(call: CallContext): Diversion | undefined {
-    const error = isResumable(call) ? this.#streamError(call) : undefined;
-    if (error === undefined) return undefined;
-    // Renewals need no disk, so a client that comes back keeps its leases here.
-    if (
-      call.path === KEEP_ALIVE &&
-      this.#fitness?.isOutOfTouch === false &&
-      !this.#fitness.reasons.includes('no-leader')
-    )
-      return undefined;
-    const isDue = requiresLeader(call) && this.#options.lacksLeader();
-    if (isDue && !(retries(call) && this.#hasAlternative(call, 0))) return undefined;
+    if (!isResumable(call)) return undefined;
+    const verdict = this.#judge(call, call.path === WATCH ? 'new-watch' : 'new-keep-alive');
+    if (verdict === 'refuse') this.#drainIfStuck(call);
+    else if (verdict !== 'offer' || !this.#offers(call, 0)) return undefined;
     // The Go client pauses before it reopens a keep-alive stream, but not every version does so for a watch.
-    return { error, pauseMs: call.path === WATCH ? minRefusalPauseMs : 0 };
+    return { error: this.#sickError, pauseMs: call.path === WATCH ? minRefusalPauseMs : 0 };
   }
 
-  /** Calls `resume` after the pause. False if there is none, or too many calls are paused already. */
+  /**
+   * Ends a new watch stream whose token was issued by another member without a quorum, or cannot be checked now. The Go client
+   * then logs in again, whereas it would give up a watch that is denied. @returns whether it does
+   */
+  asksForNewLogin(stream: ServerStream, authError: EtcdError | undefined): boolean {
+    if (authError === undefined || clientKindOf(stream) !== 'go') return false;
+    if (authError.code !== GrpcCode.Unavailable && loginIndexOf(stream.header('token') ?? '') !== 0)
+      return false;
+    const end = (): void => this.endUnread(stream, tryElsewhere);
+    if (!this.pause({ error: tryElsewhere, pauseMs: minRefusalPauseMs }, 0, end)) end();
+    return true;
+  }
+
+  /** Whether to fail the health check on which Quorate's client leaves a member with all its watches. */
+  failsProbe(call: CallContext): boolean {
+    return (
+      this.#fitness?.sickness?.othersServe === 'likely' &&
+      requiresLeader(call) &&
+      !this.#anchored.has(call.peer)
+    );
+  }
+
+  /** Calls `resume` after the pause, or when the member recovers. False if there is none, or too many calls are paused already. */
   pause({ pauseMs }: Diversion, bytes: number, resume: () => void): boolean {
     const hasRoom =
-      this.#pausedCalls < maxCallsAwaitingLeader &&
+      this.#paused.size < maxCallsAwaitingLeader &&
       this.#pausedBytes + bytes <= tunable('waitingBytes', maxWaitingRequestBytes);
     if (pauseMs === 0 || !hasRoom) return false;
     coverageMark('a sick member pauses a refusal');
-    this.#pausedCalls++;
-    this.#pausedBytes += bytes;
-    this.#options.clock.setTimer(pauseMs, () => {
-      this.#pausedCalls--;
+    const end = (): void => {
+      if (!this.#paused.delete(end)) return;
+      timer.cancel();
       this.#pausedBytes -= bytes;
       resume();
-    });
+    };
+    const timer = this.#options.clock.setTimer(pauseMs, end);
+    this.#paused.add(end);
+    this.#pausedBytes += bytes;
     return true;
   }
 
@@ -182,23 +237,79 @@ export class Shedding {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#unsubscribe?.();
+    this.#reviewTimer?.cancel();
+    this.#endPauses();
+  }
+
+  #judge(call: CallContext, kind: CallKind): Verdict {
+    return this.#verdictOn(describe(call, kind));
+  }
+
+  #verdictOn(call: ShedCall): Verdict {
+    if (this.#fitness === undefined) return 'wait';
+    const { sickness, isOutOfTouch } = this.#fitness;
+    return shedPolicy({ sickness, isOutOfTouch, lacksLeader: this.#options.lacksLeader() }, call);
   }
 
   #changed(): void {
-    if (!this.isActive) this.#refusals.clear();
+    if (!this.isActive) this.#history.clear();
+    if (!this.isActive || this.#fitness?.sickness?.isEnding === true) this.#endPauses();
     for (const [stream, call] of [...this.#streams]) {
-      const error = this.#streamError(call);
-      if (error !== undefined) stream.abort(error);
+      if (call.path === KEEP_ALIVE && this.#judge(call, 'open-keep-alive') === 'refuse')
+        this.#move(stream, call);
     }
+    this.#reviewWatches();
     for (const [refuse, call] of this.#waiting) if (this.#shedsLogin(call)) refuse();
   }
 
-  /** The Go client logs in before it opens a stream, so logins move as early as keep-alive streams do. */
+  /** Deferred, because changes are reported from within the Raft loop. */
+  #endPauses(): void {
+    for (const end of this.#paused) this.#options.clock.defer(end);
+  }
+
+  /** Repeats while the member is sick, because a load balancer may send a watch back before its own check has failed. */
+  #reviewWatches(): void {
+    const { clock, electionTimeoutMs } = this.#options;
+    this.#reviewTimer?.cancel();
+    this.#anchored.clear();
+    if (!this.isActive) return;
+    this.#reviewTimer = clock.setTimer(watchReviewTimeouts * electionTimeoutMs, () => this.#reviewWatches());
+    const bound = this.#fitness?.compactionBound ?? Number.POSITIVE_INFINITY;
+    for (const [stream, call] of [...this.#streams]) {
+      if (call.path !== WATCH) continue;
+      if (stream.prepareToMove?.(bound) !== true) {
+        coverageMark('a sick member keeps a watch that could not be resumed');
+        this.#anchored.add(call.peer);
+      } else if (this.#judge(call, 'open-watch') === 'refuse') this.#move(stream, call);
+    }
+  }
+
+  /** The GOAWAY comes first, so that the client reopens the stream on another connection. */
+  #move(stream: AbortableStream, call: CallContext): void {
+    call.drainConnection?.();
+    stream.abort(this.#sickError);
+  }
+
+  #offers(call: CallContext, checksum: number): boolean {
+    if (!this.#history.keepsReturning(call, checksum)) return true;
+    this.#drainIfStuck(call);
+    return false;
+  }
+
+  /** The wait limits how often a client reconnects. Quorate's client leaves a connection by itself. */
+  #drainIfStuck(call: CallContext): void {
+    if (clientKindOf(call) === 'quorate' || this.#fitness?.sickness?.othersServe === 'doubtful') return;
+    if (this.#history.refusedForMs(call.peer) < this.#options.electionTimeoutMs) return;
+    coverageMark('a sick member drains a connection');
+    call.drainConnection?.();
+  }
+
+  /** A keep-alive stream that waits for its token to be known moves as early as a login. */
   #shedsLogin(call: CallContext): boolean {
-    const { sickness, isOutOfTouch = false } = this.#fitness ?? {};
-    if (isOutOfTouch && (call.path === LOGIN || call.path === KEEP_ALIVE)) return true;
-    return sickness !== undefined && shedsWaiting(call, sickness);
+    const isUrgent = call.path === LOGIN || call.path === KEEP_ALIVE;
+    return this.#judge(call, isUrgent ? 'waiting-login' : 'waiting-request') === 'refuse';
   }
 
   get #minPauseMs(): number {
@@ -206,27 +317,8 @@ export class Shedding {
   }
 
   /** Never `no leader`, on which the Go client closes a watch instead of resuming it. */
-  #streamError(call: CallContext): EtcdError | undefined {
-    const { sickness, isOutOfTouch = false } = this.#fitness ?? {};
-    // A short lease would not survive the wait until the member counts as sick.
-    if (isOutOfTouch && call.path === KEEP_ALIVE && retries(call)) return sickError('no-leader');
-    if (sickness === undefined || sickness.othersServe === 'no') return undefined;
-    const { reason, othersServe, isLasting } = sickness;
-    let isEnded: boolean;
-    if (reason !== 'no-leader') isEnded = !hasReserve(sickness) && (retries(call) || call.path === WATCH);
-    else if (othersServe === 'likely') isEnded = retries(call) || (isLasting && !requiresLeader(call));
-    else isEnded = retries(call) && !requiresLeader(call);
-    return isEnded ? sickError(reason) : undefined;
-  }
-
-  /** A caller that may not retry waits through an election or a short stall, unless it has asked not to. */
-  #divertOther(call: CallContext, { reason, othersServe, isLasting }: Sickness): Diversion | undefined {
-    const error = reason === 'no-leader' ? errors.noLeader : sickError(reason);
-    if (requiresLeader(call) && reason === 'no-leader') return undefined;
-    if (requiresLeader(call) && reason !== 'disk-full') return { error, pauseMs: 0 };
-    return isLasting && othersServe === 'likely'
-      ? { error, pauseMs: this.#options.electionTimeoutMs }
-      : undefined;
+  get #sickError(): EtcdError {
+    return new EtcdError(GrpcCode.Unavailable, sickText(this.#fitness?.sickness?.reason ?? 'no-leader'));
   }
 
   /**
@@ -239,32 +331,10 @@ export class Shedding {
     const shareMs = (call.deadlineMs - clock.nowMs()) / goClientAttempts;
     return Math.max(this.#minPauseMs, Math.min(2 * shareMs, maxRefusalPauseMs));
   }
-
-  /** A request that keeps coming back on one connection has nowhere else to go, and gets the response that it would have got. */
-  #hasAlternative({ peer, path, deadlineMs }: CallContext, checksum: number): boolean {
-    // A retry has the deadline of its first attempt, unlike a new call with the same request.
-    const deadline = Math.round(deadlineMs / sameDeadlineMs);
-    const key = `${peer.remoteAddress} ${peer.remotePort} ${path} ${checksum} ${deadline}`;
-    const nowMs = this.#options.clock.nowMs();
-    const last = this.#refusals.get(key);
-    const count = last !== undefined && nowMs - last.atMs < repeatedWithinMs ? last.count + 1 : 1;
-    if (this.#refusals.size >= maxRememberedRefusals) this.#refusals.clear();
-    this.#refusals.set(key, { count: count % (refusalsBeforeServing + 1), atMs: nowMs });
-    return count <= refusalsBeforeServing;
-  }
-}
-
-/** With its reserve, a member whose disk is full still follows the log and responds to every call. */
-function hasReserve({ reason, isLasting }: Sickness): boolean {
-  return reason === 'disk-full' && !isLasting;
 }
 
 function isResumable({ path }: CallContext): boolean {
   return path === WATCH || path === KEEP_ALIVE;
-}
-
-function sickError(reason: Sickness['reason']): EtcdError {
-  return new EtcdError(GrpcCode.Unavailable, sickText(reason));
 }
 
 function ignore(): void {}

@@ -88,6 +88,10 @@ abstract class HttpCall {
     this.response.setHeader(`Grpc-Metadata-${name}`, text);
   }
 
+  drainConnection(): void {
+    if (!this.response.headersSent) this.response.setHeader('Connection', 'close');
+  }
+
   /** The handler gets the call now. */
   begin(): void {
     this.counters.started++;

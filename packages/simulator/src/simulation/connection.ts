@@ -31,6 +31,8 @@ export interface OpenCall<Request> {
 
 export class Connection {
   readonly node: SimNode;
+  /** The member has sent a GOAWAY, so new calls need a new connection. */
+  isDraining = false;
   readonly #world: World;
   readonly #peer: PeerInfo;
   readonly #draw: Draw;
@@ -70,6 +72,9 @@ export class Connection {
       peer: this.#peer,
       headers: options.headers,
       deadlineMs: (options.deadlineMs ?? Number.POSITIVE_INFINITY) * clock.rate,
+      drainConnection: () => {
+        this.isDraining = true;
+      },
       defer: (run) => this.#transmit(run),
       respond: (outcome) => {
         if (!this.isOpen || !this.#calls.has(call)) return;

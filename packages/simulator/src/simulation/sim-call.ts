@@ -20,6 +20,7 @@ export interface SimCallOptions {
   readonly headers: Readonly<Record<string, string>>;
   /** By the member's clock. */
   readonly deadlineMs: number;
+  drainConnection(): void;
   defer(run: () => void): void;
   respond(outcome: Uint8Array | EtcdError): void;
 }
@@ -99,6 +100,10 @@ export class SimCall implements UnaryCall, ServerStream {
   resume(): void {
     this.#isPaused = false;
     this.#options.defer(() => this.#read());
+  }
+
+  drainConnection(): void {
+    this.#options.drainConnection();
   }
 
   headerBytes(): undefined {}

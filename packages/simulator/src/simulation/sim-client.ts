@@ -17,6 +17,8 @@ export const LOGIN_ERRORS: readonly EtcdError[] = [
 ];
 
 const GO_HEADERS = { 'client-api-version': '3.7', 'user-agent': 'grpc-go/1.75.0' };
+/** A sick member treats each of these differently. */
+const OTHER_AGENTS = ['grpc-python/1.51.1', 'grpc-node-js/1.14.0', 'grpc-java-netty/1.70.0'];
 const MAX_ATTEMPTS = 100;
 const BACKOFF_MS = 25;
 const RECONNECT_MS = 500;
@@ -54,6 +56,7 @@ export class SimClient {
   readonly #world: World;
   readonly #draw: Draw;
   readonly #address: string;
+  readonly #agent: string;
   readonly #connections = new Map<SimNode, Connection>();
   #token: string | undefined;
 
@@ -63,13 +66,15 @@ export class SimClient {
     this.#world = world;
     this.#draw = new Draw(world.seed, name);
     this.#address = `10.1.0.${this.#draw.whole(1, 4)}`;
+    this.#agent = new Draw(world.seed, `${name} agent`).pick(OTHER_AGENTS);
     if (typeof kind.credentials === 'object') this.#token = kind.credentials.token;
   }
 
   /** Undefined if the member's client port is closed. */
   connect(node: SimNode): Connection | undefined {
     if (!node.isUp || node.router === undefined) return undefined;
-    if (this.#connections.get(node)?.isOpen !== true) {
+    const current = this.#connections.get(node);
+    if (current?.isOpen !== true || current.isDraining) {
       const tlsCommonName = this.kind.credentials === 'certificate' ? 'root' : undefined;
       const peer = {
         remoteAddress: this.#address,
@@ -83,7 +88,8 @@ export class SimClient {
   }
 
   headers({ requiresLeader = false }: { readonly requiresLeader?: boolean }): Record<string, string> {
-    const headers: Record<string, string> = this.kind.retries === 'never' ? {} : { ...GO_HEADERS };
+    const headers: Record<string, string> =
+      this.kind.retries === 'never' ? { 'user-agent': this.#agent } : { ...GO_HEADERS };
     if (this.#token !== undefined) headers['token'] = this.#token;
     if (requiresLeader) headers['hasleader'] = 'true';
     return headers;

@@ -7,6 +7,7 @@ import { Http1Connection, type Http1Owner } from '../http1/http1-connection.ts';
 import type { WireLimits } from '../limits.ts';
 import type { HttpHandler, RequestMemory } from '../types.ts';
 import type { ReportError, Served, ServerContext } from './context.ts';
+import { DelayedReturns } from './delayed-returns.ts';
 import type { NodeHttp } from './node-http.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
 
@@ -26,12 +27,14 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
   readonly requestMemory: RequestMemory;
   closing = false;
   readonly #options: ConnectionsOptions;
+  readonly #returns: DelayedReturns;
   readonly #http2 = new Set<ServerConnection>();
   readonly #http1 = new Set<Http1Connection>();
 
   constructor(options: ConnectionsOptions) {
     const { context } = options;
     this.#options = options;
+    this.#returns = new DelayedReturns(context.clock);
     this.context = context;
     this.http = context.http;
     this.limits = context.limits;
@@ -40,9 +43,20 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
   }
 
   startHttp2(socket: Socket, served: Served, first: Buffer | undefined): void {
+    this.#returns.accept(socket, first, (received) => this.#startHttp2(socket, served, received));
+  }
+
+  delayReturn(connection: ServerConnection, isWanted: () => boolean): void {
+    this.#returns.add(connection, () => !this.closing && isWanted());
+  }
+
+  #startHttp2(socket: Socket, served: Served, first: Buffer | undefined): ServerConnection {
     const connection = new ServerConnection(socket, this, served);
     this.#http2.add(connection);
     let failure = new Error('connection closed by peer');
+    if (first === undefined)
+      socket.once('data', (chunk: Buffer) => this.#returns.identify(connection, chunk));
+    else this.#returns.identify(connection, first);
     socket.on('data', (chunk: Buffer) => connection.receive(chunk));
     socket.on('error', (error) => {
       failure = error;
@@ -51,6 +65,7 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
     socket.on('close', () => connection.socketClosed(failure));
     if (this.closing) connection.drain();
     if (first !== undefined) connection.receive(first);
+    return connection;
   }
 
   startHttp1(socket: Socket, served: Served, first: Buffer | undefined): void {
@@ -80,6 +95,7 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
   }
 
   sweep(nowMs: number): void {
+    this.#returns.sweep();
     for (const connection of [...this.#http2]) connection.sweep(nowMs);
     for (const connection of [...this.#http1]) connection.sweep(nowMs);
     this.#options.nodeHttp.sweep();

@@ -96,6 +96,10 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     this.#extraTrailers.push(metadataPair(name, value));
   }
 
+  drainConnection(delaysReturn?: () => boolean): void {
+    this.connection.drain(delaysReturn);
+  }
+
   // ---- answering
 
   reply(message: MessageBytes, released?: () => void): void {

@@ -44,6 +44,7 @@ const QUIET_PING = Buffer.from('qr-quiet', 'latin1');
 export interface ServerConnectionOwner {
   readonly context: ServerContext;
   onConnectionClosed(connection: ServerConnection, error: Error): void;
+  delayReturn?(connection: ServerConnection, isWanted: () => boolean): void;
 }
 
 export class ServerConnection extends Http2Connection {
@@ -334,8 +335,9 @@ export class ServerConnection extends Http2Connection {
   }
 
   /** Graceful shutdown (RFC 9113 §6.8): announce, wait a round trip, then refuse what is newer. */
-  drain(): void {
+  drain(delaysReturn?: () => boolean): void {
     if (this.closed || this.#drainStage > 0) return;
+    if (delaysReturn !== undefined) this.#owner.delayReturn?.(this, delaysReturn);
     this.#drainStage = 1;
     this.#drainStartedMs = this.clock.nowMs();
     writeGoAway(this.sender, MAX_STREAM_ID, ErrorCode.noError, 'graceful_stop');

@@ -6,6 +6,7 @@ import { SICK_AFTER } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { CompactionForecast } from './compaction-forecast.ts';
 
 const ADVICE: Readonly<Record<SickReason, string>> = {
   'disk-stalled': 'a WAL sync does not finish; check the disk',
@@ -24,6 +25,7 @@ export class FitnessWatch implements Fitness {
   readonly #log: Log;
   readonly #reportOf: (id: bigint) => PeerReport | undefined;
   readonly #changed = new Listeners<[]>();
+  readonly #forecast: CompactionForecast;
   // Consecutive ticks in each condition.
   #syncTicks = 0;
   #outrunTicks = 0;
@@ -39,11 +41,18 @@ export class FitnessWatch implements Fitness {
     this.#context = context;
     this.#log = log;
     this.#reportOf = reportOf;
+    this.#forecast = new CompactionForecast(context.kv);
     context.room.filled.add(() => this.#judge());
   }
 
   get space(): DiskSpace | undefined {
     return this.#context.room.space;
+  }
+
+  get compactionBound(): number {
+    const { cluster, clock } = this.#context;
+    const reported = cluster.votingMembers().map(({ id }) => this.#reportOf(id)?.compactRevision ?? 0);
+    return Math.max(this.#forecast.bound(clock.nowMs()), ...reported);
   }
 
   /** Whether a proposal would probably get no response. It then stays queued, where it can still be refused safely. */
@@ -83,6 +92,7 @@ export class FitnessWatch implements Fitness {
     this.#watchSync(nowMs);
     this.#watchApply();
     this.#judge();
+    if (this.sickness === undefined) this.#forecast.observe(nowMs);
   }
 
   /** A member that has a leader again is well at once. */
@@ -171,7 +181,13 @@ export class FitnessWatch implements Fitness {
       reason === 'disk-full'
         ? this.#context.room.isExhausted
         : isOld && (reason !== 'no-leader' || !this.#reachesQuorum(SICK_AFTER.peerSilent));
-    return { reason, othersServe: this.#othersServe(reason), isLasting };
+    const isEnding = this.#isEnding(reason);
+    return { reason, othersServe: this.#othersServe(reason), isLasting: isLasting && !isEnding, isEnding };
+  }
+
+  #isEnding(reason: SickReason): boolean {
+    if (reason === 'no-leader') return this.#reachesQuorum(SICK_AFTER.noLeader);
+    return reason !== 'disk-full' && this.#recovery[reason] < this.#context.settings.electionTicks;
   }
 
   #othersServe(reason: SickReason): Sickness['othersServe'] {
@@ -218,5 +234,10 @@ export class FitnessWatch implements Fitness {
 }
 
 function isSame(a: Sickness | undefined, b: Sickness | undefined): boolean {
-  return a?.reason === b?.reason && a?.othersServe === b?.othersServe && a?.isLasting === b?.isLasting;
+  return (
+    a?.reason === b?.reason &&
+    a?.othersServe === b?.othersServe &&
+    a?.isLasting === b?.isLasting &&
+    a?.isEnding === b?.isEnding
+  );
 }

@@ -23,6 +23,7 @@ import { ELECTION_MS, Trio } from '../testing/trio.ts';
 const { Auth, KV, Watch, Lease, Health, Maintenance } = services;
 const key = Buffer.from('k');
 const GO = { 'client-api-version': '3.7.5', 'user-agent': 'grpc-go/1.83.2' };
+const GRPC_JS = { 'user-agent': 'grpc-node-js/1.14.0' };
 const HAS_LEADER = { hasleader: 'true' };
 const MIB = 1024 * 1024;
 /** The reserve of this disk is 1 MiB. */
@@ -43,9 +44,9 @@ function apiOf(member: Member, clock: TestClock) {
     );
     return call;
   };
-  const watch = (headers = {}) => {
+  const watch = (headers = {}, options = {}) => {
     const stream = new FakeStream(router, Watch.Watch, headers);
-    stream.write({ createRequest: WatchCreateRequest.create({ key }) });
+    stream.write({ createRequest: WatchCreateRequest.create({ key, ...options }) });
     return stream;
   };
   const states = async (ms: number, ...calls: { state: string }[]): Promise<string[]> => {
@@ -94,7 +95,7 @@ for (const role of ['leader', 'follower'] as const) {
     const ended = sickText('no-leader');
     assert.deepEqual(
       watches.map(({ status }) => status?.message),
-      [ended, ended, undefined],
+      [undefined, ended, undefined],
     );
     const local = [send(KV.Range, { key, serializable: true }, GO), send(Maintenance.Status, {}, GO)];
     const probe = send(Health.Check, {});
@@ -107,6 +108,37 @@ for (const role of ['leader', 'follower'] as const) {
     assert.deepEqual(await states(2 * ELECTION_MS, ...inFlight, ...held), [first, refused, refused, 'ok']);
     assert.equal(other.revision(), revision + (first === 'ok' ? 2 : 1));
     assert.equal(member.fitness.sickness, undefined);
+  });
+}
+
+for (const [compaction, expected] of [
+  ['never', [true, true, true, false]],
+  ['of old revisions', [false, true, true, false]],
+  ['of recent revisions', [false, false, false, false]],
+] as const) {
+  test(`a lasting sickness ends only the watches that can be resumed (compaction: ${compaction})`, async (t) => {
+    const { trio, follower } = await startTrio(t);
+    const { send, put, watch, states } = apiOf(follower, trio.clock);
+    const quiet = { key: Buffer.from('quiet') };
+    const watches = [watch(GO, quiet), watch(GO, { ...quiet, progressNotify: true }), watch(GO), watch()];
+    await states(100, put(), put(), put());
+    if (compaction === 'of old revisions') await trio.clock.advance(70_000);
+    if (compaction !== 'never') await states(100, send(KV.Compact, { revision: 3 }));
+    const drained = new Set<unknown>();
+    for (const stream of watches) Object.assign(stream, { drainConnection: () => drained.add(stream) });
+    trio.cutOff.add(follower.memberId);
+    await trio.clock.advance(5 * ELECTION_MS);
+    assert.ok(watches.every(({ status }) => status === undefined));
+    await trio.clock.advance(2 * ELECTION_MS);
+    assert.deepEqual(
+      watches.map(({ status }) => status !== undefined),
+      expected,
+    );
+    assert.deepEqual(
+      watches.map((stream) => drained.has(stream)),
+      expected,
+    );
+    assert.equal(watches[0]?.received.length, 1, 'it has not asked for progress notifications');
   });
 }
 
@@ -163,7 +195,7 @@ test('a call that requires a leader gets its error once it keeps coming back', a
   assert.deepEqual((await states(0, ...attempts)).slice(-2), [tryElsewhere.message, errors.noLeader.message]);
 });
 
-test('callers that may not retry are refused only after a long isolation, and not if nobody can have a leader', async (t) => {
+test('grpc-js is refused only after a long isolation, and not if nobody can have a leader', async (t) => {
   const { trio, leader, follower, other } = await startTrio(t);
   const { put, states } = apiOf(follower, trio.clock);
   trio.cutOff.add(follower.memberId);
@@ -171,22 +203,22 @@ test('callers that may not retry are refused only after a long isolation, and no
   follower.receiver.peerReachable(leader.memberId);
   await trio.clock.advance(100);
   assert.deepEqual(
-    await states(1500, put()),
+    await states(1500, put(GRPC_JS)),
     ['pending'],
     'a peer has just connected, so an election may follow',
   );
   await trio.clock.advance(2 * ELECTION_MS);
-  assert.deepEqual(await states(1500, put()), [errors.noLeader.message]);
+  assert.deepEqual(await states(1500, put(GRPC_JS), put()), [errors.noLeader.message, 'pending']);
   follower.receiver.peerGone(other.memberId);
   await trio.clock.advance(200);
-  assert.deepEqual(await states(1500, put()), ['pending']);
+  assert.deepEqual(await states(1500, put(GRPC_JS)), ['pending']);
 });
 
 for (const role of ['leader', 'follower'] as const) {
   test(`a ${role} whose disk hangs sends its clients elsewhere, and recovers`, async (t) => {
     const { trio, other, hang, [role]: member } = await startTrio(t);
     const { router, put, watch, states } = apiOf(member, trio.clock);
-    const watches = [watch(GO), watch()];
+    const watches = [watch({ ...GO, ...HAS_LEADER }), watch(GO), watch()];
     const release = hang(member);
     const inFlight = put(GO);
     await trio.clock.advance(100);
@@ -199,7 +231,7 @@ for (const role of ['leader', 'follower'] as const) {
     const reason = sickText('disk-stalled');
     assert.deepEqual(
       watches.map(({ status }) => status?.message),
-      [reason, reason],
+      [reason, undefined, undefined],
     );
     assert.deepEqual(member.status().errors, [reason]);
     const keepAlive = new FakeStream(router, Lease.LeaseKeepAlive, GO);
@@ -234,6 +266,7 @@ for (const fault of ['partition', 'hung disk'] as const) {
     if (fault === 'partition') trio.cutOff.add(follower.memberId);
     const { response } = await finished(healthy.send(Auth.Authenticate, root));
     const headers = { ...GO, token: response?.token ?? '' };
+    const foreign = healthy.watch({ ...GO, token: `${'a'.repeat(16)}.0` });
     const calls = [sick.send(Auth.Authenticate, root, GO), sick.put(headers)];
     const streams = [sick.watch(headers), new FakeStream(sick.router, Lease.LeaseKeepAlive, headers)];
     const patient = sick.send(KV.Range, { key }, { token: headers.token });
@@ -248,6 +281,11 @@ for (const fault of ['partition', 'hung disk'] as const) {
     const outcomes = await sick.states(200, ...calls, patient);
     release?.();
     assert.deepEqual(outcomes, [refused, refused, 'pending']);
+    assert.deepEqual(
+      [foreign.received, foreign.status?.message],
+      [[], refused],
+      'a token from a member without a quorum',
+    );
     assert.deepEqual(
       [...streams, late].map(({ status }) => status?.code),
       [GrpcCode.Unavailable, GrpcCode.Unavailable, GrpcCode.Unavailable],

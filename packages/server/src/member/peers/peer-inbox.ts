@@ -35,7 +35,7 @@ export interface InboxTarget {
   readonly lifecycle: Lifecycle;
   readonly context: Pick<
     MemberContext,
-    'cluster' | 'transport' | 'statistics' | 'features' | 'v2' | 'contact' | 'room'
+    'cluster' | 'transport' | 'statistics' | 'features' | 'v2' | 'contact' | 'kv' | 'room'
   >;
   readonly log: Log;
   readonly historyWatch: HistoryWatch;
@@ -184,7 +184,8 @@ export class PeerInbox implements PeerReceiver {
   report(asker?: PeerReport): PeerReport {
     const { historyWatch, context } = this.#replica;
     const report = historyWatch.report(asker);
-    return context.room.isFull ? { ...report, isDiskFull: true } : report;
+    const { compactRevision } = context.kv;
+    return { ...report, compactRevision, ...(context.room.isFull ? { isDiskFull: true } : {}) };
   }
 
   admit(sender: PeerReport): Rejection | undefined {

@@ -38,6 +38,7 @@ export function parseReport(text: string): PeerReport | undefined {
       appliedIndex: count(fields.appliedIndex),
       appliedTerm: count(fields.appliedTerm),
       ...(fields.digest === undefined ? {} : { digest: parseDigest(fields.digest) }),
+      ...(typeof fields.compactRevision === 'number' ? { compactRevision: fields.compactRevision } : {}),
       ...(fields.isDiskFull === true ? { isDiskFull: true } : {}),
       ...(fields.committed === undefined ? {} : { committed: parsePosition(fields.committed) }),
       ...(fields.last === undefined ? {} : { last: parsePosition(fields.last) }),

@@ -17,6 +17,8 @@ export class StreamWatcher implements WatchedRange {
   readonly progressNotify: boolean;
   /** Nothing was sent since the last progress interval, so a notification is due at the next. */
   progressDue = true;
+  /** A client that lost the stream would resume this watch at this revision, or at the next. */
+  resumeRevision = 0;
   watcher: Watcher | undefined;
 
   constructor(id: bigint, request: ExactWatchCreateRequest) {

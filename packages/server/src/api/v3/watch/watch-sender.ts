@@ -166,6 +166,7 @@ export class WatchSender {
     for (let at = from; at < from + count; at++) {
       const state = (watchers[at] as Watcher).data as StreamWatcher;
       state.progressDue = false;
+      state.resumeRevision = (events[events.length - 1] as WatchEvent).modRevision;
       idFields.push(state.idField);
     }
     this.#context.options.observer?.watchEvents(countEvents(events) * count);
@@ -191,6 +192,7 @@ export class WatchSender {
     const header = this.#context.headers.field(revision);
     const { prevKv } = state.watcher as Watcher;
     state.progressDue = false;
+    state.resumeRevision = (events[events.length - 1] as WatchEvent).modRevision;
     this.#context.options.observer?.watchEvents(countEvents(events));
     // Checked before encoding, because the whole batch may exceed the message size limit.
     if (state.fragment && events.length > 1) {

@@ -79,6 +79,16 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     }
   }
 
+  /** Only a watcher that has asked for progress notifications gets one, because applications see them. */
+  prepareToMove(compactRevision: number): boolean {
+    if (this.#context.member.kv.revision < compactRevision) return this.#watchers.size === 0;
+    for (const state of this.#watchers.values()) {
+      if (state.resumeRevision < compactRevision && state.progressNotify) this.#sendProgress(state);
+      if (state.resumeRevision < compactRevision) return false;
+    }
+    return true;
+  }
+
   abort(error: EtcdError): void {
     if (this.#ended) return;
     this.#close();
@@ -168,6 +178,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     }
     const state = new StreamWatcher(request.watchId === 0n ? this.#freeId() : request.watchId, request);
     state.watcher = watcher;
+    state.resumeRevision = request.startRevision || watcher.createdRevision;
     watcher.data = state;
     this.#watchers.set(state.id, state);
     this.#context.options.observer?.watchers(1);
@@ -215,6 +226,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     const revision = this.#sender.hasPendingEvents ? undefined : this.#progressOf(this.#watchers.values());
     if (revision !== undefined) {
       this.#progressRequested = false;
+      for (const state of this.#watchers.values()) state.resumeRevision = revision;
       this.#sender.sendControl(this.#context.headers.field(revision), controlBody({ watchId: noWatchId }));
       return;
     }
@@ -243,11 +255,15 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
       if (!state.progressNotify) continue;
       const due = state.progressDue;
       state.progressDue = true;
-      if (!due || this.#sender.hasPendingEvents) continue;
-      const revision = this.#progressOf([state]);
-      if (revision === undefined) continue;
-      this.#sender.sendControl(this.#context.headers.field(revision), state.idField);
+      if (due) this.#sendProgress(state);
     }
+  }
+
+  #sendProgress(state: StreamWatcher): void {
+    const revision = this.#sender.hasPendingEvents ? undefined : this.#progressOf([state]);
+    if (revision === undefined) return;
+    state.resumeRevision = revision;
+    this.#sender.sendControl(this.#context.headers.field(revision), state.idField);
   }
 
   #progressOf(states: Iterable<StreamWatcher>): number | undefined {

@@ -14,6 +14,7 @@ export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 
     if (openStreams === 0) parts.clear();
   };
   dispatcher.duplex(methods.Watch.Watch, (stream, access) => {
+    if (context.admission.shedding.asksForNewLogin(stream, access.caller.authError)) return;
     context.options.observer?.watchStreams(1);
     openStreams++;
     new WatchStream(context, stream, access, parts, closed);
