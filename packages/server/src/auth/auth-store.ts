@@ -91,6 +91,16 @@ export class AuthStore {
     return revision >= (this.#passwordRevisions.get(name) ?? this.#loadedRevision);
   }
 
+  /** Keeps what the store before a snapshot knew of the passwords that are unchanged. Every new hash has a new salt. */
+  inherit(previous: AuthStore): void {
+    for (const name of this.userNames()) {
+      const before = previous.findUser(name)?.password;
+      if (before === undefined || this.#passwordRevisions.has(name)) continue;
+      if (before.length > 0 && asBuffer(before).equals(this.user(name).password))
+        this.#passwordRevisions.set(name, previous.#passwordRevisions.get(name) ?? previous.#loadedRevision);
+    }
+  }
+
   /** Unlike every other change, this one leaves the revision as it is. */
   enable(): void {
     if (this.#enabled) return;

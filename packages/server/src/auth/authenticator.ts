@@ -106,6 +106,14 @@ export class Authenticator {
     );
   }
 
+  /** Keeps the logins of the member that ran before a snapshot was installed, unless their passwords have changed. */
+  inherit(previous: Authenticator): void {
+    const [tokens, before] = [this.#options.tokens, previous.#options.tokens];
+    if (!this.#store.enabled) return;
+    this.#store.inherit(previous.#store);
+    if (!(tokens instanceof JwtTokens) && !(before instanceof JwtTokens)) tokens.inherit(before);
+  }
+
   /** Checks a password against the cluster's current state. @throws EtcdError */
   async verifyPassword(
     username: string,

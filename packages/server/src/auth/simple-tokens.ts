@@ -42,6 +42,10 @@ export class SimpleTokens {
     return session;
   }
 
+  inherit(previous: SimpleTokens): void {
+    for (const [token, session] of previous.#sessions) this.#sessions.set(token, session);
+  }
+
   clear(): void {
     this.#sessions.clear();
   }

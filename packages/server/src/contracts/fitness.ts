@@ -18,6 +18,13 @@ export interface Sickness {
   readonly isEnding?: boolean;
 }
 
+/** Offered to every unproposed call when the member halts to install a snapshot. Its successor serves those that are refused. */
+export const INSTALLING_SNAPSHOT: Sickness = {
+  reason: 'apply-stalled',
+  othersServe: 'likely',
+  isLasting: true,
+};
+
 export interface Fitness {
   /** Undefined while the member is well. */
   readonly sickness: Sickness | undefined;
@@ -27,6 +34,8 @@ export interface Fitness {
   readonly isOutOfTouch: boolean;
   /** The file system of the data directory, as last measured. */
   readonly space: DiskSpace | undefined;
+  /** The member is silent or behind, so it proposes nothing for now. */
+  readonly holdsProposals?: boolean;
   /** The revision up to which the other members may have compacted by now. Infinite if there is no telling. */
   readonly compactionBound?: number;
   /** Called after `sickness` or `isOutOfTouch` has changed. Returns the function that stops it. */

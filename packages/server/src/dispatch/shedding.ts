@@ -20,7 +20,7 @@ import {
   type Verdict,
 } from '../admission/shed-policy.ts';
 import { loginIndexOf } from '../auth/simple-tokens.ts';
-import { type Fitness, type Sickness, sickText } from '../contracts/fitness.ts';
+import { type Fitness, INSTALLING_SNAPSHOT, type Sickness, sickText } from '../contracts/fitness.ts';
 import {
   goClientAttempts,
   lateRefusalTimeouts,
@@ -69,7 +69,10 @@ function describe(call: CallContext, kind: CallKind): ShedCall {
 
 /** Whether to refuse a call that was already waiting, unproposed, when the member fell sick. */
 export function shedsWaiting(call: CallContext, sickness: Sickness): boolean {
-  return shedPolicy({ sickness }, describe(call, 'waiting-request')) === 'refuse';
+  return (
+    sickness === INSTALLING_SNAPSHOT ||
+    shedPolicy({ sickness }, describe(call, 'waiting-request')) === 'refuse'
+  );
 }
 
 export function requiresLeader(call: CallContext): boolean {

@@ -37,6 +37,11 @@ export class StreamAccess<Request> {
       : undefined;
   }
 
+  /** For a stream that was carried over a snapshot. As any open stream does, it outlives its token. */
+  continueAs({ identity, authError }: Caller): void {
+    if (identity !== undefined) Object.assign(this.caller, { identity, authError });
+  }
+
   /** Why the caller may not send this message according to local state, if so. */
   check(request: Request): EtcdError | undefined {
     return this.#policy.authorize(this.#method, this.caller, request);

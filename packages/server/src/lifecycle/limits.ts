@@ -29,3 +29,8 @@ export const SIBLING_WATCH_INTERVAL_MS = 3000;
 export const EXPLAIN_INTERVAL_MS = 500;
 /** … and logs a new reason at most this often, so that an ordinary start logs none. */
 export const QUIET_WAIT_MS = 5000;
+
+/** Clients stay connected for this long while a snapshot is installed. Then the client ports close until the member is ready. */
+export const MAX_HANDOVER_MS = 30_000;
+/** A call that its client would send to another member waits for the installation only this long. */
+export const HANDOVER_REFUSAL_MS = 250;

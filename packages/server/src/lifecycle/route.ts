@@ -19,6 +19,8 @@ export interface Instance extends Learner {
   serve(signal: AbortSignal): Promise<boolean>;
   /** Proposes new peer URLs for this member. @throws EtcdError (rejects) */
   changePeerUrls?(peerURLs: readonly string[]): Promise<void>;
+  /** Like `stop`, but it may leave its clients connected for the next instance. If none follows, `stop` disconnects them. */
+  retire?(): Promise<void>;
   /** May be called more than once. */
   stop(): Promise<void>;
 }

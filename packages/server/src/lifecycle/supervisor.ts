@@ -150,7 +150,7 @@ export class Supervisor<I extends Instance> {
       const previous = tenure.instance;
       if (previous !== undefined) {
         state.enter('resyncing', 'restarting with a store from another member');
-        await previous.stop();
+        await (previous.retire?.() ?? previous.stop());
       }
       signal.throwIfAborted();
       this.#isOpen = false;

@@ -5,6 +5,8 @@ import { Listeners } from './listeners.ts';
 type Stage = 'running' | 'stopping' | 'failed' | 'stopped';
 
 export class Lifecycle {
+  /** It has received a snapshot, and another member takes over in this process. */
+  isReplaced = false;
   #stage: Stage = 'running';
   #isReady = false;
   #failure: FatalError | undefined;

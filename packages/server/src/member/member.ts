@@ -194,6 +194,11 @@ export class Member implements MemberApi {
     return this.#replica.leading.leadership.changed.add(listener);
   }
 
+  /** Whether it has halted to install a snapshot. */
+  get isReplaced(): boolean {
+    return this.#replica.lifecycle.isReplaced;
+  }
+
   onStopping(listener: () => void): () => void {
     return this.#replica.lifecycle.onStopping(listener);
   }

@@ -2,6 +2,7 @@
 // tick, apply, leader change and halt. See DESIGN.md.
 
 import { errors, type Timer } from '@quorate/base';
+import { INSTALLING_SNAPSHOT } from '../contracts/fitness.ts';
 import { InternalErrors } from '../contracts/internal-errors.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import { FeatureGate } from './features/feature-gate.ts';
@@ -62,7 +63,10 @@ export class Replica {
     this.context = context;
     this.log = assembleLog(context, this.#logHooks());
     this.historyWatch = new HistoryWatch(context, this.log.loop, (cause) => this.shutdown.fail(cause));
-    this.fitness = new FitnessWatch(context, this.log, (id) => this.historyWatch.reportOf(id));
+    this.fitness = new FitnessWatch(context, this.log, {
+      reportOf: (id) => this.historyWatch.reportOf(id),
+      readBarrier: (sink) => this.queues.requests.readBarrier(sink),
+    });
     this.leading = assembleLeadership(context, this.log, this.fitness);
     const { leadership, elections } = this.leading;
     this.queues = assembleRequests(context, this.log, leadership, this.fitness, {
@@ -114,7 +118,11 @@ export class Replica {
       takeForwarded: (id) => this.queues.proposals.takeForwarded(id),
       requestSpace: () => this.upkeep.space.requestSpace(0),
       quotaExceeded: (sink) => this.upkeep.quotaAlarm.raise(sink),
-      replaced: () => this.shutdown.replaced(),
+      replaced: () => {
+        this.context.lifecycle.isReplaced = true;
+        this.queues.shed(INSTALLING_SNAPSHOT);
+        this.shutdown.replaced();
+      },
       failed: (error) => this.shutdown.fail(error),
       membership: {
         memberAdded: (member) => this.#roster.memberAdded(member),

@@ -43,7 +43,6 @@ export interface ShutdownOptions extends Pick<MemberParts, 'cluster' | 'settings
 export class Shutdown {
   readonly #options: ShutdownOptions;
   #stopPromise: Promise<void> | undefined;
-  #isReplaced = false;
 
   constructor(options: ShutdownOptions) {
     this.#options = options;
@@ -76,7 +75,6 @@ export class Shutdown {
   /** The leader's snapshot is durable: halts, so that the member can be restarted from it. */
   replaced(): void {
     const { lifecycle, halt, onReplaced } = this.#options;
-    this.#isReplaced = true;
     lifecycle.beginStopping();
     halt();
     onReplaced?.();
@@ -113,7 +111,7 @@ export class Shutdown {
   /** An older etcd replays the WAL from the last snapshot, and crashes on the entry that set the newer cluster version. */
   async #snapshotForDowngrade(): Promise<void> {
     const { lifecycle, loop, snapshots } = this.#options;
-    if (lifecycle.hasFailed || this.#isReplaced || loop.isMidEntry) return;
+    if (lifecycle.hasFailed || lifecycle.isReplaced || loop.isMidEntry) return;
     await snapshots.takeIfChanged(loop.appliedIndex, loop.appliedTerm);
   }
 

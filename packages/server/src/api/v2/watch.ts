@@ -48,6 +48,11 @@ export function serveWatch(
   new WatchResponse(transfers, call, watcher, recheck, needs.activity?.watcherSources).begin();
 }
 
+/** Completes the responses of all v2 watches, after which their clients ask again on the same connections. */
+export function endWatches(sources: Iterable<WatcherSource>): void {
+  for (const source of sources) if (source instanceof WatchResponse) source.end(undefined);
+}
+
 /** Moves events from a watcher to a client at the client's pace. */
 class WatchResponse implements WatcherSource {
   readonly #call: V2Call;
@@ -99,14 +104,14 @@ class WatchResponse implements WatcherSource {
       const event = this.#watcher.take();
       if (event === undefined) break;
       const denial = this.#recheck();
-      if (denial !== undefined) this.#end(keyErrorOf(denial));
+      if (denial !== undefined) this.end(keyErrorOf(denial));
       else if (!this.#writer.write(eventLine(event))) this.#blocked = true;
     }
     if (this.#finished || this.#blocked || !this.#watcher.ended || this.#watcher.buffered > 0) return;
-    this.#end(this.#watcher.error);
+    this.end(this.#watcher.error);
   }
 
-  #end(error: V2Error | undefined): void {
+  end(error: V2Error | undefined): void {
     this.#finish();
     if (error === undefined) this.#response.end();
     else this.#response.end(`${keyErrorJson(error, keysNamespace)}\n`);

@@ -6,9 +6,13 @@ import { unreadiness } from '../../contracts/fitness.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
 import type { V3Context } from './context.ts';
+import type { CarryStream } from './open-waits.ts';
 
 /** Registers the health service. Returns the function that reports NOT_SERVING to all watchers and ends them. */
-export function registerHealth(dispatcher: Dispatcher, context: V3Context<'isStopping'>): () => void {
+export function registerHealth(
+  dispatcher: Dispatcher,
+  context: V3Context<'isStopping'>,
+): (carry?: CarryStream) => void {
   const watching = new Map<ServerStream, boolean>();
   const statusNow = (): ServingStatus =>
     context.member.isStopping() || unreadiness(context.admission) !== undefined
@@ -34,11 +38,12 @@ export function registerHealth(dispatcher: Dispatcher, context: V3Context<'isSto
     stream.send(encodeStatus(known ? statusNow() : ServingStatus.SERVICE_UNKNOWN));
   });
 
-  return () => {
+  return (carry) => {
     unsubscribe?.();
     for (const [stream, known] of watching) {
       if (known) stream.send(encodeStatus(ServingStatus.NOT_SERVING));
-      stream.end(GrpcCode.Unavailable, 'etcdserver: server stopped');
+      if (known && carry !== undefined) carry(stream, new Uint8Array());
+      else stream.end(GrpcCode.Unavailable, 'etcdserver: server stopped');
     }
     watching.clear();
   };

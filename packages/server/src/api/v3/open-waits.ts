@@ -1,23 +1,32 @@
 // Calls that may wait indefinitely. They are ended at shutdown, so that clients fail over at once and the member does
 // not wait for them.
+import type { ServerStream } from '@quorate/wire';
+
+/**
+ * Takes over a stream while a snapshot is installed, and opens it again on the next member, whose handler finds its own notes in
+ * `stream.state`. A stream with a single request is given that again.
+ */
+export type CarryStream = (stream: ServerStream, request?: Uint8Array) => void;
+
+type End = (carry?: CarryStream) => void;
 
 export class EndlessWaits {
-  readonly #callbacks = new Set<() => void>();
+  readonly #callbacks = new Set<End>();
   #isStopped = false;
 
   /** Calls `end` at shutdown, or immediately if it has begun. */
-  add(end: () => void): void {
+  add(end: End): void {
     if (this.#isStopped) end();
     else this.#callbacks.add(end);
   }
 
-  delete(end: () => void): void {
+  delete(end: End): void {
     this.#callbacks.delete(end);
   }
 
-  endAll(): void {
+  endAll(carry?: CarryStream): void {
     this.#isStopped = true;
-    for (const end of this.#callbacks) end();
+    for (const end of this.#callbacks) end(carry);
     this.#callbacks.clear();
   }
 }

@@ -11,6 +11,7 @@ import {
   defaultWatchProgressIntervalMs,
   minWatchProgressIntervalMs,
 } from './limits.ts';
+import type { CarryStream } from './open-waits.ts';
 
 /** Hooks for metrics. Every method must be cheap and must not throw. */
 export interface V3Observer extends CallCounts {
@@ -46,6 +47,8 @@ export interface V3Options extends PolicyOptions {
   readonly logger?: Logger;
   readonly observer?: V3Observer;
   readonly slowRequestLog?: SlowRequestLog;
+  /** Asked when the member stops. Without a result, open streams are ended. */
+  readonly carrier?: () => CarryStream | undefined;
 }
 
 /** The options with every default filled in. */

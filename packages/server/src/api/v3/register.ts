@@ -96,8 +96,9 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     if (closed) return;
     closed = true;
     unsubscribe?.();
-    context.waits.endAll();
-    endHealth();
+    const carry = options.carrier?.();
+    context.waits.endAll(carry);
+    endHealth(carry);
     context.admission.close();
     context.queues.writes.close();
     context.chunks.close();

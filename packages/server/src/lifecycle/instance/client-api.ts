@@ -1,13 +1,13 @@
 // The client side of an instance: the v3 services, and the ports that serve them with the v2 API and the HTTP pages.
 import { GrpcRouter } from '@quorate/wire';
+import { endWatches } from '../../api/v2/watch.ts';
 import { registerV3, type V3Server } from '../../api/v3/register.ts';
 import type { Member } from '../../member/member.ts';
 import { slowRequestLog } from '../../ops/slow-requests.ts';
 import { banner } from './banner.ts';
+import type { ClientGate } from './client-gate.ts';
 import { clientPages } from './client-pages.ts';
-import { clientUrlsOf } from './console-pages.ts';
 import { warnAboutOpenApi } from './open-api-warning.ts';
-import type { InstancePorts } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
 export class ClientApi {
@@ -15,6 +15,7 @@ export class ClientApi {
   readonly #member: Member;
   readonly #router = new GrpcRouter();
   readonly #v3: V3Server;
+  #gate: ClientGate | undefined;
   #isListening = false;
 
   constructor(parts: InstanceParts, member: Member) {
@@ -26,6 +27,7 @@ export class ClientApi {
       random: platform.random,
       clientCertAuth: config.clientTls.clientCertAuth,
       requestObserver,
+      carrier: () => (this.#gate?.isHolding === true ? this.#gate.carry : undefined),
       maxTxnOps: config.maxTxnOps,
       maxRequestBytes: config.maxRequestBytes,
       watchProgressIntervalMs: config.watchProgressNotifyIntervalMs,
@@ -45,16 +47,16 @@ export class ClientApi {
   }
 
   /** The member must be ready. @throws FatalError (rejects) */
-  async listen(ports: InstancePorts): Promise<void> {
+  async listen(gate: ClientGate): Promise<void> {
     const { config, logger, metrics, platform } = this.#parts;
     const [member, router] = [this.#member, this.#router];
     if (config.enableV2) warnAboutOpenApi(member, platform.clock, logger.named('server/auth'));
-    const http = clientPages(this.#parts, member, router, this.#v3);
-    const listeners = await ports.openToClients(http, router, () => clientUrlsOf(member));
+    const http = clientPages(this.#parts, member, gate.router, this.#v3);
+    this.#gate = gate;
+    const listeners = await gate.open({ member, router, http });
     this.#isListening = true;
     metrics.bindQueues(this.#v3.queues.heldBack);
     metrics.bindRequests(this.#v3.activity.durations);
-    metrics.bindGrpc(router, config.metrics === 'extensive');
     logger.named('api/capability').info('enabled capabilities for version', {
       'cluster-version': member.membership.clusterVersion()?.split('.').slice(0, 2).join('.'),
     });
@@ -68,5 +70,6 @@ export class ClientApi {
 
   close(): void {
     this.#v3.close();
+    if (this.#member.isReplaced) endWatches(this.#v3.activity.watcherSources);
   }
 }

@@ -13,6 +13,7 @@ import { MAX_CALLERS } from '../limits.ts';
 import { DamageResponse } from '../resync/damage-response.ts';
 import type { Instance, InstanceEvents } from '../route.ts';
 import { ClientApi } from './client-api.ts';
+import { ClientGate } from './client-gate.ts';
 import { ensureAuth, readRootPassword } from './initial-auth.ts';
 import { warnAboutMembership } from './membership-warning.ts';
 import { openMember } from './open-member.ts';
@@ -36,6 +37,8 @@ export class RunningInstance implements Instance {
   readonly #damage: DamageResponse;
   /** Aborted when the member has failed or must restart, and so will not become ready. */
   readonly #over = new AbortController();
+  /** Taken over from the previous instance if that has received a snapshot. */
+  #gate: ClientGate;
   #archive: Archiving | undefined;
   #lock: DiskLock | undefined;
   #member!: Member;
@@ -52,10 +55,12 @@ export class RunningInstance implements Instance {
     replaced: RunningInstance | undefined,
   ): Promise<RunningInstance> {
     const instance = new RunningInstance(parts, events);
+    if (replaced !== undefined && replaced.#gate.isHolding) instance.#gate = replaced.#gate;
     const pages = new StartPages(parts.metrics);
     try {
       await instance.#openMember(pages, replaced);
     } catch (error) {
+      await instance.#gate.close(0);
       instance.#ports.close();
       instance.#network.close();
       instance.#damage.stop();
@@ -73,6 +78,7 @@ export class RunningInstance implements Instance {
     this.#paths = dataPaths(config.dataDir, config.walDir);
     this.#rootPassword = readRootPassword(config.rootPasswordFile);
     this.#ports = platform.createPorts(config, logger, state);
+    this.#gate = new ClientGate(parts);
     this.#network = platform.createNetwork(config, logger);
     this.#damage = new DamageResponse({
       clock: platform.clock,
@@ -117,11 +123,20 @@ export class RunningInstance implements Instance {
     this.#isReady = await unlessAborted(ready, [signal, this.#over.signal]).finally(endWait);
     this.#network.expectNoStore();
     if (member.failure !== undefined) throw member.failure;
-    if (this.#isReady) await this.#api.listen(this.#ports);
-    return this.#isReady;
+    if (!this.#isReady) return false;
+    if (this.#gate.isClosed) {
+      await this.#gate.close(0);
+      this.#gate = new ClientGate(this.#parts);
+    }
+    await this.#api.listen(this.#gate);
+    return true;
   }
 
   stop(): Promise<void> {
+    return this.retire().finally(() => this.#gate.close(RESTART_CLOSE_TIMEOUT_MS));
+  }
+
+  retire(): Promise<void> {
     this.#stopped ??= this.#stop();
     return this.#stopped;
   }
@@ -134,11 +149,15 @@ export class RunningInstance implements Instance {
       network.expectStore();
     if (config.archive !== undefined)
       this.#archive = await prepareArchive(this.#parts, config.archive, logger.named('server/archive'));
-    await this.#ports.open((request, response) => {
-      if (request.url?.startsWith('/raft/stream/') && callers.size < MAX_CALLERS)
-        callers.add(String(request.headers['x-server-from']));
-      network.handler(request, response);
-    }, pages.handler);
+    await this.#ports.open(
+      (request, response) => {
+        if (request.url?.startsWith('/raft/stream/') && callers.size < MAX_CALLERS)
+          callers.add(String(request.headers['x-server-from']));
+        network.handler(request, response);
+      },
+      pages.handler,
+      { hasClientPorts: this.#gate.isHolding },
+    );
     this.#lock = lockDataDir(platform.disk, this.#paths);
     this.#member = await openMember(this.#parts, {
       network,
@@ -161,7 +180,7 @@ export class RunningInstance implements Instance {
     metrics.bindMember(member, enabledFeatures(config));
     metrics.bindNetwork({
       memberId: member.memberId,
-      servers: () => this.#ports.clientServers,
+      servers: () => [...this.#ports.clientServers, ...this.#gate.ports.clientServers],
       peers: () => network.peers(),
       snapshots,
     });
@@ -208,7 +227,11 @@ export class RunningInstance implements Instance {
     this.#stopServices();
     this.#damage.stop();
     this.#api.close();
-    await this.#ports.drainClients(this.#isReplaced ? RESTART_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS);
+    const timeoutMs = this.#isReplaced ? RESTART_CLOSE_TIMEOUT_MS : CLOSE_TIMEOUT_MS;
+    await Promise.all([
+      this.#ports.drainClients(timeoutMs),
+      member.isReplaced || this.#gate.close(timeoutMs),
+    ]);
     try {
       // Peers are served to the end, because a leader hands over on the way out.
       await member.stop();

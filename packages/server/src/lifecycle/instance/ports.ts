@@ -38,7 +38,7 @@ export class Ports {
    * that clients try another member. A port that is taken thus ends a start before anything is written or changed.
    * @throws FatalError (rejects)
    */
-  async open(peers: HttpHandler, probes: HttpHandler): Promise<void> {
+  async open(peers: HttpHandler, probes: HttpHandler, { hasClientPorts = false } = {}): Promise<void> {
     const { config, tls, logger, state } = this.#parts;
     this.#peerServer = createServer({
       http: (request, response) => {
@@ -60,6 +60,7 @@ export class Ports {
     await listenAll(this.#peerServer, config.listenPeerUrls, tls.peers);
     if (config.listenMetricsUrls.length > 0)
       await listenAll(this.#clientServer(probes), config.listenMetricsUrls, tls.clients, 'http');
+    if (hasClientPorts) return;
     const trial = createServer({ clock: systemClock });
     await this.#listenToClients(trial).finally(() => trial.destroy());
   }

@@ -1,6 +1,7 @@
 // Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
 import type { DiskSpace } from '@quorate/base';
 import { type Fitness, SICK_REASONS, type Sickness, type SickReason } from '../../contracts/fitness.ts';
+import type { ReadSink } from '../../contracts/member-api.ts';
 import type { PeerReport } from '../../contracts/peer-report.ts';
 import { SICK_AFTER } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
@@ -15,6 +16,11 @@ const ADVICE: Readonly<Record<SickReason, string>> = {
   'disk-full': 'the disk is full, so writes that add data are refused; free some space',
 };
 
+interface FitnessHooks {
+  reportOf(id: bigint): PeerReport | undefined;
+  readBarrier(sink: ReadSink): void;
+}
+
 export class FitnessWatch implements Fitness {
   sickness: Sickness | undefined;
   reasons: readonly SickReason[] = [];
@@ -23,7 +29,8 @@ export class FitnessWatch implements Fitness {
   fullVoters: readonly bigint[] = [];
   readonly #context: MemberContext;
   readonly #log: Log;
-  readonly #reportOf: (id: bigint) => PeerReport | undefined;
+  readonly #reportOf: FitnessHooks['reportOf'];
+  readonly #readBarrier: FitnessHooks['readBarrier'];
   readonly #changed = new Listeners<[]>();
   readonly #forecast: CompactionForecast;
   // Consecutive ticks in each condition.
@@ -36,8 +43,10 @@ export class FitnessWatch implements Fitness {
   /** Whether a quorum of other members has finished what the stalled sync holds. */
   #isOutrun = false;
   #appliedIndex = 0;
+  #catchUp: 'done' | 'due' | 'running' = 'done';
 
-  constructor(context: MemberContext, log: Log, reportOf: (id: bigint) => PeerReport | undefined) {
+  constructor(context: MemberContext, log: Log, { reportOf, readBarrier }: FitnessHooks) {
+    this.#readBarrier = readBarrier;
     this.#context = context;
     this.#log = log;
     this.#reportOf = reportOf;
@@ -57,6 +66,7 @@ export class FitnessWatch implements Fitness {
 
   /** Whether a proposal would probably get no response. It then stays queued, where it can still be refused safely. */
   get holdsProposals(): boolean {
+    if (this.#catchUp !== 'done' && !this.#context.node.isLeader) return true;
     return this.#isLeaderSilent || this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled);
   }
 
@@ -160,6 +170,7 @@ export class FitnessWatch implements Fitness {
       this.#othersServe('no-leader') === 'likely' &&
       // A stream that left a member which can elect a leader might move to the silent one, and stay there.
       (this.#holds('no-leader') || !this.#reachesQuorum(SICK_AFTER.outOfTouch));
+    this.#watchCatchUp();
     if (reason !== before?.reason) {
       if (reason === undefined) logger.info('member has recovered', { from: before?.reason });
       else logger.warn(`member is sick: ${ADVICE[reason]}`, { reason });
@@ -167,6 +178,20 @@ export class FitnessWatch implements Fitness {
     if (isSame(before, sickness) && wasOutOfTouch === this.isOutOfTouch) return;
     this.sickness = sickness;
     this.#changed.notify();
+  }
+
+  /** A member that was cut off may be sent a snapshot, and would then never learn the results of what it had forwarded. */
+  #watchCatchUp(): void {
+    const { lifecycle, clock } = this.#context;
+    if (!lifecycle.isReady || this.#catchUp === 'running') return;
+    if (this.isOutOfTouch || this.#holds('no-leader')) this.#catchUp = 'due';
+    else if (this.#catchUp === 'due') {
+      this.#catchUp = 'running';
+      const enter = (stage: 'done' | 'due') => (): void => {
+        this.#catchUp = stage;
+      };
+      clock.defer(() => this.#readBarrier({ cancelled: false, ready: enter('done'), failed: enter('due') }));
+    }
   }
 
   #holds(reason: SickReason): boolean {

@@ -1,4 +1,5 @@
 // Assembles the request queues: proposals, linearizable reads and lease requests.
+import type { Sickness } from '../../contracts/fitness.ts';
 import { LEASE_TICK_MS } from '../../lease/limits.ts';
 import { v2MustWait, v2Rejection } from '../features/v2-support.ts';
 import type { FitnessWatch } from '../fitness/fitness-watch.ts';
@@ -20,6 +21,8 @@ export interface Queues {
   /** Undefined if no prefix has a quota. */
   readonly prefixQuotas: PrefixQuotas | undefined;
   start(): void;
+  /** Lets the owners of unproposed requests refuse them. */
+  shed(sickness: Sickness): void;
   /** Expires and retries what is waiting. */
   tick(nowMs: number): void;
 }
@@ -93,12 +96,13 @@ export function assembleRequests(
     start() {
       nextLeaseTickMs = clock.nowMs() + LEASE_TICK_MS;
     },
+    shed(sickness) {
+      proposals.shed(sickness);
+      reads.shed(sickness);
+    },
     tick(nowMs) {
       proposals.expire(nowMs);
-      if (fitness.sickness !== undefined) {
-        proposals.shed(fitness.sickness);
-        reads.shed(fitness.sickness);
-      }
+      if (fitness.sickness !== undefined) this.shed(fitness.sickness);
       if (proposals.queued > 0) requests.scheduleFlush();
       reads.tick();
       counters.slowReadIndexes = reads.slow;

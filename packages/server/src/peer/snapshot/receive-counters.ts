@@ -17,6 +17,11 @@ export class SnapshotReceiveCounters {
   /** Snapshots that are being staged. */
   staging = 0;
 
+  get isReceiving(): boolean {
+    for (const { receiving } of this.senders.values()) if (receiving > 0) return true;
+    return false;
+  }
+
   sender(id: string): SenderCounters {
     let counters = this.senders.get(id);
     if (counters === undefined) {

@@ -1,6 +1,6 @@
 // Election.Observe: streams the current leader, every later leader, and each proclamation.
 import { type EtcdError, errors, prefixRangeEnd } from '@quorate/base';
-import { KeyValue, type LeaderRequest, LeaderResponse } from '@quorate/proto';
+import { KeyValue, LeaderRequest, LeaderResponse } from '@quorate/proto';
 import { EventType, type WatchEvent } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import type { LeaderBound } from '../../../dispatch/admission.ts';
@@ -9,13 +9,14 @@ import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import { asClientSide } from '../../../dispatch/status.ts';
 import { refusalOf } from '../mvcc-errors.ts';
+import type { CarryStream } from '../open-waits.ts';
 import type { SessionContext } from './session.ts';
 import { type Cancellation, oldestUnder, Session, waitersPrefix } from './session.ts';
 
 /** Registers Election.Observe. */
 export function registerObserve(dispatcher: Dispatcher, context: SessionContext): void {
   dispatcher.serverStream(methods.Election.Observe, (stream, request, caller) => {
-    new ObserveStream(context, stream, caller).start(request);
+    new ObserveStream(context, stream, caller, request).start();
   });
 }
 
@@ -24,12 +25,20 @@ class ObserveStream implements LeaderBound, Cancellation {
   readonly #stream: ServerStream;
   readonly #session: Session;
   readonly #unbind: (() => void) | undefined;
-  readonly #stop = (): void => this.abort(errors.stopped);
+  readonly #request: LeaderRequest;
+  readonly #stop = (carry?: CarryStream): void => {
+    if (carry === undefined) this.abort(errors.stopped);
+    else {
+      this.#close();
+      carry(this.#stream, LeaderRequest.encode(this.#request));
+    }
+  };
   #drained: (() => void) | undefined;
   cancelled = false;
   onCancelled: (() => void) | undefined;
 
-  constructor(context: SessionContext, stream: ServerStream, caller: Caller) {
+  constructor(context: SessionContext, stream: ServerStream, caller: Caller, request: LeaderRequest) {
+    this.#request = request;
     this.#context = context;
     this.#stream = stream;
     this.#session = new Session(context, this, caller);
@@ -48,8 +57,8 @@ class ObserveStream implements LeaderBound, Cancellation {
     this.#stream.end(error.code, error.message);
   }
 
-  start(request: LeaderRequest): void {
-    void this.#observe(waitersPrefix(request.name))
+  start(): void {
+    void this.#observe(waitersPrefix(this.#request.name))
       .catch((thrown: unknown) => this.abort(asClientSide(refusalOf(thrown))))
       .catch((thrown: unknown) =>
         this.abort(this.#context.internalErrors.ofHandler(this.#stream.path, thrown)),
@@ -84,7 +93,9 @@ class ObserveStream implements LeaderBound, Cancellation {
   }
 
   async #report(kv: KeyValue, revision: number): Promise<void> {
-    if (this.cancelled) return;
+    // A stream that was carried over a snapshot may have reported it already.
+    if (this.cancelled || this.#stream.state === kv.modRevision) return;
+    this.#stream.state = kv.modRevision;
     const body = LeaderResponse.encode(LeaderResponse.create({ kv }));
     if (this.#stream.send([this.#context.headers.field(revision), body])) return;
     await new Promise<void>((resolve) => {

@@ -17,6 +17,7 @@ import type {
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
 import type { LeaderBound } from '../../../dispatch/admission.ts';
+import type { Caller } from '../../../dispatch/caller.ts';
 import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import { undecodable } from '../../../dispatch/status.ts';
@@ -25,6 +26,7 @@ import { leaseOwnerOf } from '../activity/leases.ts';
 import { proposeWrite } from '../authorized-write.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
+import type { CarryStream } from '../open-waits.ts';
 import { CallSink } from '../result-sinks.ts';
 
 type LeaseContext = V3Context<'lease' | 'propose' | 'revision'>;
@@ -116,18 +118,25 @@ interface WaitingRenewal {
   readonly arrivedMs: number;
 }
 
+/** What a stream needs to continue after a snapshot. */
+interface CarriedRenewals {
+  readonly caller: Caller;
+  readonly ids: readonly bigint[];
+  readonly isHalfClosed: boolean;
+}
+
 /** A renewal in flight. */
 class StartedRenewal implements KeepAliveSink {
   /** Set when the renewal completes. */
   response: Uint8Array[] | undefined;
   readonly #stream: KeepAliveStream;
-  readonly #id: bigint;
+  readonly id: bigint;
   /** Taken before the renewal, so that its revision is never later than a revocation that followed. */
   readonly #header: Uint8Array;
 
   constructor(stream: KeepAliveStream, id: bigint, header: Uint8Array) {
     this.#stream = stream;
-    this.#id = id;
+    this.id = id;
     this.#header = header;
   }
 
@@ -138,7 +147,7 @@ class StartedRenewal implements KeepAliveSink {
   renewed(ttl: number): void {
     this.response = [
       this.#header,
-      LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ ID: this.#id, TTL: ttl })),
+      LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ ID: this.id, TTL: ttl })),
     ];
     this.#stream.sendResponses();
   }
@@ -157,7 +166,8 @@ class KeepAliveStream implements LeaderBound {
   readonly #stream: ServerStream;
   readonly #access: StreamAccess<LeaseKeepAliveRequest>;
   readonly #unbind: (() => void) | undefined;
-  readonly #stop = (): void => this.abort(errors.stopped);
+  readonly #stop = (carry?: CarryStream): void =>
+    carry === undefined ? this.abort(errors.stopped) : this.#handOver(carry);
   readonly #waiting: WaitingRenewal[] = [];
   readonly #started: StartedRenewal[] = [];
   /** 'resuming' means that reading restarts in a later turn. */
@@ -187,6 +197,7 @@ class KeepAliveStream implements LeaderBound {
     };
     this.#unbind = context.admission.bindToLeader(stream, this);
     context.waits.add(this.#stop);
+    if (stream.state !== undefined) this.#takeOver(stream.state as CarriedRenewals);
   }
 
   get cancelled(): boolean {
@@ -209,6 +220,25 @@ class KeepAliveStream implements LeaderBound {
     this.#close();
     if (this.#unreadSinceMs === undefined) this.#stream.end(error.code, error.message);
     else this.#context.admission.shedding.endUnread(this.#stream, error, this.#unreadSinceMs);
+  }
+
+  #handOver(carry: CarryStream): void {
+    const ids = [...this.#started, ...this.#waiting].map(({ id }) => id);
+    this.#stream.state = {
+      caller: this.#access.caller,
+      ids,
+      isHalfClosed: this.#halfClosed,
+    } satisfies CarriedRenewals;
+    this.#close();
+    carry(this.#stream);
+  }
+
+  #takeOver({ caller, ids, isHalfClosed }: CarriedRenewals): void {
+    this.#stream.state = undefined;
+    this.#access.continueAs(caller);
+    for (const ID of ids) this.#receive(LeaseKeepAliveRequest.encode({ ID }));
+    this.#halfClosed = isHalfClosed;
+    this.#next();
   }
 
   #receive(bytes: Uint8Array): void {

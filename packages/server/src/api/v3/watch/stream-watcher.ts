@@ -1,7 +1,7 @@
 // The state that a Watch stream keeps for each watcher.
 import { keyFromLatin1, latin1Key } from '@quorate/base';
-import type { ExactWatchCreateRequest } from '@quorate/proto';
-import type { Watcher } from '@quorate/storage';
+import { type ExactWatchCreateRequest, FilterType } from '@quorate/proto';
+import type { Watcher, WatchQuery } from '@quorate/storage';
 import { maxNameBytes } from '../../../dispatch/activity/limits.ts';
 import type { KeyRange } from '../../../dispatch/completion.ts';
 import type { WatchedRange } from './watch-access.ts';
@@ -13,6 +13,8 @@ export class StreamWatcher implements WatchedRange {
   readonly rangeEnd: string;
   /** The encoded `watch_id` field. */
   readonly idField: Uint8Array;
+  readonly noPut: boolean;
+  readonly noDelete: boolean;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
   /** Nothing was sent since the last progress interval, so a notification is due at the next. */
@@ -26,8 +28,24 @@ export class StreamWatcher implements WatchedRange {
     this.key = request.key.length === 0 ? '\0' : latin1Key(request.key);
     this.rangeEnd = latin1Key(request.rangeEnd);
     this.idField = watchIdField(id);
+    this.noPut = request.filters.includes(FilterType.NOPUT);
+    this.noDelete = request.filters.includes(FilterType.NODELETE);
     this.fragment = request.fragment;
     this.progressNotify = request.progressNotify;
+  }
+
+  /** The query for the events that it has yet to get. */
+  get remainder(): WatchQuery {
+    const { noPut, noDelete } = this;
+    const { nextRevision: startRevision, prevKv } = this.watcher as Watcher;
+    return {
+      key: keyFromLatin1(this.key),
+      rangeEnd: keyFromLatin1(this.rangeEnd),
+      startRevision,
+      noPut,
+      noDelete,
+      prevKv,
+    };
   }
 
   /** Truncated, for activity reports. */

@@ -43,7 +43,7 @@ export class WatchAccess {
     this.#stream = stream;
     this.#access = access;
     this.#watches = watches;
-    this.#unsubscribe = context.auth.onChange(() => this.#cancelRevoked());
+    this.#unsubscribe = context.auth.onChange(() => this.cancelRevoked());
   }
 
   /** Clients match responses to create requests by order, so the stream stays paused while a decision is pending. */
@@ -88,7 +88,7 @@ export class WatchAccess {
     else this.#watches.refuse(cancelReasonOf(denial));
   }
 
-  #cancelRevoked(): void {
+  cancelRevoked(): void {
     const { auth } = this.#context;
     if (!auth.enabled) return;
     // A certificate identifies the caller at once, so its watches survive the enabling of auth.

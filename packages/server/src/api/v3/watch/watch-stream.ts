@@ -1,7 +1,14 @@
 // One Watch stream: its requests, its watchers and their progress. `WatchSender` writes the responses.
 import { type EtcdError, errors, type Timer } from '@quorate/base';
 import { type ExactWatchCreateRequest, ExactWatchRequest, FilterType } from '@quorate/proto';
-import { MvccError, MvccErrorKind, type WatchEvent, type Watcher, type WatchSink } from '@quorate/storage';
+import {
+  MvccError,
+  MvccErrorKind,
+  type WatchEvent,
+  type Watcher,
+  type WatchQuery,
+  type WatchSink,
+} from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import type { OpenWatcher, WatcherSource } from '../../../dispatch/activity/recorder.ts';
 import type { LeaderBound } from '../../../dispatch/admission.ts';
@@ -12,6 +19,7 @@ import type { StreamAccess } from '../../../dispatch/stream-access.ts';
 import type { V3Context } from '../context.ts';
 import { maxWatchersPerStream, progressRetryMs } from '../limits.ts';
 import { emptyWatchRangeText } from '../mvcc-errors.ts';
+import type { CarryStream } from '../open-waits.ts';
 import type { EventsPartCache } from './encoded-events.ts';
 import { StreamWatcher } from './stream-watcher.ts';
 import { WatchAccess } from './watch-access.ts';
@@ -19,6 +27,14 @@ import { controlBody, noWatchId } from './watch-response.ts';
 import { WatchSender } from './watch-sender.ts';
 
 const firstKey = Uint8Array.of(0);
+
+/** What a stream needs to continue after a snapshot. */
+export interface CarriedWatches {
+  readonly caller: Caller;
+  readonly watchers: readonly (readonly [StreamWatcher, WatchQuery])[];
+  readonly nextId: bigint;
+  readonly progressRequested: boolean;
+}
 
 export class WatchStream implements WatchSink, LeaderBound, WatcherSource, WaitingRead {
   readonly acceptsRuns = true;
@@ -29,7 +45,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
   readonly #sender: WatchSender;
   readonly #unbind: (() => void) | undefined;
   readonly #onClosed: () => void;
-  readonly #stop = (): void => this.abort(errors.stopped);
+  readonly #stop = (carry?: CarryStream): void => this.#handOver(carry);
   readonly #watchers = new Map<bigint, StreamWatcher>();
   #nextId = 0n;
   /** Reading is paused until the stream's turn in the read queue. */
@@ -68,6 +84,31 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     this.#unbind = context.admission.bindToLeader(stream, this);
     context.waits.add(this.#stop);
     context.activity.watcherSources.add(this);
+  }
+
+  takeOver({ watchers, nextId, progressRequested }: CarriedWatches): void {
+    if (this.#ended) return;
+    this.#nextId = nextId;
+    for (const [state, query] of watchers)
+      this.#add(state, this.#context.member.kv.watchHub.watch(query, this));
+    this.#access.cancelRevoked();
+    if (progressRequested) this.#respondToProgress();
+  }
+
+  /** Events that wait for a slow client belong to the old store, so its stream ends. */
+  #handOver(carry: CarryStream | undefined): void {
+    if (carry === undefined || this.#sender.hasPendingEvents || this.#access.isWaiting) {
+      this.abort(errors.stopped);
+      return;
+    }
+    this.#stream.state = {
+      caller: this.#caller,
+      watchers: [...this.#watchers.values()].map((state) => [state, state.remainder]),
+      nextId: this.#nextId,
+      progressRequested: this.#progressRequested,
+    } satisfies CarriedWatches;
+    this.#close();
+    carry(this.#stream);
   }
 
   *openWatchers(): Iterable<OpenWatcher> {
@@ -177,14 +218,18 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
       return;
     }
     const state = new StreamWatcher(request.watchId === 0n ? this.#freeId() : request.watchId, request);
-    state.watcher = watcher;
     state.resumeRevision = request.startRevision || watcher.createdRevision;
+    this.#add(state, watcher);
+    const header = this.#context.headers.field(watcher.createdRevision);
+    this.#sender.sendControl(header, controlBody({ watchId: state.id, created: true }));
+  }
+
+  #add(state: StreamWatcher, watcher: Watcher): void {
+    state.watcher = watcher;
     watcher.data = state;
     this.#watchers.set(state.id, state);
     this.#context.options.observer?.watchers(1);
     if (state.progressNotify && this.#progressTimer === undefined) this.#scheduleProgress();
-    const header = this.#context.headers.field(watcher.createdRevision);
-    this.#sender.sendControl(header, controlBody({ watchId: state.id, created: true }));
   }
 
   /** Responds to a create request that was rejected. */

@@ -2,7 +2,7 @@ import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import type { V3Context } from '../context.ts';
 import { EventsPartCache } from './encoded-events.ts';
-import { WatchStream } from './watch-stream.ts';
+import { type CarriedWatches, WatchStream } from './watch-stream.ts';
 
 /** Registers the Watch service. */
 export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 'readBarrier'>): void {
@@ -14,9 +14,13 @@ export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 
     if (openStreams === 0) parts.clear();
   };
   dispatcher.duplex(methods.Watch.Watch, (stream, access) => {
+    const carried = stream.state as CarriedWatches | undefined;
+    stream.state = undefined;
+    if (carried !== undefined) access.continueAs(carried.caller);
     if (context.admission.shedding.asksForNewLogin(stream, access.caller.authError)) return;
     context.options.observer?.watchStreams(1);
     openStreams++;
-    new WatchStream(context, stream, access, parts, closed);
+    const opened = new WatchStream(context, stream, access, parts, closed);
+    if (carried !== undefined) opened.takeOver(carried);
   });
 }

@@ -1,0 +1,112 @@
+// A member installs a snapshot under a client that never reconnects, retries or logs in again.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { utf8Bytes, utf8Text } from '@quorate/base';
+import { type MethodInfo, services, WatchCreateRequest } from '@quorate/proto';
+import { connectGrpc } from '@quorate/wire';
+import { FaultyCluster } from '../faults/faulty-cluster.ts';
+import { eventually, type TestMember } from '../harness/cluster.ts';
+
+const { Auth, Election, KV, Lease, Lock, Watch } = services;
+const WRITES = 40;
+
+const until = (what: string, holds: () => boolean | Promise<boolean>): Promise<true> =>
+  eventually(what, 60_000, async () => (await holds()) || undefined);
+
+async function logIn({ clientPort }: TestMember, name: string) {
+  const channel = await connectGrpc({ host: '127.0.0.1', port: clientPort });
+  const metadata: Record<string, string> = {};
+  const call = async <In, Out>({ path, request, response }: MethodInfo<In, Out>, init: Partial<In>) =>
+    response.decode(await channel.unary(path, request.encode(request.create(init)), { metadata }));
+  const open = <In, Out>({ path, request, response }: MethodInfo<In, Out>, init: Partial<In>) => {
+    const stream = channel.stream(path, { metadata });
+    const received: Out[] = [];
+    stream.onMessage = (bytes) => received.push(response.decode(Buffer.from(bytes)));
+    const send = () => stream.send(request.encode(request.create(init)));
+    send();
+    return { stream, received, send };
+  };
+  metadata['token'] = (await call(Auth.Authenticate, { name, password: name })).token;
+  return { channel, call, open };
+}
+
+test('connections, logins, streams and waiting requests survive the installation of a snapshot', async (t) => {
+  const faulty = new FaultyCluster([
+    ...['--snapshot-count=10', '--snapshot-catchup-entries=2', '--bcrypt-cost=4', '--enable-v2'],
+  ]);
+  t.after(() => faulty.dispose());
+  await faulty.create();
+  const leader = await faulty.cluster.leader();
+  const member = faulty.members.find((one) => one !== leader) as TestMember;
+  const v2Watch = await fetch(`${member.clientURL}/v2/keys/k?wait=true`);
+  for (const name of ['root', 'dismissed']) {
+    await leader.call('auth/user/add', { name, password: name });
+    await leader.call('auth/user/grant', { user: name, role: 'root' });
+  }
+  await leader.call('auth/enable', {});
+  const [healthy, client, dismissed] = await Promise.all([
+    logIn(leader, 'root'),
+    logIn(member, 'root'),
+    logIn(member, 'dismissed'),
+  ]);
+  const [key, name, held] = [utf8Bytes('key'), utf8Bytes('lock'), utf8Bytes('held')];
+  for (const ID of [1n, 2n]) await client.call(Lease.LeaseGrant, { ID, TTL: 600 });
+  const holder = await healthy.call(Lock.Lock, { name, lease: 1n });
+  const waiter = client.call(Lock.Lock, { name, lease: 2n });
+  const createRequest = WatchCreateRequest.create({ key });
+  const watch = client.open(Watch.Watch, { createRequest });
+  const revoked = dismissed.open(Watch.Watch, { createRequest });
+  const renewals = client.open(Lease.LeaseKeepAlive, { ID: 2n });
+  const leaders = client.open(Election.Observe, { name });
+  await until('the streams', () =>
+    [watch, revoked, renewals, leaders].every(({ received }) => received.length === 1),
+  );
+  await until(
+    'the waiter',
+    async () => (await client.call(KV.Range, { key: utf8Bytes('lock/2') })).count === 1,
+  );
+
+  await faulty.partition(member);
+  await healthy.call(Auth.UserChangePassword, { name: 'dismissed', password: 'another' });
+  await healthy.call(Auth.UserRevokeRole, { name: 'dismissed', role: 'root' });
+  await until('the sickness', () => member.log.includes('member is sick'));
+  const values: string[] = [];
+  leader.log = '';
+  while (values.length < WRITES || leader.log.split('saved snapshot').length <= 2) {
+    values.push(`v${values.length}`);
+    await healthy.call(KV.Put, { key, value: utf8Bytes(values.at(-1) as string) });
+  }
+  const waiting = Promise.all([client.call(KV.Put, { key: held }), client.call(KV.Range, { key })]);
+  renewals.send();
+  await client.call(KV.Range, { key, serializable: true });
+  faulty.heal();
+
+  assert.equal((await waiting)[1].kvs[0]?.version, values.length);
+  await until('the installation', () => member.log.includes('restarting with a store from another member'));
+  assert.equal((await client.call(KV.Range, { key: held })).kvs[0]?.version, 1);
+  await healthy.call(Lock.Unlock, { key: holder.key });
+  assert.equal(utf8Text((await waiter).key), 'lock/2');
+  renewals.send();
+  const events = () =>
+    watch.received.flatMap((response) => response.events.map(({ kv }) => kv && utf8Text(kv.value)));
+  await until(
+    'the responses',
+    () => events().length >= values.length && renewals.received.length === 3 && leaders.received.length > 1,
+  );
+  assert.deepEqual(events(), values);
+  assert.deepEqual(
+    leaders.received.map(({ kv }) => kv?.lease),
+    [1n, 2n],
+  );
+  assert.equal(client.channel.state, 'ready');
+  assert.equal(await v2Watch.text(), '');
+
+  await assert.rejects(dismissed.call(KV.Range, { key }), /invalid auth token/);
+  assert.deepEqual(
+    revoked.received.map(({ canceled, events }) => [canceled, events.length]),
+    [
+      [false, 0],
+      [true, 0],
+    ],
+  );
+});
