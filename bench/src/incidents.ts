@@ -1,4 +1,4 @@
-// The faults of the `incidents` section. They change the packet filter, so only incident-runner.ts may run them.
+// The faults of the `incidents` section. They change the packet filter, so they may run only in a private network namespace.
 import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -37,11 +37,11 @@ function dropPackets(...matches: string[]): Repair {
   return () => execFileSync('nft', ['delete table ip bench']);
 }
 
-function partition({ peerHost }: RunningServer): Repair {
-  return dropPackets(`ip saddr ${peerHost}`, `ip daddr ${peerHost}`);
+export function partition(...members: readonly RunningServer[]): Repair {
+  return dropPackets(...members.flatMap(({ peerHost }) => [`ip saddr ${peerHost}`, `ip daddr ${peerHost}`]));
 }
 
-function hangDisk({ syncGate }: RunningServer): Repair {
+export function hangDisk({ syncGate }: RunningServer): Repair {
   writeFileSync(syncGate, '');
   return () => rmSync(syncGate);
 }

@@ -4,7 +4,7 @@
 // rounds with a seed each, S being the first.
 // `e2e [--only REGEXP] [--server go]` runs etcd 3.4's suite; with `--server go` on Go etcd, to see whether a test is flaky there.
 // `etcd37 [--only REGEXP] [--tools go|quorate] [--jobs N]` runs etcd 3.7's suites; it is long and runs only when named.
-// So do `robustness [--only REGEXP]`, which is etcd's robustness suite, and `deploy`, `kubernetes`, `patroni` and `etcd33`: see scenarios/suites.ts.
+// So do `robustness [--only REGEXP]`, which is etcd's robustness suite, and `deploy`, `incidents`, `kubernetes`, `patroni` and `etcd33`: see scenarios/suites.ts.
 // For those, `--only REGEXP` selects scenarios by title.
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';

@@ -29,7 +29,12 @@ interface Pair {
   readonly second: Server;
 }
 
-async function startServer(cluster: TestCluster, api: Api, role: 'primary' | 'replica'): Promise<Server> {
+export async function startPatroni(
+  clientPorts: readonly number[],
+  api: Api,
+  role: 'primary' | 'replica',
+  dcs: object = { ttl: 20, loop_wait: 1, retry_timeout: 9 },
+): Promise<Server> {
   const [port, restPort] = [await freePort(), await freePort()];
   const name = `${api}_${port}`;
   const addresses = (at: number): object => ({
@@ -40,12 +45,12 @@ async function startServer(cluster: TestCluster, api: Api, role: 'primary' | 're
     name,
     scope: api,
     [api === 'v2' ? 'etcd' : 'etcd3']: {
-      hosts: cluster.members.map(({ clientPort }) => `127.0.0.1:${clientPort}`),
+      hosts: clientPorts.map((clientPort) => `127.0.0.1:${clientPort}`),
     },
     restapi: addresses(restPort),
     watchdog: { mode: 'off' },
     bootstrap: {
-      dcs: { ttl: 20, loop_wait: 1, retry_timeout: 9 },
+      dcs,
       initdb: ['no-sync', 'no-locale', { auth: 'trust' }],
     },
     postgresql: {
@@ -88,10 +93,11 @@ export const patroni: Scenario = {
   async run() {
     check('each pair elects a primary, which replicates');
     const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
+    const ports = cluster.members.map(({ clientPort }) => clientPort);
     const pairs = await Promise.all(
       (['v2', 'v3'] as const).map(async (api): Promise<Pair> => {
-        const first = await startServer(cluster, api, 'primary');
-        const second = await startServer(cluster, api, 'replica');
+        const first = await startPatroni(ports, api, 'primary');
+        const second = await startPatroni(ports, api, 'replica');
         await assertReplicates(first, second, 'bootstrapped');
         await assertHoldsLeaderKey(cluster, api, first);
         return { api, first, second };

@@ -16,6 +16,7 @@ import { helmLifecycle } from './helm/lifecycle.ts';
 import { names } from './helm/names.ts';
 import { standardTools } from './helm/standard-tools.ts';
 import { upgrades } from './helm/upgrades.ts';
+import { allIncidents, shortIncidents } from './incidents/comparison.ts';
 import { kubernetes } from './kubernetes.ts';
 import { kubernetesFlood } from './kubernetes-flood.ts';
 import { kubernetesQuota } from './kubernetes-quota.ts';
@@ -41,7 +42,8 @@ export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
     ...helmLifecycle,
   ],
   kubernetes: [kubernetes, kubernetesFlood, kubernetesQuota, apiServerIncidents],
-  shedding: [clientLibraries],
+  shedding: [clientLibraries, shortIncidents],
+  incidents: allIncidents,
   patroni: [patroni],
   etcd33: [etcd33],
 };

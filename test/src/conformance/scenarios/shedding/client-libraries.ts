@@ -68,16 +68,15 @@ async function checkHungDisk(
   const repair = await hangDisk(faulty, member);
   await assertServed(clients, traffic, 'hung');
 
-  check('grpc-js is told of the hung disk, and still gets the status and serializable reads');
+  check('grpc-js is told of the hung disk, and keeps its watch, the status and serializable reads');
   const sick = { code: GrpcCode.Unavailable, details: 'etcdserver: member is sick: disk-stalled' };
-  const { code, details } = await watch.ended;
-  assert.deepEqual({ code, details }, sick);
   // Until the sickness counts as lasting, a request waits.
   await retry(() => assert.rejects(caller.call(KV.Range, { key }), sick));
   await assert.rejects(caller.call(KV.Put, { key, value: utf8Bytes(REFUSED) }), sick);
   assert.equal((await caller.call(KV.Range, { key, serializable: true })).count, 1);
   assert.ok((await caller.call(Maintenance.Status, {})).errors.includes(sick.details));
   await repair();
+  await watch.changed;
 }
 
 export const clientLibraries: Scenario = {

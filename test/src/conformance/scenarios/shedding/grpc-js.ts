@@ -1,4 +1,5 @@
-// A caller that is not known to retry: @grpc/grpc-js, which npm's etcd3 uses, connected to one member.
+// @grpc/grpc-js, which npm's etcd3 uses, connected to one member.
+import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
@@ -56,12 +57,14 @@ export class GrpcJsCaller {
     );
   }
 
-  /** Resolves once the watch exists. `ended` is its final status. */
-  watch(key: Uint8Array): Promise<{ readonly ended: Promise<Status> }> {
+  /** Resolves once the watch exists. `changed` resolves at its first event, and rejects if it ends before. */
+  async watch(key: Uint8Array): Promise<{ readonly changed: Promise<unknown> }> {
     const stream = this.#channel.makeBidiStreamRequest(services.Watch.Watch.path, pass, pass, this.#metadata);
     const request = WatchRequest.create({ createRequest: WatchCreateRequest.create({ key }) });
     stream.write(Buffer.from(WatchRequest.encode(request)));
-    const ended = new Promise<Status>((resolve) => stream.once('error', resolve));
-    return new Promise((resolve) => stream.on('data', () => resolve({ ended })));
+    await once(stream, 'data');
+    // The member is restarted later.
+    stream.on('error', () => {});
+    return { changed: once(stream, 'data') };
   }
 }

@@ -1,0 +1,48 @@
+// The incidents of the comparison, and what is recorded of each.
+import { hangDisk, partition } from '../../../../../bench/dist/incidents.js';
+import type { RunningServer } from '../../../../../bench/dist/servers.js';
+import type { Library } from './clients.ts';
+
+export const REQUEST_GAP_MS = 400;
+
+/** Each begins its fault and returns the function that ends it. */
+export const FAULTS = {
+  'stalled disk': hangDisk,
+  'partition of one': (victim) => partition(victim),
+  'partition of all': (_victim, members) => partition(...members),
+  restart(victim) {
+    victim.signal('SIGTERM');
+    return victim.restart;
+  },
+} satisfies Record<string, (victim: RunningServer, members: readonly RunningServer[]) => () => unknown>;
+
+export interface Incident {
+  readonly fault: keyof typeof FAULTS;
+  readonly seconds: number;
+  readonly hitsLeader: boolean;
+}
+
+/** The shortest just makes a member sick. */
+export const INCIDENTS: readonly Incident[] = (Object.keys(FAULTS) as Incident['fault'][]).flatMap((fault) =>
+  [2.5, 5, 20].map((seconds) => ({ fault, seconds, hitsLeader: seconds === 5 })),
+);
+
+export const titleOf = ({ fault, seconds }: Incident): string => `${fault}, ${seconds} s`;
+
+export interface Plan {
+  readonly incidents: readonly Incident[];
+  readonly libraries: readonly Library[];
+  readonly hasAuth: boolean;
+  readonly hasPatroni: boolean;
+}
+
+/** What the clients of one row have seen of one incident. */
+export interface Outcome {
+  requests: number;
+  /** The error of each failed request. */
+  readonly failed: string[];
+  readonly lost: { readonly what: string; readonly reason: string }[];
+}
+
+/** By the name of the row. */
+export type Outcomes = Record<string, Outcome>;
