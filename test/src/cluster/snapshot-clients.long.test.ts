@@ -8,7 +8,6 @@ import { FaultyCluster } from '../faults/faulty-cluster.ts';
 import { eventually, type TestMember } from '../harness/cluster.ts';
 
 const { Auth, Election, KV, Lease, Lock, Watch } = services;
-const WRITES = 40;
 
 const until = (what: string, holds: () => boolean | Promise<boolean>): Promise<true> =>
   eventually(what, 60_000, async () => (await holds()) || undefined);
@@ -32,7 +31,7 @@ async function logIn({ clientPort }: TestMember, name: string) {
 
 test('connections, logins, streams and waiting requests survive the installation of a snapshot', async (t) => {
   const faulty = new FaultyCluster([
-    ...['--snapshot-count=10', '--snapshot-catchup-entries=2', '--bcrypt-cost=4', '--enable-v2'],
+    ...['--snapshot-count=60', '--snapshot-catchup-entries=2', '--bcrypt-cost=4', '--enable-v2'],
   ]);
   t.after(() => faulty.dispose());
   await faulty.create();
@@ -72,7 +71,7 @@ test('connections, logins, streams and waiting requests survive the installation
   await until('the sickness', () => member.log.includes('member is sick'));
   const values: string[] = [];
   leader.log = '';
-  while (values.length < WRITES || leader.log.split('saved snapshot').length <= 2) {
+  while (!leader.log.includes('compacted Raft logs')) {
     values.push(`v${values.length}`);
     await healthy.call(KV.Put, { key, value: utf8Bytes(values.at(-1) as string) });
   }

@@ -42,4 +42,11 @@ export const ADMISSION_MUTATIONS: readonly Mutation[] = [
     replace: '{}',
     profile: 'overload',
   },
+  {
+    name: 'admission: a sick member ends the watches of every client',
+    file: 'server/dist/admission/shed-policy.js',
+    find: "client === 'go' || client === 'quorate'",
+    replace: 'true',
+    profile: 'sickness',
+  },
 ];

@@ -2,6 +2,7 @@
 // its last event or progress notification, as etcd's Go client does.
 import { EtcdError } from '@quorate/base';
 import { Event, KeyValue, services, WatchRequest, type WatchResponse } from '@quorate/proto';
+import { tryElsewhere } from '@quorate/server/internal';
 import type { EventType } from '@quorate/storage';
 import { WatchJudge } from './checkers/watches.ts';
 import type { OpenCall } from './connection.ts';
@@ -59,9 +60,18 @@ export class Watcher {
     // A member that lags is asked for a future revision, and must hold the watch until then.
     const call = this.#client.connect(node)?.open(services.Watch.Watch, watch(start, end, nextRevision), {
       headers: this.#client.headers({ requiresLeader: this.#draw.chance(0.5) }),
-      respond: (outcome) => (outcome instanceof EtcdError ? this.#close() : this.#take(node, outcome)),
+      respond: (outcome) => (outcome instanceof EtcdError ? this.#ended(node, outcome) : this.#take(node, outcome)),
     });
     this.#stream = call && { node, call };
+  }
+
+  #ended(node: SimNode, error: EtcdError): void {
+    const { retries, credentials } = this.#client.kind;
+    this.#close();
+    if (retries === 'never' && error.message.includes('member is sick'))
+      this.#world.report('watch', `${this.judge.name} was shed, but its client is not known to resume it`);
+    // The Go client logs in before it reopens a stream.
+    else if (error === tryElsewhere && credentials === 'password') this.#client.logIn(node, () => {});
   }
 
   #close(): void {

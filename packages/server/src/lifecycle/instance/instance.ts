@@ -55,7 +55,8 @@ export class RunningInstance implements Instance {
     replaced: RunningInstance | undefined,
   ): Promise<RunningInstance> {
     const instance = new RunningInstance(parts, events);
-    if (replaced !== undefined && replaced.#gate.isHolding) instance.#gate = replaced.#gate;
+    const kept = replaced === undefined ? undefined : replaced.#gate;
+    if (kept?.isHolding === true) instance.#gate = kept;
     const pages = new StartPages(parts.metrics);
     try {
       await instance.#openMember(pages, replaced);
