@@ -83,3 +83,6 @@ use_archive_runtime() {
   export PATH=$PWD/.cache/archive/lib:$PATH
   echo "Node.js $(node --version)"
 }
+
+# A seed has the same run on every Node.js, and is about a third cheaper on that of the release archive, if it has been built.
+simulate() { PATH=$PWD/.cache/archive/lib:$PATH offline node scripts/simulate.mjs "$@"; }

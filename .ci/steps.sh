@@ -9,6 +9,10 @@ export QUORATE_RELEASES=$tools
 export PATH=$PATH:/usr/local/go/bin
 # With one setting for every Go build, the builds share their compiled packages, and none needs a C compiler.
 export CGO_ENABLED=0
+# The costliest long tests, which `slow_tests` runs for a release in place of `long_tests` and `cluster_tests`.
+slow_files=(test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor},storage/large-v2-store}.long
+  test/src/{docs/runbooks,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
+slow_cluster_files=(test/src/cluster/{evidence,histories,small-heap,large-clusters}.long)
 
 system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
@@ -86,29 +90,41 @@ previous_release() {
     rm -rf "$directory"
     mkdir -p "$directory"
     git archive "$commit" | tar -x -C "$directory"
-    (cd "$directory" && npm ci --ignore-scripts --no-audit --no-fund && npm run --silent build)
+    # Type checking is most of a build's time, and does not change the JavaScript.
+    sed -i 's/"composite": true,/& "noCheck": true,/' "$directory/tsconfig.base.json"
+    (cd "$directory" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund && npm run --silent build)
     echo "$commit" >"$directory/.built"
   done
 }
 
 # Other steps run the excepted files, or more of the same.
 long_tests() {
-  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade}
+  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade} "${slow_files[@]/#/--except=}"
 }
 
 # Writes release/, and unpacks the archive whose Node.js the steps below use.
 release_files() {
-  npm run --silent release
+  npm run --silent release -- "$@"
   rm -rf .cache/archive
   mkdir -p .cache/archive
   tar -xzf release/*-amd64.tar.gz -C .cache/archive --strip-components=1
 }
 
+amd64_files() { release_files amd64; }
+
+copied_commands() { offline node --test test/package/copied.test.mjs; }
+
 release_tests() { npm run --silent test:release; }
 
 cluster_tests() {
   use_archive_runtime
-  npm test -- test/src/cluster/ storage/upgrade
+  npm test -- test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}"
+}
+
+slow_tests() {
+  npm test -- "${slow_files[@]}"
+  use_archive_runtime
+  npm test -- "${slow_cluster_files[@]}"
 }
 
 # One cluster, kills and power loss, etcdctl's commands and the simulator's regressions.
@@ -116,44 +132,48 @@ quick_long_tests() {
   npm test -- cluster/three-members kill-cycles mvcc/crash etcdctl/commands.long simulation/{member-crash,regressions}
 }
 
-kills() { KILL_CYCLES=100 TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
+kills() { KILL_CYCLES=${1:-30} TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }
 
-simulation() { offline npm run --silent simulate -- --seeds 240 --fresh --marks; }
+many_kills() { kills 100; }
+
+simulation() { simulate --seeds 240 --fresh --marks; }
 
 # Any 24 consecutive seeds cover all profiles.
 quick_simulation() { offline npm run --silent simulate -- --seeds 24 --fresh; }
 
-archive_simulation() { offline npm run --silent simulate -- --seeds 12 --fresh --settings '{"archive":true}'; }
+# One process each, because warming up a second one costs as much as ten seeds.
+archive_simulation() { simulate --jobs 1 --seeds 12 --fresh --settings '{"archive":true}'; }
 
-heal_simulation() { offline npm run --silent simulate -- --seeds 25 --fresh --marks --settings '{"selfHeal":true}'; }
+heal_simulation() { simulate --jobs 1 --seeds 25 --fresh --marks --settings '{"selfHeal":true}'; }
 
-runbook_simulation() { offline npm run --silent simulate -- --seeds 12 --settings '{"runbook":"drawn"}'; }
-
-# More runbooks, and ten of them on real processes beside Go etcd.
+# Simulated runbooks, and ten of them on real processes beside Go etcd.
 runbooks() {
   offline npm run --silent simulate -- --seeds 100 --settings '{"runbook":"drawn"}' &&
     RUNBOOKS=all TEST_TIMEOUT_SECONDS=1200 npm test -- cluster/runbooks.long
 }
 
-mutations() { offline npm run --silent simulate -- --mutations; }
+mutations() { simulate --mutations; }
 
 robustness() {
   offline npm run --silent robustness -- --minutes 1 --members 3
-  offline npm run --silent robustness -- --minutes 0.5 --members 5 --network loopback
-  offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 2
-  offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1 --newer-go
 }
 
-# Builds etcd's test suites ahead of the steps that run them, by selecting no test.
-suite_binaries() {
-  GOCACHE=$(go env GOCACHE) npm run --silent conformance -- e2e etcd37 --only '^$' | sed '/^0 passed, 0 failed$/d'
+more_robustness() {
+  offline npm run --silent robustness -- --minutes 0.5 --members 5 --network loopback
+  offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 2
+  offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1
 }
 
 conformance() {
   npm ci --prefix test/peers/node --no-audit --no-fund
   use_archive_runtime
-  offline npm run --silent conformance
+  offline npm run --silent conformance -- etcdctl random clients http h2spec shedding
+}
+
+etcd34_suite() {
+  use_archive_runtime
+  GOCACHE=$(go env GOCACHE) offline npm run --silent conformance -- e2e
 }
 
 # Tests that start a single member, and so meet their deadlines on a busy machine.
