@@ -7,10 +7,8 @@ import { expectSound } from './expect-sound.ts';
 
 const FIRST_SEED = Number(process.env['QUORATE_SIM_SEED'] ?? 1);
 const PATHS = [
-  'dispatch/queue/',
-  ...['admission', 'caller-screen', 'election-wait', 'pending-call', 'shedding', 'waiting-room'].map(
-    (name) => `dispatch/${name}.js`,
-  ),
+  'admission/',
+  ...['admission', 'caller-screen', 'pending-call', 'shedding'].map((name) => `dispatch/${name}.js`),
   'member/fitness/',
   'member/peers/proposal-pacer.js',
   'member/prefix-quota/',

@@ -401,7 +401,7 @@ export interface MemberApi extends HasPrefixQuotas {
   isLearner(): boolean;
   isStopping(): boolean;
 
-  /** Queues a write for this turn's flush. Writes with the same `connection` keep their order if a prefix quota delays one. */
+  /** Queues a write for this turn's flush. Writes with the same `connection` keep their order. */
   propose(op: RaftOp, sink: ResultSink, connection?: unknown): void;
   /** A linearizable read point, shared by all reads of the turn (ReadIndex). */
   readBarrier(sink: ReadSink): void;

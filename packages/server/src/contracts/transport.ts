@@ -23,6 +23,8 @@ export interface PeerSoftware {
 export interface PeerTransport {
   /** Sends raft messages; those to unknown peers are dropped. */
   send(messages: readonly Message[], when: SendTime): void;
+  /** Whether a proposal is on its way to this peer outside the stream, where a later one could overtake it. */
+  isPostingProposal?(id: bigint): boolean;
   addPeer(id: bigint, peerURLs: readonly string[]): void;
   /** Also told of the member itself: from then on it only waits to hear it from one of the others. */
   removePeer(id: bigint): void;

@@ -1,4 +1,4 @@
-// What admission control needs from a member to bound the writes in flight.
+// What a member reports about its writes in flight.
 
 export interface WriteProgress {
   /** A request fails after this time. */
@@ -9,9 +9,4 @@ export interface WriteProgress {
   isStoreBusy(): boolean;
   /** Called after each batch of applied entries. Returns the function that stops it. */
   onApplied(listener: () => void): () => void;
-}
-
-export interface HasWriteProgress {
-  /** Without it, writes are not queued. */
-  readonly writeProgress?: WriteProgress | undefined;
 }

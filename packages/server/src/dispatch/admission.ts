@@ -2,9 +2,9 @@
 
 import { assert, type Clock, type EtcdError, errors, type Timer } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
+import { ElectionWait } from '../admission/election-wait.ts';
 import type { Fitness, HasFitness } from '../contracts/fitness.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
-import { ElectionWait } from './election-wait.ts';
 import { leaderlessElectionTimeouts } from './limits.ts';
 import type { Column, Method } from './method.ts';
 import { methods } from './methods.ts';

@@ -1,7 +1,8 @@
 // The format of one line of the audit log; see docs/AUTH.md.
+
 import { isUtf8 } from 'node:buffer';
-import { GrpcCode, joinHostPort } from '@quorate/base';
-import type { PeerInfo } from '@quorate/wire';
+import { GrpcCode } from '@quorate/base';
+import { addressOf } from '../admission/caller-names.ts';
 import type { KeyRange, ObservedRequest, Outcome, TxnOperation } from './completion.ts';
 
 /** Longer keys, names and error messages are truncated. */
@@ -140,15 +141,6 @@ function setText(
   if (isUtf8(bytes)) fields[name] = bytes.toString('utf8', 0, maxBytes);
   else fields[`${name}_base64`] = bytes.toString('base64', 0, maxBytes);
   if (bytes.length > maxBytes) fields[`${name}_truncated`] = true;
-}
-
-export function hostOf({ remoteAddress }: PeerInfo): string {
-  return remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');
-}
-
-export function addressOf(peer: PeerInfo): string {
-  const host = hostOf(peer);
-  return host === '' ? '' : joinHostPort(host, `${peer.remotePort}`);
 }
 
 function unicodeEscape(character: string): string {

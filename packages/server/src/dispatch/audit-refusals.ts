@@ -1,6 +1,7 @@
 // Limits what refused requests write to the audit log, so that they cannot rotate its history away. Within a period, each
 // source gets a few records for each method; the rest are counted and become one summary.
-import { hostOf, jsonLine } from './audit-record.ts';
+import { hostOf } from '../admission/caller-names.ts';
+import { jsonLine } from './audit-record.ts';
 import type { ObservedRequest } from './completion.ts';
 
 export const REFUSAL_PERIOD_MS = 60_000;

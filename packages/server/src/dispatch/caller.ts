@@ -1,12 +1,12 @@
 // Who sent a request, and what the dispatcher needs from v3 auth to find out and to check permissions.
+
 import type { EtcdError } from '@quorate/base';
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from '@quorate/proto';
 import type { PeerInfo } from '@quorate/wire';
+import type { QueuedCaller } from '../admission/held-back.ts';
 import type { Identity } from '../auth/access-control.ts';
 
-export interface Caller {
-  /** Address, and the common name of the verified client certificate. */
-  readonly peer: PeerInfo;
+export interface Caller extends QueuedCaller {
   /** User and auth revision. Undefined while auth is off, and for anonymous callers. */
   identity: Identity | undefined;
   /** Why the credentials were rejected, if they were. */
@@ -25,7 +25,14 @@ export interface Login {
 }
 
 export function anonymousCaller(peer: PeerInfo): Caller {
-  return { peer, identity: undefined, authError: undefined, isAuthorized: false, login: undefined };
+  return {
+    peer,
+    identity: undefined,
+    authError: undefined,
+    isAuthorized: false,
+    login: undefined,
+    place: undefined,
+  };
 }
 
 export type Who = Caller['identity'];

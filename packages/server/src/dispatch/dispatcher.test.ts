@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errors, GrpcCode, systemClock } from '@quorate/base';
 import { services } from '@quorate/proto';
 import { createServer, GrpcRouter } from '@quorate/wire';
+import { maxWaitingRequestBytes } from '../admission/limits.ts';
 import { registerV3 } from '../api/v3/register.ts';
 import { FakeStream, failure, start, startRaw } from '../api/v3/testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
@@ -12,7 +13,7 @@ import type { ReadSink } from '../contracts/member-api.ts';
 import { createGateway } from '../gateway/gateway.ts';
 import type { Authorizer, Who } from './caller.ts';
 import type { Outcome } from './completion.ts';
-import { maxUnscreenedBytes, maxWaitingRequestBytes } from './limits.ts';
+import { maxUnscreenedBytes } from './limits.ts';
 import { tryElsewhere } from './shedding.ts';
 
 const { KV, Watch } = services;

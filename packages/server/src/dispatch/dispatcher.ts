@@ -4,6 +4,7 @@
 import { type EtcdError, GrpcCode, tunable } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { CallContext, GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
+import { createQueues, type FairQueues, type WritingMember } from '../admission/queues.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import { ActivityRecorder, type RecorderOptions } from './activity/recorder.ts';
@@ -11,13 +12,11 @@ import { Admission, type AdmissionOptions, type AdmittingMember } from './admiss
 import { anonymousCaller } from './caller.ts';
 import { CallerScreen, type Verdict } from './caller-screen.ts';
 import { maxUnscreenedBytes } from './limits.ts';
-import { decodeRequest, type Method, type ValidationContext } from './method.ts';
+import { decodeRequest, isOrdered, type Method, type ValidationContext } from './method.ts';
 import { ObservedCall } from './observed-call.ts';
 import { observedStream } from './observed-stream.ts';
 import { type Endpoint, type Handler, PendingCall } from './pending-call.ts';
 import { outcomeOf, Policy, type PolicyOptions } from './policy.ts';
-import { createQueues, type FairQueues } from './queue/queues.ts';
-import type { WritingMember } from './queue/write-queue.ts';
 import { tryElsewhere } from './shedding.ts';
 import { failWith, undecodable } from './status.ts';
 import { StreamAccess } from './stream-access.ts';
@@ -58,12 +57,20 @@ export class Dispatcher {
     const endpoint: Endpoint<UnaryCall, Request> = {
       method,
       policy,
-      reads: this.queues.reads,
+      queues: this.queues,
       member: this.#member,
       keys: this.#member.kv,
       activity: this.activity,
       handle,
       refuse: failWith,
+    };
+    const { writes } = this.queues;
+    const keepPlace = (call: UnaryCall, { caller }: V3Meter<Request>): void => {
+      if (isOrdered(method)) writes.keepPlace?.(caller, call);
+    };
+    const refuse = (call: UnaryCall, { caller }: V3Meter<Request>, error: EtcdError): void => {
+      writes.leavePlace?.(caller);
+      failWith(call, error);
     };
     const dispatch = (
       received: UnaryCall,
@@ -72,6 +79,7 @@ export class Dispatcher {
       turn: 'first' | 'paused' = 'first',
     ): void => {
       if (this.admission.awaitsElection(received, bytes.length)) {
+        keepPlace(received, meter);
         this.admission.election.hold(() => {
           if (!received.cancelled) dispatch(received, bytes, meter, turn);
         }, bytes.length);
@@ -82,11 +90,12 @@ export class Dispatcher {
         const request = decodeRequest(method, bytes);
         const diversion = this.admission.divert(method, received, request, bytes);
         if (diversion !== undefined) {
+          keepPlace(received, meter);
           const resume = (): void => {
             if (!received.cancelled) dispatch(received, bytes, meter, 'paused');
           };
           if (turn === 'paused' || !this.admission.shedding.pause(diversion, bytes.length, resume)) {
-            failWith(received, this.#reported(method, received, diversion.error));
+            refuse(received, meter, this.#reported(method, received, diversion.error));
           }
           return;
         }
@@ -94,7 +103,7 @@ export class Dispatcher {
           this.admission.refuse(method, received, request) ?? method.validate?.(request, this.#validation);
         pending = new PendingCall(endpoint, received, request, meter, bytes, refusal);
       } catch (thrown) {
-        failWith(received, this.#unreadable(method, received, thrown, 'unary'));
+        refuse(received, meter, this.#unreadable(method, received, thrown, 'unary'));
         return;
       }
       const complete = policy.observe(method, received, meter.caller, pending);
@@ -105,8 +114,9 @@ export class Dispatcher {
     this.#router.unary(method.codec.path, (call, bytes) => {
       const meter = meterOf(endpoint, call, bytes.length);
       if (bytes.length <= this.#unscreenedBytes) return dispatch(call, bytes, meter);
+      keepPlace(call, meter);
       this.screen(call, bytes.length, (refusal) =>
-        refusal === undefined ? dispatch(call, bytes, meter) : failWith(call, refusal),
+        refusal === undefined ? dispatch(call, bytes, meter) : refuse(call, meter, refusal),
       );
     });
   }
@@ -236,7 +246,7 @@ export class Dispatcher {
     const endpoint: Endpoint<ServerStream, Request> = {
       ...metered,
       policy: this.#policy,
-      reads: this.queues.reads,
+      queues: this.queues,
       member: this.#member,
       handle: (...authorized) => {
         if (method.isOpenEnded) observed?.accept();

@@ -1,5 +1,4 @@
 // Limits of request validation and admission.
-import { memoryShare } from '../contracts/memory.ts';
 
 /** Nesting of transactions: each level uses up budget, so this only bounds recursion for a huge budget. */
 export const maxTxnDepth = 64;
@@ -20,15 +19,6 @@ export const maxCountedVersionLength = 32;
 
 /** Election timeouts without a leader after which streams that asked for a leader (`hasleader`) are ended. */
 export const leaderlessElectionTimeouts = 3;
-
-/** Election timeouts after the loss of a leader during which new `hasleader` calls wait for the next one, and how many. */
-export const electionWaitTimeouts = 2;
-export const maxCallsAwaitingLeader = 20_000;
-
-/** Requests that wait for a read index, a token check or bcrypt before their caller is known; counted for each API. */
-export const maxWaitingRequestBytes = memoryShare(1 / 8, 256 * 1024 * 1024);
-/** Requests up to this size are not counted. */
-export const usualRequestBytes = 512;
 
 /** While auth is enabled, a larger request is decoded only once its caller is known. */
 export const maxUnscreenedBytes = 16 * 1024;

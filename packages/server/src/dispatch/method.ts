@@ -1,7 +1,8 @@
 // The columns of the method table.
+
 import type { EtcdError } from '@quorate/base';
 import type { MethodInfo } from '@quorate/proto';
-import type { MvccStore } from '@quorate/storage';
+import type { StoredKeys } from '../admission/keys-scanned.ts';
 import type { Authorizer, Who } from './caller.ts';
 import type { Category, Subject } from './completion.ts';
 
@@ -22,8 +23,6 @@ export type Barrier = 'always' | 'with-auth' | 'if-denied' | 'never';
 export interface ValidationContext {
   readonly maxTxnOps: number;
 }
-
-export type StoredKeys = Pick<MvccStore, 'estimateCount' | 'keyCount'>;
 
 export interface Method<Request> {
   readonly codec: Omit<MethodInfo<Request, unknown>, 'response'>;
@@ -80,6 +79,12 @@ export function row<Request>(
     mayWait: columns.mayWait ?? false,
     subject: columns.subject,
   };
+}
+
+/** Whether a call is a write that keeps its place among those of its connection. Without a request: whether it may be one. */
+export function isOrdered<Request>({ category, mayWait }: Method<Request>, request?: Request): boolean {
+  if (typeof category === 'string') return category === 'write' && !mayWait;
+  return request === undefined || category(request) === 'write';
 }
 
 /** @throws DecodeError */

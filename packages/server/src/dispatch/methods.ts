@@ -12,7 +12,7 @@ import {
   services,
   type TxnRequest,
 } from '@quorate/proto';
-import * as scanned from './activity/keys-scanned.ts';
+import * as scanned from '../admission/keys-scanned.ts';
 import { type Barrier, type Columns, type Permission, row } from './method.ts';
 import * as subjects from './subjects.ts';
 import {

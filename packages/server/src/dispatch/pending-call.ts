@@ -1,13 +1,15 @@
 // One decoded request on its way to its handler: identify, wait for a read index if the row asks for it, wait for its turn, authorize.
+
 import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import type { CallContext, Postponed, UnaryCall } from '@quorate/wire';
+import type { FairQueues } from '../admission/queues.ts';
+import type { WaitingRead } from '../admission/read-queue.ts';
 import type { Sickness } from '../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../contracts/member-api.ts';
 import type { MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import type { Caller } from './caller.ts';
-import { type Barrier, decodeRequest } from './method.ts';
+import { type Barrier, decodeRequest, isOrdered } from './method.ts';
 import type { Policy, RequestSource } from './policy.ts';
-import type { ReadQueue, WaitingRead } from './queue/read-queue.ts';
 import { shedsWaiting, tryElsewhere } from './shedding.ts';
 
 /** Decoded, a request can take this many times its size on the heap. */
@@ -24,7 +26,7 @@ export type Handler<Call, Request> = (
 /** What all calls of a method share. */
 export interface Endpoint<Call, Request> extends MeteredMethod<Request> {
   readonly policy: Policy;
-  readonly reads: ReadQueue;
+  readonly queues: FairQueues;
   readonly member: Pick<MemberApi, 'readBarrier' | 'internalErrors'>;
   readonly handle: Handler<Call, Request>;
   readonly refuse: (call: Call, error: EtcdError) => void;
@@ -110,6 +112,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
 
   failed(error: EtcdError): void {
     this.#leaveWaitingRoom();
+    this.#endpoint.queues.writes.leavePlace?.(this.#caller);
     this.#endpoint.refuse(this.call, error);
   }
 
@@ -124,7 +127,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     }
     const { request } = this;
     if (this.#mustWaitForTurn(request)) {
-      this.#endpoint.reads.add(this.#caller, this, this.#bytes.length * DECODED_BYTES_PER_BYTE);
+      this.#endpoint.queues.reads.add(this.#caller, this, this.#bytes.length * DECODED_BYTES_PER_BYTE);
       return;
     }
     const denial = this.#refusal ?? policy.authorize(method, this.#caller, request);
@@ -141,16 +144,17 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     }
     this.#meter.authorized(request);
     const handling = handle(this.call, request, this.#caller, this.#bytes);
+    this.#endpoint.queues.writes.leavePlace?.(this.#caller);
     if (handling instanceof Promise) handling.catch(this.#threw.bind(this));
   }
 
   /** A call that is about to be refused costs little, and an unknown caller must not make the member hold a request. */
   #mustWaitForTurn(request: Request): boolean {
-    const { method, policy, reads } = this.#endpoint;
+    const { method, policy, queues } = this.#endpoint;
     const { isQueuedRead } = method;
     if (isQueuedRead === false || this.#hasHadTurn || this.#refusal !== undefined) return false;
     if (policy.authEnabled && this.#caller.identity === undefined) return false;
-    return (isQueuedRead === true || isQueuedRead(request)) && !reads.admits();
+    return (isQueuedRead === true || isQueuedRead(request)) && !queues.reads.admits();
   }
 
   #threw(thrown: unknown): void {
@@ -161,7 +165,17 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   #awaitReadIndex(): void {
     const { policy, member } = this.#endpoint;
     if (policy.authEnabled && this.#caller.identity === undefined && !this.#enterWaitingRoom()) return;
+    this.#keepPlace();
     member.readBarrier(this);
+  }
+
+  /** Later writes of the connection must not overtake one that waits here. */
+  #keepPlace(): void {
+    const { method, queues } = this.#endpoint;
+    if (this.#request === undefined) return;
+    if (this.#refusal === undefined && isOrdered(method, this.#request))
+      queues.writes.keepPlace?.(this.#caller, this.call);
+    else queues.writes.leavePlace?.(this.#caller);
   }
 
   /** Fails the call if there is no room. */
@@ -170,6 +184,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
       this.failed(errors.tooManyRequests);
       return false;
     }
+    this.#keepPlace();
     this.#isInWaitingRoom = true;
     this.#request = undefined;
     // A view would keep the whole receive buffer in memory.

@@ -1,11 +1,11 @@
 // The steps that unary calls and streams share: identify the caller, check a row's permission, notify observers.
 import { EtcdError, GrpcCode } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
+import { WaitingRoom } from '../admission/waiting-room.ts';
 import type { Authorizer, Caller, Who } from './caller.ts';
 import type { Complete, Outcome, RequestObserver } from './completion.ts';
 import type { Method } from './method.ts';
 import type { Shedding } from './shedding.ts';
-import { WaitingRoom } from './waiting-room.ts';
 
 export interface PolicyOptions {
   /** Without it, auth is off. */

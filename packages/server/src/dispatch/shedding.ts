@@ -1,5 +1,6 @@
 // Carries out admission/shed-policy.ts. Only a call that has not been proposed is ever refused, so that a retry cannot
 // apply it twice. See member/fitness/DESIGN.md.
+
 import {
   type Clock,
   coverageMark,
@@ -11,6 +12,7 @@ import {
   tunable,
 } from '@quorate/base';
 import type { CallContext, PeerInfo, ServerStream } from '@quorate/wire';
+import { maxCallsAwaitingLeader, maxWaitingRequestBytes } from '../admission/limits.ts';
 import {
   type CallKind,
   clientKindOf,
@@ -24,9 +26,7 @@ import { type Fitness, INSTALLING_SNAPSHOT, type Sickness, sickText } from '../c
 import {
   goClientAttempts,
   lateRefusalTimeouts,
-  maxCallsAwaitingLeader,
   maxRefusalPauseMs,
-  maxWaitingRequestBytes,
   minRefusalPauseMs,
   watchReviewTimeouts,
 } from './limits.ts';

@@ -1,14 +1,14 @@
 // Applies a v2 route's row: wait for a read index where needed, identify the caller, authorize.
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
+import type { FairQueues } from '../admission/queues.ts';
+import { WaitingRoom } from '../admission/waiting-room.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Passwords } from '../auth/passwords.ts';
 import { BasicAuth, parseBasic } from '../auth/v2/basic-auth.ts';
 import type { V2AuthState } from '../auth/v2/state.ts';
 import type { ReadSink } from '../contracts/member-api.ts';
 import type { Login } from './caller.ts';
-import type { FairQueues } from './queue/queues.ts';
 import type { V2Call } from './v2-call.ts';
-import { WaitingRoom } from './waiting-room.ts';
 
 const insufficientCredentials = new EtcdError(GrpcCode.Unauthenticated, 'Insufficient credentials');
 const needsV3Root = new EtcdError(

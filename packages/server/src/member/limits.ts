@@ -4,8 +4,6 @@ import { assert } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/raft';
 import { memoryShare } from '../contracts/memory.ts';
 
-/** Requests that may wait to be proposed. */
-export const MAX_QUEUED_PROPOSALS = 20_000;
 /** Proposals in the log that have no response yet. */
 export const MAX_PENDING_PROPOSALS = 65_536;
 /** Reads that may wait for a read index. */

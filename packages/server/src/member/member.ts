@@ -4,6 +4,7 @@ import { EtcdError, errors, type FatalError } from '@quorate/base';
 import { type AlarmMember, AlarmType, type RangeRequest, type TxnRequest } from '@quorate/proto';
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
+import type { Writes } from '../admission/queues.ts';
 import { alarmName } from '../apply/applier.ts';
 import { runRange, toEtcdError } from '../apply/range.ts';
 import { checkWriteTxn, runReadTxn } from '../apply/txn.ts';
@@ -55,6 +56,8 @@ export class Member implements MemberApi {
   readonly agreement: Agreement;
   readonly goDifferences = new Map<bigint, boolean>();
   readonly fitness: Fitness;
+  /** Where the APIs submit their clients' writes. */
+  readonly writes: Writes;
   readonly writeProgress: WriteProgress;
   readonly prefixQuotas?: HasPrefixQuotas['prefixQuotas'];
 
@@ -80,9 +83,10 @@ export class Member implements MemberApi {
     this.receiver = replica.receiver;
     this.features = replica.context.features;
     this.fitness = replica.fitness;
+    this.writes = replica.queues.backlog;
     this.writeProgress = {
       requestTimeoutMs: parts.settings.requestTimeoutMs,
-      inFlight: () => replica.queues.proposals.inFlight + replica.queues.requests.held,
+      inFlight: () => replica.queues.proposals.inFlight + replica.queues.backlog.admitted,
       isStoreBusy: () => this.backend.pendingBytes > BUSY_STORE_BYTES,
       onApplied: (listener) => replica.progressed.add(listener),
     };

@@ -1,7 +1,7 @@
 // Connects the member's folders, each of which assembles itself, and orders the events that concern several of them: start,
 // tick, apply, leader change and halt. See DESIGN.md.
 
-import { errors, type Timer } from '@quorate/base';
+import type { Timer } from '@quorate/base';
 import { INSTALLING_SNAPSHOT } from '../contracts/fitness.ts';
 import { InternalErrors } from '../contracts/internal-errors.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
@@ -73,7 +73,7 @@ export class Replica {
       requestSpace: (costBytes) => this.upkeep.space.requestSpace(costBytes),
       outOfSpace: (sink) => this.upkeep.quotaAlarm.raise(sink),
     });
-    const { requests, proposals } = this.queues;
+    const { requests, backlog, proposals } = this.queues;
     this.upkeep = assembleUpkeep(context, leadership, requests);
     this.shutdown = new Shutdown({
       ...context,
@@ -81,6 +81,7 @@ export class Replica {
       leadership,
       elections,
       requests,
+      backlog,
       proposals,
       isDowngrading: () => cluster.downgradeInfo().enabled,
       halt: () => this.#halt(),
@@ -134,7 +135,7 @@ export class Replica {
 
   #applied(): void {
     const { loop, snapshots } = this.log;
-    const { requests, proposals, reads, lease } = this.queues;
+    const { backlog, proposals, reads, lease } = this.queues;
     this.context.counters.proposalsPending = proposals.pending;
     reads.applied();
     this.upkeep.housekeeping.applied();
@@ -142,7 +143,7 @@ export class Replica {
     lease.retry();
     snapshots.maybeTake(loop.appliedIndex, loop.appliedTerm);
     this.progressed.notify();
-    if (proposals.queued > 0) requests.scheduleFlush();
+    backlog.applied();
   }
 
   #roleChanged(): void {
@@ -188,13 +189,13 @@ export class Replica {
 
   /** Stops ticks and apply, and fails every waiting request. */
   #halt(): void {
-    const { requests, proposals, reads, lease } = this.queues;
+    const { backlog, proposals, reads, lease } = this.queues;
     this.#ticker?.cancel();
     this.context.room.stop();
     this.upkeep.housekeeping.stop();
     this.log.loop.stop();
-    requests.deliverRejections();
-    proposals.abandon(errors.stopped);
+    proposals.abandon();
+    backlog.abandon();
     this.upkeep.quotaAlarm.abandon();
     reads.stop();
     lease.stop();

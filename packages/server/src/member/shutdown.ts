@@ -2,6 +2,7 @@
 
 import { AssertionError, type Clock, FatalError } from '@quorate/base';
 import type { Backend, MvccStore, Wal } from '@quorate/storage';
+import type { Backlog } from '../admission/backlog.ts';
 import { diagnosisOf } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { PeerTransport } from '../contracts/transport.ts';
@@ -22,6 +23,7 @@ export interface ShutdownOptions extends Pick<MemberParts, 'cluster' | 'settings
   readonly leadership: Leadership;
   readonly elections: Elections;
   readonly requests: Requests;
+  readonly backlog: Backlog;
   readonly proposals: Proposals;
   readonly driver: LogDriver;
   readonly loop: ApplyLoop;
@@ -116,9 +118,9 @@ export class Shutdown {
   }
 
   #hasWorkInFlight(): boolean {
-    const { lifecycle, proposals, driver, loop } = this.#options;
+    const { lifecycle, backlog, proposals, driver, loop } = this.#options;
     if (lifecycle.hasFailed) return false;
-    return proposals.queued + proposals.pending > 0 || driver.isSyncing || !loop.isIdle;
+    return backlog.length + proposals.pending > 0 || driver.isSyncing || !loop.isIdle;
   }
 
   async #close(): Promise<void> {

@@ -3,6 +3,7 @@
 
 import { QUORATE_VERSION } from '@quorate/base';
 import type { GrpcRouter } from '@quorate/wire';
+import type { HeldBack } from '../admission/held-back.ts';
 import { KeyCounters } from '../api/v2/key-counters.ts';
 import type { V3Observer } from '../api/v3/options.ts';
 import type { ArchiveCounters } from '../archive/upload/archived-member.ts';
@@ -14,7 +15,6 @@ import { LIFECYCLE_STATES, type LifecycleView } from '../contracts/lifecycle.ts'
 import type { MemberApi, MemberObserver } from '../contracts/member-api.ts';
 import type { RequestDurations } from '../dispatch/activity/request-durations.ts';
 import type { AuditCounters } from '../dispatch/audit-log.ts';
-import type { HeldBack } from '../dispatch/queue/held-back.ts';
 import { addAgreementMetrics } from './metrics/agreement-metrics.ts';
 import { addArchiveMetrics } from './metrics/archive-metrics.ts';
 import { addBackupMetrics } from './metrics/backup-metrics.ts';

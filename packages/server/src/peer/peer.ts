@@ -168,6 +168,10 @@ export class Peer {
     });
   }
 
+  get isPostingProposal(): boolean {
+    return this.#pipeline.proposals > 0;
+  }
+
   /** Sends on the append stream, the message stream or the pipeline, whichever is available first. */
   send(message: Message): void {
     if (message.type === MessageType.MsgSnap) {

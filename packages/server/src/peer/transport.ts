@@ -92,6 +92,10 @@ export class EtcdTransport implements PeerTransport {
     }
   }
 
+  isPostingProposal(id: bigint): boolean {
+    return this.#peers.get(id)?.isPostingProposal === true;
+  }
+
   addPeer(id: bigint, peerURLs: readonly string[]): void {
     if (this.#stopped || id === this.identity.id) return;
     const headers = this.#remotes.get(id)?.headers;

@@ -2,13 +2,13 @@
 import { DEEP_PIPELINES, HELD_PROPOSALS } from './mutation-settings.ts';
 import type { Mutation } from './mutations.ts';
 
-const WRITE_QUEUE = 'server/dist/dispatch/queue/write-queue.js';
+const BACKLOG = 'server/dist/admission/backlog.js';
 
 export const ADMISSION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'admission: a write overtakes the waiting writes of its connection',
-    file: WRITE_QUEUE,
-    find: 'this.#waiting.hasRequestsOf(caller)',
+    file: BACKLOG,
+    find: '(this.#queue.firstOf(caller)?.order ?? order) < order',
     replace: 'false',
     profile: 'overload',
     provoke: { seeds: 100, settings: DEEP_PIPELINES },
@@ -23,21 +23,23 @@ export const ADMISSION_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'admission: a write is proposed although its prefix quota refuses it',
-    file: 'server/dist/member/prefix-quota/quota-gate.js',
-    find: 'sink.failed(refusal);',
-    replace: '{ sink.failed(refusal); this.#hooks.propose(op, { done() {}, failed() {} }); }',
+    file: 'server/dist/admission/checks.js',
+    find: 'member.checkPrefixQuota(ticket)',
+    replace:
+      "{ const verdict = member.checkPrefixQuota(ticket); if (typeof verdict !== 'object') return verdict; ticket.sink.failed(verdict); ticket.sink = undefined; }",
     profile: 'overload',
   },
   {
     name: 'admission: a write that is shed stays queued, and its client retries',
-    file: 'server/dist/member/requests/proposals.js',
-    find: 'queue.filter(({ sink }) => sink?.shed?.(sickness) !== true)',
-    replace: 'queue.map((one) => { if (one.sink?.shed?.(sickness)) one.sink = undefined; return one; })',
+    file: BACKLOG,
+    find: '({ sink }) => sink?.shed?.(sickness) === true',
+    replace:
+      '(one) => { if (one.sink?.shed?.(sickness)) one.sink = { cancelled: false, done() {}, failed() {} }; }',
     profile: 'sickness',
   },
   {
     name: 'admission: a read that a full queue drops gets no response',
-    file: 'server/dist/dispatch/queue/read-queue.js',
+    file: 'server/dist/admission/read-queue.js',
     find: 'read.failed(errors.tooManyRequests)',
     replace: '{}',
     profile: 'overload',

@@ -174,10 +174,10 @@ export class ClientCalls {
       deadlineMs,
       requiresLeader: operation.number % 2 === 0,
       isRepeatable: REPEATABLE.has(method),
-      arrived: (connection, token) => {
+      arrived: (connection) => {
         asked.node = connection.node;
         quota.measure(asked.node);
-        if (operation.values.length > 0) acknowledged = order.arrived(connection, operation, token);
+        if (operation.values.length > 0) acknowledged = order.arrived(connection, operation);
         arrived?.();
       },
       respond: (outcome) => {

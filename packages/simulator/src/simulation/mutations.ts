@@ -161,9 +161,9 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'an expired lease is revoked after a change of leadership has renewed it',
-    file: 'server/dist/member/requests/proposals.js',
-    find: 'if (proposal.isInternal && this.#isRenewed(proposal.op)) {',
-    replace: 'if (false) {',
+    file: 'server/dist/admission/checks.js',
+    find: 'if (isDue)',
+    replace: 'if (true)',
     profile: 'leases',
     provoke: { seeds: 300, settings: LEASE_STORM },
   },
@@ -228,15 +228,16 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: "an answer goes to whoever's request stood at the index before",
     file: 'server/dist/member/requests/proposals.js',
-    find: 'if (proposal === undefined || proposal.term === term)',
-    replace: 'if (proposal === undefined || proposal.term > 0)',
+    find: 'if (term === this.#term)',
+    replace: 'if (true)',
     profile: 'replication',
   },
   {
     name: 'requests are told that they failed when the leader changes',
     file: 'server/dist/member/requests/proposals.js',
-    find: 'if (proposal.deadlineMs > nowMs)\n                return false;',
-    replace: 'if (proposal.startedMs + 100 > nowMs) return false; this.#lost(proposal); return true;',
+    find: 'expire(nowMs) {',
+    replace:
+      'expire(nowMs) { while (this.#appended.first?.startedMs + 100 <= nowMs) this.#lost(this.#appended.shift());',
     profile: 'replication',
   },
   {

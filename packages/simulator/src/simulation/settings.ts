@@ -148,8 +148,6 @@ export interface RunSettings {
   readonly limits: Probes['limits'];
   /** The prefix quota on the keys that floods write; 0: none. */
   readonly prefixQuotaKeys: number;
-  /** Whether a connection's writes must keep their order through leader changes too. The product does not promise that. */
-  readonly strictOrder: boolean;
   /** Clocks run at rates between 1 − drift and 1 + drift. */
   readonly clockDrift: number;
   readonly leaseCheckpointIntervalMs: number;
@@ -313,7 +311,6 @@ function drawMixed(seed: number): SimSettings {
     inflightAppends: 0,
     limits: load.chance(0.3) ? smallLimits(load) : {},
     prefixQuotaKeys: load.pick([0, 0, 15]),
-    strictOrder: false,
     clockDrift: draw.pick([0, 0, 0.01]),
     leaseCheckpointIntervalMs: draw.pick([2000, 10_000, 300_000]),
     deleteStepKeys: new Draw(seed, 'delete steps').pick([1, 2, 128]),

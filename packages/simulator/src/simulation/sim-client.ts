@@ -46,7 +46,7 @@ export interface RequestOptions<Response> {
   /** Whether it is safe to repeat when its outcome is unknown. */
   readonly isRepeatable?: boolean;
   /** Runs when an attempt reaches a member. */
-  arrived?(connection: Connection, token: string | undefined): void;
+  arrived?(connection: Connection): void;
   respond(outcome: Response | EtcdError): void;
 }
 
@@ -112,7 +112,7 @@ export class SimClient {
       const headers = this.headers(options);
       if (connection === undefined) respond(tryElsewhere);
       else {
-        const arrived = (): void => options.arrived?.(connection, headers['token']);
+        const arrived = (): void => options.arrived?.(connection);
         cancel = connection.open(method, request, {
           headers,
           deadlineMs: options.deadlineMs,

@@ -121,7 +121,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.#elections = new ElectionChecker(this.report);
     this.#completeness = new LeaderCompletenessChecker(this.report);
     this.raft = new RaftChecker(settings.members, this.report);
-    this.order = new OrderChecker(settings, this.report);
+    this.order = new OrderChecker(this.report);
     this.#states = new StateChecker(this.report);
     this.archive = settings.archive ? new ArchiveChecker(seed, this.#states, this.report) : undefined;
     this.#restarts = new Draw(seed, 'restarts');
@@ -281,7 +281,6 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.count('start');
     if (node.joining !== undefined) this.faults.reached(node, 'joined');
     this.raft.of(node)?.applied();
-    this.order.follow(node.member!);
     this.#states.follow(node);
     this.#v2Watchers?.follow(node);
     if (

@@ -1,8 +1,8 @@
 // The v2 front end: finds a request's route, decodes it, and passes it through the route's policy to its service.
 import type { EtcdError } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
+import type { WaitingRead } from '../../admission/read-queue.ts';
 import { V2AuthState } from '../../auth/v2/state.ts';
-import type { WaitingRead } from '../../dispatch/queue/read-queue.ts';
 import { V2Call } from '../../dispatch/v2-call.ts';
 import { V2Policy } from '../../dispatch/v2-policy.ts';
 import { findV2Route } from '../../dispatch/v2-routes.ts';

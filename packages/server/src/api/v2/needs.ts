@@ -3,6 +3,8 @@
 
 import type { V2Request } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
+import type { QueuedCaller } from '../../admission/held-back.ts';
+import type { FairQueues } from '../../admission/queues.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { InternalErrors } from '../../contracts/internal-errors.ts';
@@ -14,8 +16,6 @@ import type {
   ResultSink,
   SelfStats,
 } from '../../contracts/member-api.ts';
-import type { QueuedCaller } from '../../dispatch/queue/held-back.ts';
-import type { FairQueues } from '../../dispatch/queue/queues.ts';
 import type { V2Observers } from '../../dispatch/v2-call.ts';
 import type { V2PolicyNeeds } from '../../dispatch/v2-policy.ts';
 import type { KeyCounters } from './key-counters.ts';

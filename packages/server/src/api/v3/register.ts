@@ -1,11 +1,11 @@
 // Registers the v3 API on a router.
 
 import type { GrpcRouter } from '@quorate/wire';
+import type { FairQueues } from '../../admission/queues.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
 import { Dispatcher } from '../../dispatch/dispatcher.ts';
-import type { FairQueues } from '../../dispatch/queue/queues.ts';
 import { registerActivity } from './activity/activity.ts';
 import { registerAuth } from './auth/auth.ts';
 import { registerCluster } from './cluster/cluster.ts';
@@ -100,7 +100,6 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     context.waits.endAll(carry);
     endHealth(carry);
     context.admission.close();
-    context.queues.writes.close();
     context.chunks.close();
   };
   unsubscribe = member.onStopping(close);

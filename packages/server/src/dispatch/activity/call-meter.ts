@@ -1,10 +1,12 @@
 // Measures one v3 call for the activity recorder. The transport reports what is sent and how the call ends.
+
 import { GrpcCode } from '@quorate/base';
 import type { CallMeter } from '@quorate/wire';
+import type { StoredKeys } from '../../admission/keys-scanned.ts';
 import { codeNames } from '../audit-record.ts';
 import type { Caller } from '../caller.ts';
 import type { Category, KeyRange, Subject } from '../completion.ts';
-import type { Method, StoredKeys } from '../method.ts';
+import type { Method } from '../method.ts';
 import type { RequestSource } from '../policy.ts';
 import { largeRequestBytes } from './limits.ts';
 import type { ActivityRecorder, MeteredRequest, RequestDetails } from './recorder.ts';

@@ -12,8 +12,6 @@ export const maxReportedRows = 100;
 export const maxWorkingRows = 4096;
 export const maxSlowestRequests = 20;
 
-/** Longer keys and user names are truncated. */
-export const maxNameBytes = 128;
 /** The prefix of a space scan, and the part of a child's name that follows it. */
 export const maxSpaceNameBytes = 1024;
 export const maxPrefixDepth = 6;

@@ -1,18 +1,12 @@
 // Groups keys by prefix. Keys are latin-1 strings, one character per byte.
-import { latin1Key } from '@quorate/base';
+import { shortName } from '../../admission/caller-names.ts';
 import type { KeyRange } from '../completion.ts';
-import { maxNameBytes, maxPrefixDepth } from './limits.ts';
+import { maxPrefixDepth } from './limits.ts';
 
 const DIRECTORY = new RegExp(`^/?(?:[^/]*/){1,${maxPrefixDepth}}`);
 const NAMESPACE = new RegExp(`^/?(?:[^/:]*:){1,${maxPrefixDepth}}`);
 /** Letters, in ASCII or UTF-8, and the separator after them. */
 const WORD = /^\/?(?:[A-Za-z]|[\xc2-\xf4][\x80-\xbf]{1,3})+[-_.]?/;
-
-/** The start of a key or name. It is a copy, so it does not keep a large request in memory. */
-export function shortName(name: Uint8Array | string): string {
-  const bytes = typeof name === 'string' ? Buffer.from(name.slice(0, maxNameBytes)) : name;
-  return latin1Key(bytes.length > maxNameBytes ? bytes.subarray(0, maxNameBytes) : bytes);
-}
 
 /** Up to the last slash; without one, up to the last colon; else the first word, or the first byte. */
 export function prefixOfKey(key: string): string {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Clock, prefixRangeEnd, seededRandom, systemClock } from '@quorate/base';
+import { maxNameBytes } from '../../admission/caller-names.ts';
 import type { KeyRange } from '../completion.ts';
-import { maxNameBytes, maxRowsPerPeriod, maxSlowestRequests, samplesPerSecond } from './limits.ts';
+import { maxRowsPerPeriod, maxSlowestRequests, samplesPerSecond } from './limits.ts';
 import { parentOfPrefix, prefixOfRange } from './prefix.ts';
 import { ActivityRecorder, type Tables } from './recorder.ts';
 

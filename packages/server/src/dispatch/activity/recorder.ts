@@ -1,8 +1,9 @@
 // Keeps the last minute of requests for `etcdctl top`: sums by prefix, user, client and method, and the slowest ones.
 // A request that is not in the sample costs a clock read and a few comparisons.
+
 import type { Clock, Random } from '@quorate/base';
 import type { PeerInfo } from '@quorate/wire';
-import { addressOf, hostOf } from '../audit-record.ts';
+import { addressOf, hostOf, shortName, userOf } from '../../admission/caller-names.ts';
 import type { Caller } from '../caller.ts';
 import type { Category, KeyRange } from '../completion.ts';
 import { HeavyHitters, otherRow } from './heavy-hitters.ts';
@@ -15,7 +16,7 @@ import {
   maxTxnPrefixes,
   periodMs,
 } from './limits.ts';
-import { parentOfPrefix, prefixOfRange, shortName } from './prefix.ts';
+import { parentOfPrefix, prefixOfRange } from './prefix.ts';
 import { RequestDurations } from './request-durations.ts';
 import { Sampler } from './sampler.ts';
 
@@ -114,12 +115,6 @@ export function createTables(capacity: number): Tables {
     clients: new HeavyHitters(capacity),
     methods: new HeavyHitters(capacity),
   };
-}
-
-/** Without a login, a client certificate still tells clients apart. */
-export function userOf({ identity, peer }: Origin['caller']): string {
-  if (identity !== undefined) return identity.username;
-  return peer.tlsCommonName ? `CN=${peer.tlsCommonName}` : '';
 }
 
 export function sourceOf({ api, caller }: Pick<Origin, 'api' | 'caller'>, range?: KeyRange): Source {

@@ -46,6 +46,7 @@ export class ClientGate {
   readonly ports: InstancePorts;
   readonly #parts: InstanceParts;
   readonly #held: HeldCalls;
+  #arrivals = 0;
   #target: Target | undefined;
   #timeout: Timer | undefined;
   #closed: Promise<void> | undefined;
@@ -126,7 +127,7 @@ export class ClientGate {
   }
 
   /** Keeping a request for a second attempt has a cost, so it is done only if a snapshot may interrupt the call. */
-  #unary(call: UnaryCall, bytes: Uint8Array, queues: boolean): void {
+  #unary(call: UnaryCall, bytes: Uint8Array, queues: boolean, arrival = ++this.#arrivals): void {
     const { member, router } = this.#current;
     const handle = router.find(call.path)?.unary;
     const { holdsProposals, sickness } = member.fitness;
@@ -142,12 +143,13 @@ export class ClientGate {
     }
     // A view would keep the whole receive buffer in memory.
     const request = bytes.buffer.byteLength > 2 * bytes.length ? new Uint8Array(bytes) : bytes;
-    const resume = (): void => (call.cancelled ? undefined : this.#unary(call, request, queues));
+    const resume = (): void => (call.cancelled ? undefined : this.#unary(call, request, queues, arrival));
     if (this.isHolding) {
       const canMove = followsRefusals(clientKindOf(call));
       this.#held.add({
         bytes: request.length,
         canMove,
+        arrival,
         resume,
         refuse: ({ code, message }) => call.fail(code, message),
       });

@@ -1,6 +1,7 @@
 // The calls that wait while a snapshot is installed, in their order of arrival.
+
 import { type Clock, type EtcdError, errors, type Timer } from '@quorate/base';
-import { maxCallsAwaitingLeader, maxWaitingRequestBytes } from '../../dispatch/limits.ts';
+import { maxCallsAwaitingLeader, maxWaitingRequestBytes } from '../../admission/limits.ts';
 import { tryElsewhere } from '../../dispatch/shedding.ts';
 import { HANDOVER_REFUSAL_MS } from '../limits.ts';
 
@@ -9,6 +10,8 @@ interface HeldCall {
   readonly bytes: number | undefined;
   /** Whether its client would send it to another member. */
   readonly canMove: boolean;
+  /** Numbers the unary calls, because the old member returns them in no particular order. */
+  readonly arrival?: number;
   resume(): void;
   refuse(error: EtcdError): void;
 }
@@ -37,7 +40,8 @@ export class HeldCalls {
   }
 
   resumeAll(): void {
-    for (const call of [...this.#calls.keys()]) this.#take(call).resume();
+    const calls = [...this.#calls.keys()].sort((a, b) => (a.arrival ?? 0) - (b.arrival ?? 0));
+    for (const call of calls) this.#take(call).resume();
   }
 
   refuseAll(): void {

@@ -1,9 +1,9 @@
 // Assembles the path of an entry: from Raft to the WAL, through the apply loop to the state machine, and into snapshots.
 import { FatalError } from '@quorate/base';
 import type { ConfState, Entry } from '@quorate/raft';
+import type { Ticket } from '../../admission/ticket.ts';
 import { MAX_UNCOMMITTED_BYTES, SLOW_DISK_SYNC_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
-import type { Proposal } from '../requests/pending.ts';
 import { ApplyLoop, changesMembership } from './apply-loop.ts';
 import { LogDriver, type LogDriverHooks } from './log-driver.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
@@ -15,7 +15,7 @@ export interface LogHooks
     Pick<StateMachineHooks, 'termBegan' | 'takeForwarded' | 'quotaExceeded' | 'requestSpace'> {
   readonly membership: MembershipListener;
   /** The local proposal that an entry holds. */
-  takeProposal(entry: Entry): Proposal | undefined;
+  takeProposal(entry: Entry): Ticket | undefined;
   confState(state: ConfState): void;
   /** A slice of entries was applied. */
   applied(): void;

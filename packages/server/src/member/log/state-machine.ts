@@ -6,6 +6,7 @@ import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
+import type { Ticket } from '../../admission/ticket.ts';
 import type { Applier, ApplyOutcome } from '../../apply/applier.ts';
 import { concernsBackendOnly, decodeEntry } from '../../apply/entry-decode.ts';
 import { type InternalOp, type LogOp, toLogOp } from '../../apply/internal-op.ts';
@@ -16,7 +17,6 @@ import type { ApplyResult, MembershipResult, RaftOp, ResultSink } from '../../co
 import type { V2Applied } from '../../contracts/v2-applied.ts';
 import { type Cluster, memberOfAttributesPath } from '../../membership/cluster.ts';
 import { parseMemberContext } from '../../membership/cluster-member.ts';
-import type { Proposal } from '../requests/pending.ts';
 
 export interface StateMachineHooks {
   /** Applies a membership change to Raft. */
@@ -28,7 +28,7 @@ export interface StateMachineHooks {
   /** The first entry of a leader's term was applied. */
   termBegan(term: number): void;
   /** Takes the local proposal that was forwarded to the leader under this request ID. */
-  takeForwarded(requestId: bigint): Proposal | undefined;
+  takeForwarded(requestId: bigint): Ticket | undefined;
   /** For the `ttl` of v2 events. */
   nowWallMs(): number;
   /** A write exceeded the quota: raises the alarm, then fails the request. */
@@ -85,7 +85,7 @@ export class StateMachine {
    * @returns for a large delete, the steps that apply it; the entry takes effect in the last one
    * @throws FatalError
    */
-  apply(entry: Entry, proposal: Proposal | undefined): Steps | undefined {
+  apply(entry: Entry, proposal: Ticket | undefined): Steps | undefined {
     const { consistentIndex, consistentTerm } = this.#kv;
     const rest = this.#applyEntry(entry, proposal);
     // Backend commits continue between the steps, and must not record this entry as applied.
@@ -93,7 +93,7 @@ export class StateMachine {
     return rest;
   }
 
-  #applyEntry(entry: Entry, proposal: Proposal | undefined): Steps | undefined {
+  #applyEntry(entry: Entry, proposal: Ticket | undefined): Steps | undefined {
     const isNew = entry.index > this.#kv.consistentIndex;
     if (isNew) this.#kv.setConsistentIndex(entry.index, entry.term);
     switch (entry.type) {
@@ -133,7 +133,7 @@ export class StateMachine {
   #applyOp(
     op: RaftOp | InternalOp,
     entry: Entry,
-    proposal: Proposal | undefined,
+    proposal: Ticket | undefined,
     isNew: boolean,
   ): Steps | undefined {
     switch (op.kind) {
@@ -230,11 +230,11 @@ export class StateMachine {
     return applyV2Request(this.#v2, membership, request, this.#hooks.nowWallMs());
   }
 
-  #respondV2(proposal: Proposal, applied: V2Applied): void {
+  #respondV2(proposal: Ticket, applied: V2Applied): void {
     done(proposal.sink, { kind: 'v2', revision: this.#kv.revision, applied });
   }
 
-  #applyConfChange(entry: Entry, proposal: Proposal | undefined, isNew: boolean): void {
+  #applyConfChange(entry: Entry, proposal: Ticket | undefined, isNew: boolean): void {
     const change = decodeConfChange(entry);
     const owner = proposal ?? this.#hooks.takeForwarded(change.ID);
     const refusal = this.#cluster.refusal(change, this.#hooks.voters());

@@ -1,7 +1,10 @@
 // Decides whether a write fits the prefix quotas. See DESIGN.md beside this file.
+
 import { assert, type Clock, prefixRangeEnd } from '@quorate/base';
 import type { Compare } from '@quorate/proto';
 import type { CountedPrefix, MvccStore, PrefixUsage } from '@quorate/storage';
+import type { Verdict } from '../../admission/checks.ts';
+import type { Ticket } from '../../admission/ticket.ts';
 import { comparesHold } from '../../apply/compares.ts';
 import { describeLimit, type PrefixLimits, parsePrefixQuotas } from '../../config/prefix-quota.ts';
 import type { Logger } from '../../contracts/logger.ts';
@@ -79,11 +82,6 @@ export class PrefixQuotas {
     );
   }
 
-  /** False while an entry is partly applied, when a write cannot be judged exactly. */
-  get isSettled(): boolean {
-    return !this.#options.isMidEntry();
-  }
-
   states(): PrefixQuotaState[] {
     return Array.from(this.#quotas.values(), ({ limit, used, exceededWrites }) => ({
       prefix: limit.prefix,
@@ -94,10 +92,20 @@ export class PrefixQuotas {
     }));
   }
 
+  /**
+   * A write that may not fit waits for a read index, because this member's state may lack a delete that made room, or the write
+   * that decides a compare.
+   */
+  check({ op, hasReadIndex }: Ticket): Verdict {
+    if (!isKeyWrite(op) || this.#admitIfSafe(op)) return undefined;
+    if (this.isEnforced && !hasReadIndex) return 'read-index';
+    return this.isEnforced && this.#options.isMidEntry() ? 'wait' : this.#decide(op);
+  }
+
   /** Admits a write that fits whichever branches it takes. The caller proposes an admitted write at once. */
-  admitIfSafe(op: KeyWrite): boolean {
+  #admitIfSafe(op: KeyWrite): boolean {
     const tight = this.#addToEstimates(op);
-    if (tight !== undefined && !this.isSettled) return false;
+    if (tight !== undefined && this.#options.isMidEntry()) return false;
     const effects = tight === undefined ? [] : effectsOf(op, unpredictable);
     if (tight !== undefined && this.#excessOf(effects, tight) !== undefined) return false;
     // A txn is proposed again if permissions changed on its way.
@@ -107,7 +115,7 @@ export class PrefixQuotas {
   }
 
   /** Judges a write by the branches that it takes in the current state. @returns undefined if it is admitted */
-  decide(op: KeyWrite): PrefixQuotaError | undefined {
+  #decide(op: KeyWrite): PrefixQuotaError | undefined {
     if (this.#cachedRevision !== this.#options.kv.revision && this.isEnforced) this.#dropCaches();
     const effects = effectsOf(op, (compares) => this.#predict(compares));
     const quotas = new Set(

@@ -1,20 +1,30 @@
 // Assembles the request queues: proposals, linearizable reads and lease requests.
+import { Backlog } from '../../admission/backlog.ts';
+import type { Conditions } from '../../admission/checks.ts';
 import type { Sickness } from '../../contracts/fitness.ts';
 import { LEASE_TICK_MS } from '../../lease/limits.ts';
-import { v2MustWait, v2Rejection } from '../features/v2-support.ts';
+import { isAboutKeys, v2MustWait, v2Rejection } from '../features/v2-support.ts';
 import type { FitnessWatch } from '../fitness/fitness-watch.ts';
 import type { Leadership } from '../leadership/leadership.ts';
+import {
+  BUSY_STORE_BYTES,
+  MAX_APPLY_LAG_ENTRIES,
+  MAX_BATCH_ENTRIES,
+  MAX_PENDING_PROPOSALS,
+  MAX_UNAPPLIED_BYTES,
+} from '../limits.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { PrefixQuotas } from '../prefix-quota/prefix-quotas.ts';
 import { LeaseService } from './lease-service.ts';
 import { MembershipChanges } from './membership-changes.ts';
-import { type ProposalHooks, Proposals } from './proposals.ts';
+import { Proposals } from './proposals.ts';
 import { ReadBarriers } from './read-barriers.ts';
 import { Requests } from './requests.ts';
 
 export interface Queues {
   readonly requests: Requests;
+  readonly backlog: Backlog;
   readonly proposals: Proposals;
   readonly reads: ReadBarriers;
   readonly lease: LeaseService;
@@ -32,28 +42,41 @@ export function assembleRequests(
   { driver, loop }: Log,
   leadership: Leadership,
   fitness: FitnessWatch,
-  spaceHooks: Pick<ProposalHooks, 'requestSpace' | 'outOfSpace'>,
+  spaceHooks: Pick<Conditions, 'requestSpace' | 'outOfSpace'>,
 ): Queues {
   const { cluster, clock, node, lessor, settings, counters, lifecycle, transport, room } = context;
+  const backlog: Backlog = new Backlog({
+    ...context,
+    ...spaceHooks,
+    appliedIndex: () => loop.appliedIndex,
+    scheduleFlush: () => requests.scheduleFlush(),
+    readBarrier: (sink) => requests.readBarrier(sink),
+    timeoutError: (startedMs) => leadership.timeoutError(startedMs),
+    isStoreBusy: () => context.backend.pendingBytes > BUSY_STORE_BYTES,
+    isCurrent: () => (leadership.ownReadIndex() ?? Number.POSITIVE_INFINITY) <= loop.appliedIndex,
+    hasLeader: () => node.obstacle('entry') === undefined,
+    isUnresponsive: () => fitness.holdsProposals,
+    hasEarlierTerm: () => proposals.hasEarlierTerm,
+    isPosting: () => proposals.inFlight > 0 && transport?.isPostingProposal?.(node.leader) === true,
+    isApplyBehind: () =>
+      node.log.committed - loop.appliedIndex > MAX_APPLY_LAG_ENTRIES ||
+      loop.waitingBytes > MAX_UNAPPLIED_BYTES ||
+      proposals.pending + MAX_BATCH_ENTRIES > MAX_PENDING_PROPOSALS,
+    mayChangeMembership: () =>
+      !loop.isMidEntry && node.obstacle('change') === undefined && !proposals.batchChangesMembership,
+    checkPrefixQuota: (ticket) => prefixQuotas?.check(ticket),
+    checkV2Support(request) {
+      if (!isAboutKeys(request)) return undefined;
+      return node.isLeader && v2MustWait(context) ? 'wait' : v2Rejection(context);
+    },
+    claimDisk: (costBytes) =>
+      costBytes === 0 ? !room.isExhausted : !fitness.isQuorumFull && room.claim(costBytes),
+  });
   const proposals = new Proposals({
     ...context,
+    backlog,
     memberId: cluster.localId,
     changes: new MembershipChanges(context),
-    hooks: {
-      ...spaceHooks,
-      appliedIndex: () => loop.appliedIndex,
-      isMidEntry: () => loop.isMidEntry,
-      unappliedBytes: () => loop.waitingBytes,
-      timeoutError: (startedMs) => leadership.timeoutError(startedMs),
-      v2MustWait: () => context.node.isLeader && v2MustWait(context),
-      v2Rejection: () => v2Rejection(context),
-      isHeld: () => fitness.holdsProposals,
-      claimDisk: (costBytes) =>
-        costBytes === 0 ? !room.isExhausted : !fitness.isQuorumFull && room.claim(costBytes),
-      failed: () => {
-        counters.proposalsFailed++;
-      },
-    },
   });
   const reads: ReadBarriers = new ReadBarriers(cluster.localId, clock, settings.requestTimeoutMs, {
     ownReadIndex: () => leadership.ownReadIndex(),
@@ -65,7 +88,7 @@ export function assembleRequests(
     settings.prefixQuota.length === 0
       ? undefined
       : new PrefixQuotas({ ...context, proposals, isMidEntry: () => loop.isMidEntry });
-  const requests = new Requests({ ...context, leadership, driver, proposals, reads, prefixQuotas });
+  const requests = new Requests({ ...context, leadership, driver, proposals, reads, backlog });
   const lease = new LeaseService({
     lessor,
     transport,
@@ -85,10 +108,11 @@ export function assembleRequests(
     readIndexAppliedMs: () => reads.readIndexAppliedMs,
   });
   // Writes that arrived before the disk filled were never offered another member, and would fail here.
-  room.filled.add(() => fitness.sickness && proposals.shed({ ...fitness.sickness, isLasting: true }));
+  room.filled.add(() => fitness.sickness && backlog.shed({ ...fitness.sickness, isLasting: true }));
   let nextLeaseTickMs = 0;
   return {
     requests,
+    backlog,
     proposals,
     reads,
     lease,
@@ -97,13 +121,13 @@ export function assembleRequests(
       nextLeaseTickMs = clock.nowMs() + LEASE_TICK_MS;
     },
     shed(sickness) {
-      proposals.shed(sickness);
+      backlog.shed(sickness);
       reads.shed(sickness);
     },
     tick(nowMs) {
       proposals.expire(nowMs);
+      backlog.tick(nowMs);
       if (fitness.sickness !== undefined) this.shed(fitness.sickness);
-      if (proposals.queued > 0) requests.scheduleFlush();
       reads.tick();
       counters.slowReadIndexes = reads.slow;
       counters.readIndexesFailed = reads.failed;

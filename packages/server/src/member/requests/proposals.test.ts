@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type EtcdError, errors, seededRandom } from '@quorate/base';
+import { type EtcdError, seededRandom } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import { InternalErrors, internalError } from '../../contracts/internal-errors.ts';
 import { silentLogger } from '../../contracts/logger.ts';
@@ -8,29 +8,29 @@ import type { RaftOp } from '../../contracts/member-api.ts';
 import { MAX_UNAPPLIED_BYTES } from '../limits.ts';
 import { putOp } from '../testing/fixtures.ts';
 import { TestClock } from '../testing/test-clock.ts';
-import { Proposals, type ProposalsOptions } from './proposals.ts';
+import { assembleRequests } from './assemble.ts';
 
 const NO_SINK = { cancelled: false, done() {}, failed() {} };
 
-function setUp(node: object, unappliedBytes: () => number): Proposals {
-  return new Proposals({
-    clock: new TestClock(),
+function setUp(node: object, unappliedBytes: () => number, transport?: object) {
+  const context = {
+    clock: Object.assign(new TestClock(), { defer() {} }),
     random: seededRandom(1),
-    node: { log: { committed: 7 }, obstacle() {}, ...node },
-    memberId: 1n,
+    node: Object.assign(node, { log: { committed: 7 }, obstacle() {} }),
+    cluster: { localId: 1n },
+    lifecycle: { isRunning: true },
+    counters: {},
+    transport,
+    room: { claim: () => true, filled: new Set() },
     quota: { fits: () => true },
     alarms: { noSpace: false },
-    settings: { maxRequestBytes: 1000, requestTimeoutMs: 7000 },
+    settings: { maxRequestBytes: 1000, requestTimeoutMs: 7000, prefixQuota: [] },
     internalErrors: new InternalErrors(silentLogger),
-    hooks: {
-      isMidEntry: () => false,
-      appliedIndex: () => 7,
-      unappliedBytes,
-      isHeld: () => false,
-      claimDisk: () => true,
-      failed() {},
-    },
-  } as unknown as ProposalsOptions);
+  };
+  const loop = Object.defineProperty({ appliedIndex: 7 }, 'waitingBytes', { get: unappliedBytes });
+  return assembleRequests(
+    ...([context, { loop }, { ownReadIndex() {} }, {}, {}] as unknown as Parameters<typeof assembleRequests>),
+  );
 }
 
 test('nothing is proposed while unapplied entries exceed the memory limit', () => {
@@ -44,13 +44,27 @@ test('nothing is proposed while unapplied entries exceed the memory limit', () =
       return { kind: 'forwarded' };
     },
   };
-  const proposals = setUp(node, () => unappliedBytes);
-  proposals.add(putOp('a', '1'), NO_SINK, 0);
+  const { proposals, backlog } = setUp(node, () => unappliedBytes);
+  backlog.propose(undefined, putOp('a', '1'), NO_SINK);
   assert.equal(proposals.flush(), false);
-  assert.deepEqual([proposed, proposals.queued], [0, 1]);
+  assert.deepEqual([proposed, backlog.length], [0, 1]);
   unappliedBytes = 0;
   proposals.flush();
-  assert.deepEqual([proposed, proposals.queued], [1, 0]);
+  assert.deepEqual([proposed, backlog.length], [1, 0]);
+});
+
+test('the next batch waits while a proposal travels outside the stream', () => {
+  let isPosting = true;
+  const node = { leader: 2n, term: 1, propose: () => ({ kind: 'forwarded' }) };
+  const { proposals, backlog } = setUp(node, () => 0, { isPostingProposal: () => isPosting });
+  for (const key of ['a', 'b']) {
+    backlog.propose(undefined, putOp(key, '1'), NO_SINK);
+    proposals.flush();
+  }
+  assert.equal(proposals.pending, 1);
+  isPosting = false;
+  proposals.flush();
+  assert.equal(proposals.pending, 2);
 });
 
 test('a replaced proposal is proposed again only once another entry is committed at its index', () => {
@@ -59,29 +73,38 @@ test('a replaced proposal is proposed again only once another entry is committed
   const node = {
     isLeader: true,
     leader: 1n,
-
+    get term() {
+      return log.term;
+    },
     propose(entries: Entry[]) {
       const firstIndex = log.last + 1;
       log.last += entries.length;
       return { kind: 'appended', term: log.term, firstIndex };
     },
   };
-  const proposals = setUp(node, () => 0);
+  const { proposals, backlog } = setUp(node, () => 0);
   const told: [string, EtcdError][] = [];
   const propose = (key: string): void => {
     const sink = { ...NO_SINK, failed: (error: EtcdError) => told.push([key, error]) };
-    proposals.add(putOp(key, '1'), sink, 0);
+    backlog.propose(undefined, putOp(key, '1'), sink);
     proposals.flush();
   };
   propose('a');
   propose('b');
   Object.assign(log, { term: 3, last: 10 });
   propose('c');
-  assert.deepEqual(told, [['b', errors.timeoutDueToLeaderFail]]);
-  assert.equal(proposals.take(10, 2), undefined);
-  assert.equal(proposals.queued, 1);
-  assert.ok(proposals.take(11, 3));
-  assert.equal(told.length, 1);
+  assert.deepEqual([log.last, backlog.length], [10, 1]);
+  assert.equal(proposals.take(10, 3), undefined);
+  proposals.flush();
+  assert.deepEqual([log.last, backlog.length], [10, 2]);
+  proposals.termBegan(3);
+  proposals.flush();
+  assert.deepEqual(
+    [11, 12, 13].map((index) => proposals.take(index, 3)?.op),
+    ['a', 'b', 'c'].map((key) => putOp(key, '1')),
+  );
+  backlog.deliverRejections();
+  assert.deepEqual(told, []);
 });
 
 test('a request that cannot be encoded fails alone, but one of the member crashes it', () => {
@@ -90,14 +113,15 @@ test('a request that cannot be encoded fails alone, but one of the member crashe
     batches.push(entries.length);
     return { kind: 'forwarded' };
   };
-  const proposals = setUp({ leader: 2n, term: 1, propose }, () => 0);
+  const { proposals, backlog } = setUp({ leader: 2n, term: 1, propose }, () => 0);
   const request = { revision: Number.NaN, physical: false };
   const broken: RaftOp = { kind: 'compaction', request, raw: undefined, requester: undefined };
   const told: EtcdError[] = [];
   for (const op of [putOp('a', '1'), broken, putOp('b', '1')])
-    proposals.add(op, { ...NO_SINK, failed: (error) => told.push(error) }, 0);
+    backlog.propose(undefined, op, { ...NO_SINK, failed: (error) => told.push(error) });
   proposals.flush();
+  backlog.deliverRejections();
   assert.deepEqual([batches, told], [[2], [internalError]]);
-  proposals.addInternal(broken, NO_SINK.done, NO_SINK.failed);
+  backlog.proposeInternal(broken, NO_SINK);
   assert.throws(() => proposals.flush(), RangeError);
 });

@@ -3,6 +3,9 @@
 import { type Clock, EtcdError, errors } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
 import type { MvccStore } from '@quorate/storage';
+import type { Backlog } from '../../admission/backlog.ts';
+import { earlyRefusal, type RefusalState } from '../../admission/early-refusal.ts';
+import type { QueuedCaller } from '../../admission/held-back.ts';
 import type { InternalOp } from '../../apply/internal-op.ts';
 import type {
   ApplyResult,
@@ -17,10 +20,6 @@ import type { DiskRoom } from '../fitness/disk-room.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { LogDriver } from '../log/log-driver.ts';
-import type { PrefixQuotas } from '../prefix-quota/prefix-quotas.ts';
-import { QuotaGate } from '../prefix-quota/quota-gate.ts';
-import type { V2Memory } from '../upkeep/v2-memory.ts';
-import { earlyRefusal, mayNarrow, type RefusalState } from './early-refusal.ts';
 import type { Proposals } from './proposals.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
@@ -36,9 +35,14 @@ export interface RequestsOptions extends RefusalState {
   readonly cluster: Cluster;
   readonly room: DiskRoom;
   readonly kv: MvccStore;
-  readonly v2Memory: V2Memory;
-  readonly prefixQuotas: PrefixQuotas | undefined;
+  readonly backlog: Backlog;
 }
+
+/** Stands for all connections that an embedding program names. */
+const EMBEDDER: QueuedCaller = {
+  identity: undefined,
+  peer: { remoteAddress: '', remotePort: 0, encrypted: false, tlsCommonName: undefined },
+};
 
 export class Requests {
   readonly #options: RequestsOptions;
@@ -47,9 +51,7 @@ export class Requests {
   readonly #proposals: Proposals;
   readonly #reads: ReadBarriers;
   readonly #driver: LogDriver;
-  readonly #quotaGate: QuotaGate | undefined;
-  /** Requests rejected on arrival; their sinks are called in the flush. */
-  #rejected: { readonly sink: ResultSink | ReadSink; readonly error: EtcdError }[] = [];
+  readonly #backlog: Backlog;
   #flushScheduled = false;
   /** When the first request of this turn came. */
   #turnMs = 0;
@@ -62,20 +64,10 @@ export class Requests {
     this.#proposals = options.proposals;
     this.#reads = options.reads;
     this.#driver = options.driver;
-    this.#quotaGate =
-      options.prefixQuotas &&
-      new QuotaGate(options.prefixQuotas, {
-        propose: (op, sink) => this.#propose(op, sink),
-        readBarrier: (sink) => this.readBarrier(sink),
-      });
+    this.#backlog = options.backlog;
   }
 
-  /** Writes that wait for the verdict of a prefix quota. */
-  get held(): number {
-    return this.#quotaGate?.held ?? 0;
-  }
-
-  /** A client's write. */
+  /** An admin call, or a write of an embedding program. */
   propose(op: RaftOp, sink: ResultSink, connection?: unknown): void {
     if (
       op.kind === 'memberPromote' &&
@@ -83,10 +75,7 @@ export class Requests {
       this.#forwardPromotion(op.request, sink)
     )
       return;
-    if (op.kind === 'memberUpdate' || mayNarrow(op) || earlyRefusal(this.#options, op) !== undefined)
-      this.#proposeUpToDate(op, sink, connection);
-    else if (op.kind === 'v2') this.#proposeV2(op, sink);
-    else this.#proposeWithinQuota(op, sink, connection);
+    this.#backlog.propose(connection === undefined ? undefined : EMBEDDER, op, sink);
   }
 
   /** Something that the member proposes by itself. */
@@ -96,32 +85,29 @@ export class Requests {
     failed: (error: EtcdError) => void,
   ): void {
     const refusal = this.#lifecycle.isRunning ? earlyRefusal(this.#options, op) : errors.stopped;
-    if (refusal !== undefined) {
-      failed(refusal);
-      return;
-    }
-    this.#proposals.addInternal(op, done, failed);
-    this.scheduleFlush();
+    if (refusal === undefined) this.#backlog.proposeInternal(op, { cancelled: false, done, failed });
+    else failed(refusal);
   }
 
   readBarrier(sink: ReadSink): void {
     this.scheduleFlush();
-    if (!this.#lifecycle.isRunning) this.#rejected.push({ sink, error: errors.stopped });
-    else if (!this.#reads.add(sink)) this.#rejected.push({ sink, error: errors.tooManyRequests });
+    if (!this.#lifecycle.isRunning) this.#backlog.reject(sink, errors.stopped);
+    else if (!this.#reads.add(sink)) this.#backlog.reject(sink, errors.tooManyRequests);
   }
 
-  /** Schedules a flush for the end of this turn. */
-  scheduleFlush(): void {
-    if (this.#flushScheduled) return;
+  /** Schedules a flush for the end of this turn. @returns when the first request of this turn came */
+  scheduleFlush(): number {
+    if (this.#flushScheduled) return this.#turnMs;
     this.#flushScheduled = true;
     // Requests of one turn share a timestamp, because reading the clock for each is measurably slower.
     this.#turnMs = this.#clock.nowMs();
     this.#clock.defer(this.#flushBound);
+    return this.#turnMs;
   }
 
   flush(): void {
     this.#flushScheduled = false;
-    this.deliverRejections();
+    this.#backlog.deliverRejections();
     if (this.#lifecycle.isOver) return;
     this.#options.node.beginTurn(this.#clock.nowMs());
     // Reads first: they need not wait for this turn's sync.
@@ -131,49 +117,6 @@ export class Requests {
     const hasMore = !this.#driver.isSyncing && this.#proposals.flush();
     this.#driver.pump();
     if (hasMore) this.scheduleFlush();
-  }
-
-  deliverRejections(): void {
-    if (this.#rejected.length === 0) return;
-    const rejected = this.#rejected;
-    this.#rejected = [];
-    for (const { sink, error } of rejected) if (!sink.cancelled) sink.failed(error);
-  }
-
-  #propose(op: RaftOp, sink: ResultSink): void {
-    this.scheduleFlush();
-    if (!this.#lifecycle.isRunning) this.#rejected.push({ sink, error: errors.stopped });
-    else if (!this.#proposals.add(op, sink, this.#turnMs)) {
-      this.#rejected.push({ sink, error: errors.tooManyRequests });
-    }
-  }
-
-  #proposeV2(op: Extract<RaftOp, { kind: 'v2' }>, sink: ResultSink): void {
-    const admitted = this.#options.v2Memory.admit(op.request, sink);
-    if (admitted instanceof EtcdError) this.#rejected.push({ sink, error: admitted });
-    else this.#propose(op, admitted);
-    this.scheduleFlush();
-  }
-
-  #proposeWithinQuota(op: RaftOp, sink: ResultSink, connection: unknown): void {
-    if (this.#quotaGate === undefined) this.#propose(op, sink);
-    else this.#quotaGate.propose(op, sink, connection);
-  }
-
-  /** For a request that depends on current state: an update carries the member's learner flag, and a refusal must not be stale. */
-  #proposeUpToDate(op: RaftOp, sink: ResultSink, connection: unknown): void {
-    const failed = (error: EtcdError): void => {
-      if (!sink.cancelled) sink.failed(error);
-    };
-    this.readBarrier({
-      cancelled: false,
-      ready: () => {
-        const refusal = earlyRefusal(this.#options, op);
-        if (refusal === undefined) this.#proposeWithinQuota(op, sink, connection);
-        else failed(refusal);
-      },
-      failed,
-    });
   }
 
   /** Forwards a promotion, because only the leader knows the learner's progress. False if it cannot or need not be forwarded. */

@@ -5,7 +5,6 @@ import type { Clock, EtcdError } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { textBytes, type V2Store } from '@quorate/v2store';
 import { ROLES_PATH, USERS_PATH } from '../../auth/v2/records.ts';
-import type { ResultSink } from '../../contracts/member-api.ts';
 import { V2SpaceError } from '../../contracts/memory.ts';
 import { KEYS_PATH } from '../../membership/cluster.ts';
 import { MAX_V2_VALUE_BYTES } from '../limits.ts';
@@ -30,26 +29,18 @@ export class V2Memory {
     this.#quotaBytes = quotaBytes;
   }
 
-  /** @returns the sink to propose the request with, or why it is refused. What does not grow the tree always passes. */
-  admit(request: V2Request, sink: ResultSink): ResultSink | EtcdError {
+  /** @returns the bytes to release when the write is over, or why it is refused. What does not grow the tree always passes. */
+  reserve(request: V2Request): number | EtcdError {
     const growth = this.#growthOf(request);
-    if (growth <= 0) return sink;
+    if (growth <= 0) return 0;
     const refusal = this.#refusal(request, growth);
     if (refusal !== undefined) return new V2SpaceError(refusal);
     this.#reservedBytes += growth;
-    return {
-      // A cancelled sink is never called, and the reservation would stay.
-      cancelled: false,
-      proposed: () => sink.proposed?.(),
-      done: (result) => {
-        this.#reservedBytes -= growth;
-        if (!sink.cancelled) sink.done(result);
-      },
-      failed: (error) => {
-        this.#reservedBytes -= growth;
-        if (!sink.cancelled) sink.failed(error);
-      },
-    };
+    return growth;
+  }
+
+  release(bytes: number): void {
+    this.#reservedBytes -= bytes;
   }
 
   /** Entries were applied: releases the directories that they deleted, a step per turn. */

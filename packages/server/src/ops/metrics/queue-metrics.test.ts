@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
-import { HeldBack, type QueuedCaller } from '../../dispatch/queue/held-back.ts';
-import { maxHeldBackSeries } from '../../dispatch/queue/limits.ts';
+import { HeldBack, type QueuedCaller } from '../../admission/held-back.ts';
+import { maxHeldBackSeries } from '../../admission/limits.ts';
 import { Exposition } from './exposition.ts';
 import { addQueueMetrics } from './queue-metrics.ts';
 

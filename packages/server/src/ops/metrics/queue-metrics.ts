@@ -1,5 +1,5 @@
 // quorate_queue_*: whose requests the fair queues hold back. A host has series once it has had to wait.
-import type { HeldBack, HeldBackCounts } from '../../dispatch/queue/held-back.ts';
+import type { HeldBack, HeldBackCounts } from '../../admission/held-back.ts';
 import type { Exposition, Sample } from './exposition.ts';
 
 export function addQueueMetrics(page: Exposition, heldBack: HeldBack): void {

@@ -1,7 +1,7 @@
 // Sends each message as a POST. Used while no stream is up, and for peers that cannot dial this member yet.
 import type { Clock } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
-import type { Message } from '@quorate/raft';
+import { type Message, MessageType } from '@quorate/raft';
 import { REMOVED_TEXT } from '../../membership/removed.ts';
 import type { Call, PeerAnswer, PeerHttpClient } from '../http/client.ts';
 import {
@@ -54,6 +54,8 @@ export class Pipeline {
   readonly #calls = new Set<Call>();
   #stopped = false;
   bytesSent = 0;
+  /** Proposals that are queued or have no response yet. */
+  proposals = 0;
 
   constructor(options: PipelineOptions) {
     this.#options = options;
@@ -62,6 +64,7 @@ export class Pipeline {
   /** Sends or queues a message. Returns false if the queue is full. */
   send(message: Message): boolean {
     if (this.#stopped || !this.#queue.push(message)) return false;
+    if (message.type === MessageType.MsgProp) this.proposals++;
     this.#next();
     return true;
   }
@@ -100,6 +103,7 @@ export class Pipeline {
       },
       (error, response) => {
         this.#calls.delete(call);
+        if (message.type === MessageType.MsgProp) this.proposals--;
         if (this.#stopped) return;
         const reason = response === undefined ? (error?.message ?? 'no response') : postFailure(response);
         if (reason === undefined) succeeded(message, clock.nowMs() - startedMs);

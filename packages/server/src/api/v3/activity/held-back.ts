@@ -1,7 +1,7 @@
 // The connections that the fair queues hold back most.
 import type { TopResponse } from '@quorate/proto';
+import type { HeldBack } from '../../../admission/held-back.ts';
 import { maxReportedRows } from '../../../dispatch/activity/limits.ts';
-import type { HeldBack } from '../../../dispatch/queue/held-back.ts';
 import { sourceMessage, type Visibility } from './requests.ts';
 
 export function reportHeldBack(heldBack: HeldBack, { showsV2 }: Visibility): Partial<TopResponse> {

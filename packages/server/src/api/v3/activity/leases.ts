@@ -1,12 +1,12 @@
 // Counts leases by the user and address that they were granted to.
+
 import { keyFromLatin1 } from '@quorate/base';
 import type { TopResponse } from '@quorate/proto';
+import { hostOf, shortName, userOf } from '../../../admission/caller-names.ts';
 import type { OwnedLease } from '../../../contracts/member-api.ts';
 import { HeavyHitters, otherRow } from '../../../dispatch/activity/heavy-hitters.ts';
 import { maxReportedRows, maxWorkingRows } from '../../../dispatch/activity/limits.ts';
-import { shortName } from '../../../dispatch/activity/prefix.ts';
-import { type Origin, userOf } from '../../../dispatch/activity/recorder.ts';
-import { hostOf } from '../../../dispatch/audit-record.ts';
+import type { Origin } from '../../../dispatch/activity/recorder.ts';
 import { activityStepItems } from '../limits.ts';
 
 /** The owner of a connection's last lease, so that its leases share one string. */

@@ -19,12 +19,12 @@ import {
   TxnResponse,
 } from '@quorate/proto';
 import { EventType, type WatchEvent, type Watcher } from '@quorate/storage';
+import { authorizeWrite, type UserWrite } from '../../../admission/authorized-write.ts';
 import { answerTooLarge } from '../../../apply/range.ts';
 import type { ApplyResult, ResultSink, TxnResult } from '../../../contracts/member-api.ts';
 import type { Caller } from '../../../dispatch/caller.ts';
 import { checkDeleteRange, checkTxnShape } from '../../../dispatch/validation/request-shape.ts';
 import { checkOverlaps } from '../../../dispatch/validation/txn-overlap.ts';
-import { authorizeWrite, proposeWrite, type UserWrite } from '../authorized-write.ts';
 import type { V3Context } from '../context.ts';
 import { defaultSessionTtlSeconds, takeBackRetryMs } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
@@ -249,7 +249,7 @@ export class Session {
 
   #submit(op: UserWrite, sink: ResultSink): void {
     const denial = authorizeWrite(this.#context.auth, op);
-    if (denial === undefined) proposeWrite(this.#context, this.#caller, op, sink);
+    if (denial === undefined) this.#context.queues.writes.propose(this.#caller, op, sink);
     else sink.failed(denial);
   }
 

@@ -14,7 +14,6 @@ import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import { failWith, failWithThrown } from '../../../dispatch/status.ts';
 import { isReadOnlyTxn, readsRevision } from '../../../dispatch/validation/request-shape.ts';
-import { proposeWrite } from '../authorized-write.ts';
 import type { V3Context } from '../context.ts';
 import { bytesTag, fieldPrefix, varintTag } from '../encoding/protobuf-bytes.ts';
 import { CallSink } from '../result-sinks.ts';
@@ -38,8 +37,7 @@ export function registerKvWrites(
     else answers.reply(call, [header, fieldPrefix(prevKvField, prevKv.length), prevKv]);
   };
   dispatcher.unary(methods.KV.Put, (call, request, caller, bytes) => {
-    proposeWrite(
-      context,
+    context.queues.writes.propose(
       caller,
       { kind: 'put', request, raw: bytes, requester: caller.identity },
       new CallSink(context, call, respondToPut),
@@ -57,8 +55,7 @@ export function registerKvWrites(
       );
   };
   dispatcher.unary(methods.KV.DeleteRange, (call, request, caller, bytes) => {
-    proposeWrite(
-      context,
+    context.queues.writes.propose(
       caller,
       { kind: 'deleteRange', request, raw: bytes, requester: caller.identity },
       new CallSink(context, call, respondToDelete),
@@ -74,8 +71,7 @@ export function registerKvWrites(
     } catch (thrown) {
       return failWithThrown(call, thrown);
     }
-    proposeWrite(
-      context,
+    context.queues.writes.propose(
       caller,
       { kind: 'txn', request, raw: bytes, requester: caller.identity },
       new CallSink(context, call, respondToWriteTxn),

@@ -23,7 +23,6 @@ import { methods } from '../../../dispatch/methods.ts';
 import { undecodable } from '../../../dispatch/status.ts';
 import type { StreamAccess } from '../../../dispatch/stream-access.ts';
 import { leaseOwnerOf } from '../activity/leases.ts';
-import { proposeWrite } from '../authorized-write.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
 import type { CarryStream } from '../open-waits.ts';
@@ -54,8 +53,7 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
     call.reply(context.headers.field(result.revision));
   };
   dispatcher.unary(methods.Lease.LeaseRevoke, (call, request, caller, bytes) => {
-    proposeWrite(
-      context,
+    context.queues.writes.propose(
       caller,
       { kind: 'leaseRevoke', request, raw: bytes, requester: caller.identity },
       new CallSink(context, call, respondToRevoke),

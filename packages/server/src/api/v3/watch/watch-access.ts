@@ -1,8 +1,9 @@
 // The permissions of one Watch stream: checked when a watcher is created, and again after every change of users or roles.
+
 import { type EtcdError, GrpcCode, keyFromLatin1 } from '@quorate/base';
 import { ExactWatchCreateRequest, ExactWatchRequest } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
-import { usualRequestBytes } from '../../../dispatch/limits.ts';
+import { usualRequestBytes } from '../../../admission/limits.ts';
 import type { StreamAccess } from '../../../dispatch/stream-access.ts';
 import { enumName } from '../../../dispatch/subjects.ts';
 import type { V3Context } from '../context.ts';

@@ -1,8 +1,10 @@
 // Estimates what a write costs the cluster, before it is proposed.
+
 import type { TxnRequest } from '@quorate/proto';
-import type { RaftOp } from '../../contracts/member-api.ts';
-import { byDelete, byTxn } from '../activity/keys-scanned.ts';
-import type { StoredKeys } from '../method.ts';
+import type { InternalOp } from '../apply/internal-op.ts';
+import { leaseGrantCost, putCost, txnCost } from '../apply/quota.ts';
+import type { RaftOp } from '../contracts/member-api.ts';
+import { byDelete, byTxn, type StoredKeys } from './keys-scanned.ts';
 import { bytesPerUnit, keysPerUnit, maxWriteUnits, operationsPerUnit } from './limits.ts';
 
 /** Memory of a decoded operation of a txn. */
@@ -23,6 +25,20 @@ export function memoryOf(op: RaftOp): number {
   // A v2 value is on the heap, in two forms, and the heap is at most half of the memory.
   if (op.kind === 'v2') return 4 * contentBytes(op);
   return contentBytes(op) + (op.kind === 'txn' ? operationsOf(op.request) * OPERATION_BYTES : 0);
+}
+
+/** The bytes that it adds to the store. */
+export function storeCostOf(op: RaftOp | InternalOp): number {
+  if (op.kind === 'put') return putCost(op.request);
+  if (op.kind === 'txn') return txnCost(op.request);
+  return op.kind === 'leaseGrant' ? leaseGrantCost() : 0;
+}
+
+/** A v2 write that is no delete counts as much as a put of its value. */
+export function diskCostOf(op: RaftOp | InternalOp): number {
+  if (op.kind !== 'v2') return storeCostOf(op);
+  const { method, path, val } = op.request;
+  return method === 'PUT' || method === 'POST' ? path.length + val.length : 0;
 }
 
 function contentBytes(op: RaftOp): number {

@@ -1,4 +1,5 @@
 // The fair queues through the v3 API of real members, whose network and clock the test controls.
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type Clock, errors, seededRandom, systemClock } from '@quorate/base';
@@ -7,25 +8,28 @@ import {
   CompareTarget,
   type MethodInfo,
   PutRequest,
+  RangeRequest,
   RequestOp,
   services,
   TxnRequest,
   WatchCreateRequest,
 } from '@quorate/proto';
+import { type Message, MessageType } from '@quorate/raft';
 import { GrpcRouter } from '@quorate/wire';
-import { registerV3 } from '../../api/v3/register.ts';
-import { call, FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
-import { createMemoryMember, testWorld } from '../../api/v3/testing/memory-member.ts';
-import { MAX_WAITING_HASHES } from '../../auth/limits.ts';
-import { HASH_THREADS, tooManyPasswordChecks } from '../../auth/passwords.ts';
-import type { Member } from '../../member/member.ts';
-import { ELECTION_MS, Trio } from '../../member/testing/trio.ts';
-import { tryElsewhere } from '../shedding.ts';
+import { registerV3 } from '../api/v3/register.ts';
+import { call, FakeStream, start } from '../api/v3/testing/fake-calls.ts';
+import { createMemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
+import { MAX_WAITING_HASHES } from '../auth/limits.ts';
+import { HASH_THREADS, tooManyPasswordChecks } from '../auth/passwords.ts';
+import { tryElsewhere } from '../dispatch/shedding.ts';
+import { BUSY_STORE_BYTES } from '../member/limits.ts';
+import type { Member } from '../member/member.ts';
+import { ELECTION_MS, Trio } from '../member/testing/trio.ts';
 import { HeldBack } from './held-back.ts';
 import { heldBackMemoryMs, initialWindowUnits, maxQueuedBytes, spareUnits } from './limits.ts';
 import { LoginQueue } from './login-queue.ts';
 
-const { KV, Lease, Maintenance, Watch } = services;
+const { Auth, KV, Lease, Maintenance, Watch } = services;
 const key = Buffer.from('k');
 const NOISY = { ':port': '1' };
 const QUIET = { ':port': '2' };
@@ -50,6 +54,7 @@ async function cluster(t: TestContext, role: 'leader' | 'follower', prefixQuota:
     clock,
     random: seededRandom(1),
     electionTimeoutMs: ELECTION_MS,
+    clientCertAuth: true,
   });
   const send = <Request, Response extends { header?: { revision: number } | undefined }>(
     method: MethodInfo<Request, Response>,
@@ -154,12 +159,15 @@ test('top names the connection that is held back, and forgets it after a minute'
 
 test('while the store is busy, only small writes of connections without a backlog go on', async (t) => {
   const { trio, member, send, puts, finish } = await cluster(t, 'leader');
-  const isBusy = t.mock.method(member.writeProgress, 'isStoreBusy', () => true);
+  Object.defineProperty(member.backend, 'pendingBytes', {
+    configurable: true,
+    get: () => BUSY_STORE_BYTES + 1,
+  });
   const large = [send(KV.Put, { key, value: Buffer.alloc(500_000) }, NOISY), ...puts(1, NOISY)];
   await finish(puts(1, QUIET));
   await trio.clock.advance(100);
   assert.deepEqual(statesOf(large), ['pending']);
-  isBusy.mock.restore();
+  Reflect.deleteProperty(member.backend, 'pendingBytes');
   await finish(large);
   assert.deepEqual(statesOf(large), ['ok']);
 });
@@ -246,6 +254,84 @@ test('queued writes survive a change of leader', async (t) => {
   await finish(flood);
   assert.deepEqual([statesOf(flood), member.revision() - before], [['ok'], 3000]);
 });
+
+function assertAppliedOnceInOrder(calls: readonly Sent[], member: Member): void {
+  assert.deepEqual(statesOf(calls), ['ok']);
+  assert.deepEqual(
+    calls.map(({ revision }) => revision),
+    calls.map((_, at) => at + 2),
+  );
+  assert.equal(member.revision(), calls.length + 1);
+}
+
+test('order: writes that are lost with a leader, or wait for the election, keep their places', async (t) => {
+  const { trio, member, puts, finish } = await cluster(t, 'follower');
+  trio.cutOff.add(member.leaderId());
+  const calls: Sent[] = [];
+  const write = (): number => calls.push(...puts(1, { ...NOISY, hasleader: 'true' }), ...puts(1, NOISY));
+  member.onLeaderChange(() => setImmediate(write));
+  for (let round = 0; round < 30; round++) {
+    write();
+    await trio.clock.advance(ELECTION_MS / 10);
+  }
+  await finish(calls);
+  assertAppliedOnceInOrder(calls, member);
+});
+
+test('order: a write that waits for a read index holds back its connection, unless it fails or is cancelled', async (t) => {
+  const { member, send, puts, finish } = await cluster(t, 'follower');
+  const txn = (revision: number): Sent => {
+    const read = RequestOp.create({ requestRange: RangeRequest.create({ key, revision }) });
+    return send(
+      KV.Txn,
+      { success: [read, RequestOp.create({ requestPut: PutRequest.create({ key }) })] },
+      NOISY,
+    );
+  };
+  txn(1).cancel();
+  const failing = txn(99);
+  const calls = [txn(1), ...puts(2, NOISY), txn(1), ...puts(1, NOISY)];
+  calls.unshift(...puts(1, QUIET));
+  await finish(calls);
+  assert.match(failing.state, /future revision/);
+  assertAppliedOnceInOrder(calls, member);
+});
+
+test('order: writes that are authorized again keep their places', async (t) => {
+  const { trio, member, send, puts, finish } = await cluster(t, 'follower');
+  const root = { ...NOISY, ':certificate': 'root' };
+  await finish([send(Auth.UserAdd, { name: 'root', options: { noPassword: true } }, root)]);
+  await finish([send(Auth.UserGrantRole, { user: 'root', role: 'root' }, root)]);
+  await finish([send(Auth.AuthEnable, {}, root)]);
+  const change = send(Auth.RoleAdd, { name: 'other' }, root);
+  const calls: Sent[] = [];
+  for (let turn = 0; turn < 40 || change.state === 'pending'; turn++) {
+    calls.push(...puts(1, root));
+    await trio.clock.turns(1);
+  }
+  await finish(calls);
+  assert.deepEqual([member.auth.enabled, change.state], [true, 'ok']);
+  assertAppliedOnceInOrder(calls, member);
+});
+
+for (const fate of ['lost', 'late'] as const) {
+  test(`order: a forwarded write that is ${fate} does not succeed after a later one`, async (t) => {
+    const { trio, member, puts, finish } = await cluster(t, 'follower');
+    const [leader] = trio.leaders() as [Member];
+    const forwarded: Message[] = [];
+    trio.onSend = (message) => message.type === MessageType.MsgProp && forwarded.push(message);
+    trio.cutOff.add(member.memberId);
+    const calls = [...puts(1, NOISY), ...puts(1, QUIET)];
+    while (forwarded.length === 0) await trio.clock.turns(1);
+    trio.cutOff.clear();
+    await finish(puts(1, NOISY));
+    if (fate === 'late') leader.receiver.step(forwarded[0] as Message);
+    else trio.cutOff.add(leader.memberId);
+    await finish(calls);
+    const error = fate === 'late' ? errors.timeoutDueToConnectionLost : errors.timeoutDueToLeaderFail;
+    assert.deepEqual([statesOf(calls), member.revision()], [[error.message, 'ok'], fate === 'late' ? 4 : 3]);
+  });
+}
 
 test('without a leader, local calls work, and queued writes are shed or time out unapplied', async (t) => {
   const { trio, member, send, puts, finish, waiting } = await cluster(t, 'follower');

@@ -1,6 +1,7 @@
 // A fair queue of requests with a capacity. It refuses the heaviest caller when it is full, and reports who waits.
+
 import { type Clock, coverageMark } from '@quorate/base';
-import { userOf } from '../activity/recorder.ts';
+import { userOf } from './caller-names.ts';
 import { FairQueue } from './fair-queue.ts';
 import type { HeldBack, HeldBackConnection, QueuedCaller, QueueName } from './held-back.ts';
 import { maxQueuedBytes, queuedRequestOverheadBytes } from './limits.ts';
@@ -13,6 +14,7 @@ export function shareOf(caller: QueuedCaller): string {
 interface Entry<Request> {
   readonly request: Request;
   readonly size: number;
+  readonly order: number;
   readonly sinceMs: number;
   readonly counts: HeldBackConnection;
 }
@@ -38,17 +40,31 @@ export class RequestQueue<Request> {
     return this.#entries.length;
   }
 
-  hasRequestsOf({ peer }: QueuedCaller): boolean {
-    return this.#entries.has(peer);
+  get isReady(): boolean {
+    return this.#entries.isReady;
+  }
+
+  firstOf({ peer }: QueuedCaller): Request | undefined {
+    return this.length === 0 ? undefined : this.#entries.firstOf(peer)?.request;
+  }
+
+  resume(): void {
+    this.#entries.resume();
   }
 
   /** May refuse this request or others before it returns. */
-  add(caller: QueuedCaller, request: Request, bytes: number, share = shareOf(caller)): void {
+  add(caller: QueuedCaller, request: Request, bytes: number, share = shareOf(caller), order = 0): void {
     const { name, clock, heldBack, capacity } = this.#options;
     const entries = this.#entries;
     const sinceMs = clock.nowMs();
     const counts = heldBack.entered(name, caller, sinceMs);
-    entries.push(share, caller.peer, { request, size: bytes + queuedRequestOverheadBytes, sinceMs, counts });
+    entries.push(share, caller.peer, {
+      request,
+      size: bytes + queuedRequestOverheadBytes,
+      order,
+      sinceMs,
+      counts,
+    });
     while (entries.length > capacity || (entries.size > maxQueuedBytes && entries.length > 1)) {
       coverageMark('a full queue refuses its heaviest caller');
       const evicted = entries.evict() as Entry<Request>;
@@ -58,8 +74,8 @@ export class RequestQueue<Request> {
   }
 
   /** The request whose turn it is. Report its cost with `charge`. */
-  next(nowMs: number): Request | undefined {
-    const entry = this.#entries.shift();
+  next(nowMs: number, mustStay?: (entry: { readonly request: Request }) => boolean): Request | undefined {
+    const entry = this.#entries.shift(mustStay);
     return entry && this.#leave(entry, nowMs);
   }
 
@@ -73,11 +89,11 @@ export class RequestQueue<Request> {
     return this.#entries.extract(({ request }) => matches(request)).map((entry) => this.#leave(entry, nowMs));
   }
 
-  /** Removes the requests that have waited for longer, and counts them as refused. */
-  expire(maxWaitMs: number): Request[] {
+  /** Removes the requests that have expired, and counts them as refused. */
+  expire(hasExpired: (request: Request, waitedMs: number) => boolean): Request[] {
     const { clock, heldBack } = this.#options;
     const nowMs = clock.nowMs();
-    const expired = this.#entries.extract(({ sinceMs }) => nowMs - sinceMs >= maxWaitMs);
+    const expired = this.#entries.extract(({ request, sinceMs }) => hasExpired(request, nowMs - sinceMs));
     for (const { counts } of expired) heldBack.refused(counts);
     return expired.map((entry) => this.#leave(entry, nowMs));
   }

@@ -1,7 +1,7 @@
 // Shares bcrypt's threads among callers, so that a flood of wrong passwords does not keep others from logging in.
 import { type Clock, coverageMark, tunable } from '@quorate/base';
-import { MAX_WAITING_HASHES, USUAL_NAME_LENGTH } from '../../auth/limits.ts';
-import { HASH_THREADS, type InTurn, tooManyPasswordChecks } from '../../auth/passwords.ts';
+import { MAX_WAITING_HASHES, USUAL_NAME_LENGTH } from '../auth/limits.ts';
+import { HASH_THREADS, type InTurn, tooManyPasswordChecks } from '../auth/passwords.ts';
 import type { HeldBack, QueuedCaller } from './held-back.ts';
 import { RequestQueue, shareOf } from './request-queue.ts';
 

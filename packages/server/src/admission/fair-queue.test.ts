@@ -79,7 +79,8 @@ test('every item leaves exactly once, and those of a connection are served in or
         connection,
       });
     } else if (action < 95) {
-      const item = queue.shift();
+      if (action % 4 === 0) queue.resume();
+      const item = queue.shift(() => random.nextBelow(5) === 0);
       queue.charge(random.nextBelow(5));
       assert.equal(item?.number, item?.connection.shift());
     } else if (action < 99) {
@@ -93,8 +94,9 @@ test('every item leaves exactly once, and those of a connection are served in or
       queue.length,
       connections.reduce((sum, { length }) => sum + length, 0),
     );
-    for (const connection of connections) assert.equal(queue.has(connection), connection.length > 0);
+    for (const connection of connections) assert.equal(queue.firstOf(connection)?.number, connection[0]);
   }
+  queue.resume();
   while (queue.shift() !== undefined);
   assert.equal(queue.size, 0);
 });

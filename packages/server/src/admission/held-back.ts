@@ -1,16 +1,20 @@
 // Counts who waits in the fair queues and who is refused: by connection for `etcdctl top`, and by host for the metrics,
 // which need no login and therefore name no user.
+
 import type { Clock } from '@quorate/base';
 import type { PeerInfo } from '@quorate/wire';
-import { shortName } from '../activity/prefix.ts';
-import { userOf } from '../activity/recorder.ts';
-import { addressOf, hostOf } from '../audit-record.ts';
-import type { Caller } from '../caller.ts';
+import type { Identity } from '../auth/access-control.ts';
+import { addressOf, hostOf, shortName, userOf } from './caller-names.ts';
 import { heldBackMemoryMs, maxHeldBackConnections, maxHeldBackSeries } from './limits.ts';
 
 export type QueueName = 'writes' | 'reads' | 'logins';
 
-export interface QueuedCaller extends Pick<Caller, 'identity' | 'peer'> {
+export interface QueuedCaller {
+  readonly identity: Identity | undefined;
+  /** One object for each connection. */
+  readonly peer: PeerInfo;
+  /** The `order` that `Backlog.keepPlace` holds for its write. */
+  place?: number | undefined;
   /** Default v3. */
   readonly api?: 'v2' | 'v3';
 }

@@ -12,21 +12,26 @@ import {
   probeSamples,
   probeUnits,
   revocationUnits,
+  smallestWindowUnits,
   spareUnits,
   targetLatencyFactor,
   targetLatencySlackMs,
+  tolerableLatencyMs,
 } from './limits.ts';
 
 /** What a write in flight counts against: the window, or one of the fixed allowances beyond it. */
 export const Pool = { window: 0, spare: 1, revocations: 2 } as const;
 export type Pool = (typeof Pool)[keyof typeof Pool];
 
-/** Each write costs at least one unit, so no more than this can be in flight. */
-const LEDGER_LENGTH = maxWindowUnits + spareUnits + revocationUnits;
+export interface WindowUser {
+  readonly units: number;
+  /** Set while it holds room. */
+  pool: Pool | undefined;
+}
 
 /** One write at a time is timed. */
 interface Sample {
-  readonly number: number;
+  readonly write: WindowUser;
   readonly startedMs: number;
   readonly unitsAhead: number;
   readonly appliedIndex: number;
@@ -35,11 +40,6 @@ interface Sample {
 export class WriteWindow {
   readonly #clock: Clock;
   readonly #appliedIndex: () => number;
-  /** A ring with the cost and the pool of each write in flight, by its number. */
-  readonly #costs = new Uint16Array(LEDGER_LENGTH);
-  readonly #pools = new Uint8Array(LEDGER_LENGTH);
-  #admitted = 0;
-  #completed = 0;
   /** Units in flight, by pool. */
   readonly #used = [0, 0, 0];
   #limit = tunable('windowUnits', initialWindowUnits);
@@ -76,45 +76,32 @@ export class WriteWindow {
     );
   }
 
-  admit(pool: Pool, units: number): void {
-    const at = this.#admitted++ % LEDGER_LENGTH;
-    this.#costs[at] = units;
-    this.#pools[at] = pool;
-    if (this.#sample === undefined) {
-      const unitsAhead = this.#used[Pool.window]!;
-      this.#sample = {
-        number: this.#admitted,
-        startedMs: this.#clock.nowMs(),
-        unitsAhead,
-        appliedIndex: this.#appliedIndex(),
-      };
-    }
-    this.#used[pool]! += units;
+  admit(write: WindowUser, pool: Pool): void {
+    write.pool = pool;
+    this.#sample ??= {
+      write,
+      startedMs: this.#clock.nowMs(),
+      unitsAhead: this.#used[Pool.window]!,
+      appliedIndex: this.#appliedIndex(),
+    };
+    this.#used[pool]! += write.units;
   }
 
-  /**
-   * Takes the member's count of proposals in flight. The log is applied in order, so these are the newest writes and all
-   * older ones are over, however they ended. No write has to report back, and so none can leak its room.
-   */
-  settle(inFlight: number): void {
-    for (const end = this.#admitted - inFlight; this.#completed < end; this.#completed++) {
-      const at = this.#completed % LEDGER_LENGTH;
-      this.#used[this.#pools[at]!]! -= this.#costs[at]!;
-    }
+  /** Frees a write's room, if it holds any. Only the duration of an applied write says something about the log. */
+  release(write: WindowUser, outcome?: 'applied'): void {
+    if (write.pool === undefined) return;
+    this.#used[write.pool]! -= write.units;
+    write.pool = undefined;
+    if (outcome === undefined && this.#sample?.write === write) this.#sample = undefined;
   }
 
-  /** Call it after `settle` when entries have been applied. */
+  /** Call it when a batch of entries has been applied. */
   applied(): void {
     const sample = this.#sample;
-    if (sample === undefined || sample.number > this.#completed) return;
+    if (sample === undefined || sample.write.pool !== undefined) return;
     this.#sample = undefined;
     this.#adapt(this.#clock.nowMs() - sample.startedMs, sample);
     this.#wasFull = false;
-  }
-
-  /** The timed write was rejected or lost, so its duration says nothing about the log. */
-  discardSettledSample(): void {
-    if (this.#sample !== undefined && this.#sample.number <= this.#completed) this.#sample = undefined;
   }
 
   /** Nobody waits any more, so a later burst must not find the window narrowed. */
@@ -146,7 +133,9 @@ export class WriteWindow {
       const ratio = this.#targetMs / Math.max(latencyMs, 1);
       if (ratio < 0.5 && this.#clock.nowMs() - this.#probedMs >= probeIntervalMs) this.#hasProbed = false;
       const limit = Math.round(this.#limit * Math.max(0.5, Math.min(ratio, Math.sqrt(ratio), 2)));
-      this.#limit = Math.max(tunable('windowUnits', minWindowUnits), Math.min(limit, maxWindowUnits));
+      const tolerable = Math.floor((this.#limit * tolerableLatencyMs) / Math.max(latencyMs, 1));
+      const least = Math.max(smallestWindowUnits, Math.min(tolerable, minWindowUnits));
+      this.#limit = Math.max(tunable('windowUnits', least), Math.min(limit, maxWindowUnits));
     }
     // By the wall clock, so that all members probe together: each would otherwise take the others' backlog for the disk's latency.
     const period = Math.floor(this.#clock.wallMs() / latencyPeriodMs);

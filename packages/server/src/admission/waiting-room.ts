@@ -1,5 +1,6 @@
 // Bounds the memory of requests that wait before anybody knows who sent them. A request counts until its wait ends, even
 // if its client has gone, because the queue that it waits in still holds it.
+
 import { tunable } from '@quorate/base';
 import { maxWaitingRequestBytes, usualRequestBytes } from './limits.ts';
 

@@ -1,12 +1,18 @@
 // Requests that are refused before they are proposed, because apply could not refuse them without parting from Go members.
 import { EtcdError, equalBytes, errors, GrpcCode } from '@quorate/base';
 import { type AuthRoleGrantPermissionRequest, PermissionType } from '@quorate/proto';
-import type { InternalOp } from '../../apply/internal-op.ts';
-import { txnCost } from '../../apply/quota.ts';
-import type { RaftOp } from '../../contracts/member-api.ts';
-import type { MemberParts } from '../member-parts.ts';
+import type { Alarms } from '../apply/alarms.ts';
+import type { InternalOp } from '../apply/internal-op.ts';
+import { txnCost } from '../apply/quota.ts';
+import type { AccessControl } from '../auth/access-control.ts';
+import type { RaftOp } from '../contracts/member-api.ts';
+import type { GoRelease } from '../membership/go-release.ts';
 
-export type RefusalState = Pick<MemberParts, 'alarms' | 'goRelease' | 'auth'>;
+export interface RefusalState {
+  readonly alarms: Alarms;
+  readonly goRelease: GoRelease;
+  readonly auth: AccessControl;
+}
 
 /** Go etcd sorts a role's permissions by key. Beyond this many, it may not keep the order of those with the same key. */
 const GO_STABLE_SORT_LENGTH = 6;

@@ -1,5 +1,6 @@
 // Carries calls that require a leader through an election. A Quorate follower notices a dead leader at once, whereas
 // etcd's still names it for up to two election timeouts, so etcd's clients rarely see `no leader` during a failover.
+
 import { type Clock, coverageMark, type Timer, tunable } from '@quorate/base';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { electionWaitTimeouts, maxCallsAwaitingLeader, maxWaitingRequestBytes } from './limits.ts';

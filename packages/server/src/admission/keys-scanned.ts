@@ -1,7 +1,9 @@
 // How many keys a request reads or deletes, judged by the keys that exist now.
 import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
-import { readLimit } from '../../apply/ranges/range-order.ts';
-import type { StoredKeys } from '../method.ts';
+import type { MvccStore } from '@quorate/storage';
+import { readLimit } from '../apply/ranges/range-order.ts';
+
+export type StoredKeys = Pick<MvccStore, 'estimateCount' | 'keyCount'>;
 
 /** A count is taken from the index and reads no key. */
 export function byRange(request: RangeRequest, keys: StoredKeys): number {

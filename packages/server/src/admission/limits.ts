@@ -1,15 +1,26 @@
-// Limits of fair queuing. None of them is a setting; DESIGN.md gives the reasons.
+// Limits of admission. None of them is a setting; DESIGN.md gives the reasons.
 import { assert } from '@quorate/base';
-import { memoryShare } from '../../contracts/memory.ts';
+import { memoryShare } from '../contracts/memory.ts';
+
+/** Election timeouts after the loss of a leader during which new `hasleader` calls wait for the next one, and how many. */
+export const electionWaitTimeouts = 2;
+export const maxCallsAwaitingLeader = 20_000;
+
+/** Requests that wait for a read index, a token check or bcrypt before their caller is known; counted for each API. */
+export const maxWaitingRequestBytes = memoryShare(1 / 8, 256 * 1024 * 1024);
+/** Requests up to this size are not counted. */
+export const usualRequestBytes = 512;
 
 /** Requests that may wait in the write queue, and in the read queue, and the memory that they may take in each. */
 export const maxQueuedRequests = 65_536;
 export const maxQueuedBytes = memoryShare(1 / 8);
 /** Memory of a waiting request, without its content. */
 export const queuedRequestOverheadBytes = 1024;
-/** How often the write queue looks for requests that are cancelled, have expired or can be shed. */
-export const sweepIntervalMs = 100;
-/** How often it looks for room that was freed without an entry being applied. */
+/** Admin calls are refused while this many writes wait for the next batch. */
+export const maxNextWrites = 20_000;
+/** A write is authorized again this often before its client gets "revision of auth store is old". */
+export const maxReauthorizations = 8;
+/** How often waiting writes look whether the store is still busy. */
 export const pollIntervalMs = 5;
 
 /** Write costs are in units of one small put. These many bytes, operations of a txn or scanned keys cost one more unit. */
@@ -21,6 +32,9 @@ export const maxWriteUnits = 4096;
 
 /** The units that may be in flight. Smaller batches than the minimum cost noticeably more CPU time for each write. */
 export const minWindowUnits = 512;
+/** If so many take longer than this, latency matters more, and the window may shrink further. */
+export const tolerableLatencyMs = 50;
+export const smallestWindowUnits = 64;
 export const initialWindowUnits = 1024;
 export const maxWindowUnits = 16_384;
 /** The window is sized so that a write takes this multiple of the lowest recent latency, plus the slack. */

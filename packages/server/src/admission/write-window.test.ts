@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Clock, systemClock } from '@quorate/base';
 import { minWindowUnits } from './limits.ts';
-import { Pool, WriteWindow } from './write-window.ts';
+import { Pool, type WindowUser, WriteWindow } from './write-window.ts';
 
 /** Members that keep their windows full. A round takes a fixed time, plus a time for each write of any member. */
 function flooded(members: number) {
@@ -14,13 +14,21 @@ function flooded(members: number) {
     const startedMs = nowMs;
     let [rounds, total] = [0, 0];
     for (; nowMs < startedMs + seconds * 1000; rounds++) {
-      let writes = 0;
-      for (const window of windows) for (; window.hasRoom(); writes++) window.admit(Pool.window, 1);
+      const batches = windows.map((window) => {
+        const batch: WindowUser[] = [];
+        while (window.hasRoom()) {
+          const write = { units: 1, pool: undefined };
+          batch.push(write);
+          window.admit(write, Pool.window);
+        }
+        return { window, batch };
+      });
+      const writes = batches.reduce((sum, { batch }) => sum + batch.length, 0);
       nowMs += fixedMs + writes * msPerWrite;
       total += writes;
       applied += writes;
-      for (const window of windows) {
-        window.settle(0);
+      for (const { window, batch } of batches) {
+        for (const write of batch) window.release(write, 'applied');
         window.applied();
       }
     }
@@ -50,4 +58,10 @@ test('the window grows for a distant or slow disk, and shrinks again afterwards'
   assert.ok(run(20, 100, 0.02).perSecond > 33_000);
   run(30, 1, 0.02);
   assert.ok(run(20, 1, 0.02).latencyMs < 40);
+});
+
+test('a member that is short of CPU time keeps fewer writes in flight', () => {
+  const run = flooded(1);
+  run(5, 1, 0.5);
+  assert.ok(run(20, 1, 0.5).latencyMs < 100);
 });

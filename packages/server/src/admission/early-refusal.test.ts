@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
 import { Permission, PermissionType } from '@quorate/proto';
-import { AuthStore } from '../../auth/auth-store.ts';
+import { AuthStore } from '../auth/auth-store.ts';
 import { earlyRefusal, type RefusalState } from './early-refusal.ts';
 
 test('a grant is refused exactly if the role would keep other access to that range', () => {

@@ -3,7 +3,7 @@
 import { assert } from '@quorate/base';
 
 /** A double-ended queue whose `shift` takes constant time at any length. */
-class Deque<Item> {
+export class Deque<Item> {
   #items: (Item | undefined)[] = [];
   #head = 0;
 
@@ -13,6 +13,26 @@ class Deque<Item> {
 
   push(item: Item): void {
     this.#items.push(item);
+  }
+
+  get first(): Item | undefined {
+    return this.#items[this.#head];
+  }
+
+  toArray(): Item[] {
+    return this.#items.slice(this.#head) as Item[];
+  }
+
+  /** Inserts into a sorted queue. */
+  insert(item: Item, orderOf: (item: Item) => number): void {
+    const items = this.#items as Item[];
+    const isLast = this.length === 0 || orderOf(items.at(-1) as Item) <= orderOf(item);
+    if (isLast) items.push(item);
+    else {
+      let at = this.#head;
+      while (orderOf(items[at] as Item) <= orderOf(item)) at++;
+      items.splice(at, 0, item);
+    }
   }
 
   pop(): Item | undefined {
@@ -34,6 +54,9 @@ class Deque<Item> {
 interface Share {
   /** The total size of its waiting items; 0 exactly if there are none. */
   size: number;
+  /** How many of its connections have items and are not paused. */
+  ready: number;
+  isInRotation: boolean;
   /** Turns that it still misses for what it has used. */
   debt: number;
 }
@@ -46,17 +69,19 @@ class Rotation<Member extends Share> {
   #wasFresh = false;
 
   add(member: Member): void {
-    this.#fresh.push(member);
+    if (!member.isInRotation) this.#fresh.push(member);
+    member.isInRotation = true;
   }
 
-  /** Some member must have an item. */
+  /** Some member must be ready. */
   next(forget: (member: Member) => void): Member {
     for (;;) {
       this.#wasFresh = this.#fresh.length > 0 && (!this.#wasFresh || this.#backlogged.length === 0);
       const member = (this.#wasFresh ? this.#fresh : this.#backlogged).shift();
       assert(member !== undefined, 'a share with an item is in its rotation');
-      if (member.debt === 0 && member.size === 0) {
-        forget(member);
+      if (member.debt === 0 && member.ready === 0) {
+        member.isInRotation = false;
+        if (member.size === 0) forget(member);
         continue;
       }
       this.#backlogged.push(member);
@@ -82,7 +107,11 @@ interface Connection<Item> extends Share {
 export interface Sized {
   /** Positive. The caller whose items add up to the most is the heaviest. */
   readonly size: number;
+  /** A connection's items leave by this number, and otherwise as they came. */
+  readonly order?: number;
 }
+
+const orderOf = ({ order = 0 }: Sized): number => order;
 
 export class FairQueue<Item extends Sized> {
   #length = 0;
@@ -91,6 +120,7 @@ export class FairQueue<Item extends Sized> {
   #rotation = new Rotation<User<Item>>();
   /** The connections that have items. */
   readonly #waiting = new Map<object, Connection<Item>>();
+  readonly #paused = new Set<Connection<Item>>();
   #served: Connection<Item> | undefined;
   readonly #forget = (user: User<Item>): void => void this.#users.delete(user.name);
 
@@ -102,8 +132,13 @@ export class FairQueue<Item extends Sized> {
     return this.#size;
   }
 
-  has(connection: object): boolean {
-    return this.#waiting.has(connection);
+  /** Whether `shift` would return an item. */
+  get isReady(): boolean {
+    return this.#waiting.size > this.#paused.size;
+  }
+
+  firstOf(connection: object): Item | undefined {
+    return this.#waiting.get(connection)?.items.first;
   }
 
   /** A connection's items leave in order. While it has some, further ones therefore count for the user of the first. */
@@ -112,19 +147,30 @@ export class FairQueue<Item extends Sized> {
     if (connection === undefined) {
       connection = this.#connectionOf(this.#userNamed(user), key);
       this.#waiting.set(key, connection);
+      this.#makeReady(connection);
     }
-    connection.items.push(item);
+    connection.items.insert(item, orderOf);
     this.#length++;
     this.#resize(connection, item.size);
   }
 
-  /** Removes the item whose turn it is, at a cost of one unit. */
-  shift(): Item | undefined {
-    if (this.#length === 0) return undefined;
-    const user = this.#rotation.next(this.#forget);
-    const connection = user.rotation.next(user.forget);
-    this.#served = connection;
-    return this.#removed(connection, connection.items.shift());
+  /** Removes the item whose turn it is, at a cost of one unit. An item that must stay pauses its connection until `resume`. */
+  shift(mustStay?: (item: Item) => boolean): Item | undefined {
+    while (this.isReady) {
+      const user = this.#rotation.next(this.#forget);
+      const connection = user.rotation.next(user.forget);
+      this.#served = connection;
+      if (!mustStay?.(connection.items.first as Item))
+        return this.#removed(connection, connection.items.shift());
+      this.#paused.add(connection);
+      connection.ready--;
+      user.ready--;
+    }
+    return undefined;
+  }
+
+  resume(): void {
+    for (const connection of this.#paused) this.#makeReady(connection);
   }
 
   /** Sets the cost of the item that `shift` returned last. */
@@ -158,14 +204,30 @@ export class FairQueue<Item extends Sized> {
     return extracted;
   }
 
+  #makeReady(connection: Connection<Item>): void {
+    this.#paused.delete(connection);
+    connection.ready++;
+    connection.user.ready++;
+    connection.user.rotation.add(connection);
+    this.#rotation.add(connection.user);
+  }
+
   #userNamed(name: string): User<Item> {
     let user = this.#users.get(name);
     if (user === undefined) {
       const connections = new Map<object, Connection<Item>>();
       const forget = ({ key }: Connection<Item>): void => void connections.delete(key);
-      user = { name, size: 0, debt: 0, connections, rotation: new Rotation(), forget };
+      user = {
+        name,
+        size: 0,
+        ready: 0,
+        isInRotation: false,
+        debt: 0,
+        connections,
+        rotation: new Rotation(),
+        forget,
+      };
       this.#users.set(name, user);
-      this.#rotation.add(user);
     }
     return user;
   }
@@ -173,9 +235,8 @@ export class FairQueue<Item extends Sized> {
   #connectionOf(user: User<Item>, key: object): Connection<Item> {
     let connection = user.connections.get(key);
     if (connection === undefined) {
-      connection = { key, user, size: 0, debt: 0, items: new Deque() };
+      connection = { key, user, size: 0, ready: 0, isInRotation: false, debt: 0, items: new Deque() };
       user.connections.set(key, connection);
-      user.rotation.add(connection);
     }
     return connection;
   }
@@ -183,7 +244,13 @@ export class FairQueue<Item extends Sized> {
   #removed(connection: Connection<Item>, item: Item | undefined): Item {
     assert(item !== undefined, 'a connection with a size has an item');
     this.#resize(connection, -item.size);
-    if (connection.size === 0) this.#waiting.delete(connection.key);
+    if (connection.size === 0) {
+      // Only a rotation forgets a share.
+      if (connection.ready === 0) this.#makeReady(connection);
+      this.#waiting.delete(connection.key);
+      connection.ready--;
+      connection.user.ready--;
+    }
     if (--this.#length === 0) {
       this.#users.clear();
       this.#rotation = new Rotation();
