@@ -226,3 +226,6 @@ deploy() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- deploy; }
 workflows() { "$tools/conda/bin/actionlint"; }
 
 package() { npm run --silent test:package; }
+
+# It needs 3 GB of memory.
+full_disk() { FULL_DISK_STORE_MB=1000 FULL_DISK_ROUNDS=4 TEST_TIMEOUT_SECONDS=1200 npm test -- storage/full-disk; }

@@ -11,14 +11,14 @@ const PORT = 27_100;
 
 if (Object.keys(networkInterfaces()).length > 0) throw new Error('this must run in a new network namespace');
 const [contender, name, program] = process.argv.slice(2) as [Contender, string, string];
-const { run, busyWriters = 0, hangsSyncs = false } = incidents[name] as Incident;
+const { run, busyWriters = 0, hangsSyncs = false, ownVolumes = false } = incidents[name] as Incident;
 // Exit handlers stop the servers and remove their data.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
 execFileSync('ip', ['link', 'set', 'lo', 'up']);
 for (const port of [PORT, PORT + 2, PORT + 4])
   execFileSync('ip', ['addr', 'add', peerHostOf(port), 'dev', 'lo']);
-const cluster = await startCluster(contender, PORT, { ownPeerHosts: true, hangsSyncs });
+const cluster = await startCluster(contender, PORT, { ownPeerHosts: true, hangsSyncs, ownVolumes });
 const load = spawn(program, [String(busyWriters), ...cluster.members.map(({ url }) => url)], {
   stdio: ['pipe', 'pipe', 'inherit'],
 });

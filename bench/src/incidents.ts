@@ -25,6 +25,7 @@ export interface Incident {
   readonly row: string;
   readonly busyWriters?: number;
   readonly hangsSyncs?: boolean;
+  readonly ownVolumes?: boolean;
   /** `members` begins with the leader. Resolves when the clients have seen enough. */
   run(members: readonly [RunningServer, RunningServer, RunningServer]): Promise<Repair | undefined>;
 }
@@ -44,6 +45,12 @@ export function partition(...members: readonly RunningServer[]): Repair {
 export function hangDisk({ syncGate }: RunningServer): Repair {
   writeFileSync(syncGate, '');
   return () => rmSync(syncGate);
+}
+
+function freeze({ volume }: RunningServer): Repair {
+  if (volume === undefined) throw new Error('the member has no volume of its own');
+  volume.freeze();
+  return () => volume.thaw();
 }
 
 function lasting(repair?: Repair): Promise<Repair | undefined> {
@@ -75,6 +82,16 @@ export const incidents: Readonly<Record<string, Incident>> = {
     row: "the leader's disk hangs",
     hangsSyncs: true,
     run: ([leader]) => lasting(hangDisk(leader)),
+  },
+  'follower-frozen': {
+    row: "a follower's file system is frozen",
+    ownVolumes: true,
+    run: ([, follower]) => lasting(freeze(follower)),
+  },
+  'leader-frozen': {
+    row: "the leader's file system is frozen",
+    ownVolumes: true,
+    run: ([leader]) => lasting(freeze(leader)),
   },
   'rolling-restart': { row: 'rolling restart with SIGTERM', run: restartInTurn },
   'busy-rolling-restart': {

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mutualTlsFlags, tlsPem } from './certificates.ts';
+import { LoopVolume } from './loop-volume.ts';
 import { buildGo, type Contender, memberNode, programOf } from './programs.ts';
 
 export interface Setup {
@@ -24,6 +25,8 @@ export interface Setup {
   readonly syncDelayMs?: number;
   /** Syncs hang while the file `syncGate` exists. */
   readonly hangsSyncs?: boolean;
+  /** Each member's data is on a file system of its own. */
+  readonly ownVolumes?: boolean;
   /** Each member talks to its peers from `peerHostOf` its port, which must be a local address. */
   readonly ownPeerHosts?: boolean;
   /** The member has started when this path responds. Default: `/health`. */
@@ -38,6 +41,7 @@ export interface RunningServer {
   readonly dataDir: string;
   readonly peerHost: string;
   readonly syncGate: string;
+  readonly volume: LoopVolume | undefined;
   pid(): number;
   /** Resident memory in MiB. `RssAnon` excludes mapped files, and `VmHWM` is the peak. */
   rssMb(field?: 'VmRSS' | 'RssAnon' | 'VmHWM'): number;
@@ -140,6 +144,7 @@ export async function startServer(
   if (await canConnect(port)) throw new Error(`port ${port} is in use; set BENCH_PORT to a free range`);
   const dataDir = mkdtempSync(join(tmpdir(), `bench-${contender}-`));
   const syncGate = join(dataDir, 'sync-gate');
+  const volume = setup.ownVolumes === true ? new LoopVolume(join(dataDir, 'data')) : undefined;
   const scheme = setup.mutualTls === true ? 'https' : 'http';
   const url = `${scheme}://127.0.0.1:${port}`;
   const node = [setup.node ?? memberNode, ...diagnosticFlags, ...(setup.nodeFlags ?? [])];
@@ -180,6 +185,7 @@ export async function startServer(
   const cleanUp = (): void => {
     process.off('exit', cleanUp);
     child.kill('SIGKILL');
+    volume?.unmount();
     rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
   };
 
@@ -192,6 +198,7 @@ export async function startServer(
     dataDir,
     peerHost: setup.ownPeerHosts === true ? peerHostOf(port) : '127.0.0.1',
     syncGate,
+    volume,
     pid: () => child.pid as number,
     rssMb: (field = 'VmRSS') =>
       Number(readFileSync(`/proc/${child.pid}/status`, 'utf8').match(`${field}:\\s+(\\d+)`)?.[1]) / 1024,

@@ -2,16 +2,22 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { INCIDENT_SECONDS, type IncidentResult, incidents } from '../incidents.ts';
+import { freezeObstacle } from '../loop-volume.ts';
 import { buildGo, programOf } from '../programs.ts';
 import type { OwnClusterWorkload } from '../workload.ts';
 
 const RUNNER = fileURLToPath(new URL('../incident-runner.js', import.meta.url));
 
 export const incidentWorkloads = Object.entries(incidents).map(
-  ([name, { row }]): OwnClusterWorkload => ({
+  ([name, { row, ownVolumes }]): OwnClusterWorkload => ({
     name,
     what: `${row}; a fault lasts ${INCIDENT_SECONDS} s`,
     runWith: (contender) => {
+      const obstacle = ownVolumes ? freezeObstacle() : undefined;
+      if (obstacle !== undefined) {
+        console.error(`skipping ${name}: ${obstacle}`);
+        return [];
+      }
       // Built here, because the namespace has no network.
       const load =
         process.env['BENCH_INCIDENT_LOAD'] ?? (buildGo('bench/loadgen/incident', 'incident') as string);
@@ -19,7 +25,8 @@ export const incidentWorkloads = Object.entries(incidents).map(
       programOf(contender);
       const { status, stdout } = spawnSync(
         'unshare',
-        ['-rn', process.execPath, RUNNER, contender, name, load],
+        // The root of a user namespace cannot mount an image.
+        [ownVolumes ? '-mn' : '-rn', process.execPath, RUNNER, contender, name, load],
         {
           stdio: ['ignore', 'pipe', 'inherit'],
           encoding: 'utf8',

@@ -11,6 +11,11 @@ type Done = (error: WriteFailure | undefined) => void;
 /** Shared by all files of the process, and started by the first that needs it. */
 let thread: SyncThread | undefined;
 
+/** True once a member of this process has written its WAL. */
+export function hasSyncThread(): boolean {
+  return thread !== undefined;
+}
+
 /** See `DiskFile.writeWithin`. */
 export function writeWithin(descriptor: number, write: DiskWrite, waitMs: number, late: Done): boolean {
   thread ??= new SyncThread();

@@ -15,6 +15,7 @@ import {
   parentPath,
 } from './disk.ts';
 import { lockNodeDirectory } from './disk-lock.ts';
+import { usableSpace } from './disk-space.ts';
 import { withPoolThread } from './pool-share.ts';
 
 const DIRECTORY_MODE = 0o700;
@@ -249,7 +250,7 @@ class NodeDisk implements Disk {
 
   space(path: string): DiskSpace {
     const found = attempt('statfs', path, () => fs.statfsSync(path));
-    return { freeBytes: found.bavail * found.bsize, totalBytes: found.blocks * found.bsize };
+    return usableSpace(path, found);
   }
 }
 

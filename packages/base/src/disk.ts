@@ -98,6 +98,8 @@ export interface DiskStat {
 export interface DiskSpace {
   readonly freeBytes: number;
   readonly totalBytes: number;
+  /** Absent if the file system has no such limit, or may misreport it. */
+  readonly freeInodes?: number;
 }
 
 /** Exclusive ownership of a directory until released or the process ends, however it ends. */

@@ -1,10 +1,9 @@
 // The v2 tree lives on the JavaScript heap, which Node.js limits to 4 GiB however large the machine is. V8 takes its limit
 // only at startup, so a member whose data may need more restarts in the same process, with half of the memory.
 import { readdirSync, statSync } from 'node:fs';
-import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
-import { restartProcess } from '@quorate/base';
+import { memoryLimitBytes, restartProcess } from '@quorate/base';
 import type { Logger, ServerConfig } from '@quorate/server';
 
 /** A tree of short keys takes twice the size of its snapshot, and the collector needs as much again. */
@@ -40,7 +39,7 @@ export function raiseHeapLimitIfNeeded(config: ServerConfig, logger: Logger): vo
   if (/--max[-_]old[-_]space[-_]size/.test([process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')))
     return;
   const limitBytes = getHeapStatistics().heap_size_limit;
-  const wantedBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY) / 2;
+  const wantedBytes = memoryLimitBytes() / 2;
   if (wantedBytes <= limitBytes || storedBytes(config) * HEAP_PER_STORED_BYTE <= limitBytes) return;
   const flag = `--max-old-space-size=${Math.floor(wantedBytes / MIB)}`;
   try {

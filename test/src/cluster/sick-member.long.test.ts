@@ -1,6 +1,6 @@
 // A real member whose syncs hang, as its clients and its probes see it. The rules are tested in server/src/member/fitness.
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
@@ -45,23 +45,42 @@ test('a leader whose disk hangs stays responsive, and its client continues elsew
   assert.equal(await sick.get('during'), '1');
 });
 
-test('the thread that serves clients never syncs, so a hung disk cannot block it there', {
+test('the thread that serves clients never writes to a disk, so a frozen one cannot block it there', {
   skip,
 }, async (t) => {
   const backups = temporaryDirectory();
   const cluster = await TestCluster.start({
     kinds: ['ours'],
-    args: ['--snapshot-count=10', `--backup-dir=${backups.path}`, '--backup-interval=1s'],
+    args: [
+      '--snapshot-count=10',
+      `--backup-dir=${backups.path}`,
+      '--backup-interval=1s',
+      `--log-outputs=stderr,${backups.path}/etcd.log`,
+      `--audit-log=${backups.path}/audit.log`,
+      '--audit-log-rotation-config-json={"maxsize":1}',
+    ],
   });
   t.after(() => cluster.dispose().then(backups.dispose));
   const member = await cluster.leader();
   await member.put('first', '1');
   // Without -f, strace follows only the main thread.
-  const strace = new Child(['strace', '-y', '-e', 'trace=fsync,fdatasync,msync', '-p', String(member.pid)]);
+  const strace = new Child([
+    'strace',
+    '-y',
+    '-e',
+    'trace=/sync$|write|truncate|^(open|rename|unlink|mkdir|rmdir|fchmod|fallocate)',
+    '-p',
+    String(member.pid),
+  ]);
   t.after(strace.kill);
   await strace.prints('attached');
 
   member.log = '';
+  const success = Array.from({ length: 60 }, (_, at) => ({
+    request_put: { key: btoa(`${at}`.padEnd(1000)) },
+  }));
+  for (let txn = 0; txn < 25; txn++) await member.call('kv/txn', { success }, 60_000);
+  assert.ok(readdirSync(backups.path).some((name) => name.startsWith('audit-')));
   const large = 'v'.repeat(1024 * 1024);
   await eventually('a snapshot and a new WAL segment', 120_000, async () => {
     await member.put('large', large, 60_000);
@@ -77,5 +96,9 @@ test('the thread that serves clients never syncs, so a hung disk cannot block it
   );
 
   strace.signal('SIGTERM');
-  assert.deepEqual((await strace.exited).match(/^\w*sync\(.*/gm), null);
+  const changes = /^(\w*write\w*\(\d+<\/|open.*O_(CREAT|TRUNC)|(?!\w*write|open)\w+\().*/gm;
+  // LMDB opens the existing files of a defragmented copy with O_CREAT.
+  const calls = (await strace.exited).match(changes)?.filter((call) => !/^open.*\.defrag\//.test(call));
+  assert.deepEqual(calls ?? [], []);
+  assert.doesNotMatch(readFileSync(`/proc/${member.pid}/maps`, 'utf8'), /rw-s .*\.mdb/);
 });

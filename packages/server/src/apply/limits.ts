@@ -1,11 +1,9 @@
 // Bounds of apply.
-import { totalmem } from 'node:os';
+import { memoryLimitBytes } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/wire';
 
 /** What answers may hold together, while they are made and until their clients have taken them: a quarter of the memory. */
-export const MAX_ANSWERS_BYTES = Math.floor(
-  Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY) / 4,
-);
+export const MAX_ANSWERS_BYTES = Math.floor(memoryLimitBytes() / 4);
 /** The largest answer: what a gRPC message may hold, as in etcd, where there is the memory for it. */
 export const MAX_ANSWER_BYTES = Math.min(DEFAULT_LIMITS.maxSendMessageBytes, MAX_ANSWERS_BYTES);
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type FileHandle, mkdir, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { WORKER_CODE_RANGE_MB, workerUrl, writeFileDurablyAsync } from '@quorate/base';
+import { usableSpace, WORKER_CODE_RANGE_MB, workerUrl, writeFileDurablyAsync } from '@quorate/base';
 import type { StoreFile } from '../snapshot/store-source.ts';
 import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
 
@@ -71,10 +71,10 @@ export class BackupDirectory {
       [this.#path, ...this.#dataDirectories].map(async (path) => (await stat(path)).dev),
     );
     const neededBytes = sizeBytes + (others.some((device) => device === own) ? SHARED_DISK_SPARE_BYTES : 0);
-    const { bavail, bsize } = await statfs(this.#path);
-    if (bavail * bsize >= neededBytes) return;
+    const { freeBytes } = usableSpace(this.#path, await statfs(this.#path));
+    if (freeBytes >= neededBytes) return;
     throw new Error(
-      `not enough disk space in ${this.#path}: ${neededBytes} bytes are needed, ${bavail * bsize} are free`,
+      `not enough disk space in ${this.#path}: ${neededBytes} bytes are needed, ${freeBytes} are free`,
     );
   }
 }

@@ -1,8 +1,7 @@
 // The memory that a member plans with. Budgets are shares of it, so that they follow the container.
 
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import { EtcdError, GrpcCode } from '@quorate/base';
+import { EtcdError, GrpcCode, memoryLimitBytes } from '@quorate/base';
 
 /** V8's heap limit includes the young generation, where nothing can stay; the flag, if given, is more exact. */
 function heapBytes(): number {
@@ -12,11 +11,7 @@ function heapBytes(): number {
 }
 
 /** The machine's memory, the container's limit or twice the heap limit, whichever is least. */
-const MEMORY_BYTES = Math.min(
-  totalmem(),
-  process.constrainedMemory() || Number.POSITIVE_INFINITY,
-  2 * heapBytes(),
-);
+const MEMORY_BYTES = Math.min(memoryLimitBytes(), 2 * heapBytes());
 
 /** A share of the memory in bytes, up to `maxBytes`. */
 export function memoryShare(share: number, maxBytes = Number.POSITIVE_INFINITY): number {

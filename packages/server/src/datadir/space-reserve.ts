@@ -1,7 +1,16 @@
 // A file that holds disk space for the member, and is deleted when the disk is full. It contains no data.
 
 import { randomBytes } from 'node:crypto';
-import { type Disk, DiskError, type DiskFile, type DiskSpace, parentPath, tunable } from '@quorate/base';
+import {
+  type Disk,
+  DiskError,
+  type DiskSpace,
+  type DiskSteps,
+  openStep,
+  parentPath,
+  runDiskSteps,
+  tunable,
+} from '@quorate/base';
 import type { DataPaths } from './data-dir.ts';
 import { sidePath } from './side-files.ts';
 
@@ -16,8 +25,9 @@ export class SpaceReserve {
   readonly #path: string;
   /** `unknown`: an earlier run may have left the file, whole or in part. `settled`: it exists, or could not be created. */
   #state: 'unknown' | 'released' | 'settled' = 'unknown';
-  /** Open while it is being filled. */
-  #file: DiskFile | undefined;
+  /** The file is being filled or deleted. */
+  #isBusy = false;
+  #isStopped = false;
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
@@ -36,37 +46,58 @@ export class SpaceReserve {
 
   /** Fills the file in the background, unless it exists. @throws DiskError */
   create(sizeBytes: number): void {
-    if (this.#state === 'settled') return;
+    if (this.#state === 'settled' || this.#isBusy) return;
     this.#state = 'settled';
     if (this.#disk.stat(this.#path)?.size === sizeBytes) return;
-    this.#file = this.#disk.open(this.#path, 'replace');
-    // A file system that compresses would store no zeros.
-    this.#fill(this.#file, randomBytes(Math.min(CHUNK_BYTES, sizeBytes)), 0, sizeBytes);
+    this.#isBusy = true;
+    runDiskSteps(this.#fill(sizeBytes), () => {
+      this.#isBusy = false;
+      if (this.#state === 'released' && !this.#isStopped) this.#delete();
+    });
   }
 
-  /** @returns whether the file may have existed @throws DiskError */
-  release(): boolean {
-    if (this.#state === 'released') return false;
+  /** Deletes the file in the background. */
+  release(): void {
+    if (this.#state === 'released') return;
     this.#state = 'released';
-    this.stop();
+    if (!this.#isBusy) this.#delete();
+  }
+
+  /** Whether more space is about to be free. */
+  get isReleasing(): boolean {
+    return this.#state === 'released' && this.#isBusy;
+  }
+
+  /** For a member that does not serve yet. @throws DiskError */
+  releaseNow(): void {
     this.#disk.removeTree(this.#path);
-    return true;
+    this.#state = 'released';
   }
 
   /** Stops filling the file. */
   stop(): void {
-    this.#file = undefined;
+    this.#isStopped = true;
   }
 
-  #fill(file: DiskFile, chunk: Uint8Array, position: number, sizeBytes: number): void {
-    const length = Math.min(chunk.length, sizeBytes - position);
-    file.writeAsync(chunk, 0, length, position, (writeError) =>
-      file.dataSyncAsync((syncError) => {
-        const goesOn = (writeError ?? syncError) === undefined && this.#file === file;
-        if (goesOn && position + length < sizeBytes) this.#fill(file, chunk, position + length, sizeBytes);
-        else ignoreDiskError(() => file.close());
-      }),
-    );
+  #delete(): void {
+    this.#isBusy = true;
+    this.#disk.removeAsync(this.#path, () => {
+      this.#isBusy = false;
+    });
+  }
+
+  *#fill(sizeBytes: number): DiskSteps {
+    const file = yield* openStep(this.#disk, this.#path, 'replace');
+    // A file system that compresses would store no zeros.
+    const chunk = randomBytes(Math.min(CHUNK_BYTES, sizeBytes));
+    try {
+      for (let at = 0; at < sizeBytes && this.#state === 'settled' && !this.#isStopped; at += chunk.length) {
+        yield (done) => file.writeAsync(chunk, 0, Math.min(chunk.length, sizeBytes - at), at, done);
+        yield (done) => file.dataSyncAsync(done);
+      }
+    } finally {
+      file.close();
+    }
   }
 }
 
@@ -80,7 +111,7 @@ export function openReserves(disk: Disk, { memberDir, walDir }: DataPaths): Spac
   for (const reserve of reserves) {
     ignoreDiskError(() => {
       const space = reserve.measure();
-      if (space.freeBytes < reserve.sizeFor(space)) reserve.release();
+      if (space.freeBytes < reserve.sizeFor(space) || space.freeInodes === 0) reserve.releaseNow();
     });
   }
   return reserves;

@@ -3,8 +3,10 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { eventually } from '@quorate/base/testing';
 import { silentLogger } from '../contracts/logger.ts';
 import { basic, startHttpMember } from '../embed/testing/http-member.ts';
+import { RotatingFile } from '../log/log-rotation.ts';
 import { AuditLog, type AuditLogOptions, openAuditFile } from './audit-log.ts';
 import { auditLine, MAX_AUDIT_FIELD_BYTES, MAX_AUDIT_RECORD_BYTES } from './audit-record.ts';
 import { MAX_RECORDS_PER_METHOD } from './audit-refusals.ts';
@@ -247,4 +249,34 @@ test('passwords that come with a read or a snapshot are recorded, with the final
   };
   assert.deepEqual(await snapshot('root:guess'), ['root', 'root', undefined, 'PermissionDenied']);
   assert.deepEqual(await snapshot('root:v2'), ['root', undefined, 'root', 'OK']);
+});
+
+test('a blocked file delays the responses that it must record, and nothing else', async (t) => {
+  const { send, expect } = await startHttpMember(t, [
+    '--audit-log',
+    join(directory, 'blocked.log'),
+    '--audit-log-level=all',
+  ]);
+  let unblock = (): void => {};
+  const blocked = new Promise<void>((resolve) => (unblock = resolve));
+  const { mock } = t.mock.method(RotatingFile.prototype, 'write', () => blocked);
+  const key = btoa('k');
+  let responses = 0;
+  const requests = [
+    send('POST /v3/kv/put', { key }),
+    send('PUT /v2/keys/k'),
+    send('POST /v3/watch', { create_request: { key } }),
+    send('POST /v3/maintenance/snapshot', {}),
+  ].map(async (request) => {
+    const reader = (await request).body!.getReader();
+    assert.equal((await reader.read()).done, false);
+    responses++;
+    await reader.cancel();
+  });
+  await eventually('the records', 60_000, async () => mock.callCount() >= requests.length || undefined);
+  await expect(200, 'GET /metrics');
+  const early = responses;
+  unblock();
+  await Promise.all(requests);
+  assert.equal(early, 0);
 });

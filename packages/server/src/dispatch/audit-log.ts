@@ -1,9 +1,10 @@
 // Writes a record before its response is sent, so a killed process loses no record of an acknowledged request. If the
 // file cannot be written, requests continue and the lost records are counted.
 import { lstatSync } from 'node:fs';
-import { type Clock, FatalError, type Timer } from '@quorate/base';
+import { type Clock, FatalError, GrpcCode, type Timer } from '@quorate/base';
 import type { AuditLevel, AuditSettings } from '../config/observer-settings.ts';
 import type { Logger } from '../contracts/logger.ts';
+import type { LineOptions } from '../log/line-file.ts';
 import { RotatingFile } from '../log/log-rotation.ts';
 import { auditLine, isRefused } from './audit-record.ts';
 import { REFUSAL_PERIOD_MS, Refusals } from './audit-refusals.ts';
@@ -21,7 +22,7 @@ export interface AuditCounters {
 }
 
 export interface AuditLogOptions {
-  readonly file: Pick<RotatingFile, 'write' | 'close'>;
+  readonly file: { write(line: Buffer, options: LineOptions): unknown; close(): void };
   readonly level: AuditLevel;
   readonly counters: AuditCounters;
   readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
@@ -49,6 +50,7 @@ export class AuditLog implements RequestObserver {
   readonly #options: AuditLogOptions;
   /** Records dropped since the last successful write. */
   #gap = 0;
+  #isFailing = false;
   #isClosed = false;
   readonly #refusals = new Refusals();
   #periodTimer: Timer | undefined;
@@ -61,9 +63,7 @@ export class AuditLog implements RequestObserver {
     if (recordedAt[this.#options.level].includes(request.category))
       return (outcome) => this.#record(request, outcome);
     if (request.mayLogIn !== true) return undefined;
-    return (outcome) => {
-      if (request.caller.login !== undefined) this.#record(request, outcome);
-    };
+    return (outcome) => (request.caller.login === undefined ? undefined : this.#record(request, outcome));
   }
 
   close(): void {
@@ -73,43 +73,65 @@ export class AuditLog implements RequestObserver {
     this.#isClosed = true;
   }
 
-  #record(request: ObservedRequest, outcome: Outcome): void {
-    if (this.#isClosed) return;
+  #record(request: ObservedRequest, outcome: Outcome): Promise<void> | undefined {
+    if (this.#isClosed) return undefined;
     const time = this.#now();
-    if (!isRefused(request, outcome)) {
-      this.#write(time, auditLine(time, request, outcome));
-      return;
-    }
+    const line = isRefused(request, outcome)
+      ? this.#refusalLine(time, request, outcome)
+      : auditLine(time, request, outcome);
+    if (line === undefined) return undefined;
+    const written = this.#write(time, line, { inBackground: outcome.error === undefined });
+    // A member whose disk is frozen must still be able to send its clients elsewhere.
+    return request.api === 'v3' && outcome.code === GrpcCode.Unavailable ? undefined : written;
+  }
+
+  #refusalLine(time: string, request: ObservedRequest, outcome: Outcome): string | undefined {
     this.#periodTimer ??= this.#options.clock.setTimer(REFUSAL_PERIOD_MS, () => this.#endPeriod());
-    const line = this.#refusals.admit(request, () => auditLine(time, request, outcome));
-    if (line !== undefined) this.#write(time, line);
+    return this.#refusals.admit(request, () => auditLine(time, request, outcome));
   }
 
   #endPeriod(): void {
     this.#periodTimer?.cancel();
     this.#periodTimer = undefined;
     const time = this.#now();
-    for (const line of this.#refusals.summarize(time)) this.#write(time, line);
+    for (const line of this.#refusals.summarize(time)) void this.#write(time, line, {});
   }
 
   #now(): string {
     return new Date(this.#options.clock.wallMs()).toISOString();
   }
 
-  #write(time: string, line: string): void {
-    const { file, counters, logger } = this.#options;
-    const gapLine = this.#gap === 0 ? '' : `${JSON.stringify({ time, dropped: this.#gap })}\n`;
-    try {
-      file.write(Buffer.from(gapLine + line));
-    } catch (error) {
-      if (this.#gap === 0)
-        logger.error('cannot write the audit log; dropping records until it is writable', { error });
-      this.#gap++;
-      counters.dropped++;
-      return;
-    }
-    if (this.#gap > 0) logger.warn('the audit log is writable again', { dropped: this.#gap });
+  #write(time: string, line: string, options: LineOptions): Promise<void> | undefined {
+    const gap = this.#gap;
+    const gapLine = gap === 0 ? '' : `${JSON.stringify({ time, dropped: gap })}\n`;
     this.#gap = 0;
-    counters.written++;
+    try {
+      const pending = this.#options.file.write(Buffer.from(gapLine + line), options);
+      if (pending instanceof Promise)
+        return pending.then(
+          () => this.#written(gap),
+          (error) => this.#dropped(gap, error),
+        );
+      this.#written(gap);
+    } catch (error) {
+      this.#dropped(gap, error);
+    }
+    return undefined;
+  }
+
+  #written(gap: number): void {
+    this.#options.counters.written++;
+    if (gap === 0) return;
+    this.#isFailing = false;
+    this.#options.logger.warn('the audit log is writable again', { dropped: gap });
+  }
+
+  #dropped(gap: number, error: unknown): void {
+    const { counters, logger } = this.#options;
+    if (!this.#isFailing)
+      logger.error('cannot write the audit log; dropping records until it is writable', { error });
+    this.#isFailing = true;
+    this.#gap += gap + 1;
+    counters.dropped++;
   }
 }

@@ -47,8 +47,8 @@ export interface ObservedRequest {
   subject(): Subject;
 }
 
-/** Called once for each request. */
-export type Complete = (outcome: Outcome) => void;
+/** Called once for each request. If it returns a promise, which never rejects, the response must wait for that. */
+export type Complete = (outcome: Outcome) => unknown;
 
 export interface RequestObserver {
   /** Undefined if the observer ignores this request. Neither function throws. */
@@ -63,7 +63,10 @@ export function combineObservers(observers: readonly RequestObserver[]): Request
       const completions = observers.flatMap((observer) => observer.begin(request) ?? []);
       if (completions.length === 0) return undefined;
       return (outcome) => {
-        for (const complete of completions) complete(outcome);
+        const waits = completions
+          .map((complete) => complete(outcome))
+          .filter((one) => one instanceof Promise);
+        return waits.length === 0 ? undefined : Promise.all(waits);
       };
     },
   };

@@ -3,6 +3,7 @@ import { GrpcCode } from '@quorate/base';
 import { ResponseHeader, services } from '@quorate/proto';
 import type { MessageBytes, PeerInfo, Postponed, UnaryCall } from '@quorate/wire';
 import type { Complete, Outcome } from './completion.ts';
+import { copyOf } from './held-output.ts';
 import { cancelledOutcome } from './policy.ts';
 
 /** Enough for a response header (four varints) and the tag that follows it. */
@@ -31,6 +32,9 @@ export class ObservedCall implements UnaryCall {
   onCancel: (() => void) | undefined;
   readonly #call: UnaryCall;
   #complete: Complete | undefined;
+  #recorded: unknown;
+  /** Sends the response that waits for its audit record. */
+  #held: (() => void) | undefined;
 
   constructor(call: UnaryCall, complete: Complete) {
     this.path = call.path;
@@ -45,18 +49,42 @@ export class ObservedCall implements UnaryCall {
   }
 
   reply(message: MessageBytes, released?: () => void): void {
-    this.#report(outcomeOfReply(this.path, message));
-    this.#call.reply(message, released);
+    const recorded = this.#report(outcomeOfReply(this.path, message));
+    if (!(recorded instanceof Promise)) {
+      this.#call.reply(message, released);
+      return;
+    }
+    const kept = released === undefined ? copyOf(message) : message;
+    this.#respondAfter(recorded, () => this.#call.reply(kept, released), released);
   }
 
   fail(code: number, message: string): void {
-    this.#report({ code, error: message });
-    this.#call.fail(code, message);
+    const recorded = this.#report({ code, error: message });
+    if (recorded instanceof Promise) this.#respondAfter(recorded, () => this.#call.fail(code, message));
+    else this.#call.fail(code, message);
   }
 
-  #report(outcome: Outcome): void {
-    this.#complete?.(outcome);
+  /** The first response counts, and a cancellation frees it. */
+  #respondAfter(recorded: Promise<unknown>, respond: () => void, released?: () => void): void {
+    if (this.#held !== undefined || this.cancelled) {
+      released?.();
+      return;
+    }
+    this.#held = respond;
+    this.#call.onCancel = () => {
+      this.#held = undefined;
+      released?.();
+    };
+    void recorded.then(() => {
+      this.#call.onCancel = undefined;
+      this.#held?.();
+    });
+  }
+
+  #report(outcome: Outcome): unknown {
+    this.#recorded ??= this.#complete?.(outcome);
     this.#complete = undefined;
+    return this.#recorded;
   }
 
   get cancelled(): boolean {

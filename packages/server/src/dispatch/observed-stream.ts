@@ -2,6 +2,7 @@
 import { GrpcCode } from '@quorate/base';
 import type { ServerStream } from '@quorate/wire';
 import type { Complete } from './completion.ts';
+import { holdStream } from './held-output.ts';
 import { cancelledOutcome } from './policy.ts';
 
 /**
@@ -18,7 +19,7 @@ export function observedStream(
   const accept = (): void => {
     if (state !== 'undecided') return;
     state = 'accepted';
-    complete({ code: GrpcCode.OK });
+    holdStream(stream, complete({ code: GrpcCode.OK }));
   };
   stream.onCancel = () => {
     if (state === 'undecided') complete(cancelledOutcome);
@@ -36,7 +37,8 @@ export function observedStream(
     },
     end(code = GrpcCode.OK, error = '') {
       if (code === GrpcCode.OK) accept();
-      else if (state !== 'ended') (state === 'undecided' ? complete : observeAgain())?.({ code, error });
+      else if (state !== 'ended')
+        holdStream(stream, (state === 'undecided' ? complete : observeAgain())?.({ code, error }));
       state = 'ended';
       stream.end(code, error);
     },

@@ -1,8 +1,10 @@
 // A row's policy for the messages of a bidirectional stream, whose handler decides how to report a denial.
+
 import { type EtcdError, GrpcCode } from '@quorate/base';
-import type { CallContext } from '@quorate/wire';
+import type { ServerStream } from '@quorate/wire';
 import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import { anonymousCaller, type Caller } from './caller.ts';
+import { holdStream } from './held-output.ts';
 import type { Method } from './method.ts';
 import { outcomeOf, type Policy } from './policy.ts';
 
@@ -11,10 +13,10 @@ export class StreamAccess<Request> {
   readonly #policy: Policy;
   readonly #method: Method<Request>;
   readonly #metered: MeteredMethod<Request>;
-  readonly #stream: CallContext;
+  readonly #stream: ServerStream;
   #wasChecked: boolean;
 
-  constructor(policy: Policy, metered: MeteredMethod<Request>, stream: CallContext) {
+  constructor(policy: Policy, metered: MeteredMethod<Request>, stream: ServerStream) {
     this.caller = anonymousCaller(stream.peer);
     this.#policy = policy;
     this.#method = metered.method;
@@ -53,6 +55,7 @@ export class StreamAccess<Request> {
     const meter = new V3Meter(this.#metered, this.caller, sizeBytes);
     meter.source = { request };
     meter.ended(denial?.code ?? GrpcCode.OK);
-    this.#policy.observe(this.#method, this.#stream, this.caller, meter.source)?.(outcomeOf(denial));
+    const complete = this.#policy.observe(this.#method, this.#stream, this.caller, meter.source);
+    holdStream(this.#stream, complete?.(outcomeOf(denial)));
   }
 }

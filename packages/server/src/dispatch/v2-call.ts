@@ -7,6 +7,7 @@ import type { ActivityRecorder } from './activity/recorder.ts';
 import { V2Meter } from './activity/v2-meter.ts';
 import type { Caller } from './caller.ts';
 import type { Category, Complete, KeyRange, RequestObserver, Subject } from './completion.ts';
+import { copyOf, HeldOutput } from './held-output.ts';
 import { peerLookup } from './http-peer.ts';
 import type { V2Permission, V2Route } from './v2-routes.ts';
 
@@ -124,20 +125,42 @@ export class V2Call implements Caller {
 const peerOf = peerLookup(peerCommonName);
 
 function observed(response: HttpResponse, complete: Complete): V2Response {
+  const drainListeners: (() => void)[] = [];
+  let owesDrain = false;
+  const output = new HeldOutput(() => {
+    if (owesDrain) for (const listener of [...drainListeners]) listener();
+  });
+  const keep = <T>(chunk: T) => (output.isHeld && chunk instanceof Uint8Array ? copyOf(chunk) : chunk);
   return {
     writeHead: (code, headers) => {
       // Not the body's message: that of a failed comparison quotes values.
       const error = code >= 400 ? STATUS_CODES[code] : undefined;
-      complete({ code, error, revision: Number(headers?.['X-Etcd-Index']) || undefined });
-      response.writeHead(code, headers);
+      output.waitFor(complete({ code, error, revision: Number(headers?.['X-Etcd-Index']) || undefined }));
+      output.run(() => response.writeHead(code, headers));
     },
-    flushHeaders: () => response.flushHeaders(),
-    write: (chunk) => response.write(chunk),
-    end: (chunk) => response.end(chunk),
-    on: (event, listener) => response.on(event, listener),
+    flushHeaders: () => output.run(() => response.flushHeaders()),
+    write: (chunk) => {
+      if (!output.isHeld) return response.write(chunk);
+      const kept = keep(chunk);
+      output.run(() => {
+        owesDrain = response.write(kept);
+      });
+      return false;
+    },
+    end: (chunk) => {
+      const kept = keep(chunk);
+      output.run(() => {
+        owesDrain = false;
+        response.end(kept);
+      });
+    },
+    on: (event, listener) => {
+      if (event === 'drain') drainListeners.push(listener);
+      return response.on(event, listener);
+    },
     destroy: () => response.destroy?.(),
     get headersSent() {
-      return response.headersSent;
+      return output.isHeld || response.headersSent;
     },
     get destroyed() {
       return response.destroyed;

@@ -31,17 +31,17 @@ const names = (): string[] => readdirSync(directory).sort();
 
 test('a file that would grow too large is put aside under its time', async () => {
   const file = open();
-  file.write(Buffer.from('first\n'));
-  file.write(half);
+  await file.write(Buffer.from('first\n'));
+  await file.write(half);
   assert.deepEqual(names(), ['etcd.log']);
-  file.write(half);
-  file.write(Buffer.from('last\n'));
+  await file.write(half);
+  await file.write(Buffer.from('last\n'));
   await file.settled();
   assert.deepEqual(names(), ['etcd-2026-03-04T05-06-07.089.log', 'etcd.log']);
   assert.equal(readFileSync(join(directory, names()[0] as string), 'latin1').slice(0, 6), 'first\n');
   assert.equal(statSync(join(directory, 'etcd.log')).size, half.length + 5);
   assert.equal(statSync(join(directory, 'etcd.log')).mode & 0o777, 0o600);
-  file.write(half);
+  await file.write(half);
   await file.settled();
   assert.equal(names().length, 3, 'a second one in the same millisecond gets a name of its own');
   file.close();
@@ -49,14 +49,14 @@ test('a file that would grow too large is put aside under its time', async () =>
 
 test('a file that was taken away, with its directory even, is followed by a new one', async () => {
   const file = open();
-  file.write(half);
+  await file.write(half);
   rmSync(join(directory, 'etcd.log'));
-  file.write(half);
+  await file.write(half);
   assert.deepEqual(names(), ['etcd.log']);
   rmSync(directory, { recursive: true });
-  file.write(half);
+  await file.write(half);
   mkdirSync(directory);
-  file.write(half);
+  await file.write(half);
   assert.deepEqual(names(), ['etcd.log']);
   assert.equal(readFileSync(join(directory, 'etcd.log')).length, half.length);
   await file.settled();
@@ -66,7 +66,7 @@ test('a file that was taken away, with its directory even, is followed by a new 
 test('a file found at the start counts with its size', async () => {
   writeFileSync(join(directory, 'etcd.log'), half);
   const file = open();
-  file.write(half);
+  await file.write(half);
   await file.settled();
   file.close();
   assert.equal(names().length, 2);
@@ -76,10 +76,10 @@ test('only so many old files are kept, compressed, and no others are touched', a
   writeFileSync(join(directory, 'etcd-notes.log'), 'mine');
   const file = open({ maxBackups: 2, compress: true });
   for (let round = 0; round < 5; round++) {
-    file.write(Buffer.from(`round ${round}\n`));
-    file.write(half);
+    await file.write(Buffer.from(`round ${round}\n`));
+    await file.write(half);
     now += 1000;
-    file.write(half);
+    await file.write(half);
     await file.settled();
   }
   file.close();
@@ -92,10 +92,10 @@ test('only so many old files are kept, compressed, and no others are touched', a
 
 test('old files go after their days', async () => {
   const file = open({ maxAgeDays: 2 });
-  file.write(half);
-  file.write(half);
+  await file.write(half);
+  await file.write(half);
   now += 3 * 86_400_000;
-  file.write(half);
+  await file.write(half);
   await file.settled();
   file.close();
   assert.deepEqual(names(), ['etcd-2026-03-07T05-06-07.089.log', 'etcd.log']);

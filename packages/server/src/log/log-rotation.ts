@@ -1,23 +1,22 @@
 // A log file that is put aside when it has grown too large: `name-2006-01-02T15-04-05.000.ext` beside it, compressed
 // and removed again as the settings say. Names and rules are those of the log rotation that etcd uses.
 import {
-  closeSync,
   createReadStream,
   createWriteStream,
-  fchmodSync,
+  fchmod,
   fstatSync,
-  ftruncateSync,
   mkdirSync,
+  open,
   openSync,
   readdirSync,
-  renameSync,
-  rmSync,
   statSync,
-  writeSync,
 } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
+import { LineFile, type LineOptions } from './line-file.ts';
 
 /** `--log-rotation-config-json`. */
 export interface RotationSettings {
@@ -60,10 +59,8 @@ interface Backup {
 export class RotatingFile {
   readonly #path: string;
   readonly #settings: RotationSettings;
-  readonly #maxBytes: number;
   readonly #wallMs: () => number;
-  #fd: number;
-  #size: number;
+  readonly #file: LineFile;
   /** The tidying up under way, and whether another round is due after it. */
   #tidying: Promise<void> | undefined;
   #tidyAgain = false;
@@ -72,55 +69,48 @@ export class RotatingFile {
   constructor(path: string, settings: RotationSettings, wallMs: () => number = Date.now) {
     this.#path = path;
     this.#settings = settings;
-    this.#maxBytes = (settings.maxSizeMib || DEFAULT_SIZE_MIB) * MIB;
     this.#wallMs = wallMs;
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-    this.#fd = openSync(path, 'a', 0o600);
-    this.#size = fstatSync(this.#fd).size;
+    const descriptor = openSync(path, 'a', 0o600);
+    this.#file = new LineFile(descriptor, {
+      maxBytes: (settings.maxSizeMib || DEFAULT_SIZE_MIB) * MIB,
+      sizeBytes: fstatSync(descriptor).size,
+      // The old file takes the lines until a new one can be had.
+      rotate: (full) => this.#rotate(full).catch(() => undefined),
+    });
   }
 
-  /** Appends a line, to a new file if it does not fit any more. @throws what the system says */
-  write(line: Buffer): void {
-    if (this.#size > 0 && this.#size + line.length > this.#maxBytes) this.#rotate();
-    let written = 0;
-    try {
-      while (written < line.length) written += writeSync(this.#fd, line, written);
-    } catch (error) {
-      // A full disk must not leave half a line for the next one to continue.
-      if (written > 0) ftruncateSync(this.#fd, fstatSync(this.#fd).size - written);
-      throw error;
-    }
-    this.#size += written;
+  /** Appends a line, to a new file if it does not fit any more. See `LineFile.write`. */
+  write(line: Buffer, options?: LineOptions): Promise<void> | undefined {
+    return this.#file.write(line, options);
+  }
+
+  end(): void {
+    this.#file.end();
   }
 
   close(): void {
-    closeSync(this.#fd);
+    this.#file.close();
   }
 
-  /** Resolves when old files have been compressed and removed. */
+  /** Resolves when all lines are written, and old files have been compressed and removed. */
   async settled(): Promise<void> {
+    await this.#file.settled();
     while (this.#tidying !== undefined) await this.#tidying;
   }
 
-  #rotate(): void {
-    const { mode } = fstatSync(this.#fd);
-    let fresh: number;
-    try {
-      this.#putAside();
-      fresh = openSync(this.#path, 'a', 0o600);
-    } catch {
-      return; // the old file takes the lines until a new one can be had
-    }
-    closeSync(this.#fd);
-    this.#fd = fresh;
-    this.#size = 0;
-    fchmodSync(fresh, mode & 0o777);
+  async #rotate(full: number): Promise<number> {
+    const mode = fstatSync(full).mode & 0o777;
+    await this.#putAside();
+    const fresh = await promisify(open)(this.#path, 'a', 0o600);
+    await new Promise((done) => fchmod(fresh, mode, done));
     this.#tidyLater();
+    return fresh;
   }
 
-  #putAside(): void {
+  async #putAside(): Promise<void> {
     try {
-      renameSync(this.#path, this.#backupPath());
+      await rename(this.#path, this.#backupPath());
     } catch (error) {
       // Somebody may have taken the file away.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -161,7 +151,7 @@ export class RotatingFile {
     const backups = this.#backups();
     const oldestMs = maxAgeDays > 0 ? this.#wallMs() - maxAgeDays * DAY_MS : Number.NEGATIVE_INFINITY;
     for (const [at, { path, timeMs, isCompressed }] of backups.entries()) {
-      if ((maxBackups > 0 && at >= maxBackups) || timeMs < oldestMs) rmSync(path, { force: true });
+      if ((maxBackups > 0 && at >= maxBackups) || timeMs < oldestMs) await rm(path, { force: true });
       else if (compress && !isCompressed) await compressFile(path);
     }
   }
@@ -188,8 +178,8 @@ async function compressFile(path: string): Promise<void> {
     const { mode } = statSync(path);
     await pipeline(createReadStream(path), createGzip(), createWriteStream(target, { mode }));
   } catch (error) {
-    rmSync(target, { force: true });
+    await rm(target, { force: true });
     throw error;
   }
-  rmSync(path, { force: true });
+  await rm(path, { force: true });
 }

@@ -1,7 +1,8 @@
 // Structured logs with etcd's field names: one JSON object a line (level, ts, caller, msg, fields), or, for
 // people, one coloured line.
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { FatalError } from '@quorate/base';
+import { LineFile } from './line-file.ts';
 import { RotatingFile, type RotationSettings } from './log-rotation.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'panic' | 'fatal';
@@ -99,9 +100,42 @@ function lossLine(lines: number, shape: Shape): string {
   });
 }
 
-function lineTarget(fd: number, shape: Shape, close: () => void): Target {
+function isFile(fd: number): boolean {
+  try {
+    return fstatSync(fd).isFile();
+  } catch {
+    // The standard streams of a worker thread have no descriptor.
+    return false;
+  }
+}
+
+function lineTarget(fd: number, shape: Shape): Target {
+  if (isFile(fd)) return fileTarget(new LineFile(fd), shape);
   const writer = new LineWriter(fd, (lines) => lossLine(lines, shape));
-  return { ...shape, write: (line) => writer.write(line), end: () => writer.end(), close };
+  return {
+    ...shape,
+    write: (line) => writer.write(line),
+    end: () => writer.end(),
+    close: () => closeSync(fd),
+  };
+}
+
+/** A disk that is full or blocked must not end the member. */
+function fileTarget(file: LineFile | RotatingFile, shape: Shape): Target {
+  let lost = 0;
+  const write = (line: string): void => {
+    const before = lost;
+    const failed = (): void => {
+      lost += before + 1;
+    };
+    lost = 0;
+    try {
+      file.write(Buffer.from(before > 0 ? lossLine(before, shape) + line : line))?.catch(failed);
+    } catch {
+      failed();
+    }
+  };
+  return { ...shape, write, end: () => file.end(), close: () => file.close() };
 }
 
 function openTarget(output: string, { format, rotation }: LogOptions): Target {
@@ -109,16 +143,12 @@ function openTarget(output: string, { format, rotation }: LogOptions): Target {
     const stream = output === 'stdout' ? process.stdout : process.stderr;
     const isTerminal = stream.isTTY === true;
     const shape = { format: format ?? (isTerminal ? 'console' : 'json'), colour: isTerminal } as const;
-    return lineTarget(stream.fd, shape, () => {});
+    return { ...lineTarget(stream.fd, shape), close: () => {} };
   }
   try {
     const shared = { format: format ?? 'json', colour: false } as const;
-    if (rotation !== undefined) {
-      const file = new RotatingFile(output, rotation);
-      return { ...shared, write: (line) => writeRotating(file, line), close: () => file.close() };
-    }
-    const fd = openSync(output, 'a', 0o600);
-    return lineTarget(fd, shared, () => closeSync(fd));
+    if (rotation !== undefined) return fileTarget(new RotatingFile(output, rotation), shared);
+    return lineTarget(openSync(output, 'a', 0o600), shared);
   } catch (error) {
     throw new FatalError(`cannot open log output ${output}: ${(error as Error).message}`);
   }
@@ -131,7 +161,7 @@ const FULL_PIPE_POLL_MS = 1;
 /** For the last lines of the process, which say why it ended, there is time. */
 const LAST_LINES_WAIT_MS = 1000;
 
-/** Lines on their way to a file or a pipe. A log that is gone is no reason to end the process. */
+/** Lines on their way to a pipe or a terminal. A log that is gone is no reason to end the process. */
 class LineWriter {
   readonly #fd: number;
   /** Tells how many lines were lost. */
@@ -191,15 +221,6 @@ class LineWriter {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, FULL_PIPE_POLL_MS);
     this.#waitLeftMs -= performance.now() - startedMs;
     return true;
-  }
-}
-
-/** Likewise: a disk that is full must not end the member. */
-function writeRotating(file: RotatingFile, line: string): void {
-  try {
-    file.write(Buffer.from(line));
-  } catch {
-    // The place to tell it is gone.
   }
 }
 

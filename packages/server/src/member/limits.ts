@@ -62,6 +62,10 @@ export const DISK_BYTES_PER_BYTE = 3;
 /** A disk is full with less free space than the size of the reserve. It is exhausted, or has recovered, at these multiples. */
 export const EXHAUSTED_BELOW_RESERVES = 1 / 4;
 export const RECOVERED_ABOVE_RESERVES = 3;
+/** The store's free pages count as free space, but the WAL cannot use them. It needs this multiple of the reserve. */
+export const WAL_ROOM_RESERVES = 1 / 2;
+/** A WAL segment, a snapshot file and a side file may be created at the same time. */
+export const MIN_FREE_INODES = 3;
 /** A leader whose disk is full offers leadership to a member with room at this interval. */
 export const FULL_TRANSFER_INTERVAL_MS = 5000;
 /** The reserve is created this long after the start, which spares short-lived members the work, unless space is scarce. */

@@ -183,6 +183,7 @@ export class Replica {
     this.log.driver.pump();
     if (this.queues.proposals.pending === 0) this.log.driver.flushCommit();
     this.queues.tick(nowMs);
+    if (this.context.room.needsWalSpace && !this.log.driver.isSyncing) this.log.snapshots.shrinkWal();
     this.upkeep.tick(nowMs);
     this.historyWatch.tick(nowMs);
   }

@@ -84,6 +84,8 @@ export class Shutdown {
 
   async #stop(): Promise<void> {
     const { lifecycle, leadership, elections, requests, snapshots, clock } = this.#options;
+    // The WAL holds whatever cannot be committed.
+    this.#options.backend.setWaitsForSpace?.(false);
     if (lifecycle.isRunning) {
       // Without a transferee, requests are rejected from this turn on.
       const transferee = leadership.isLocal ? elections.transferee() : undefined;

@@ -40,3 +40,17 @@ export const defragmentPollMs = 20;
 export const checksumChainBytes = 32 * 1024;
 /** unless they are longer than this. */
 export const maxChainedRecordBytes = checksumChainBytes / 4;
+/** The pages that uncommitted removals copy may take this share of the free disk space. Three commits pass before any is reused. */
+export const removalSpaceShare = 1 / 16;
+/** A removal copies its leaf page, and perhaps a neighbour or a branch. */
+export const pagesPerRemoval = 2;
+/** With less free disk space nothing is removed, */
+export const minRemovalSpaceBytes = 2 ** 20;
+/** or with less than this while a reader keeps freed pages from being reused. */
+export const minPinnedRemovalSpaceBytes = 128 * 2 ** 20;
+/** LMDB reports a partial write as an I/O error. With less free space than this, the cause is a full disk. */
+export const fullDiskBytes = 2 ** 20;
+/** A commit that waits for disk space measures it this often, */
+export const spacePollMs = 200;
+/** and is retried after this many polls even without more space, because a quota or a reader may have been the cause. */
+export const spacePollsPerRetry = 50;

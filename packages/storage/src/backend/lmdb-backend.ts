@@ -2,12 +2,13 @@
 // Until a commit is reported its writes are answered from memory, so a read never waits and never sees less than was
 // written. Several commits may be under way; they are done in the order in which they were cut.
 
-import { renameSync, rmSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { assert, type Clock, nodeDisk, syncDirectoryAsync } from '@quorate/base';
+import { renameSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { assert, type Clock, makeMappingPrivate, nodeDisk, syncDirectoryAsync } from '@quorate/base';
 import { checkStoreFile } from '../pages/scan.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
+import { freeDiskBytes, removalsThatFit } from './disk-full.ts';
 import type { IndexPortion } from './index-portion.ts';
 import {
   defaultCommitIntervalMs,
@@ -45,7 +46,7 @@ import {
   type RevisionEntry,
 } from './types.ts';
 import { Batch } from './write-batch.ts';
-import { type WriterDone, WriterThread } from './writer-thread.ts';
+import { type UnnumberedRequest, type WriterDone, WriterThread } from './writer-thread.ts';
 
 export interface LmdbBackendOptions extends BackendOptions {
   /** The environment's directory, e.g. `…/member/snap/db.lmdb`; made if missing. */
@@ -78,6 +79,8 @@ export class LmdbBackend implements Backend {
   private exchange: Promise<void> | undefined;
   private defragmenting: Promise<void> | undefined;
   private openSnapshots = 0;
+  private runningHashes = 0;
+  private readonly pageBytes: number;
   private observer: BackendObserver | undefined;
   private abandoned = false;
   private closed = false;
@@ -100,6 +103,7 @@ export class LmdbBackend implements Backend {
     nodeDisk.syncDirectory(this.directory);
     nodeDisk.syncDirectory(dirname(this.directory));
     this.lastSize = this.layers.environment.size();
+    this.pageBytes = this.layers.environment.pageBytes;
     this.findLastRevision();
     this.scheduler = new CommitScheduler({
       clock: options.clock,
@@ -236,6 +240,29 @@ export class LmdbBackend implements Backend {
     return bytes;
   }
 
+  removalAllowance(): number {
+    const { current, inFlight } = this.layers;
+    const longReaders = this.openSnapshots + this.runningHashes + (this.defragmenting === undefined ? 0 : 1);
+    let allowance = removalsThatFit(
+      freeDiskBytes(this.directory) - this.pendingBytes,
+      this.pageBytes,
+      longReaders,
+    );
+    for (const batch of [current, ...inFlight]) allowance -= batch.removed.size;
+    // Small steps would be too slow if each waited for the commit interval.
+    if (allowance <= 0 && current.removed.size > 0) this.cut('due');
+    return Math.max(0, allowance);
+  }
+
+  setWaitsForSpace(waits: boolean): void {
+    // A writer that has failed is reported through `onError`.
+    this.writer.ask({ kind: 'waitForSpace', waits }).catch(() => {});
+  }
+
+  get isOutOfSpace(): boolean {
+    return this.writer.postponedCommit !== undefined;
+  }
+
   get openReaders(): number {
     return this.openSnapshots;
   }
@@ -262,13 +289,13 @@ export class LmdbBackend implements Backend {
 
   async hashRevisions(query: HashRevisionsQuery): Promise<number> {
     this.cut('now');
-    return (await this.writer.ask({ kind: 'hashRevisions', query })).hash;
+    return await this.hash({ kind: 'hashRevisions', query });
   }
 
   async hashAll(): Promise<number> {
     this.cut('now');
     const startedMs = this.clock.nowMs();
-    const { hash } = await this.writer.ask({ kind: 'hashAll' });
+    const hash = await this.hash({ kind: 'hashAll' });
     this.observer?.hashed(this.clock.nowMs() - startedMs);
     return hash;
   }
@@ -329,6 +356,7 @@ export class LmdbBackend implements Backend {
 
   async close(): Promise<void> {
     if (this.closed) return;
+    this.setWaitsForSpace(false);
     await this.defragmenting?.catch(() => {});
     try {
       if (!this.abandoned) await this.forceCommit();
@@ -341,9 +369,21 @@ export class LmdbBackend implements Backend {
   }
 
   private openEnvironment(directory = this.directory): LmdbEnvironment {
-    return new LmdbEnvironment(directory, this.settings.mapSizeBytes, {
+    const environment = new LmdbEnvironment(directory, this.settings.mapSizeBytes, {
       damaged: (detail) => this.reportDamage(detail),
     });
+    // Every read transaction writes to LMDB's reader table. No other process needs it: the owner has locked the data directory.
+    makeMappingPrivate(join(directory, 'lock.mdb'));
+    return environment;
+  }
+
+  private async hash(request: UnnumberedRequest): Promise<number> {
+    this.runningHashes++;
+    try {
+      return (await this.writer.ask(request)).hash;
+    } finally {
+      this.runningHashes--;
+    }
   }
 
   private findLastRevision(): void {
@@ -433,7 +473,7 @@ export class LmdbBackend implements Backend {
     }
     const copy = this.directory + COPY_SUFFIX;
     const old = this.directory + OLD_SUFFIX;
-    rmSync(copy, { recursive: true, force: true });
+    await rm(copy, { recursive: true, force: true });
     checkRoomForCopy(
       'defragment',
       this.directory,
@@ -471,9 +511,14 @@ export class LmdbBackend implements Backend {
       const before = this.layers.environment;
       if (!mustClose) this.layers.environment = this.openEnvironment(copy);
       void before.close();
-      renameSync(this.directory, old);
-      renameSync(copy, this.directory);
-      if (mustClose) this.layers.environment = this.openEnvironment();
+      if (mustClose) {
+        renameSync(this.directory, old);
+        renameSync(copy, this.directory);
+        this.layers.environment = this.openEnvironment();
+      } else {
+        await rename(this.directory, old);
+        await rename(copy, this.directory);
+      }
       // The writer commits nothing to the copy before its name is durable.
       await syncDirectoryAsync(nodeDisk, dirname(this.directory));
       const reply = await this.writer.ask({ kind: mustClose ? 'reopen' : 'adopt' });

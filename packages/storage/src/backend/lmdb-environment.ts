@@ -157,7 +157,7 @@ export class LmdbEnvironment {
   constructor(directory: string, mapSizeBytes: number, options: EnvironmentOptions = {}) {
     this.options = options;
     this.file = join(directory, dataFileName);
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    if (!existsSync(directory)) mkdirSync(directory, { recursive: true, mode: 0o700 });
     this.root = openLmdb({
       path: directory,
       noSubdir: false,
@@ -353,6 +353,10 @@ export class LmdbEnvironment {
   /** Later reads see what has been committed by now. */
   refresh(): void {
     this.root.resetReadTxn();
+  }
+
+  get pageBytes(): number {
+    return this.databases.meta.getStats().pageSize;
   }
 
   get isOpen(): boolean {

@@ -39,9 +39,13 @@ export type WriterRequest =
   | { readonly kind: 'release'; readonly id: number }
   /** Opens the environment again if it was let go, and works off what waits. */
   | { readonly kind: 'reopen'; readonly id: number }
+  /** See Backend.setWaitsForSpace. It overtakes the requests that wait. */
+  | { readonly kind: 'waitForSpace'; readonly id: number; readonly waits: boolean }
   | { readonly kind: 'close'; readonly id: number };
 
 export type WriterReply =
+  /** The commit waits for disk space. Its outcome follows. */
+  | { readonly kind: 'outOfSpace'; readonly id: number }
   | {
       readonly kind: 'done';
       readonly id: number;

@@ -1,13 +1,21 @@
 // The work of the writer thread; see lmdb-worker.ts.
 
-import { closeSync, fdatasyncSync, openSync } from 'node:fs';
+import { closeSync, fdatasyncSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, crc32c, FatalError, latin1Key, nodeDisk } from '@quorate/base';
 import { readNewestMeta } from '../pages/packer.ts';
 import { checkPinnedPages } from '../pages/scan.ts';
+import { freeDiskBytes, isDiskFull } from './disk-full.ts';
 import { includeInHashAll, RevisionHasher } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter, memoryOfPortion } from './index-portion.ts';
-import { hashSliceBytes, hashSliceRecords, indexPortionRecords } from './limits.ts';
+import {
+  fullDiskBytes,
+  hashSliceBytes,
+  hashSliceRecords,
+  indexPortionRecords,
+  spacePollMs,
+  spacePollsPerRetry,
+} from './limits.ts';
 import { LmdbCopy } from './lmdb-copy.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
@@ -36,6 +44,9 @@ export class LmdbWriter {
   private copy: LmdbCopy | undefined;
   /** Requests that wait while the files are being exchanged. */
   private waiting: WriterRequest[] | undefined;
+  /** A commit that waits for disk space, and the requests after it. */
+  private postponed: WriterRequest[] | undefined;
+  private waitsForSpace = false;
   private released = false;
   /** Hashes under way; what they read stays open until they are done. */
   private readonly hashes = new Set<Promise<number>>();
@@ -53,6 +64,10 @@ export class LmdbWriter {
   }
 
   handle(request: WriterRequest): void {
+    if (this.postponed !== undefined && request.kind !== 'waitForSpace') {
+      this.postponed.push(request);
+      return;
+    }
     if (this.waiting !== undefined && !endsWaiting(request)) {
       this.waiting.push(request);
       return;
@@ -71,8 +86,12 @@ export class LmdbWriter {
     try {
       switch (request.kind) {
         case 'commit':
-          this.commit(request);
-          done(0, this.environment.size());
+          if (this.commit(request)) done(0, this.environment.size());
+          else this.postpone(request);
+          break;
+        case 'waitForSpace':
+          this.waitsForSpace = request.waits;
+          done();
           break;
         case 'hashRevisions':
           this.keepOpenFor(this.hashRevisions(request.query)).then(done, failed);
@@ -147,7 +166,8 @@ export class LmdbWriter {
     if (this.closing) throw new Error(closedText);
   }
 
-  private commit(request: CommitRequest): void {
+  /** @returns false if nothing was committed, and the request is to wait for disk space */
+  private commit(request: CommitRequest): boolean {
     // After a failure nothing may be committed: what failed came before.
     if (this.failure !== undefined) throw new Error(this.failure);
     try {
@@ -157,6 +177,8 @@ export class LmdbWriter {
         this.isDurable = true;
       }
     } catch (error) {
+      if (isDiskFull(error, this.settings.directory) && this.dropUncommittedPages() && this.waitsForSpace)
+        return false;
       this.failure = `commit failed: ${error instanceof Error ? error.message : String(error)}`;
       // LMDB calls it an input/output error, too, when a full disk takes only a part of a write.
       if (!(error instanceof FatalError)) {
@@ -165,6 +187,35 @@ export class LmdbWriter {
       throw new Error(this.failure);
     }
     this.copy?.note(request);
+    return true;
+  }
+
+  /** A failed transaction has taken the rest of the disk, which the WAL needs. @returns false if the store is unusable */
+  private dropUncommittedPages(): boolean {
+    try {
+      const { bytes } = this.environment.size();
+      if (fstatSync(this.fileDescriptor).size > bytes) ftruncateSync(this.fileDescriptor, bytes);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Each attempt fills the disk for a moment, so the next one waits until it is likely to succeed. */
+  private postpone(request: CommitRequest): void {
+    const { directory } = this.settings;
+    const postponed: WriterRequest[] = [request];
+    this.postponed = postponed;
+    this.reply({ kind: 'outOfSpace', id: request.id }, []);
+    const tooFewBytes = freeDiskBytes(directory) + fullDiskBytes;
+    let polls = 0;
+    const timer = setInterval(() => {
+      if (this.waitsForSpace && ++polls < spacePollsPerRetry && freeDiskBytes(directory) <= tooFewBytes)
+        return;
+      clearInterval(timer);
+      this.postponed = undefined;
+      for (const one of postponed) this.handle(one);
+    }, spacePollMs);
   }
 
   private write(request: CommitRequest): void {

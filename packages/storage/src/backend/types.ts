@@ -152,6 +152,13 @@ export interface Backend {
   /** Records damage that was found outside the backend. @returns the error to throw */
   reportDamage?(detail: string): StoreDamageError;
 
+  /** How many revisions may be removed now. A removal needs disk space until it is committed. Absent: any number. */
+  removalAllowance?(): number;
+  /** Whether a commit that finds the disk full waits for space, with all later ones, instead of failing. Default false. */
+  setWaitsForSpace?(waits: boolean): void;
+  /** A commit is waiting for disk space. */
+  readonly isOutOfSpace?: boolean;
+
   size(): BackendSize;
   readonly counters: BackendCounters;
   /** Views that are open: each holds old pages. */

@@ -34,6 +34,8 @@ export function isWriterThreadInstalled(): boolean {
 }
 
 export class WriterThread {
+  /** The ID of the commit that waits for disk space. */
+  postponedCommit: number | undefined;
   private readonly worker: Worker;
   private readonly requests = new Map<number, Waiting>();
   private nextRequest = 1;
@@ -92,6 +94,11 @@ export class WriterThread {
   }
 
   private answered(reply: WriterReply): void {
+    if (reply.kind === 'outOfSpace') {
+      this.postponedCommit = reply.id;
+      return;
+    }
+    if (reply.id === this.postponedCommit) this.postponedCommit = undefined;
     const waiting = this.requests.get(reply.id);
     this.requests.delete(reply.id);
     if (this.requests.size === 0) this.worker.unref();

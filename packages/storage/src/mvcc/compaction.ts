@@ -4,7 +4,7 @@
 import { type Clock, clearTimer, coverageMark, type Timer } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
-import { indexSliceKeys, scanGraceMs, sliceMs } from './limits.ts';
+import { indexSliceKeys, sliceMs } from './limits.ts';
 import { writeFinishedCompact } from './meta.ts';
 import type { MvccCounters, MvccObserver } from './types.ts';
 
@@ -14,8 +14,8 @@ export interface CompactionOptions {
   readonly index: KeyIndex;
   readonly batchLimit: number;
   readonly sleepIntervalMs: number;
-  /** Whether an open scan still reads below this revision. With `evict` it must not wait for them any more. */
-  readonly scansBelow: (revision: number, evict: boolean) => boolean;
+  /** Whether an open scan still reads below this revision. Those for which it has waited long enough fail instead. */
+  readonly scansBelow: (revision: number, waitedMs: number) => boolean;
   readonly onError: (error: Error) => void;
   readonly onCompacted?: ((revision: number, durationMs: number) => void) | undefined;
   readonly counters: MvccCounters;
@@ -114,16 +114,9 @@ export class Compaction {
 
   private slice(): void {
     const { clock, scansBelow, index } = this.options;
-    if (this.pauses > 0) {
+    if (this.pauses > 0 || scansBelow(this.working, clock.nowMs() - this.waitingSinceMs)) {
       this.schedule();
       return;
-    }
-    if (scansBelow(this.working, false)) {
-      if (clock.nowMs() - this.waitingSinceMs < scanGraceMs) {
-        this.schedule();
-        return;
-      }
-      scansBelow(this.working, true);
     }
     if (this.droppedAt === this.dropped.mains.length) {
       const startedMs = clock.nowMs();
@@ -155,7 +148,8 @@ export class Compaction {
   private remove(): void {
     const { backend, batchLimit } = this.options;
     const { mains, subMarks } = this.dropped;
-    const end = Math.min(mains.length, this.droppedAt + batchLimit);
+    const allowance = Math.min(batchLimit, backend.removalAllowance?.() ?? batchLimit);
+    const end = Math.min(mains.length, this.droppedAt + allowance);
     this.options.counters.compactedRevisions += end - this.droppedAt;
     for (; this.droppedAt < end; this.droppedAt++) {
       const subMark = subMarks[this.droppedAt] as number;

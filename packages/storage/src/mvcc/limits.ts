@@ -24,6 +24,8 @@ export const sliceMs = 5;
 export const maxCompactionHashes = 10;
 /** A compaction waits this long for open scans before it makes them fail. */
 export const scanGraceMs = 5_000;
+/** The same for a scan that is held. */
+export const heldScanGraceMs = 60_000;
 /** After reading this many revisions at the start the memory map's pages are given back. */
 export const releaseMemoryRevisions = 100_000;
 

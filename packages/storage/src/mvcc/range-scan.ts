@@ -48,6 +48,7 @@ export class StoreRangeScan implements RangeScan {
   private readonly held: Uint8Array[] = [];
   /** Set by a compaction that waits no longer: the revision may be gone. */
   outrun = false;
+  isHeld = false;
 
   constructor(
     source: ScanSource,
@@ -96,9 +97,14 @@ export class StoreRangeScan implements RangeScan {
     return nextKey !== undefined;
   }
 
+  hold(): void {
+    this.isHeld = true;
+  }
+
   lookUp(key: Uint8Array): Uint8Array {
     const { revision, source } = this;
-    if (revision < source.compactRevision)
+    this.checkOutrun();
+    if (this.closed && revision < source.compactRevision)
       throw new MvccError(MvccErrorKind.compacted, source.compactRevision);
     const { kvs } = source.ranges.range({ ...ONE_KEY, key, revision }, source.indexRevision);
     assert(kvs[0] !== undefined, 'a key that a scan has returned exists at its revision');
@@ -117,7 +123,7 @@ export class StoreRangeScan implements RangeScan {
       this.left--;
       if (this.left === 0) this.ended = true;
     }
-    if (this.ended) this.close();
+    if (this.ended && !this.isHeld) this.close();
     return out;
   }
 

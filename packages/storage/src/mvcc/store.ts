@@ -12,7 +12,9 @@ import {
   defaultCompactionBatchLimit,
   defaultCompactionSleepIntervalMs,
   recordCacheBytes as defaultRecordCacheBytes,
+  heldScanGraceMs,
   releaseMemoryRevisions,
+  scanGraceMs,
 } from './limits.ts';
 import { readMeta, writeConsistentIndex, writeScheduledCompact } from './meta.ts';
 import { StorePrefixUsage } from './prefix-usage.ts';
@@ -92,7 +94,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
       index: this.index,
       batchLimit: options.compactionBatchLimit ?? defaultCompactionBatchLimit,
       sleepIntervalMs: options.compactionSleepIntervalMs ?? defaultCompactionSleepIntervalMs,
-      scansBelow: (revision, evict) => this.scansBelow(revision, evict),
+      scansBelow: (revision, waitedMs) => this.scansBelow(revision, waitedMs),
       onError: options.onError,
       onCompacted: options.onCompacted,
       counters: this.counters,
@@ -368,12 +370,12 @@ class Store implements MvccStore, ScanSource, WatchSource {
     writeConsistentIndex(this.backend, this.appliedIndex, this.appliedTerm);
   }
 
-  private scansBelow(revision: number, evict: boolean): boolean {
+  private scansBelow(revision: number, waitedMs: number): boolean {
     let below = false;
     for (const scan of this.scans) {
       if (scan.revision >= revision) continue;
-      below = true;
-      if (evict) {
+      if (waitedMs < (scan.isHeld ? heldScanGraceMs : scanGraceMs)) below = true;
+      else {
         scan.outrun = true;
         this.scans.delete(scan);
       }

@@ -106,6 +106,8 @@ export interface RangeScan {
    * @returns whether more are left @throws MvccError compacted, as `next` does
    */
   countSome(maxKeys: number): boolean;
+  /** Keeps the revision readable until `close`, even after the last key, and makes a compaction wait much longer. */
+  hold?(): void;
   /** The whole key-value of a key that the scan has returned. Works after the end too. @throws MvccError compacted */
   lookUp(key: Uint8Array): Uint8Array;
   /**

@@ -44,6 +44,7 @@ export class RangeReading {
     this.#looksUpValues = picksFew && !keysOnly && !needsValues;
     const withoutValues = this.#looksUpValues || (keysOnly && !needsValues);
     this.#scan = options.store.openScan(key, rangeEnd, revision, readLimit(request), withoutValues);
+    this.#scan.hold?.();
   }
 
   get heldBytes(): number {
@@ -118,6 +119,7 @@ export class RangeReading {
 
   /** `available` is the number of key-values that match without the limit. */
   #finish(available: number): false {
+    this.#scan.close();
     this.more = this.#request.limit > 0 && available > this.#laidOut;
     return false;
   }

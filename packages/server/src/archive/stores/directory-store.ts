@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, opendir, readdir, readFile, rm, rmdir, stat, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { nodeDisk, renameDurablyAsync, syncDirectoryAsync } from '@quorate/base';
+import { nodeDisk, renameDurablyAsync, syncDirectoryAsync, usableSpace } from '@quorate/base';
 import { ArchiveError } from '../archive-error.ts';
 import { ABANDONED_FILE_MS, LIST_PAGE_NAMES, SPARE_DISK_BYTES } from '../limits.ts';
 import type { ObjectStore } from './object-store.ts';
@@ -23,8 +23,8 @@ export class DirectoryStore implements ObjectStore {
     try {
       await makeDirectory(dirname(temporary));
       await this.#removeAbandonedFiles();
-      const { bavail, bsize } = await statfs(this.#root);
-      if (bavail * bsize < bytes.length + SPARE_DISK_BYTES) {
+      const { freeBytes } = usableSpace(this.#root, await statfs(this.#root));
+      if (freeBytes < bytes.length + SPARE_DISK_BYTES) {
         throw new Error(`less than ${SPARE_DISK_BYTES / 1e6} MB would be left free`);
       }
       await writeFile(temporary, bytes, { mode: 0o600, flush: true });

@@ -3,7 +3,7 @@
 import type { Asking } from '../../corruption/ask-all.ts';
 import { startChecks } from '../../corruption/checks.ts';
 import { GoComparison } from '../../corruption/go-comparison.ts';
-import { isDisputed, recordDispute } from '../../corruption/go-disputes.ts';
+import { GoDisputes } from '../../corruption/go-disputes.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { sideFile } from '../../datadir/side-files.ts';
 import type { Member } from '../../member/member.ts';
@@ -42,16 +42,16 @@ export function startServices(
     },
     clock,
   );
-  const disputes = sideFile(disk, paths, 'go-disputes');
+  const disputes = new GoDisputes(sideFile(disk, paths, 'go-disputes'), asking.logger);
   const comparison = new GoComparison(asking, clock, member.goDifferences, (id, differs) =>
-    recordDispute(disputes, id, differs),
+    disputes.record(id, differs),
   );
   const quarantine = config.refillCorruptMember
     ? new Quarantine({
         ...asking,
         clock,
         resyncs: resyncs.count,
-        holdsGoData: (id) => member.runsGo(id) || isDisputed(disputes, id),
+        holdsGoData: (id) => member.runsGo(id) || disputes.has(id),
         resync: (order) => {
           store.orderResync(orderPath(paths.memberDir), order);
           restart();

@@ -1,22 +1,25 @@
-// Watches the free space of the data directory, and of the WAL's if that is another. A write that fails with ENOSPC is fatal, so
+// Watches the free space of the data directory, and of the WAL's if that is another. A WAL write that fails with ENOSPC is fatal, so
 // the member stops taking data before that, and then lives on its reserve.
 import { type Clock, coverageMark, DiskError, type DiskSpace } from '@quorate/base';
+import type { Backend } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import type { SpaceReserve } from '../../datadir/space-reserve.ts';
 import {
   DISK_BYTES_PER_BYTE,
   EXHAUSTED_BELOW_RESERVES,
+  MIN_FREE_INODES,
   RECOVERED_ABOVE_RESERVES,
   RESERVE_AT_ONCE_BELOW_BYTES,
   RESERVE_DELAY_MS,
   SPACE_CHECK_MS,
+  WAL_ROOM_RESERVES,
 } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
 
 export interface DiskRoomOptions {
   /** The first is in the data directory. Without any, nothing is watched. */
   readonly reserves: readonly SpaceReserve[];
-  readonly backend: { readonly pendingBytes: number };
+  readonly backend: Pick<Backend, 'pendingBytes' | 'size' | 'isOutOfSpace' | 'setWaitsForSpace'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -28,10 +31,17 @@ export class DiskRoom {
   isFull = false;
   /** The reserve is used up too, so the log must not grow at all. Implies `isFull`. */
   isExhausted = false;
+  /**
+   * Space is scarce, and old WAL segments would end that. They are kept while the store is still growing, or it would take their
+   * space too, and leave none for the way out.
+   */
+  needsWalSpace = false;
   /** Notified when `isFull` has become true. */
   readonly filled = new Listeners<[]>();
   readonly #options: DiskRoomOptions;
   readonly #startedMs: number;
+  #hasLoggedExhaustion = false;
+  #wasStoreWaiting = false;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   /** Free space at the last check, less what has been admitted since. */
   #unclaimedBytes = Number.POSITIVE_INFINITY;
@@ -39,6 +49,7 @@ export class DiskRoom {
   constructor(options: DiskRoomOptions) {
     this.#options = options;
     this.#startedMs = options.clock.nowMs();
+    if (options.reserves.length > 0) options.backend.setWaitsForSpace?.(true);
   }
 
   /** Whether there is room for a write that adds this much data. If so, the room is its own until the next check. */
@@ -68,18 +79,34 @@ export class DiskRoom {
 
   #measure(nowMs: number): void {
     const { reserves, backend, logger } = this.#options;
-    let isFull = false;
-    let isExhausted = false;
+    const { bytes, bytesInUse } = backend.size();
+    const isStoreWaiting = backend.isOutOfSpace === true;
+    if (isStoreWaiting && !this.#wasStoreWaiting)
+      logger.error('cannot commit to the store because the disk is full; waiting for space');
+    this.#wasStoreWaiting = isStoreWaiting;
+    let isFull = isStoreWaiting;
+    let isExhausted = isStoreWaiting;
+    this.needsWalSpace = isStoreWaiting;
     this.#unclaimedBytes = Number.POSITIVE_INFINITY;
     for (const reserve of reserves) {
-      let space = reserve.measure();
+      const space = reserve.measure();
       if (space.totalBytes === 0) continue;
+      if (reserve === reserves[0]) this.space = space;
+      // A separate WAL directory may be on the same file system.
+      const holdsStore = space.totalBytes === this.space?.totalBytes;
+      const freeBytes = space.freeBytes - (holdsStore ? backend.pendingBytes : 0);
+      const freePageBytes = holdsStore ? bytes - bytesInUse : 0;
       const sizeBytes = reserve.sizeFor(space);
-      const neededBytes = (this.isFull ? RECOVERED_ABOVE_RESERVES : 1) * sizeBytes;
-      if (space.freeBytes - backend.pendingBytes < neededBytes) {
+      const reservesNeeded = this.isFull ? RECOVERED_ABOVE_RESERVES : 1;
+      if (
+        isStoreWaiting ||
+        freeBytes + freePageBytes < reservesNeeded * sizeBytes ||
+        freeBytes < WAL_ROOM_RESERVES * sizeBytes ||
+        (space.freeInodes ?? Number.POSITIVE_INFINITY) < reservesNeeded * MIN_FREE_INODES
+      ) {
         coverageMark('a disk is measured as full');
         isFull = true;
-        if (reserve.release()) space = reserve.measure();
+        reserve.release();
       } else if (
         !this.isFull &&
         space.freeBytes >= RECOVERED_ABOVE_RESERVES * sizeBytes &&
@@ -87,12 +114,13 @@ export class DiskRoom {
       ) {
         reserve.create(sizeBytes);
       }
-      const freeBytes = space.freeBytes - backend.pendingBytes;
+      this.needsWalSpace ||= freeBytes < RECOVERED_ABOVE_RESERVES * sizeBytes && freePageBytes >= sizeBytes;
       isExhausted ||= freeBytes < EXHAUSTED_BELOW_RESERVES * sizeBytes;
       this.#unclaimedBytes = Math.min(this.#unclaimedBytes, freeBytes);
-      if (reserve === reserves[0]) this.space = space;
     }
-    if (isExhausted && !this.isExhausted) {
+    this.#hasLoggedExhaustion &&= isExhausted;
+    if (isExhausted && !this.#hasLoggedExhaustion && !reserves.some(({ isReleasing }) => isReleasing)) {
+      this.#hasLoggedExhaustion = true;
       logger.error('the reserved disk space is used up; appending no entries until space is freed');
     }
     const wasFull = this.isFull;

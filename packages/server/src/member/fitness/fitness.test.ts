@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DiskCallback, errors, GrpcCode, seededRandom } from '@quorate/base';
+import { eventually } from '@quorate/base/testing';
 import { type MethodInfo, ServingStatus, services, WatchCreateRequest } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
 import { registerV3 } from '../../api/v3/register.ts';
@@ -360,7 +361,7 @@ async function startAlone(t: TestContext, disk: Interference = {}) {
 }
 
 test('a sole member with a full disk gives up its reserve, takes deletes, and recovers by itself', async (t) => {
-  const disk = { space: space(8) };
+  const disk: Interference = { space: space(8) };
   const { place, member, send, put, states } = await startAlone(t, disk);
   const hasReserve = (): boolean => existsSync(join(place.directory, 'member', 'reserve'));
   assert.deepEqual([await states(100, put()), hasReserve()], [['ok'], true]);
@@ -373,14 +374,19 @@ test('a sole member with a full disk gives up its reserve, takes deletes, and re
     send(KV.Compact, { revision: 2 }),
   ];
   assert.deepEqual(await states(100, ...calls), [errors.noSpace.message, 'ok', 'ok', 'ok']);
-  assert.deepEqual([member.fitness.reasons, hasReserve()], [['disk-full'], false]);
+  assert.deepEqual(member.fitness.reasons, ['disk-full']);
+  await eventually('the reserve to be deleted', 60_000, async () => !hasReserve() || undefined);
   assert.equal(member.alarms().length, 0);
   disk.space = space(2);
   await states(100);
   assert.deepEqual(await states(100, put()), [errors.noSpace.message], 'the reserve would not fit yet');
   disk.space = space(8);
   await states(300);
-  assert.deepEqual([await states(100, put()), hasReserve()], [['ok'], true]);
+  assert.deepEqual(await states(100, put()), ['ok']);
+  await eventually('a new reserve', 60_000, () => states(100).then(() => hasReserve() || undefined));
+  disk.space = { ...space(8), freeInodes: 1 };
+  await states(100);
+  assert.deepEqual(await states(100, put()), [errors.noSpace.message], 'no new segment could be created');
 });
 
 test('a lease that came due during a pause of the process can be renewed, and otherwise expires', async (t) => {

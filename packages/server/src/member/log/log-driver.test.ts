@@ -61,6 +61,7 @@ function slowWal() {
     save: ({ commit }: { commit: number }, saved: Entry[]) =>
       records.push(`[${saved.map(({ index }) => index)}] commit ${commit}`),
     appendSnapshot: ({ index }: { index: number }) => records.push(`snapshot ${index}`),
+    flushWithin: (_limitMs: number, done: (error: unknown) => void) => syncs.push(done) < 0,
     syncWithin: (_limitMs: number, done: (error: unknown) => void) => syncs.push(done) < 0,
   };
   return { wal, records, endSync: (error?: unknown) => syncs.shift()!(error) };
@@ -76,6 +77,19 @@ test('a snapshot that waits for the WAL learns of a failed sync', () => {
   const error = new Error('EIO');
   endSync(error);
   assert.deepEqual([outcomes, failures], [[false], [error]]);
+});
+
+test('the end of a blocked write of the commit index is reported, so that the member may lead again', () => {
+  const { wal, endSync } = slowWal();
+  let reports = 0;
+  const { driver, receive, append } = follower(wal, { synced: () => reports++ });
+  append();
+  endSync();
+  receive(MessageType.MsgHeartbeat, { commit: 2 });
+  driver.flushCommit();
+  assert.deepEqual([driver.isSyncing, reports], [true, 1]);
+  endSync();
+  assert.deepEqual([driver.isSyncing, reports], [false, 2]);
 });
 
 test('a snapshot of entries that were committed during a sync follows their commit index', () => {

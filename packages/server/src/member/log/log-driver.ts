@@ -26,7 +26,7 @@ export interface LogDriverHooks {
   snapshot(snapshot: Snapshot): void;
   /** The snapshot is recorded in the WAL and the driver has stopped: the member must restart from it. */
   replaced(): void;
-  /** A sync has ended. */
+  /** A sync has ended, or a write that had blocked. */
   synced(): void;
   /** An asynchronous sync has finished, so the queued requests can be proposed. */
   resumed(): void;
@@ -278,7 +278,8 @@ export class LogDriver {
     this.#syncing = false;
     this.#node.beginTurn(this.#clock.nowMs());
     if (error !== undefined) this.#fail(error);
-    else if (done !== undefined) this.#observe();
+    else if (done === undefined) this.#hooks.synced();
+    else this.#observe();
     done?.(error === undefined);
     // Also after a failure, so that their callers do not hang.
     for (const write of this.#waiting.splice(0)) write();

@@ -131,6 +131,19 @@ export class SnapshotKeeper {
     return this.finish();
   }
 
+  /** Deletes the WAL segments that only --max-wals keeps, unless it says to keep all. */
+  shrinkWal(): void {
+    const { wal, settings, logger } = this.#options;
+    if (settings.maxWals <= 0 || this.#stopped) return;
+    try {
+      wal.releaseTo(this.#snapshotIndex);
+      const segments = wal.purge(1);
+      if (segments.length > 0) logger.info('purging old WAL segments to free disk space', { segments });
+    } catch (error) {
+      this.#options.onError(error);
+    }
+  }
+
   /** Waits for the snapshot under way. */
   async finish(): Promise<void> {
     await this.#running;

@@ -27,7 +27,7 @@ export interface LargeReadPlan {
   begin(): ReadAttempt;
   /** Whether a new attempt can succeed after a compaction has overtaken this one. */
   readonly mayRestart: boolean;
-  /** Responds when compactions have overtaken every attempt. Without it, the call fails. */
+  /** Responds when compactions have overtaken every attempt. Without it, the read keeps restarting. */
   readonly lastResort?: () => void;
 }
 
@@ -108,8 +108,7 @@ class LargeRead implements SlicedTask {
     const { mayRestart, lastResort } = this.#plan;
     if (error !== errors.compacted || this.#attempt === undefined || !mayRestart) return this.#fail(error);
     this.#abandonAttempt();
-    if (this.#restarts++ < maxRangeRestarts) return true;
-    if (lastResort === undefined) return this.#fail(error);
+    if (lastResort === undefined || this.#restarts++ < maxRangeRestarts) return true;
     this.#close();
     lastResort();
     return false;

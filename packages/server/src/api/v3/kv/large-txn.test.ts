@@ -130,6 +130,32 @@ test('compactions do not fail a large txn at the current revision, and a cancell
   assert.equal(answers.heldBytes, 0);
 });
 
+test('compactions neither fail nor restart a large range at the current revision', async (t) => {
+  const { kv, router, change } = await memberWithKeys(t, 5000);
+  for (const sortTarget of [SortTarget.KEY, SortTarget.MOD, SortTarget.VALUE]) {
+    for (const limit of [0, 3]) {
+      const request = RangeRequest.create({
+        ...all,
+        serializable: true,
+        sortOrder: SortOrder.DESCEND,
+        sortTarget,
+        limit,
+      });
+      const rangesBefore = kv.counters.ranges;
+      let isDone = false;
+      const reading = call(router, KV.Range, request).finally(() => (isDone = true));
+      const compactions: Promise<void>[] = [];
+      for (; !isDone && kv.counters.ranges <= rangesBefore + 1; await turn()) {
+        change(20);
+        compactions.push(kv.compact(kv.revision));
+      }
+      const { kvs, count } = await reading;
+      assert.deepEqual([kvs.length, kv.counters.ranges], [limit || count, rangesBefore + 1]);
+      await Promise.all(compactions);
+    }
+  }
+});
+
 test('an older revision is counted in steps, even for one key of it', async (t) => {
   const { kv, router } = await memberWithKeys(t, 30_000);
   for (const init of [{ countOnly: true }, { limit: 1 }]) {

@@ -109,7 +109,10 @@ class RangeStream implements SlicedTask, LeaderBound {
   #open(request: RangeRequest): RangeScan {
     const { key, rangeEnd, revision, limit, keysOnly } = request;
     this.#revision = this.#context.member.revision();
-    return this.#context.member.kv.openScan(key, rangeEnd, revision, Math.max(limit, 0), keysOnly);
+    const scan = this.#context.member.kv.openScan(key, rangeEnd, revision, Math.max(limit, 0), keysOnly);
+    // Unlike a range, a stream cannot restart at a newer revision.
+    if (revision <= 0) scan.hold?.();
+    return scan;
   }
 
   /** Reads one step. Returns whether the message has room for more. */

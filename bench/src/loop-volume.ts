@@ -1,0 +1,70 @@
+// A file system on a loop image of the benchmark's own. Nothing else is ever frozen.
+import { execFileSync, spawn } from 'node:child_process';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const run = (program: string, ...args: string[]): string =>
+  execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
+
+export class LoopVolume {
+  readonly #image: string;
+  readonly #mountPoint: string;
+  #thaw: (() => void) | undefined;
+
+  /** Mounts a new image, which lies beside `mountPoint`. @throws where that is not permitted */
+  constructor(mountPoint: string) {
+    mkdirSync(mountPoint);
+    this.#mountPoint = realpathSync(mountPoint);
+    this.#image = `${this.#mountPoint}.img`;
+    run('mkfs.ext4', '-q', this.#image, '1G');
+    run('mount', '-o', 'loop', this.#image, this.#mountPoint);
+  }
+
+  freeze(): void {
+    const device = run('findmnt', '-no', 'SOURCE', '--mountpoint', this.#mountPoint);
+    if (run('losetup', '-nO', 'BACK-FILE', device) !== this.#image)
+      throw new Error(`${this.#mountPoint} is not the benchmark's image`);
+    // Thaws if this process is killed, because a process that writes to a frozen file system cannot even be killed.
+    const guard = spawn('sh', ['-c', 'read _; fsfreeze -u "$0"', this.#mountPoint], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
+    try {
+      run('fsfreeze', '-f', this.#mountPoint);
+    } catch (error) {
+      guard.kill();
+      throw error;
+    }
+    this.#thaw = () => {
+      run('fsfreeze', '-u', this.#mountPoint);
+      guard.kill();
+    };
+  }
+
+  thaw(): void {
+    this.#thaw?.();
+    this.#thaw = undefined;
+  }
+
+  unmount(): void {
+    this.thaw();
+    run('umount', '--lazy', this.#mountPoint);
+  }
+}
+
+/** Why no file system can be frozen here; undefined if one can. */
+export function freezeObstacle(): string | undefined {
+  const directory = mkdtempSync(join(tmpdir(), 'bench-freeze-'));
+  let volume: LoopVolume | undefined;
+  try {
+    volume = new LoopVolume(join(directory, 'data'));
+    volume.freeze();
+    return undefined;
+  } catch (error) {
+    return `it needs root, loop devices, mkfs.ext4 and fsfreeze (${(error as Error).message.trim()})`;
+  } finally {
+    volume?.unmount();
+    rmSync(directory, { recursive: true });
+  }
+}

@@ -1,0 +1,35 @@
+// What the store does about a disk that is full, or nearly so.
+import { constants } from 'node:os';
+import { DiskError, nodeDisk } from '@quorate/base';
+import {
+  fullDiskBytes,
+  minPinnedRemovalSpaceBytes,
+  minRemovalSpaceBytes,
+  pagesPerRemoval,
+  removalSpaceShare,
+} from './limits.ts';
+
+/** Infinity if the file system does not report it. */
+export function freeDiskBytes(directory: string): number {
+  try {
+    const { freeBytes, totalBytes } = nodeDisk.space(directory);
+    if (totalBytes > 0) return freeBytes;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+/** Whether LMDB failed to write a transaction for lack of space. */
+export function isDiskFull(error: unknown, directory: string): boolean {
+  const { ENOSPC, EDQUOT, EIO } = constants.errno;
+  const { code } = error as { code?: unknown };
+  if (typeof code !== 'number') return false;
+  return code === ENOSPC || code === EDQUOT || (code === EIO && freeDiskBytes(directory) < fullDiskBytes);
+}
+
+/** The number of removals that may be uncommitted at one time. */
+export function removalsThatFit(freeBytes: number, pageBytes: number, longReaders: number): number {
+  if (freeBytes < (longReaders > 0 ? minPinnedRemovalSpaceBytes : minRemovalSpaceBytes)) return 0;
+  return Math.ceil((removalSpaceShare * freeBytes) / (pagesPerRemoval * pageBytes));
+}

@@ -1,0 +1,195 @@
+// A member on a small tmpfs, in a mount namespace of its own. FULL_DISK_STORE_MB sets the size of the store that fills its disk,
+// FULL_DISK_ROUNDS the number of drawn sequences, and TEST_SEED the first of them.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { type TestContext, test } from 'node:test';
+import { nodeDisk, seededRandom } from '@quorate/base';
+import { PutRequest, RequestOp, services, TxnRequest, TxnResponse } from '@quorate/proto';
+import { connectGrpc } from '@quorate/wire';
+import { Child } from '../harness/child.ts';
+import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
+
+const MIB = 2 ** 20;
+const PATIENCE_MS = 120_000;
+const { FULL_DISK_STORE_MB = 32, FULL_DISK_ROUNDS = 1, TEST_SEED = 1 } = process.env;
+const skip =
+  spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'none', tmpdir()]).status !== 0 &&
+  'needs user namespaces';
+
+const keyOf = (group: number, at: number): string => `${group}/${at}`;
+const rangeOf = (group: number) => ({ key: btoa(`${group}/`), range_end: btoa(`${group}0`) });
+
+async function startOnDisk(t: TestContext, diskMb: number, args: readonly string[] = []) {
+  // A long election timeout makes requests wait for a loaded machine.
+  const cluster = new TestCluster(['--election-timeout=20000', ...args]);
+  const member = await cluster.make('ours');
+  mkdirSync(member.dataDir);
+  const script = `mount -t tmpfs -o size=${diskMb}m,mode=700 none "$0" && echo ready && exec sleep 3600`;
+  const holder = new Child(['unshare', '-rm', 'sh', '-c', script, member.dataDir]);
+  t.after(() => holder.end('SIGKILL').then(() => cluster.dispose()));
+  await holder.prints('ready');
+  const disk = `/proc/${holder.pid}/root${member.dataDir}`;
+  assert.equal(nodeDisk.space(disk).totalBytes, diskMb * MIB);
+  member.program = [
+    'nsenter',
+    '-U',
+    '-m',
+    '--preserve-credentials',
+    '-t',
+    String(holder.pid),
+    ...programOf('ours'),
+  ];
+
+  /** The acknowledged keys, with the revision of each. */
+  const model = new Map<string, string>();
+  const call = (path: string, body: object) => member.call(path, body, PATIENCE_MS);
+  /** Undefined if it was refused for lack of space. */
+  const attempt = (path: string, body: object) =>
+    call(path, body).catch(
+      (error) =>
+        void assert.match(
+          `${error} ${member.running ? '' : member.log.slice(-600)}`,
+          /space exceeded|\d+ bytes are needed/,
+        ),
+    );
+  const start = async (): Promise<void> => {
+    cluster.startMember(member, 'new');
+    await eventually('the member to serve', PATIENCE_MS, () => member.count('0/'));
+  };
+  const unfill = (): void => rmSync(`${disk}/filler`, { force: true });
+  /** Neighbours in the store belong to different groups, so that removing a group changes every page. */
+  const put = async (first: number, valueBytes: number): Promise<boolean> => {
+    const keys = Array.from({ length: Math.min(128, 4 * Math.ceil(50_000 / valueBytes)) }, (_, at) =>
+      keyOf(at % 4, first + at),
+    );
+    const value = Buffer.alloc(valueBytes, 'v');
+    const success = keys.map((key) =>
+      RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(key), value }) }),
+    );
+    const channel = await connectGrpc({ host: '127.0.0.1', port: member.clientPort });
+    try {
+      const request = TxnRequest.encode(TxnRequest.create({ success }));
+      const { header } = TxnResponse.decode(await channel.unary(services.KV.Txn.path, request, {}));
+      for (const key of keys) model.set(key, String(header?.revision));
+      return true;
+    } catch (error) {
+      assert.match(String(error), /space exceeded/);
+      return false;
+    } finally {
+      channel.close();
+    }
+  };
+  let compacted = 0;
+  await start();
+  return {
+    member,
+    put,
+    unfill,
+    leaveFree(bytes: number): void {
+      unfill();
+      const length = Math.floor(nodeDisk.space(disk).freeBytes - bytes);
+      // It fails if the member has just taken the space itself.
+      if (length > 0) spawnSync('fallocate', ['-l', String(length), `${disk}/filler`]);
+    },
+    async delete(group: number): Promise<boolean> {
+      if ((await attempt('kv/deleterange', rangeOf(group))) === undefined) return false;
+      for (const key of model.keys()) if (key.startsWith(`${group}/`)) model.delete(key);
+      return true;
+    },
+    async compact(physical = true): Promise<void> {
+      const { revision } = await member.status();
+      if (revision > compacted && (await attempt('kv/compaction', { revision, physical })))
+        compacted = revision;
+    },
+    defragment: () => attempt('maintenance/defragment', {}),
+    restart: (signal: NodeJS.Signals) => member.end(signal).then(start),
+    takesWrites: () =>
+      eventually('a write to succeed', PATIENCE_MS, async () => (await put(0, 10)) || undefined),
+    async check(): Promise<void> {
+      assert.ok(member.running, member.log.slice(-1000));
+      const { kvs = [] } = await call('kv/range', { key: 'AA==', range_end: 'AA==', keys_only: true });
+      const stored = kvs as { key: string; mod_revision: string }[];
+      assert.equal(stored.length, model.size);
+      for (const { key, mod_revision } of stored) assert.equal(mod_revision, model.get(atob(key)));
+    },
+  };
+}
+
+test('a store that has filled its disk takes writes again after keys are deleted and compacted', {
+  skip,
+}, async (t) => {
+  const storeMb = Number(FULL_DISK_STORE_MB);
+  const subject = await startOnDisk(t, storeMb + Math.min(storeMb, 450));
+  let txns = 0;
+  // Large values fill a large store sooner.
+  while (await subject.put(128 * txns, txns < 200 || txns % 8 === 0 ? 1500 : 250_000)) txns++;
+  t.diagnostic(`the full store has ${(await subject.member.call('maintenance/status', {}))['dbSize']} bytes`);
+  // Of the small values, the first round rewrites every page and frees none.
+  for (const groups of [[0, 2], [1]]) {
+    for (const group of groups)
+      await eventually('a delete', PATIENCE_MS, async () => (await subject.delete(group)) || undefined);
+    await subject.compact();
+  }
+  await subject.defragment();
+  await subject.takesWrites();
+  await subject.restart('SIGKILL');
+  await subject.check();
+});
+
+test('a commit that finds the disk full waits for space', { skip }, async (t) => {
+  const subject = await startOnDisk(t, 64, ['--backend-batch-interval=1h']);
+  for (let txn = 0; txn < 40; txn++) assert.ok(await subject.put(128 * txn, 1500));
+  subject.leaveFree(MIB);
+  // A hash commits first.
+  const hashed = subject.member.call('maintenance/hash', {}, PATIENCE_MS);
+  await eventually(
+    'the commit to fail',
+    PATIENCE_MS,
+    async () => subject.member.log.includes('cannot commit') || !subject.member.running || undefined,
+  );
+  assert.equal(await subject.put(0, 10), false);
+  await subject.check();
+  subject.unfill();
+  await hashed;
+  await subject.takesWrites();
+  await subject.restart('SIGTERM');
+  await subject.check();
+});
+
+for (let seed = Number(TEST_SEED); seed < Number(TEST_SEED) + Number(FULL_DISK_ROUNDS); seed++) {
+  test(`a member survives any sequence of requests on a nearly full disk: seed ${seed}`, {
+    skip,
+  }, async (t) => {
+    const random = seededRandom(seed);
+    const pick = <T>(...choices: T[]): T => choices[random.nextBelow(choices.length)] as T;
+    const diskMb = pick(96, 128, 192);
+    const subject = await startOnDisk(t, diskMb);
+    const putSome = async (txns: number): Promise<void> => {
+      const [valueBytes, first] = [pick(300, 1500, 5000, 50_000), random.nextBelow(5000)];
+      for (let txn = 0; txn < txns; txn++) if (!(await subject.put(first + 128 * txn, valueBytes))) return;
+    };
+    // From half of the reserve to four times as much.
+    const squeeze = async (): Promise<void> => {
+      // A hash commits first. Otherwise the space that is left would depend on timing.
+      await subject.member.call('maintenance/hash', {}, PATIENCE_MS);
+      subject.leaveFree((pick(0.5, 0.9, 1.5, 4) * diskMb * MIB) / 16);
+    };
+    await putSome(10 + random.nextBelow(40));
+    await squeeze();
+    for (let step = 0; step < 20; step++) {
+      await pick<() => unknown>(
+        () => putSome(1 + random.nextBelow(10)),
+        () => subject.delete(random.nextBelow(4)),
+        () => subject.compact(pick(true, false)),
+        pick<() => unknown>(squeeze, subject.defragment, () => subject.restart(pick('SIGKILL', 'SIGTERM'))),
+      )();
+      await subject.check();
+    }
+    subject.unfill();
+    await subject.takesWrites();
+    await subject.restart('SIGKILL');
+    await subject.check();
+  });
+}
