@@ -33,6 +33,16 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     );
   });
 
+  it('reports no outage while every lost response is overcome by a retry', async (t) => {
+    let ticks = 0;
+    const errors: unknown[] = [];
+    await using _ = connect(t, { dial: losingResponses }).schedule('retried', EVERY_SECOND, () => ticks++, {
+      onError: (error) => errors.push(error),
+    });
+    for (const count of [2, 4, 6]) await until('two more ticks', () => ticks >= count);
+    assert.deepEqual(errors, []);
+  });
+
   it('runs only the latest missed tick, unless it is too late or a faster clock has passed it', async (t) => {
     const etcd = connect(t);
     const hourMs = Math.floor(Date.now() / HOUR_MS) * HOUR_MS;

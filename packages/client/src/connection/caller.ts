@@ -59,6 +59,8 @@ export class Caller {
   readonly defaultTimeoutMs: number | undefined;
   /** The latest failure that requests and streams wait out. The watchdog resets it. */
   lastOutage: GrpcError | undefined;
+  /** Whether a request has succeeded on a later attempt. The watchdog resets it. */
+  hasRecovered = false;
   readonly #tokens: TokenSource;
   readonly #noSpaceAdvice: string | undefined;
   /** Frozen and reused, so that the channel encodes it once and HPACK indexes the token. */
@@ -268,9 +270,11 @@ export class Caller {
             settings.signal,
           );
           const resendAfterMs = idempotent ? RESEND_AFTER_MS * (overdue.length + 1) : undefined;
-          return method.response.decode(
-            await (repeatable ? this.#firstResponse(route.channel, sent, overdue, resendAfterMs) : sent),
-          );
+          const response = await (repeatable
+            ? this.#firstResponse(route.channel, sent, overdue, resendAfterMs)
+            : sent);
+          if (attempt > 1) this.hasRecovered = true;
+          return method.response.decode(response);
         } catch (error) {
           if (!(error instanceof GrpcError)) throw error;
           mayBeApplied ||= !readOnly && !isRejection(error);

@@ -59,9 +59,12 @@ export class Watchdog {
 
   #outage(): Error | undefined {
     const { obstacle } = this.#caller.connection;
-    const status =
+    const failure =
       obstacle === undefined ? this.#caller.lastOutage : new GrpcError(GrpcCode.Unavailable, obstacle);
+    // Failures that retries overcome keep no task from working, however often they occur.
+    const status = this.#caller.hasRecovered && failure?.code === GrpcCode.Unavailable ? undefined : failure;
     this.#caller.lastOutage = undefined;
+    this.#caller.hasRecovered = false;
     this.#samples = [...this.#samples, status !== undefined].slice(-OUTAGE_SAMPLES);
     const isLasting = this.#samples.filter(Boolean).length > OUTAGE_SAMPLES / 2;
     return status !== undefined && isLasting ? new NotAppliedError(status) : undefined;
