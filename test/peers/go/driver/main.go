@@ -18,7 +18,8 @@ import (
 var clients sync.Map
 
 func open(name, endpoints, password string) error {
-	config := clientv3.Config{Endpoints: strings.Split(endpoints, ",")}
+	// The dial timeout also limits the wait for a lease's first renewal, which a busy machine could miss.
+	config := clientv3.Config{Endpoints: strings.Split(endpoints, ","), DialTimeout: time.Minute}
 	if password != "-" {
 		config.Username, config.Password = "root", password
 	}

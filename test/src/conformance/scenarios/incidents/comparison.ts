@@ -41,7 +41,8 @@ function startStage(contender: Contender, plan: Plan): () => Promise<Outcomes> {
 }
 
 function describe({ requests, failed, lost }: Outcome): string {
-  return [`${failed.length}/${requests} failed`, ...lost.map(({ what }) => `lost ${what}`)].join(', ');
+  const errors = new Set(failed.map((error) => `"${error.slice(-60)}"`));
+  return [`${failed.length}/${requests} failed`, ...errors, ...lost.map(({ what }) => `lost ${what}`)].join(', ');
 }
 
 function regressions({ fault, seconds }: Incident, name: string, ours: Outcome, theirs: Outcome): string[] {
