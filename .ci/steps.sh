@@ -18,7 +18,7 @@ system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
     golang-1.19-go python3-etcd python3-etcd3 python3-etcd3gw dnsmasq-base nghttp2-client wrk curl procps iproute2 nftables strace
     libfaketime e2fsprogs gcc libc6-dev openssl chromium fonts-dejavu-core patroni postgresql prometheus systemd age
-    libatomic1 buildah mmdebstrap)
+    libatomic1 buildah mmdebstrap haproxy)
   export DEBIAN_FRONTEND=noninteractive
   for attempt in 1 2 3; do
     dpkg -s "${packages[@]}" >/dev/null 2>&1 && break
@@ -34,6 +34,7 @@ go_tools() {
   go build -C test/peers/go -o "$tools/etcd-newest" .
   go build -C test/peers/go-suites -o "$tools/etcdctl" go.etcd.io/etcd/etcdctl/v3
   go build -C test/peers/go -o "$tools/raftnode" ./raftnode
+  go build -C bench/loadgen -o "$PWD/.cache/bench/slowdisk" ./slowdisk
 }
 
 # An early and the last patch release of etcd 3.5 and 3.6, each with the dependencies that it was released with.
@@ -212,6 +213,18 @@ arm64() {
 }
 
 applications() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- kubernetes patroni etcd33; }
+
+jetcd() {
+  { command -v mvn && command -v javac; } >/dev/null || apt-get install -y -qq --no-install-recommends maven default-jdk-headless >/dev/null
+  mvn -q -B -f test/peers/java/pom.xml org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies \
+    -DoutputDirectory="$tools/jetcd"
+}
+
+# Every client through every incident, beside Go etcd.
+incidents() {
+  npm ci --prefix test/peers/node --no-audit --no-fund
+  PATH=$tools/conda/bin:$PATH npm run --silent conformance -- incidents
+}
 
 nextjs() { node --test test/package/next.test.mjs; }
 

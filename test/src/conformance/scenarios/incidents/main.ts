@@ -71,6 +71,10 @@ async function makeLeader(target: RunningServer): Promise<void> {
   await operator.maintenance.moveLeader(BigInt(`0x${id}`)).finally(() => operator.close());
 }
 
+async function metric(url: string, name: string): Promise<number> {
+  return Number((await whenOk(`${url}/metrics`)).match(`\n${name} (.*)`)?.[1]);
+}
+
 /** The versions of the keys with a prefix. */
 async function list(operator: EtcdClient, key: string): Promise<Map<string, number>> {
   const { kvs } = await retry(() => operator.kv.range({ key, rangeEnd: prefixRangeEnd(utf8Bytes(key)) }));
@@ -87,7 +91,7 @@ async function openAll(
 ): Promise<void> {
   const endpoints = { all: [...new Set([victim.url, ...urls])], one: [victim.url], balancer: [BALANCER_URL] };
   // Long enough that no lease depends on the moment of its last renewal.
-  const leaseSeconds = 2 * seconds + 20;
+  const leaseSeconds = plan.isUntimed === true ? 600 : 2 * seconds + 20;
   await whenOk(`${BALANCER_URL}/readyz`);
   for (const { lockName } of applications) await retry(() => operator.put(`${lockName}/holder`, ''));
   await Promise.all(
@@ -111,6 +115,14 @@ async function openAll(
     }
   });
   assert.deepEqual(errors(), []);
+  // The Go client's lock would fail if the first compaction came between its key and its watch.
+  const watches = applications.flatMap(({ row }) =>
+    row.holds.filter((what) => what.endsWith('watch') || (what === 'lock' && row.library === 'go')),
+  );
+  await retry(async () => {
+    const counts = await Promise.all(urls.map((url) => metric(url, 'etcd_debugging_mvcc_watcher_total')));
+    assert.ok(counts.reduce((sum, count) => sum + count) >= watches.length, 'every watch is open');
+  });
 }
 
 /** Writes the busy key, and compacts up to the write before. @returns the function that stops it */
@@ -167,7 +179,11 @@ async function stage(incident: Incident, prefix: string): Promise<Outcomes> {
   }
   await openAll(applications, operator, victim, prefix, incident);
   const stopWriting = keepBusy(operator, prefix, incident);
-  await sleep(2.5 * COMPACTION_GAP_MS);
+  const begun = await metric(other.url, 'etcd_debugging_mvcc_current_revision');
+  if (incident.fault !== 'restart')
+    await retry(async () =>
+      assert.ok((await metric(victim.url, 'etcd_debugging_mvcc_compact_revision')) > begun),
+    );
   await database?.begin();
 
   const repair = FAULTS[incident.fault](victim, members);

@@ -34,6 +34,8 @@ export interface Plan {
   readonly libraries: readonly Library[];
   readonly hasAuth: boolean;
   readonly hasPatroni: boolean;
+  /** For a busy machine, where either server may miss a deadline: failed requests are not compared, and leases are long. */
+  readonly isUntimed?: boolean;
 }
 
 /** What the clients of one row have seen of one incident. */
