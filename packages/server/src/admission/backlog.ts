@@ -159,12 +159,9 @@ export class Backlog {
     this.window.release(ticket, 'applied');
     this.#withdraw(ticket);
     if (lane === undefined || ticket.commutes) return ticket;
-    if (ticket.isOvertaken) this.fail(ticket, errors.timeoutDueToConnectionLost);
-    else {
-      if (op.requester !== undefined && op.requester.authRevision < this.#member.auth.revision)
-        this.#retryIfOutdated(ticket, lane);
-      lane.appliedOrder = ticket.order;
-    }
+    if (op.requester !== undefined && op.requester.authRevision < this.#member.auth.revision)
+      this.#retryIfOutdated(ticket, lane);
+    lane.appliedOrder = Math.max(lane.appliedOrder, ticket.order);
     return ticket;
   }
 

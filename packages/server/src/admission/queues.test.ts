@@ -315,7 +315,7 @@ test('order: writes that are authorized again keep their places', async (t) => {
 });
 
 for (const fate of ['lost', 'late'] as const) {
-  test(`order: a forwarded write that is ${fate} does not succeed after a later one`, async (t) => {
+  test(`order: a forwarded write that is ${fate} is not proposed again after a later one`, async (t) => {
     const { trio, member, puts, finish } = await cluster(t, 'follower');
     const [leader] = trio.leaders() as [Member];
     const forwarded: Message[] = [];
@@ -328,8 +328,8 @@ for (const fate of ['lost', 'late'] as const) {
     if (fate === 'late') leader.receiver.step(forwarded[0] as Message);
     else trio.cutOff.add(leader.memberId);
     await finish(calls);
-    const error = fate === 'late' ? errors.timeoutDueToConnectionLost : errors.timeoutDueToLeaderFail;
-    assert.deepEqual([statesOf(calls), member.revision()], [[error.message, 'ok'], fate === 'late' ? 4 : 3]);
+    const expected = fate === 'late' ? [['ok'], 4] : [[errors.timeoutDueToLeaderFail.message, 'ok'], 3];
+    assert.deepEqual([statesOf(calls), member.revision()], expected);
   });
 }
 

@@ -121,7 +121,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.#elections = new ElectionChecker(this.report);
     this.#completeness = new LeaderCompletenessChecker(this.report);
     this.raft = new RaftChecker(settings.members, this.report);
-    this.order = new OrderChecker(this.report);
+    this.order = new OrderChecker(settings, this.report);
     this.#states = new StateChecker(this.report);
     this.archive = settings.archive ? new ArchiveChecker(seed, this.#states, this.report) : undefined;
     this.#restarts = new Draw(seed, 'restarts');

@@ -1,45 +1,54 @@
-// The acknowledged writes of one connection are applied in the order in which they were sent, whatever the faults.
+// The acknowledged writes of one connection are applied in the order in which they were sent. Only a network that reorders
+// messages may let a forwarded write be overtaken.
 import type { Connection } from '../connection.ts';
 import type { Operation } from '../history.ts';
+import type { SimSettings } from '../settings.ts';
 import type { Report } from '../violation.ts';
 
 interface Write {
   readonly operation: Operation;
   /** Whether this attempt was the one that succeeded. */
   isAcknowledged: boolean;
+  mayBeOvertaken: boolean;
 }
 
 export class OrderChecker {
-  /** Acknowledged writes. */
+  /** Acknowledged writes that no later one was allowed to overtake. */
   checked = 0;
+  readonly #reorders: boolean;
   readonly #report: Report;
   readonly #connections = new Map<Connection, Write[]>();
 
-  constructor(report: Report) {
+  constructor({ reordering, cutsHold }: SimSettings, report: Report) {
+    this.#reorders = reordering || cutsHold;
     this.#report = report;
   }
 
   /** An attempt reaches a member. @returns the function to call if it succeeds */
   arrived(connection: Connection, operation: Operation): () => void {
     const writes = this.#connections.get(connection) ?? [];
-    const write = { operation, isAcknowledged: false };
+    const write = { operation, isAcknowledged: false, mayBeOvertaken: false };
+    const { member } = connection.node;
+    const ledTerm = member?.isLeader() === true ? member.term() : 0;
     this.#connections.set(connection, writes);
     writes.push(write);
     return () => {
       write.isAcknowledged = true;
+      write.mayBeOvertaken = this.#reorders && member?.term() !== ledTerm;
     };
   }
 
   conclude(): void {
     for (const [{ node }, writes] of this.#connections) {
       let earlier: Operation | undefined;
-      for (const { operation } of writes.filter(({ isAcknowledged }) => isAcknowledged)) {
+      for (const { operation, mayBeOvertaken } of writes.filter(({ isAcknowledged }) => isAcknowledged)) {
         if (earlier !== undefined && operation.revision < earlier.revision) {
           this.#report(
             'connection-order',
             `#${operation.number} (revision ${operation.revision}) overtook #${earlier.number} (revision ${earlier.revision}) on a connection to ${node.name}`,
           );
         }
+        if (mayBeOvertaken) continue;
         earlier = operation;
         this.checked++;
       }
