@@ -10,7 +10,9 @@ const KINDS: CallKind[] = [...STREAMS, 'new-request', 'waiting-request', 'new-lo
 function verdicts(client: ClientKind, kinds: CallKind[], given: Partial<Sickness>): string[] {
   const all = SICK_REASONS.flatMap((reason) => {
     const sickness: Sickness = { reason, othersServe: 'likely', isLasting: true, ...given };
-    return kinds.flatMap((kind) => [false, true].map((requiresLeader) => shedPolicy({ sickness }, { client, kind, requiresLeader })));
+    return kinds.flatMap((kind) =>
+      [false, true].map((requiresLeader) => shedPolicy({ sickness }, { client, kind, requiresLeader })),
+    );
   });
   return [...new Set(all)].sort();
 }
@@ -31,5 +33,8 @@ test('jetcd is never refused, and grpc-js keeps its streams', () => {
 });
 
 test('once a stall is over, a client with no other endpoint is served', () => {
-  assert.deepEqual(verdicts('go', KINDS, { reason: 'disk-stalled', isLasting: false, isEnding: true }), ['offer', 'wait']);
+  assert.deepEqual(verdicts('go', KINDS, { reason: 'disk-stalled', isLasting: false, isEnding: true }), [
+    'offer',
+    'wait',
+  ]);
 });

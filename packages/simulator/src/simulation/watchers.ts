@@ -60,7 +60,8 @@ export class Watcher {
     // A member that lags is asked for a future revision, and must hold the watch until then.
     const call = this.#client.connect(node)?.open(services.Watch.Watch, watch(start, end, nextRevision), {
       headers: this.#client.headers({ requiresLeader: this.#draw.chance(0.5) }),
-      respond: (outcome) => (outcome instanceof EtcdError ? this.#ended(node, outcome) : this.#take(node, outcome)),
+      respond: (outcome) =>
+        outcome instanceof EtcdError ? this.#ended(node, outcome) : this.#take(node, outcome),
     });
     this.#stream = call && { node, call };
   }

@@ -32,7 +32,10 @@ test('a drained client waits for its next handshake, but not for ever, and other
   };
   const first = dial(100_000);
   const headers = { ':method': 'POST', ':path': '/test.Service/Call', 'content-type': 'application/grpc' };
-  first.session.request(headers).on('error', () => {}).end(Buffer.alloc(5));
+  first.session
+    .request(headers)
+    .on('error', () => {})
+    .end(Buffer.alloc(5));
   await timeUntil(first, 'goaway');
 
   const second = dial(100_000);
