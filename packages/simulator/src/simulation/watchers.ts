@@ -22,6 +22,7 @@ export class Watcher {
   readonly #draw: Draw;
   readonly #client: SimClient;
   #stream: { readonly node: SimNode; readonly call: OpenCall<WatchRequest> } | undefined;
+  #streamToken: string | undefined;
 
   constructor(world: World, number: number) {
     this.#world = world;
@@ -57,6 +58,7 @@ export class Watcher {
   #open(node: SimNode): void {
     const { start, end, nextRevision } = this.judge;
     this.#close();
+    this.#streamToken = this.#client.headers({})['token'];
     // A member that lags is asked for a future revision, and must hold the watch until then.
     const call = this.#client.connect(node)?.open(services.Watch.Watch, watch(start, end, nextRevision), {
       headers: this.#client.headers({ requiresLeader: this.#draw.chance(0.5) }),
@@ -72,7 +74,12 @@ export class Watcher {
     if (retries === 'never' && error.message.includes('member is sick'))
       this.#world.report('watch', `${this.judge.name} was shed, but its client is not known to resume it`);
     // The Go client logs in before it reopens a stream.
-    else if (error === tryElsewhere && credentials === 'password') this.#client.logIn(node, () => {});
+    else if (error === tryElsewhere && credentials === 'password') this.#logIn(node);
+  }
+
+  /** A token that has arrived since the stream was opened is kept. Otherwise a slow login would be discarded for ever. */
+  #logIn(node: SimNode): void {
+    if (this.#client.headers({})['token'] === this.#streamToken) this.#client.logIn(node, () => {});
   }
 
   #close(): void {
@@ -91,8 +98,7 @@ export class Watcher {
       if (compactRevision > 0) judge.compacted(compactRevision, this.#world.compaction.asked);
       else if (this.#client.kind.credentials === 'certificate')
         this.#world.report('watch', `${judge.name} was cancelled: ${cancelReason}`);
-      else if (LOGIN_ERRORS.some(({ message }) => cancelReason.endsWith(message)))
-        this.#client.logIn(node, () => {});
+      else if (LOGIN_ERRORS.some(({ message }) => cancelReason.endsWith(message))) this.#logIn(node);
     } else if (created) this.#world.count('watch begun');
     else if (events.length > 0) {
       judge.take(events.map(seen), revision);
