@@ -237,7 +237,7 @@ export class StateMachine {
   #applyConfChange(entry: Entry, proposal: Ticket | undefined, isNew: boolean): void {
     const change = decodeConfChange(entry);
     const owner = proposal ?? this.#hooks.takeForwarded(change.ID);
-    const refusal = this.#cluster.refusal(change, this.#hooks.voters());
+    const refusal = this.#refusalOf(change, entry.index);
     if (refusal !== undefined) {
       // Raft must learn that the change is no longer pending; node ID 0 means no change.
       this.#hooks.applyConfChange(entry.index, { ...change, nodeID: 0n });
@@ -255,6 +255,15 @@ export class StateMachine {
       members: this.#cluster.members(),
     };
     done(owner.sink, result);
+  }
+
+  #refusalOf(change: ConfChange, index: number): EtcdError | undefined {
+    try {
+      return this.#cluster.refusal(change, this.#hooks.voters());
+    } catch (cause) {
+      if (!(cause instanceof SyntaxError)) throw cause;
+      throw new FatalError(`membership change in log entry ${index} is malformed: ${cause}`, { cause });
+    }
   }
 
   #changeMembers(change: ConfChange, isNew: boolean): void {
