@@ -65,8 +65,8 @@ export class SimTransport implements PeerTransport {
       network.carry(this.#node.index, target.index, this.#node.clock.worldMs, QUESTION, () => {
         this.#world.onNode(target, () => {
           const isThere = target.memberId === id;
-          if (isThere && target.receiver?.isRemoved(this.#node.memberId) === true)
-            this.#refuseRemoved(target);
+          if (!isThere || this.#isDead || target.receiver?.isRemoved(this.#node.memberId) !== true) return;
+          if (this.#isAdmitted(target, this.#reportFor(target))) this.#refuseRemoved(target);
         });
       });
     }
