@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import {
   type Clock,
   type Disk,
+  type DiskError,
   type EtcdError,
   errors,
   FatalError,
@@ -81,6 +82,17 @@ export class TestPlace {
     // The crashed backend never responds, but the WAL is released first.
     void member.stop().catch(() => {});
     for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
+    // The WAL stays locked until a write on another thread has ended.
+    while (this.#isWalLocked()) await new Promise((resolve) => setTimeout(resolve, 1));
+  }
+
+  #isWalLocked(): boolean {
+    try {
+      this.disk.lockDirectory(join(this.directory, 'member', 'wal')).release();
+      return false;
+    } catch (error) {
+      return (error as DiskError).code === 'ELOCKED';
+    }
   }
 
   remove(): void {
