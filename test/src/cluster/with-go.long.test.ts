@@ -101,7 +101,10 @@ test('a learner whose URLs are changed through a Go member is the same to all me
     go.call('cluster/member/add', { peerURLs: [`http://127.0.0.1:${port}`], isLearner: true });
   const { member } = await add(1);
   const { ID } = member as { ID: string };
+  // A leader of etcd 3.4 responds before its Raft knows that the change is applied, and drops a change that follows at once.
+  await go.put('between', '1');
   await go.call('cluster/member/update', { ID, peerURLs: ['http://127.0.0.1:2'] });
+  await go.put('between', '2');
   // Go has forgotten that it is a learner, so that there is room for another one.
   await add(3);
   const lists: string[] = [];
