@@ -17,6 +17,8 @@ export class TermChecker {
   readonly #campaigns = new Map<number, Campaign>();
   /** Requests for votes and pre-votes by candidate and term, each with this member's WAL at its arrival. */
   readonly #requests = new Map<string, { readonly request: Message; readonly own: LogState }[]>();
+  /** The terms whose leader has handed over to this member while it had no committed membership change left to apply. */
+  readonly #handovers = new Set<number>();
 
   constructor(view: MemberView) {
     this.#view = view;
@@ -25,6 +27,10 @@ export class TermChecker {
   received(request: Message): void {
     const { type, term, from, reject } = request;
     if (type === MessageType.MsgVoteResp && !reject) this.#campaigns.get(term)?.votes.add(from);
+    if (type === MessageType.MsgTimeoutNow) {
+      const committed = this.#view.host.member?.committedIndex() ?? 0;
+      if (this.#view.changes.every((index) => index > committed)) this.#handovers.add(term);
+    }
     if (type !== MessageType.MsgVote && type !== MessageType.MsgPreVote) return;
     const key = `${type} ${from} ${term}`;
     this.#requests.set(key, [...(this.#requests.get(key) ?? []), { request, own: this.#view.wal.written }]);
@@ -69,8 +75,10 @@ export class TermChecker {
     return campaign;
   }
 
-  #campaigning({ term, index, logTerm }: Message): void {
+  #campaigning({ term, index, logTerm, context }: Message): void {
     const view = this.#view;
+    if (context.length > 0 && !this.#handovers.has(term - 1))
+      view.reportOfWal('membership', 'takes over before it has applied a membership change');
     const { log } = view.wal.written;
     this.#campaignOf(term).log = { index, term: logTerm };
     // While the request waited for the disk, a rival may have won and sent entries.
