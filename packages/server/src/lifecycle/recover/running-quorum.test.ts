@@ -32,3 +32,10 @@ test('only a running majority of a cluster that lists this member counts', async
   // Members that are restored one by one wait for each other instead.
   assert.equal(await found({ b: three, c: three }, 'abc'), '');
 });
+
+test('one lost request does not hide a running majority', async () => {
+  const cluster = { clusterId: 1n, members: ['a', 'b', 'c'].map((url) => ({ peerURLs: [url] })) };
+  const lost = new Set(['c']);
+  const members = async ([url = '']: readonly string[]) => (lost.delete(url) ? undefined : cluster);
+  assert.deepEqual(await runningQuorum({ members } as never, ['a'], ['b', 'c']), ['b', 'c']);
+});

@@ -33,10 +33,11 @@ export async function runningQuorum(
 ): Promise<string[]> {
   const isOwn = (url: string): boolean => ownURLs.includes(url);
   const responses = new Map<string, Promise<RemoteCluster | undefined>>();
-  const ask = async (url: string): Promise<RemoteCluster | undefined> => {
+  const ask = async (url: string, attempt = 1): Promise<RemoteCluster | undefined> => {
     if (isOwn(url)) return undefined;
-    if (!responses.has(url)) responses.set(url, inquirer.members([url], ASK_TIMEOUT_MS));
-    const cluster = await responses.get(url);
+    const key = `${attempt} ${url}`;
+    if (!responses.has(key)) responses.set(key, inquirer.members([url], ASK_TIMEOUT_MS));
+    const cluster = await responses.get(key);
     return urlsOf(cluster?.members ?? []).some(isOwn) ? cluster : undefined;
   };
   // The candidates may be outdated, so each response names the voters to count.
@@ -44,7 +45,8 @@ export async function runningQuorum(
     const cluster = await ask(candidate);
     const voters = cluster?.members.filter(({ isLearner }) => !isLearner) ?? [];
     const asked = voters.map(async ({ peerURLs }) => {
-      const clusters = await Promise.all(peerURLs.map(ask));
+      // Part of that cluster is running, so one lost request must not pass for a lost member.
+      const clusters = await Promise.all(peerURLs.map(async (url) => (await ask(url)) ?? ask(url, 2)));
       return peerURLs.filter((_url, at) => clusters[at]?.clusterId === cluster?.clusterId).slice(0, 1);
     });
     const running = (await Promise.all(asked)).flat();
