@@ -229,7 +229,7 @@ export const MUTATIONS: readonly Mutation[] = [
     name: "an answer goes to whoever's request stood at the index before",
     file: 'server/dist/member/requests/proposals.js',
     find: 'if (term === this.#term)',
-    replace: 'if (true)',
+    replace: 'this.#term = term; if (true)',
     profile: 'replication',
   },
   {
