@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { existsSync, renameSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { systemClock } from '@quorate/base';
 import { confStateKey, type EtcdSnapshot, MemoryBackend, readPosition } from '@quorate/storage';
@@ -195,4 +196,21 @@ test('a configuration is written as Go writes it', () => {
     }),
     '{"voters":[10276657743932975437],"learners":[3],"voters_outgoing":[4],"auto_leave":true}',
   );
+});
+
+test('once a store is closed, no thread of a snapshot opens it, because another may take its place', async () => {
+  const path = directory.path('replaced');
+  const backend = openBackend(path);
+  writePosition(backend, 7);
+  await backend.forceCommit();
+  const source = storeSource(backend);
+  const pinned = source.pin().catch(() => {});
+  await backend.forceCommit();
+  await new Promise(setImmediate);
+  await backend.close();
+  renameSync(path, `${path}.old`);
+  await pinned;
+  await assert.rejects(source.plan([]));
+  assert.equal(existsSync(path), false);
+  source.close();
 });

@@ -55,17 +55,18 @@ class ThreadSource implements StoreSource {
   readonly #thread: FileThread;
   /** Keeps the store's files where they are while the thread has them open. */
   #hold: BackendSnapshot | undefined;
-  #closed = false;
+  #ended: Promise<void> | undefined;
 
   constructor(backend: LmdbBackend) {
     this.#backend = backend;
     this.#thread = new FileThread({ directory: backend.directory }, (detail) => backend.reportDamage(detail));
+    backend.readerThreads.add(this.#end);
   }
 
   async pin(): Promise<StorePosition> {
     if (this.#hold === undefined) {
       const hold = await this.#backend.snapshot();
-      if (this.#closed) {
+      if (this.#ended !== undefined) {
         hold.close();
         throw new Error('the snapshot is closed');
       }
@@ -88,14 +89,17 @@ class ThreadSource implements StoreSource {
   };
 
   close(): void {
-    if (this.#closed) return;
-    this.#closed = true;
-    // When the backend is closed first, at the end of the process, it has taken the view along and says so.
-    void this.#thread
+    void this.#end();
+  }
+
+  readonly #end = (): Promise<void> => {
+    this.#ended ??= this.#thread
       .close()
       .then(() => this.#hold?.close())
-      .catch(() => {});
-  }
+      .catch(() => {})
+      .finally(() => this.#backend.readerThreads.delete(this.#end));
+    return this.#ended;
+  };
 }
 
 /** Has a few pieces made ahead, so that making and sending overlap. */

@@ -78,6 +78,8 @@ export class LmdbBackend implements Backend {
   /** An exchange of the files under way; no snapshot is opened before it is over. */
   private exchange: Promise<void> | undefined;
   private defragmenting: Promise<void> | undefined;
+  /** Each ends a thread that opens the store by its path. `close` waits for them, so that the directory can then be replaced. */
+  readonly readerThreads: Set<() => Promise<void>> = new Set();
   private openSnapshots = 0;
   private runningHashes = 0;
   private readonly pageBytes: number;
@@ -357,6 +359,7 @@ export class LmdbBackend implements Backend {
   async close(): Promise<void> {
     if (this.closed) return;
     this.setWaitsForSpace(false);
+    for (const end of this.readerThreads) await end();
     await this.defragmenting?.catch(() => {});
     try {
       if (!this.abandoned) await this.forceCommit();
