@@ -18,7 +18,7 @@ import {
 } from '@quorate/proto';
 import { createServer, GrpcRouter, type WireServer } from '@quorate/wire';
 import { registerV3 } from '../api/v3/register.ts';
-import { AnswerMemory } from '../api/v3/response-memory/response-memory.ts';
+import { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import { call } from '../api/v3/testing/fake-calls.ts';
 import { createMemoryMember, type MemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
 import { createGateway } from './gateway.ts';
@@ -162,7 +162,7 @@ test('Grpc-Timeout ends a call that waits, for its handler too', async () => {
 });
 
 test('a request of very many values is refused before they are read', async () => {
-  const roomy = createGateway(router, systemClock, new AnswerMemory(1e9), {
+  const roomy = createGateway(router, systemClock, new ResponseMemory(1e9), {
     maxRequestBytes: 1e6,
     maxConcurrentStreams: 1,
   });

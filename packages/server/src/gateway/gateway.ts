@@ -9,7 +9,7 @@ import {
   type Route,
   readBody,
 } from '@quorate/wire';
-import { AnswerMemory } from '../api/v3/response-memory/response-memory.ts';
+import { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import { Slices } from '../api/v3/sliced-work.ts';
 import { MAX_ANSWERS_BYTES } from '../apply/limits.ts';
 import type { Dispatcher } from '../dispatch/dispatcher.ts';
@@ -50,7 +50,7 @@ function refuse(response: HttpResponse, code: number, message: string, status = 
 export function createGateway(
   router: GrpcRouter,
   clock: Clock,
-  answers: AnswerMemory,
+  answers: ResponseMemory,
   options: GatewayOptions,
 ): (request: HttpRequest, response: HttpResponse) => boolean {
   const maxBytes = options.maxRequestBytes * JSON_BYTES_PER_MESSAGE_BYTE;
@@ -60,7 +60,7 @@ export function createGateway(
   const slices = new Slices(clock);
   const unaryWork = { slices, answers };
   // Streams end when there is no memory for a message: large ranges, which use up what there is, must not end them.
-  const streamWork = { slices, answers: new AnswerMemory(MAX_ANSWERS_BYTES) };
+  const streamWork = { slices, answers: new ResponseMemory(MAX_ANSWERS_BYTES) };
 
   const serveUnary = (
     method: AnyMethodInfo,

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
 import { DeleteRangeResponse, KeyValue, services, WatchResponse } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, RouteCounters } from '@quorate/wire';
-import { AnswerMemory } from '../api/v3/response-memory/response-memory.ts';
+import { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import { Slices } from '../api/v3/sliced-work.ts';
 import { HttpServerStream, HttpUnaryCall } from './http-call.ts';
 import { JSON_AT_ONCE_BYTES, KEPT_PART_BYTES } from './limits.ts';
@@ -30,7 +30,7 @@ class Response extends EventEmitter {
 
 function open(maxAnswersBytes = Number.POSITIVE_INFINITY) {
   const response = new Response();
-  const work = { slices: new Slices(systemClock), answers: new AnswerMemory(maxAnswersBytes) };
+  const work = { slices: new Slices(systemClock), answers: new ResponseMemory(maxAnswersBytes) };
   const request = { headers: {}, socket: {} } as unknown as HttpRequest;
   const method = services.Watch.Watch;
   const stream = new HttpServerStream(
@@ -96,7 +96,7 @@ test('a stream for whose messages there is no memory ends, and its handler is to
 
 test('a write is answered whatever memory is held, which a slow client does not keep from the handler', async () => {
   const response = new Response();
-  const answers = new AnswerMemory(0);
+  const answers = new ResponseMemory(0);
   const call = new HttpUnaryCall(
     services.KV.DeleteRange,
     new RouteCounters(),

@@ -14,7 +14,7 @@ import {
   type ServerStream,
   type UnaryCall,
 } from '@quorate/wire';
-import { answersFull } from '../api/v3/response-memory/response-memory.ts';
+import { responseBufferFull } from '../api/v3/response-memory/response-memory.ts';
 import { peerLookup } from '../dispatch/http-peer.ts';
 import { errorBody, httpStatus, streamErrorLine } from './http-status.ts';
 import { type JsonWork, JsonWriter } from './json-writer.ts';
@@ -255,7 +255,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     const length = messageLength(message);
     const isLong = length > JSON_AT_ONCE_BYTES || !this.#writer.isIdle;
     if (isLong && !this.#work.answers.tryTake(length)) {
-      this.reject(answersFull.code, answersFull.message);
+      this.reject(responseBufferFull.code, responseBufferFull.message);
       return true;
     }
     this.sendHeaders();

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
 import { KeyValue, RangeResponse, toJson } from '@quorate/proto';
 import type { HttpResponse } from '@quorate/wire';
-import { AnswerMemory } from '../api/v3/response-memory/response-memory.ts';
+import { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import { Slices } from '../api/v3/sliced-work.ts';
 import { JsonWriter } from './json-writer.ts';
 import { JSON_PIECE_BYTES } from './limits.ts';
@@ -29,7 +29,7 @@ class SlowResponse extends EventEmitter {
 /** Begins two messages in parts, which are overwritten as soon as they may be. */
 function begin() {
   const response = new SlowResponse();
-  const answers = new AnswerMemory(Number.POSITIVE_INFINITY);
+  const answers = new ResponseMemory(Number.POSITIVE_INFINITY);
   const writer = new JsonWriter(
     { slices: new Slices(systemClock), answers },
     response as unknown as HttpResponse,

@@ -2,14 +2,14 @@
 // may be longer than a string can be.
 import { type AnyMessageType, jsonPieces } from '@quorate/proto';
 import { type HttpResponse, type MessageBytes, messageLength } from '@quorate/wire';
-import type { AnswerMemory } from '../api/v3/response-memory/response-memory.ts';
+import type { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import type { SlicedTask, Slices } from '../api/v3/sliced-work.ts';
 import { JSON_PIECE_BYTES, KEPT_PART_BYTES } from './limits.ts';
 
 /** What the long messages of all clients share. */
 export interface JsonWork {
   readonly slices: Slices;
-  readonly answers: AnswerMemory;
+  readonly answers: ResponseMemory;
 }
 
 interface LongText {

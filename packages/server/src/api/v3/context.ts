@@ -5,13 +5,13 @@ import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
 import type { Admission } from '../../dispatch/admission.ts';
-import type { Lines } from './concurrency/predecessors.ts';
+import type { PredecessorFinder } from './concurrency/predecessors.ts';
 import type { ResponseHeaders } from './encoding/response-header.ts';
-import type { EndlessWaits } from './open-waits.ts';
+import type { LongRunningCalls } from './long-running-calls.ts';
 import type { ResolvedOptions } from './options.ts';
 import type { ChunkPool } from './response-memory/chunk-pool.ts';
-import type { RangeLine } from './response-memory/range-queue.ts';
-import type { AnswerMemory } from './response-memory/response-memory.ts';
+import type { RangeQueue } from './response-memory/range-queue.ts';
+import type { ResponseMemory } from './response-memory/response-memory.ts';
 import type { Slices } from './sliced-work.ts';
 
 /** One per server. `Needs` names the member's methods and properties that a service uses. */
@@ -26,13 +26,13 @@ export interface V3Context<Needs extends keyof MemberApi = never> {
   readonly queues: FairQueues;
   /** Runs long reads in time slices. */
   readonly slices: Slices;
-  readonly rangeLine: RangeLine;
-  readonly answers: AnswerMemory;
+  readonly rangeQueue: RangeQueue;
+  readonly answers: ResponseMemory;
   /** The buffer pool for large ranges. */
   readonly chunks: ChunkPool;
   /** Predecessor lookups for locks and elections. */
-  readonly lines: Lines;
-  readonly waits: EndlessWaits;
+  readonly predecessors: PredecessorFinder;
+  readonly waits: LongRunningCalls;
 }
 
 /** Responds with the header for `revision`, followed by the encoded remaining fields. */

@@ -6,7 +6,7 @@ import { unreadiness } from '../../contracts/fitness.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
 import type { V3Context } from './context.ts';
-import type { CarryStream } from './open-waits.ts';
+import type { CarryStream } from './long-running-calls.ts';
 
 /** Registers the health service. Returns the function that reports NOT_SERVING to all watchers and ends them. */
 export function registerHealth(

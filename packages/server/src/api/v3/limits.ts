@@ -15,7 +15,7 @@ export const defaultMaxRequestBytes = 1.5 * 1024 * 1024;
 export const defaultSessionTtlSeconds = 60;
 
 /** Delay before retrying the deletion of a cancelled lock or election waiter's key. */
-export const takeBackRetryMs = 1_000;
+export const cleanupRetryMs = 1_000;
 
 /** A range of at most this many keys is read in one step. */
 export const rangeAtOnceKeys = 256;
@@ -37,21 +37,21 @@ export const responseChunkBytes = 256 * 1024;
 export const spareChunksIntervalMs = 1_000;
 
 /** Responses from this size count against the memory budget. The wire layer bounds how many smaller ones wait. */
-export const countedAnswerBytes = 64 * 1024;
+export const countedResponseBytes = 64 * 1024;
 
 /** Small ranges proceed up to this multiple of the budget, so slow readers of large responses do not block them. */
 export const smallRangesShare = 1.5;
 /**
  * Responses to writes proceed up to this multiple, because the write is already applied. Beyond it they are dropped.
  */
-export const writeAnswersShare = 2;
+export const writeResponsesShare = 2;
 
 /** How often a large range that waits for response memory retries. */
-export const answerRoomRetryMs = 10;
+export const responseMemoryRetryMs = 10;
 /** How long it waits before it fails. Clients that read nothing have been disconnected by then. */
-export const answerRoomTimeoutMs = 90_000;
+export const responseMemoryTimeoutMs = 90_000;
 /** Its minimum wait at the head of the queue, because its predecessor's memory has only just been released. */
-export const answerRoomGraceMs = 5_000;
+export const responseMemoryGraceMs = 5_000;
 
 /** First chunk of a RangeStream; later chunks double while they stay below the byte goal. */
 export const rangeStreamFirstKeys = 10;
@@ -84,10 +84,10 @@ export const snapshotStallMs = 60_000;
 
 assert(rangeSliceBudgetMs < 20, 'a slice must stay well below the longest allowed stall of the event loop');
 assert(
-  answerRoomTimeoutMs > 1.25 * DEFAULT_LIMITS.writeStallTimeoutMs,
+  responseMemoryTimeoutMs > 1.25 * DEFAULT_LIMITS.writeStallTimeoutMs,
   'a stalled client is disconnected before a waiting range fails',
 );
-assert(smallRangesShare < writeAnswersShare, 'reads leave memory for responses to writes');
+assert(smallRangesShare < writeResponsesShare, 'reads leave memory for responses to writes');
 assert(rangeStreamFirstKeys <= rangeStreamMaxKeys, 'the first chunk is the smallest');
 assert(minWatchProgressIntervalMs <= defaultWatchProgressIntervalMs, 'the default keeps the minimum');
 

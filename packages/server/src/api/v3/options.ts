@@ -11,7 +11,7 @@ import {
   defaultWatchProgressIntervalMs,
   minWatchProgressIntervalMs,
 } from './limits.ts';
-import type { CarryStream } from './open-waits.ts';
+import type { CarryStream } from './long-running-calls.ts';
 
 /** Hooks for metrics. Every method must be cheap and must not throw. */
 export interface V3Observer extends CallCounts {

@@ -11,7 +11,7 @@ import { registerAuth } from './auth/auth.ts';
 import { registerCluster } from './cluster/cluster.ts';
 import { registerElection } from './concurrency/election.ts';
 import { registerLock } from './concurrency/lock.ts';
-import { Lines } from './concurrency/predecessors.ts';
+import { PredecessorFinder } from './concurrency/predecessors.ts';
 import type { V3Context } from './context.ts';
 import { ResponseHeaders } from './encoding/response-header.ts';
 import { registerHealth } from './health.ts';
@@ -19,14 +19,14 @@ import { registerKvRange } from './kv/range.ts';
 import { registerRangeStream } from './kv/range-stream.ts';
 import { registerKvWrites } from './kv/write.ts';
 import { registerLease } from './lease/lease.ts';
+import { LongRunningCalls } from './long-running-calls.ts';
 import { registerDowngrade } from './maintenance/downgrade.ts';
 import { registerMaintenance } from './maintenance/maintenance.ts';
 import { registerSnapshot } from './maintenance/snapshot.ts';
-import { EndlessWaits } from './open-waits.ts';
 import { resolveOptions, type V3Options } from './options.ts';
 import { ChunkPool } from './response-memory/chunk-pool.ts';
-import { RangeLine } from './response-memory/range-queue.ts';
-import { AnswerMemory } from './response-memory/response-memory.ts';
+import { RangeQueue } from './response-memory/range-queue.ts';
+import { ResponseMemory } from './response-memory/response-memory.ts';
 import { Slices } from './sliced-work.ts';
 import { registerWatch } from './watch/watch.ts';
 
@@ -35,7 +35,7 @@ export type V3Member = MemberApi & { readonly auth: AccessControl };
 /** The running v3 API. */
 export interface V3Server {
   /** The memory budget of large responses, shared with the JSON gateway. */
-  readonly answers: AnswerMemory;
+  readonly answers: ResponseMemory;
   /** The v2 API reports to it too. */
   readonly activity: ActivityRecorder;
   /** The v2 API shares them. */
@@ -52,7 +52,7 @@ export interface V3Server {
  */
 export function registerV3(router: GrpcRouter, member: V3Member, options: V3Options): V3Server {
   const resolved = resolveOptions(options);
-  const answers = new AnswerMemory(resolved.maxAnswersBytes);
+  const answers = new ResponseMemory(resolved.maxAnswersBytes);
   const slices = new Slices(resolved.clock);
   const dispatcher = new Dispatcher(router, member, {
     ...options,
@@ -69,11 +69,11 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     activity: dispatcher.activity,
     queues: dispatcher.queues,
     slices,
-    rangeLine: new RangeLine(resolved.clock, slices),
+    rangeQueue: new RangeQueue(resolved.clock, slices),
     answers,
     chunks: new ChunkPool(resolved.clock, answers),
-    lines: new Lines(member, resolved.clock),
-    waits: new EndlessWaits(),
+    predecessors: new PredecessorFinder(member, resolved.clock),
+    waits: new LongRunningCalls(),
   };
   registerKvRange(dispatcher, context);
   registerRangeStream(dispatcher, context);

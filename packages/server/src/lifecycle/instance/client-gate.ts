@@ -10,7 +10,7 @@ import {
   type UnaryCall,
 } from '@quorate/wire';
 import { clientKindOf, followsRefusals } from '../../admission/shed-policy.ts';
-import type { CarryStream } from '../../api/v3/open-waits.ts';
+import type { CarryStream } from '../../api/v3/long-running-calls.ts';
 import { tryElsewhere } from '../../dispatch/shedding.ts';
 import type { Member } from '../../member/member.ts';
 import { respond } from '../../ops/ops-http.ts';

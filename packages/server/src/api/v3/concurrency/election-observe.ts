@@ -8,8 +8,8 @@ import type { Caller } from '../../../dispatch/caller.ts';
 import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
 import { methods } from '../../../dispatch/methods.ts';
 import { asClientSide } from '../../../dispatch/status.ts';
+import type { CarryStream } from '../long-running-calls.ts';
 import { refusalOf } from '../mvcc-errors.ts';
-import type { CarryStream } from '../open-waits.ts';
 import type { SessionContext } from './session.ts';
 import { type Cancellation, oldestUnder, Session, waitersPrefix } from './session.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { systemClock } from '@quorate/base';
 import { createMemoryMember } from '../testing/memory-member.ts';
-import { Lines } from './predecessors.ts';
+import { PredecessorFinder } from './predecessors.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
@@ -17,8 +17,8 @@ test('lookups at the same revision share one scan; a new revision needs a new on
   };
   const made = ['l/c', 'l/a', 'l/b', 'other'].map(put);
   const range = mock.method(member.api, 'range');
-  const lines = new Lines(member.api, systemClock);
-  const before = (revision: number): string => String(lines.lastBefore(bytes('l/'), revision));
+  const predecessors = new PredecessorFinder(member.api, systemClock);
+  const before = (revision: number): string => String(predecessors.lastBefore(bytes('l/'), revision));
   for (let i = 0; i < 1000; i++) {
     assert.deepEqual(
       made.map((revision) => before(revision)),

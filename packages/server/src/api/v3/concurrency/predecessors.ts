@@ -7,7 +7,7 @@ import type { MemberApi } from '../../../contracts/member-api.ts';
 /** Marks a queue with one lookup so far. Reading a whole queue costs ten times as much as finding one key in it. */
 const notRead: readonly KeyValue[] = [];
 
-export class Lines {
+export class PredecessorFinder {
   readonly #member: Pick<MemberApi, 'range' | 'revision'>;
   readonly #clock: Clock;
   /** The queues by prefix, oldest key first. Valid for one revision and one turn. */

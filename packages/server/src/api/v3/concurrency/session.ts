@@ -26,7 +26,7 @@ import type { Caller } from '../../../dispatch/caller.ts';
 import { checkDeleteRange, checkTxnShape } from '../../../dispatch/validation/request-shape.ts';
 import { checkOverlaps } from '../../../dispatch/validation/txn-overlap.ts';
 import type { V3Context } from '../context.ts';
-import { defaultSessionTtlSeconds, takeBackRetryMs } from '../limits.ts';
+import { cleanupRetryMs, defaultSessionTtlSeconds } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
 
 export type SessionContext = V3Context<
@@ -135,7 +135,7 @@ export class Session {
         {
           cancelled: false,
           done: () => {},
-          failed: () => options.clock.setTimer(takeBackRetryMs, attempt),
+          failed: () => options.clock.setTimer(cleanupRetryMs, attempt),
         },
       );
     };
@@ -160,11 +160,11 @@ export class Session {
    * higher revisions, so a key without a predecessor never gains one. @throws EtcdError
    */
   place(prefix: Uint8Array, key: Uint8Array, createRevision: number): Place {
-    const { member, lines } = this.#context;
+    const { member, predecessors } = this.#context;
     try {
       const own = member.kv.get(key);
       return {
-        before: lines.lastBefore(prefix, createRevision),
+        before: predecessors.lastBefore(prefix, createRevision),
         isTaken: own !== undefined && KeyValue.decode(own).createRevision === createRevision,
         revision: member.revision(),
       };

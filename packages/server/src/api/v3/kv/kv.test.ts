@@ -17,9 +17,9 @@ import {
 } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
 import { answerTooLarge } from '../../../apply/range.ts';
-import { answerRoomGraceMs, answerRoomTimeoutMs, rangeAtOnceKeys } from '../limits.ts';
+import { rangeAtOnceKeys, responseMemoryGraceMs, responseMemoryTimeoutMs } from '../limits.ts';
 import { registerV3 } from '../register.ts';
-import { answersFull } from '../response-memory/response-memory.ts';
+import { responseBufferFull } from '../response-memory/response-memory.ts';
 import { call, FakeStream, failure, start, startRaw } from '../testing/fake-calls.ts';
 import { createMemoryMember, type MemoryMember, testWorld } from '../testing/memory-member.ts';
 import { modelRange } from '../testing/range-model.ts';
@@ -218,13 +218,13 @@ test('a large range waits for clients to read their responses, and times out at 
   first.take();
   for (const { outcome } of first.waiting) assert.ok((await outcome).error === undefined);
   const second = await begin();
-  lateMs = answerRoomTimeoutMs;
+  lateMs = responseMemoryTimeoutMs;
   const [given, next, last] = second.waiting;
-  assert.equal((await given?.outcome)?.error?.message, answersFull.message);
+  assert.equal((await given?.outcome)?.error?.message, responseBufferFull.message);
   // The others have waited just as long, so each gets the grace period.
   for (let turn = 0; turn < 100; turn++) await new Promise((resolve) => setImmediate(resolve));
-  lateMs += answerRoomGraceMs;
-  assert.equal((await next?.outcome)?.error?.message, answersFull.message);
+  lateMs += responseMemoryGraceMs;
+  assert.equal((await next?.outcome)?.error?.message, responseBufferFull.message);
   for (let turn = 0; turn < 100; turn++) await new Promise((resolve) => setImmediate(resolve));
   second.take();
   assert.ok((await last?.outcome)?.error === undefined);
@@ -271,7 +271,7 @@ test('slow readers do not block the response to a write', async () => {
     take = released;
   });
   assert.ok((await slow.outcome).error === undefined);
-  assert.equal((await failure(limited, KV.Txn, { success: [range] })).message, answersFull.message);
+  assert.equal((await failure(limited, KV.Txn, { success: [range] })).message, responseBufferFull.message);
   assert.equal((await call(limited, KV.DeleteRange, { ...all, prevKv: true })).prevKvs.length, 2);
   fill();
   const { responses } = await call(limited, KV.Txn, { success: [remove] });

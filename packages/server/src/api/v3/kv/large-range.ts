@@ -8,7 +8,7 @@ import { rangeStepKeys } from '../limits.ts';
 import { type ReadAttempt, runLargeRead } from './large-read.ts';
 import { rangeTail } from './range-response.ts';
 
-export function answerLargeRange(
+export function serveLargeRange(
   context: V3Context<'kv' | 'revision'>,
   call: UnaryCall,
   request: RangeRequest,

@@ -5,9 +5,9 @@ import { answerTooLarge } from '../../../apply/range.ts';
 import type { Caller } from '../../../dispatch/caller.ts';
 import { failWith } from '../../../dispatch/status.ts';
 import type { V3Context } from '../context.ts';
-import { answerRoomGraceMs, answerRoomTimeoutMs, maxRangeRestarts } from '../limits.ts';
+import { maxRangeRestarts, responseMemoryGraceMs, responseMemoryTimeoutMs } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
-import { answersFull } from '../response-memory/response-memory.ts';
+import { responseBufferFull } from '../response-memory/response-memory.ts';
 import type { SlicedTask } from '../sliced-work.ts';
 
 /** One attempt at a response, all of it from one revision. */
@@ -33,7 +33,7 @@ export interface LargeReadPlan {
 
 /** Responds to `call`. For a linearizable read, the read index must already be applied. */
 export function runLargeRead(context: V3Context, call: UnaryCall, caller: Caller, plan: LargeReadPlan): void {
-  context.rangeLine.enter(new LargeRead(context, call, caller, plan));
+  context.rangeQueue.enter(new LargeRead(context, call, caller, plan));
 }
 
 class LargeRead implements SlicedTask {
@@ -61,7 +61,7 @@ class LargeRead implements SlicedTask {
       this.#close();
       return false;
     }
-    const { answers, options, rangeLine } = this.#context;
+    const { answers, options, rangeQueue } = this.#context;
     if (answers.isFull && answers.isFullFor(this.#heldBytes)) return this.#waitForMemory();
     let hasMore: boolean;
     try {
@@ -73,7 +73,7 @@ class LargeRead implements SlicedTask {
     const attempt = this.#attempt;
     if (attempt.size > options.maxAnswerBytes) return this.#fail(answerTooLarge);
     if (hasMore) return true;
-    rangeLine.leave(this);
+    rangeQueue.leave(this);
     this.#call.reply(attempt.parts(), () => attempt.release());
     return false;
   }
@@ -87,19 +87,20 @@ class LargeRead implements SlicedTask {
   }
 
   #waitForMemory(): false {
-    const { answers, rangeLine, options } = this.#context;
+    const { answers, rangeQueue, options } = this.#context;
     if (!answers.mayHold(this.#heldBytes)) return this.#fail(answerTooLarge);
     const nowMs = options.clock.nowMs();
     this.#fullSinceMs ??= nowMs;
-    if (rangeLine.isFirst(this)) {
+    if (rangeQueue.isFirst(this)) {
       this.#firstSinceMs ??= nowMs;
       const isFinal =
-        nowMs - this.#fullSinceMs > answerRoomTimeoutMs && nowMs - this.#firstSinceMs > answerRoomGraceMs;
-      if (isFinal) return this.#fail(answersFull);
+        nowMs - this.#fullSinceMs > responseMemoryTimeoutMs &&
+        nowMs - this.#firstSinceMs > responseMemoryGraceMs;
+      if (isFinal) return this.#fail(responseBufferFull);
     } else {
       this.#abandonAttempt();
     }
-    rangeLine.wait(this);
+    rangeQueue.wait(this);
     return false;
   }
 
@@ -122,7 +123,7 @@ class LargeRead implements SlicedTask {
 
   #close(): void {
     this.#abandonAttempt();
-    this.#context.rangeLine.leave(this);
+    this.#context.rangeQueue.leave(this);
   }
 
   #abandonAttempt(): void {

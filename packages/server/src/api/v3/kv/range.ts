@@ -11,7 +11,7 @@ import { methods } from '../../../dispatch/methods.ts';
 import { failWithThrown } from '../../../dispatch/status.ts';
 import type { V3Context } from '../context.ts';
 import { rangeAtOnceBytes, responseChunkBytes } from '../limits.ts';
-import { answerLargeRange } from './large-range.ts';
+import { serveLargeRange } from './large-range.ts';
 import { isPlainGet, mayBeLarge } from './range-plan.ts';
 import { rangeBodySize, rangeResponse, rangeTail } from './range-response.ts';
 
@@ -45,14 +45,14 @@ export function registerKvRange(
       return;
     }
     if (mayBeLarge(request, kv)) {
-      answerLargeRange(context, call, request, caller);
+      serveLargeRange(context, call, request, caller);
       return;
     }
     let outcome: RangeOutcome;
     try {
       outcome = member.range(request, rangeAtOnceBytes);
     } catch (thrown) {
-      if (thrown === answerTooLarge) answerLargeRange(context, call, request, caller);
+      if (thrown === answerTooLarge) serveLargeRange(context, call, request, caller);
       else failWithThrown(call, thrown);
       return;
     }

@@ -16,7 +16,7 @@ import { failWith, failWithThrown } from '../../../dispatch/status.ts';
 import type { V3Context } from '../context.ts';
 import { varintTag } from '../encoding/protobuf-bytes.ts';
 import { rangeAtOnceBytes, rangeAtOnceKeys, rangeStepKeys, responseChunkBytes } from '../limits.ts';
-import { answersFull } from '../response-memory/response-memory.ts';
+import { responseBufferFull } from '../response-memory/response-memory.ts';
 import { type ReadAttempt, runLargeRead } from './large-read.ts';
 
 type ReadTxnContext = V3Context<'kv' | 'readTxn'>;
@@ -65,7 +65,7 @@ function readAtOnce(
   }
   if (result.responses === undefined) return false;
   if (context.answers.hasRoomFor(result.responses.length)) respondToTxn(context, call, result);
-  else failWith(call, answersFull);
+  else failWith(call, responseBufferFull);
   return true;
 }
 

@@ -25,7 +25,7 @@ import type { StreamAccess } from '../../../dispatch/stream-access.ts';
 import { leaseOwnerOf } from '../activity/leases.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
-import type { CarryStream } from '../open-waits.ts';
+import type { CarryStream } from '../long-running-calls.ts';
 import { CallSink } from '../result-sinks.ts';
 
 type LeaseContext = V3Context<'lease' | 'propose' | 'revision'>;

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { FakeClock } from '@quorate/base/testing';
 import { responseChunkBytes } from '../limits.ts';
 import { ChunkPool } from './chunk-pool.ts';
-import { AnswerMemory } from './response-memory.ts';
+import { ResponseMemory } from './response-memory.ts';
 
 test('chunks are reused, and freed after a period without use', () => {
   const clock = new FakeClock();
-  const answers = new AnswerMemory(0);
+  const answers = new ResponseMemory(0);
   const pool = new ChunkPool(clock, answers);
   const tick = (): boolean => clock.step(Number.POSITIVE_INFINITY);
   const chunks = [pool.take(1), pool.take(2), pool.take(responseChunkBytes)];

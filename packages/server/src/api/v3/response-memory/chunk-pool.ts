@@ -1,17 +1,17 @@
 // A buffer pool for large responses. Allocating megabytes for each would keep the garbage collector busy.
 import { type Clock, clearTimer, type Timer } from '@quorate/base';
 import { responseChunkBytes, spareChunksIntervalMs } from '../limits.ts';
-import type { AnswerMemory } from './response-memory.ts';
+import type { ResponseMemory } from './response-memory.ts';
 
 export class ChunkPool {
   readonly #clock: Clock;
-  readonly #memory: AnswerMemory;
+  readonly #memory: ResponseMemory;
   readonly #free: Buffer[] = [];
   /** The minimum number of free chunks since the last sweep: that many were not needed. */
   #spare = 0;
   #timer: Timer | undefined;
 
-  constructor(clock: Clock, memory: AnswerMemory) {
+  constructor(clock: Clock, memory: ResponseMemory) {
     this.#clock = clock;
     this.#memory = memory;
   }

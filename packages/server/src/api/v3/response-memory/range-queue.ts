@@ -1,10 +1,10 @@
 // The large ranges in progress, in arrival order. They may exceed the memory budget together but fit one at a time. In
 // that case only the first keeps its buffers, and each of the others restarts when it reaches the head.
 import type { Clock } from '@quorate/base';
-import { answerRoomRetryMs } from '../limits.ts';
+import { responseMemoryRetryMs } from '../limits.ts';
 import type { SlicedTask, Slices } from '../sliced-work.ts';
 
-export class RangeLine {
+export class RangeQueue {
   readonly #clock: Clock;
   readonly #slices: Slices;
   /** The value is true while the range waits to reach the head. */
@@ -28,7 +28,7 @@ export class RangeLine {
   /** Suspends a range that lacks memory, and runs it again later. */
   wait(range: SlicedTask): void {
     // The head can only gain memory when clients read their responses, so it polls.
-    if (this.isFirst(range)) this.#clock.setTimer(answerRoomRetryMs, () => this.#slices.run(range));
+    if (this.isFirst(range)) this.#clock.setTimer(responseMemoryRetryMs, () => this.#slices.run(range));
     else this.#ranges.set(range, true);
   }
 

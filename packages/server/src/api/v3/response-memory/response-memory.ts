@@ -5,19 +5,19 @@
 // budget it is dropped with UNAVAILABLE, which tells the client that the outcome is unknown.
 import { EtcdError, GrpcCode } from '@quorate/base';
 import type { UnaryCall } from '@quorate/wire';
-import { countedAnswerBytes, rangeAtOnceBytes, smallRangesShare, writeAnswersShare } from '../limits.ts';
+import { countedResponseBytes, rangeAtOnceBytes, smallRangesShare, writeResponsesShare } from '../limits.ts';
 
-export const answersFull = new EtcdError(
+export const responseBufferFull = new EtcdError(
   GrpcCode.ResourceExhausted,
   'etcdserver: response buffer limit exceeded',
 );
 
-export const answerDropped = new EtcdError(
+export const responseDropped = new EtcdError(
   GrpcCode.Unavailable,
   'etcdserver: the request was applied, but its response was dropped: response buffer limit exceeded',
 );
 
-export class AnswerMemory {
+export class ResponseMemory {
   readonly #maxBytes: number;
   #heldBytes = 0;
 
@@ -65,7 +65,7 @@ export class AnswerMemory {
 
   /** Whether an already encoded read response of this size may be sent. */
   hasRoomFor(bytes: number): boolean {
-    return bytes < countedAnswerBytes || this.#heldBytes + bytes <= this.#maxBytes;
+    return bytes < countedResponseBytes || this.#heldBytes + bytes <= this.#maxBytes;
   }
 
   /**
@@ -75,12 +75,12 @@ export class AnswerMemory {
   reply(call: UnaryCall, message: readonly Uint8Array[]): void {
     let bytes = 0;
     for (let at = 0; at < message.length; at++) bytes += (message[at] as Uint8Array).length;
-    if (bytes < countedAnswerBytes) {
+    if (bytes < countedResponseBytes) {
       call.reply(message);
       return;
     }
-    if (this.#heldBytes + bytes > this.#maxBytes * writeAnswersShare) {
-      call.fail(answerDropped.code, answerDropped.message);
+    if (this.#heldBytes + bytes > this.#maxBytes * writeResponsesShare) {
+      call.fail(responseDropped.code, responseDropped.message);
       return;
     }
     this.take(bytes);

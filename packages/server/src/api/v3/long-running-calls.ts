@@ -10,7 +10,7 @@ export type CarryStream = (stream: ServerStream, request?: Uint8Array) => void;
 
 type End = (carry?: CarryStream) => void;
 
-export class EndlessWaits {
+export class LongRunningCalls {
   readonly #callbacks = new Set<End>();
   #isStopped = false;
 
