@@ -83,7 +83,7 @@ export const SNAPSHOT_STORED_PER_MS = 4096;
 export const SNAPSHOT_KEEP_ALIVE_MS = 5000;
 /** Concurrent snapshots sent by the leader, and concurrent snapshot downloads served. */
 export const MAX_SNAPSHOTS_SENDING = 2;
-export const MAX_SNAPSHOTS_GIVING = 1;
+export const MAX_SNAPSHOT_DOWNLOADS = 1;
 /** Size of one read from the store. */
 export const SNAPSHOT_CHUNK_BYTES = 256 * 1024;
 

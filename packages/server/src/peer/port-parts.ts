@@ -3,7 +3,7 @@ import type { Clock } from '@quorate/base';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { HealingService } from './requests/healing-service.ts';
-import type { SnapshotGiver } from './snapshot/download.ts';
+import type { SnapshotServer } from './snapshot/download.ts';
 import type { SnapshotReceiver } from './snapshot/receiver.ts';
 import type { EtcdTransport } from './transport.ts';
 
@@ -13,7 +13,7 @@ export interface PeerPortParts {
   /** If undefined, incoming snapshots are rejected. */
   readonly snapshots: SnapshotReceiver | undefined;
   /** If undefined, snapshot downloads are rejected. */
-  readonly giver: SnapshotGiver | undefined;
+  readonly snapshotServer: SnapshotServer | undefined;
   /** If undefined, the routes of --self-heal do not exist. */
   readonly healing?: HealingService;
   readonly clock: Clock;

@@ -21,7 +21,7 @@ import { type AskHash, createHashAsker } from '../../peer/requests/hash.ts';
 import { askStanding, respondWithStanding } from '../../peer/requests/healing.ts';
 import type { HealingService } from '../../peer/requests/healing-service.ts';
 import type { SinkEvents, StoreSink } from '../../peer/snapshot/body.ts';
-import { SnapshotGiver } from '../../peer/snapshot/download.ts';
+import { SnapshotServer } from '../../peer/snapshot/download.ts';
 import { fetchSnapshot } from '../../peer/snapshot/fetch.ts';
 import type { SnapshotReceiveCounters } from '../../peer/snapshot/receive-counters.ts';
 import { SnapshotReceiver, type StagedPages } from '../../peer/snapshot/receiver.ts';
@@ -57,7 +57,7 @@ export class PeerNetwork {
   #transport: EtcdTransport | undefined;
   #isOpen = false;
   #remotes: TransportCluster['remotes'] = [];
-  #giver: SnapshotGiver | undefined;
+  #snapshotServer: SnapshotServer | undefined;
   #receiver: PeerReceiver | undefined;
   #stagedIndex: StagedIndex | undefined;
   /** Waits for a store to come. */
@@ -115,7 +115,7 @@ export class PeerNetwork {
       const applied = () => receiver.appliedState();
       return new SnapshotProvider({ backend, v2, clock: this.#clock, applied }).open(takesPages);
     };
-    this.#giver = new SnapshotGiver({ logger: this.#logger, openState });
+    this.#snapshotServer = new SnapshotServer({ logger: this.#logger, openState });
     const transport = new EtcdTransport({
       ...shared,
       snapshots: new SnapshotSender({ ...shared, openState }),
@@ -158,7 +158,7 @@ export class PeerNetwork {
           dropStaged(paths.backendDir);
         },
       }),
-      giver: this.#giver,
+      snapshotServer: this.#snapshotServer,
       clock: this.#clock,
       logger: this.#logger,
     });

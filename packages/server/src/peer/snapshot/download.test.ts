@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { RaftSnapshot } from '@quorate/proto';
 import type { HttpResponse } from '@quorate/wire';
 import { silentLogger } from '../../contracts/logger.ts';
-import { SnapshotGiver } from './download.ts';
+import { SnapshotServer } from './download.ts';
 
 test('a client that disconnects before the state is open frees its download slot', async () => {
   const response = new EventEmitter() as EventEmitter & HttpResponse;
   Object.assign(response, { destroyed: false, setHeader: () => undefined, write: () => false });
   let isClosed = false;
-  const giver = new SnapshotGiver({
+  const snapshotServer = new SnapshotServer({
     logger: silentLogger,
     openState: async () => {
       Object.assign(response, { destroyed: true });
@@ -25,7 +25,7 @@ test('a client that disconnects before the state is open frees its download slot
       return { snapshot: RaftSnapshot.create({}), isPages: false, store };
     },
   });
-  await new Promise<void>((resolve) => assert.ok(giver.give(1n, response, resolve)));
+  await new Promise<void>((resolve) => assert.ok(snapshotServer.serve(1n, response, resolve)));
   assert.ok(isClosed);
-  assert.ok(giver.give(1n, response, () => undefined));
+  assert.ok(snapshotServer.serve(1n, response, () => undefined));
 });

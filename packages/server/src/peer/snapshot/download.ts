@@ -5,26 +5,26 @@ import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
 import type { HttpResponse } from '@quorate/wire';
 import type { Logger } from '../../contracts/logger.ts';
-import { MAX_SNAPSHOTS_GIVING, SNAPSHOT_CHUNK_BYTES, SNAPSHOT_STALL_MS } from '../limits.ts';
+import { MAX_SNAPSHOT_DOWNLOADS, SNAPSHOT_CHUNK_BYTES, SNAPSHOT_STALL_MS } from '../limits.ts';
 import { BBOLT_FORM, snapshotBody } from './body.ts';
 import type { WholeState } from './sender.ts';
 
-export interface SnapshotGiverOptions {
+export interface SnapshotServerOptions {
   readonly logger: Logger;
   readonly openState: (takesPages: boolean) => Promise<WholeState>;
 }
 
-export class SnapshotGiver {
-  readonly #options: SnapshotGiverOptions;
+export class SnapshotServer {
+  readonly #options: SnapshotServerOptions;
   #active = 0;
 
-  constructor(options: SnapshotGiverOptions) {
+  constructor(options: SnapshotServerOptions) {
     this.#options = options;
   }
 
   /** Returns false if too many downloads are active. Otherwise ends the response, or disconnects on failure. */
-  give(to: bigint, response: HttpResponse, disconnect: () => void): boolean {
-    if (this.#active >= MAX_SNAPSHOTS_GIVING) return false;
+  serve(to: bigint, response: HttpResponse, disconnect: () => void): boolean {
+    if (this.#active >= MAX_SNAPSHOT_DOWNLOADS) return false;
     this.#active++;
     this.#stream(to, response, disconnect).then(
       () => {

@@ -48,12 +48,12 @@ export function serveSnapshot(parts: PeerPortParts, request: HttpRequest, respon
 /** Sends the current state to a member of the cluster. A quarantined member refuses, because its data is suspect. */
 function serveDownload(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
   if (!admit(parts, request, response)) return;
-  const { giver, member } = parts;
+  const { snapshotServer, member } = parts;
   const from = parseHex64(headerText(request.headers, 'x-server-from'));
   if (from === undefined || member.membership.member(from) === undefined) {
     fail(response, 403, 'error sender not found');
   } else if (member.isQuarantined()) fail(response, 503, errors.corrupt.message);
-  else if (giver?.give(from, response, () => disconnect(request, response)) !== true) {
+  else if (snapshotServer?.serve(from, response, () => disconnect(request, response)) !== true) {
     fail(response, 503, 'this member cannot provide a snapshot now');
   }
 }
