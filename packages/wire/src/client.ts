@@ -8,7 +8,7 @@ import { ClientCall } from './client/client-call.ts';
 import { ClientConnection } from './client/client-connection.ts';
 import { DeadlineWheel } from './grpc/deadline-wheel.ts';
 import { encodeMetadata } from './grpc/metadata.ts';
-import { SocketStall } from './h2/stall-watch.ts';
+import { SocketStallTimer } from './h2/stall-timer.ts';
 import { DEFAULT_CLIENT_LIMITS, resolveLimits, SWEEP_INTERVAL_MS, type WireLimits } from './limits.ts';
 import { setTcpKeepalive } from './tcp-keepalive.ts';
 import {
@@ -249,7 +249,7 @@ class Channel implements GrpcChannel {
 
   #armSweep({ keepaliveIntervalMs, keepaliveTimeoutMs, writeStallTimeoutMs }: WireLimits): void {
     const every = Math.max(10, Math.min(SWEEP_INTERVAL_MS, keepaliveIntervalMs / 4, keepaliveTimeoutMs / 4));
-    const stall = new SocketStall(this.#socket);
+    const stall = new SocketStallTimer(this.#socket);
     const next = (): void => {
       this.#sweepTimer = this.#clock.setTimer(every, () => {
         const nowMs = this.#clock.nowMs();

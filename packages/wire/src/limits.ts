@@ -214,5 +214,5 @@ export const PROBE_CONNECTION_MS = 10_000;
 export const QUIET_PING_MS = 20_000;
 
 /** A client that is to stay away waits this long for its handshake, and then has a moment to send the calls that it has queued. */
-export const RETURN_DELAY_MS = 2000;
-export const RETURN_WINDOW_MS = 100;
+export const RECONNECT_DELAY_MS = 2000;
+export const RECONNECT_WINDOW_MS = 100;

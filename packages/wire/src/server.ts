@@ -70,13 +70,13 @@ class Server implements WireServer {
     const upgrade: UpgradeHandler | undefined =
       offer &&
       ((request, socket, head) =>
-        !context.probeRoom.refuses(request.socket, '') && offer(request, socket, head));
+        !context.probeReserve.refuses(request.socket, '') && offer(request, socket, head));
     const nodeHttp = new NodeHttp({ limits, http, requestMemory, upgrade, reportError });
     this.#nodeHttp = nodeHttp;
     this.#sockets = new AcceptedSockets({
       limits,
       clock,
-      probeRoom: context.probeRoom,
+      probeReserve: context.probeReserve,
       onAccepted: () => {
         context.counters.connectionsAccepted++;
         this.#sweepTimer ??= this.#armSweep();
@@ -171,7 +171,7 @@ class Server implements WireServer {
         this.#context.limits.maxConnections,
         this.#context.limits.maxConnectionsOfAll,
       ),
-      probeConnections: this.#context.probeRoom.size,
+      probeConnections: this.#context.probeReserve.size,
       connectionsRefused,
       callsStarted,
       grpcBytesReceived,

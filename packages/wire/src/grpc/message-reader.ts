@@ -4,7 +4,7 @@
 
 import { gunzipSync } from 'node:zlib';
 import { GrpcCode } from '@quorate/base';
-import { HeldContent } from '../h2/held-content.ts';
+import { BodyBuffer } from '../h2/body-buffer.ts';
 import { isFragmented } from '../limits.ts';
 
 const PREFIX_BYTES = 5;
@@ -52,7 +52,7 @@ export class MessageReader {
   #contentBytes = 0;
   #contentPieces = 0;
   // Content that arrived while paused.
-  readonly #held = new HeldContent();
+  readonly #held = new BodyBuffer();
   #paused = false;
   /** Waits to be inflated; nothing behind it is read meanwhile. */
   #compressed: Buffer | undefined;

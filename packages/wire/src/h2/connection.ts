@@ -16,7 +16,7 @@ import { ReceiveWindow } from './receive-window.ts';
 import { Sender } from './sender.ts';
 import { Settings } from './settings.ts';
 import type { SharedBudget } from './shared-budget.ts';
-import { StallWatch } from './stall-watch.ts';
+import { StallTimer } from './stall-timer.ts';
 import { Streams, type StreamsOwner } from './streams.ts';
 
 const KEEPALIVE_PING = Buffer.from('qr-alive', 'latin1');
@@ -37,7 +37,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
   protected readonly floods: FloodGuard;
   readonly #headerBlocks: HeaderBlocks;
   readonly #reader: FrameReader;
-  readonly #unfinished = new StallWatch();
+  readonly #unfinished = new StallTimer();
   /** Set by every read, and cleared by `keepalive`. */
   #heard = true;
   #lastHeardMs = 0;

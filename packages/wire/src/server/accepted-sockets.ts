@@ -3,10 +3,10 @@
 
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
-import { SocketStall } from '../h2/stall-watch.ts';
+import { SocketStallTimer } from '../h2/stall-timer.ts';
 import type { WireLimits } from '../limits.ts';
 import { setTcpKeepalive } from '../tcp-keepalive.ts';
-import type { ProbeRoom } from './probe-room.ts';
+import type { ProbeReserve } from './probe-reserve.ts';
 
 /** Accepted by all servers of this process. */
 let connectionsOfAll = 0;
@@ -14,7 +14,7 @@ let connectionsOfAll = 0;
 export interface AcceptedSocketsOptions {
   readonly limits: WireLimits;
   readonly clock: Clock;
-  readonly probeRoom: ProbeRoom;
+  readonly probeReserve: ProbeReserve;
   readonly onAccepted: () => void;
   /** The last open one closed. */
   readonly onAllClosed: () => void;
@@ -22,7 +22,7 @@ export interface AcceptedSocketsOptions {
 
 export class AcceptedSockets {
   readonly #options: AcceptedSocketsOptions;
-  readonly #open = new Map<Socket, SocketStall>();
+  readonly #open = new Map<Socket, SocketStallTimer>();
   /** Those whose protocol is not known yet, and since when. */
   readonly #unknown = new Map<Socket, number>();
   #closing = false;
@@ -37,16 +37,16 @@ export class AcceptedSockets {
 
   /** Counts a socket until it closes; false if it was refused. */
   accept(socket: Socket): boolean {
-    const { limits, probeRoom, onAccepted, onAllClosed } = this.#options;
+    const { limits, probeReserve, onAccepted, onAllClosed } = this.#options;
     const isFull =
-      this.#open.size - probeRoom.size >= limits.maxConnections ||
-      connectionsOfAll - probeRoom.size >= limits.maxConnectionsOfAll;
-    if (this.#closing || (isFull && !probeRoom.admit(socket))) {
+      this.#open.size - probeReserve.size >= limits.maxConnections ||
+      connectionsOfAll - probeReserve.size >= limits.maxConnectionsOfAll;
+    if (this.#closing || (isFull && !probeReserve.admit(socket))) {
       socket.destroy();
       return false;
     }
     setTcpKeepalive(socket);
-    this.#open.set(socket, new SocketStall(socket));
+    this.#open.set(socket, new SocketStallTimer(socket));
     connectionsOfAll++;
     onAccepted();
     socket.once('close', () => {
@@ -80,7 +80,7 @@ export class AcceptedSockets {
 
   sweep(nowMs: number): void {
     const { handshakeTimeoutMs, writeStallTimeoutMs } = this.#options.limits;
-    this.#options.probeRoom.sweep(nowMs);
+    this.#options.probeReserve.sweep(nowMs);
     for (const [socket, sinceMs] of this.#unknown) {
       if (nowMs - sinceMs > handshakeTimeoutMs) socket.destroy();
     }

@@ -7,7 +7,7 @@ import { Http1Connection, type Http1Owner } from '../http1/http1-connection.ts';
 import type { WireLimits } from '../limits.ts';
 import type { HttpHandler, RequestMemory } from '../types.ts';
 import type { ReportError, Served, ServerContext } from './context.ts';
-import { DelayedReturns } from './delayed-returns.ts';
+import { DelayedReconnects } from './delayed-reconnects.ts';
 import type { NodeHttp } from './node-http.ts';
 import { ServerConnection, type ServerConnectionOwner } from './server-connection.ts';
 
@@ -27,14 +27,14 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
   readonly requestMemory: RequestMemory;
   closing = false;
   readonly #options: ConnectionsOptions;
-  readonly #returns: DelayedReturns;
+  readonly #reconnects: DelayedReconnects;
   readonly #http2 = new Set<ServerConnection>();
   readonly #http1 = new Set<Http1Connection>();
 
   constructor(options: ConnectionsOptions) {
     const { context } = options;
     this.#options = options;
-    this.#returns = new DelayedReturns(context.clock);
+    this.#reconnects = new DelayedReconnects(context.clock);
     this.context = context;
     this.http = context.http;
     this.limits = context.limits;
@@ -43,11 +43,11 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
   }
 
   startHttp2(socket: Socket, served: Served, first: Buffer | undefined): void {
-    this.#returns.accept(socket, first, (received) => this.#startHttp2(socket, served, received));
+    this.#reconnects.accept(socket, first, (received) => this.#startHttp2(socket, served, received));
   }
 
   delayReturn(connection: ServerConnection, isWanted: () => boolean): void {
-    this.#returns.add(connection, () => !this.closing && isWanted());
+    this.#reconnects.add(connection, () => !this.closing && isWanted());
   }
 
   #startHttp2(socket: Socket, served: Served, first: Buffer | undefined): ServerConnection {
@@ -55,8 +55,8 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
     this.#http2.add(connection);
     let failure = new Error('connection closed by peer');
     if (first === undefined)
-      socket.once('data', (chunk: Buffer) => this.#returns.identify(connection, chunk));
-    else this.#returns.identify(connection, first);
+      socket.once('data', (chunk: Buffer) => this.#reconnects.identify(connection, chunk));
+    else this.#reconnects.identify(connection, first);
     socket.on('data', (chunk: Buffer) => connection.receive(chunk));
     socket.on('error', (error) => {
       failure = error;
@@ -95,7 +95,7 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
   }
 
   sweep(nowMs: number): void {
-    this.#returns.sweep();
+    this.#reconnects.sweep();
     for (const connection of [...this.#http2]) connection.sweep(nowMs);
     for (const connection of [...this.#http1]) connection.sweep(nowMs);
     this.#options.nodeHttp.sweep();

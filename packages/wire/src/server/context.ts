@@ -6,7 +6,7 @@ import { GrpcRouter } from '../grpc/router.ts';
 import { SharedBudget } from '../h2/shared-budget.ts';
 import { DEFAULT_LIMITS, resolveLimits, type WireLimits } from '../limits.ts';
 import type { HttpHandler, RequestMemory } from '../types.ts';
-import { type ProbeOptions, ProbeRoom } from './probe-room.ts';
+import { type ProbeOptions, ProbeReserve } from './probe-reserve.ts';
 import { HttpRequestMemory } from './request-memory.ts';
 
 export interface Counters {
@@ -43,7 +43,7 @@ export interface ServerContext {
   readonly clock: Clock;
   readonly wheel: DeadlineWheel;
   readonly counters: Counters;
-  readonly probeRoom: ProbeRoom;
+  readonly probeReserve: ProbeReserve;
 }
 
 /** Which protocols a listener serves. */
@@ -79,7 +79,7 @@ export function createContext(options: ContextOptions): ServerContext {
     bytesReceived: 0,
     bytesSent: 0,
   };
-  const probeRoom = new ProbeRoom(options.probes, clock, () => {
+  const probeReserve = new ProbeReserve(options.probes, clock, () => {
     counters.connectionsRefused++;
     options.onConnectionRefused?.();
   });
@@ -87,7 +87,7 @@ export function createContext(options: ContextOptions): ServerContext {
     router: options.grpc ?? new GrpcRouter(),
     http: (request, response) => {
       request.memory = requestMemory;
-      if (probeRoom.refuses(request.socket, request.url ?? '')) tooManyConnections(request, response);
+      if (probeReserve.refuses(request.socket, request.url ?? '')) tooManyConnections(request, response);
       else http(request, response);
     },
     limits,
@@ -97,6 +97,6 @@ export function createContext(options: ContextOptions): ServerContext {
     clock,
     wheel: new DeadlineWheel(clock),
     counters,
-    probeRoom,
+    probeReserve,
   };
 }

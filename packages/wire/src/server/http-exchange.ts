@@ -3,9 +3,9 @@
 
 import { Readable, Writable } from 'node:stream';
 import type { Timer } from '@quorate/base';
+import { BodyBuffer } from '../h2/body-buffer.ts';
 import { ErrorCode } from '../h2/frame.ts';
 import type { RequestHead } from '../h2/heads.ts';
-import { HeldContent } from '../h2/held-content.ts';
 import { Prefix } from '../h2/message-queue.ts';
 import { Http2Stream } from '../h2/stream.ts';
 import { Indexing } from '../hpack/encoder.ts';
@@ -201,7 +201,7 @@ class Http2Request extends Readable implements HttpRequest {
   readonly socket: PeerInfo;
   memory: HttpRequest['memory'] = undefined;
   readonly #exchange: HttpExchange;
-  readonly #unread = new HeldContent();
+  readonly #unread = new BodyBuffer();
   /** The reader has asked for more than there was. */
   #wanted = false;
   #complete = false;

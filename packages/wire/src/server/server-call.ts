@@ -12,7 +12,7 @@ import type { RequestHead } from '../h2/heads.ts';
 import { messageLength, Prefix } from '../h2/message-queue.ts';
 import { Http2Stream } from '../h2/stream.ts';
 import type { CallMeter, MessageBytes, PeerInfo, Postponed, ServerStream, UnaryCall } from '../types.ts';
-import { compressAnswer } from './compress-answer.ts';
+import { compressResponse } from './compress-response.ts';
 import { pacedWork } from './paced-work.ts';
 import type { ServerConnection } from './server-connection.ts';
 
@@ -203,7 +203,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     context.counters.grpcBytesSent += size;
     this.#route.counters.messagesSent++;
     this.meter?.sent(size);
-    const compressed = this.#gzip ? compressAnswer(message, size) : undefined;
+    const compressed = this.#gzip ? compressResponse(message, size) : undefined;
     if (compressed === undefined) sender.send(this, Prefix.plain, message, false);
     else sender.send(this, Prefix.compressed, compressed, false);
     return true;

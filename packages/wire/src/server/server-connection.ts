@@ -9,7 +9,7 @@ import { writeGoAway, writePing, writeReset } from '../h2/control-frames.ts';
 import { ConnectionError, ErrorCode, MAX_STREAM_ID, PREFACE, Setting } from '../h2/frame.ts';
 import { HeaderCache } from '../h2/header-cache.ts';
 import { checkTrailers, parseRequestHead, type RequestHead } from '../h2/heads.ts';
-import { StallWatch } from '../h2/stall-watch.ts';
+import { StallTimer } from '../h2/stall-timer.ts';
 import type { HeaderField } from '../hpack/header-field.ts';
 import {
   DRAIN_PING_TIMEOUT_MS,
@@ -21,7 +21,7 @@ import {
 } from '../limits.ts';
 import type { PeerInfo } from '../types.ts';
 import type { Served, ServerContext } from './context.ts';
-import { HeldRequests } from './held-requests.ts';
+import { DeferredRequests } from './deferred-requests.ts';
 import { HttpExchange } from './http-exchange.ts';
 import { PingAcks } from './ping-acks.ts';
 import { ResponseHeads } from './response-heads.ts';
@@ -50,7 +50,7 @@ export interface ServerConnectionOwner {
 export class ServerConnection extends Http2Connection {
   readonly context: ServerContext;
   readonly peer: PeerInfo;
-  readonly held: HeldRequests;
+  readonly held: DeferredRequests;
   readonly responses: ResponseHeads;
   readonly #owner: ServerConnectionOwner;
   readonly #serve: Served;
@@ -70,7 +70,7 @@ export class ServerConnection extends Http2Connection {
   #drainStartedMs = 0;
   #peerLeaving = false;
   #readingPaused = false;
-  readonly #answerStall = new StallWatch();
+  readonly #answerStall = new StallTimer();
 
   constructor(socket: Socket, owner: ServerConnectionOwner, serve: Served) {
     super(socket, owner.context.limits, owner.context.clock, owner.context.budget);
@@ -81,7 +81,7 @@ export class ServerConnection extends Http2Connection {
     this.#quietSinceMs = this.#startedMs;
     this.peer = peerInfo(socket);
     this.responses = new ResponseHeads(this.encoder, this.sender);
-    this.held = new HeldRequests(this.sender, this.limits, owner.context.answerBudget);
+    this.held = new DeferredRequests(this.sender, this.limits, owner.context.answerBudget);
     this.sender.onBacklog = (bytes) => this.#onBacklog(bytes);
     const { limits } = this;
     this.announce([
@@ -192,7 +192,7 @@ export class ServerConnection extends Http2Connection {
     switch (head.disposition) {
       case Disposition.grpc: {
         const { context } = this;
-        if (context.probeRoom.refuses(this.peer, head.path)) {
+        if (context.probeReserve.refuses(this.peer, head.path)) {
           this.streams.fail(id, ErrorCode.refusedStream, 'too many client connections');
           this.drain();
           return;

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 
-export class StallWatch {
+export class StallTimer {
   #sinceMs = -1;
   #progress = 0;
 
@@ -36,9 +36,9 @@ interface Handle {
  * The same for the kernel's side of a socket, whatever protocol is above it. Only the socket's handle tells: the socket counts
  * a large write when it is complete, and nothing of what goes through a TLS socket on top of it.
  */
-export class SocketStall {
+export class SocketStallTimer {
   readonly #socket: Socket;
-  readonly #watch = new StallWatch();
+  readonly #watch = new StallTimer();
 
   constructor(socket: Socket) {
     this.#socket = socket;

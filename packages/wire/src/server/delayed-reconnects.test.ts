@@ -4,7 +4,7 @@ import { connect } from 'node:http2';
 import { test } from 'node:test';
 import { FakeClock, until } from '@quorate/base/testing';
 import { GrpcRouter } from '../grpc/router.ts';
-import { RETURN_DELAY_MS, RETURN_WINDOW_MS } from '../limits.ts';
+import { RECONNECT_DELAY_MS, RECONNECT_WINDOW_MS } from '../limits.ts';
 import { createServer } from '../server.ts';
 
 test('a drained client waits for its next handshake, but not for ever, and other libraries do not', async (t) => {
@@ -25,7 +25,7 @@ test('a drained client waits for its next handshake, but not for ever, and other
   const timeUntil = async ({ seen }: ReturnType<typeof dial>, event: string): Promise<number> => {
     const startMs = clock.nowMs();
     await until(() => {
-      clock.advance(RETURN_WINDOW_MS);
+      clock.advance(RECONNECT_WINDOW_MS);
       return seen.has(event);
     });
     return clock.nowMs() - startMs;
@@ -40,7 +40,7 @@ test('a drained client waits for its next handshake, but not for ever, and other
 
   const second = dial(100_000);
   await once(dial(200_000).session, 'remoteSettings');
-  assert.ok((await timeUntil(second, 'remoteSettings')) >= RETURN_DELAY_MS);
+  assert.ok((await timeUntil(second, 'remoteSettings')) >= RECONNECT_DELAY_MS);
   await timeUntil(second, 'goaway');
 
   isSick = false;

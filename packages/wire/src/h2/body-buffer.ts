@@ -4,7 +4,7 @@
 /** Largest buffer that small pieces are gathered in. */
 const GATHERED_BYTES = 16_384;
 
-export class HeldContent {
+export class BodyBuffer {
   /** How much there is. */
   bytes = 0;
   #chunks: Buffer[] = [];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { HeldContent } from './held-content.ts';
+import { BodyBuffer } from './body-buffer.ts';
 
 test('content comes out as it went in, whatever the pieces', () => {
   const step = fc.oneof(
@@ -12,7 +12,7 @@ test('content comes out as it went in, whatever the pieces', () => {
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
-      const content = new HeldContent();
+      const content = new BodyBuffer();
       let expected = Buffer.alloc(0);
       for (const what of steps) {
         if (typeof what !== 'string') {
@@ -36,7 +36,7 @@ test('content comes out as it went in, whatever the pieces', () => {
 });
 
 test('single bytes are kept together', () => {
-  const content = new HeldContent();
+  const content = new BodyBuffer();
   for (let i = 0; i < 100_000; i++) content.push(Buffer.from([i]), 0, 1);
   let chunks = 0;
   while (content.shift() !== undefined) chunks++;

@@ -10,7 +10,7 @@ import type { MessageBytes } from '../types.ts';
 let leftBytes = GZIP_MAX_BYTES;
 
 /** A message for clients that take gzip, or undefined if it is to go as it is. */
-export function compressAnswer(message: MessageBytes, size: number): Uint8Array | undefined {
+export function compressResponse(message: MessageBytes, size: number): Uint8Array | undefined {
   if (size < GZIP_MIN_BYTES || size > leftBytes) return undefined;
   if (leftBytes === GZIP_MAX_BYTES) {
     setImmediate(() => {

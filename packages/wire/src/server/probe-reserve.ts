@@ -17,19 +17,19 @@ interface Remote {
   readonly remotePort?: number | undefined;
 }
 
-interface Guest {
+interface ProbeConnection {
   readonly socket: Socket;
   readonly sinceMs: number;
   /** It has been served a probe, or has been counted as refused. */
   isSettled: boolean;
 }
 
-export class ProbeRoom {
+export class ProbeReserve {
   readonly #options: ProbeOptions | undefined;
   readonly #clock: Clock;
   readonly #onRefused: () => void;
   /** Oldest first, by remote address: with TLS, a request does not know the socket that was accepted. */
-  readonly #guests = new Map<string, Guest>();
+  readonly #connections = new Map<string, ProbeConnection>();
 
   constructor(options: ProbeOptions | undefined, clock: Clock, onRefused: () => void) {
     this.#options = options;
@@ -38,7 +38,7 @@ export class ProbeRoom {
   }
 
   get size(): number {
-    return this.#guests.size;
+    return this.#connections.size;
   }
 
   /** Takes a connection beyond the limit, if necessary in place of the oldest. False if it is refused. */
@@ -48,32 +48,35 @@ export class ProbeRoom {
       this.#onRefused();
       return false;
     }
-    const [oldest] = this.#guests;
-    if (oldest !== undefined && this.#guests.size >= capacity) this.#evict(...oldest);
+    const [oldest] = this.#connections;
+    if (oldest !== undefined && this.#connections.size >= capacity) this.#evict(...oldest);
     const key = keyOf(socket);
-    this.#guests.set(key, { socket, sinceMs: this.#clock.nowMs(), isSettled: false });
-    socket.once('close', () => this.#guests.get(key)?.socket === socket && this.#guests.delete(key));
+    this.#connections.set(key, { socket, sinceMs: this.#clock.nowMs(), isSettled: false });
+    socket.once(
+      'close',
+      () => this.#connections.get(key)?.socket === socket && this.#connections.delete(key),
+    );
     return true;
   }
 
   /** Whether a request must be refused, and its connection closed. */
   refuses(remote: Remote, target: string): boolean {
-    const guest = this.#guests.size === 0 ? undefined : this.#guests.get(keyOf(remote));
-    if (guest === undefined) return false;
+    const connection = this.#connections.size === 0 ? undefined : this.#connections.get(keyOf(remote));
+    if (connection === undefined) return false;
     const isProbe = this.#options?.isProbe(target.split('?', 1)[0] as string) === true;
-    if (!isProbe && !guest.isSettled) this.#onRefused();
-    guest.isSettled = true;
+    if (!isProbe && !connection.isSettled) this.#onRefused();
+    connection.isSettled = true;
     return !isProbe;
   }
 
   sweep(nowMs: number): void {
-    for (const [key, guest] of this.#guests)
-      if (nowMs - guest.sinceMs > PROBE_CONNECTION_MS) this.#evict(key, guest);
+    for (const [key, connection] of this.#connections)
+      if (nowMs - connection.sinceMs > PROBE_CONNECTION_MS) this.#evict(key, connection);
   }
 
-  #evict(key: string, { socket, isSettled }: Guest): void {
+  #evict(key: string, { socket, isSettled }: ProbeConnection): void {
     if (!isSettled) this.#onRefused();
-    this.#guests.delete(key);
+    this.#connections.delete(key);
     socket.destroy();
   }
 }

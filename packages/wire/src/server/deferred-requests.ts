@@ -6,21 +6,21 @@ import type { Sender } from '../h2/sender.ts';
 import type { SharedBudget } from '../h2/shared-budget.ts';
 import type { Postponed } from '../types.ts';
 
-interface HeldRequestsLimits {
+interface DeferredRequestsLimits {
   readonly maxUntakenAnswerBytes: number;
   readonly streamHighWaterBytes: number;
 }
 
-export class HeldRequests {
+export class DeferredRequests {
   readonly #sender: Sender;
-  readonly #limits: HeldRequestsLimits;
+  readonly #limits: DeferredRequestsLimits;
   readonly #budget: SharedBudget;
   /** Oldest first. */
   readonly #held = new Set<Postponed>();
   #scheduled = false;
 
   /** @param budget for the answers of all connections */
-  constructor(sender: Sender, limits: HeldRequestsLimits, budget: SharedBudget) {
+  constructor(sender: Sender, limits: DeferredRequestsLimits, budget: SharedBudget) {
     this.#sender = sender;
     this.#limits = limits;
     this.#budget = budget;

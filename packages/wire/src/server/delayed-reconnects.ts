@@ -4,7 +4,7 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
 import { PREFACE } from '../h2/frame.ts';
-import { RETURN_DELAY_MS, RETURN_WINDOW_MS } from '../limits.ts';
+import { RECONNECT_DELAY_MS, RECONNECT_WINDOW_MS } from '../limits.ts';
 import type { ServerConnection } from './server-connection.ts';
 
 const FRAME_HEADER_BYTES = 9;
@@ -22,7 +22,7 @@ function settingsIn(first: Buffer): string {
     : first.toString('latin1', PREFACE.length, end);
 }
 
-export class DelayedReturns {
+export class DelayedReconnects {
   readonly #clock: Clock;
   readonly #settings = new WeakMap<ServerConnection, string>();
   /** The client that was drained last at each address. */
@@ -52,7 +52,7 @@ export class DelayedReturns {
       start(first);
       return;
     }
-    const dueMs = this.#clock.nowMs() + RETURN_DELAY_MS;
+    const dueMs = this.#clock.nowMs() + RECONNECT_DELAY_MS;
     let received: Buffer | undefined;
     const destroy = (): void => void socket.destroy();
     const release = (): ServerConnection => {
@@ -68,13 +68,13 @@ export class DelayedReturns {
     const poll = (): void => {
       if (socket.destroyed) return;
       if (!client.isWanted()) release();
-      else if (this.#clock.nowMs() < dueMs) timer = this.#clock.setTimer(RETURN_WINDOW_MS, poll);
+      else if (this.#clock.nowMs() < dueMs) timer = this.#clock.setTimer(RECONNECT_WINDOW_MS, poll);
       else {
         const connection = release();
-        this.#clock.setTimer(RETURN_WINDOW_MS, () => client.isWanted() && connection.drain());
+        this.#clock.setTimer(RECONNECT_WINDOW_MS, () => client.isWanted() && connection.drain());
       }
     };
-    let timer = this.#clock.setTimer(RETURN_WINDOW_MS, poll);
+    let timer = this.#clock.setTimer(RECONNECT_WINDOW_MS, poll);
     socket.on('error', destroy).on('end', destroy);
     if (first === undefined) socket.once('data', read);
     else read(first);
