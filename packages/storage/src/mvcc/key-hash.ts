@@ -1,8 +1,8 @@
 // Key → slot for point lookups: open addressing in small tables, chosen by the upper bits of the hash, so that growing
 // one of them is short work and nothing ever rehashes the whole.
 import { compareBytes } from '@quorate/base';
+import { allocateIndexMemory } from './index-memory.ts';
 import type { KeySlab, SearchKey } from './key-slab.ts';
-import { lastingMemory } from './lasting-memory.ts';
 import { none, type SlotTable } from './slot-table.ts';
 
 const SHARD_BITS = 10;
@@ -171,7 +171,7 @@ export class KeyHash {
 }
 
 function newTable(entries: number): Int32Array {
-  return new Int32Array(lastingMemory(entries * 2 * Int32Array.BYTES_PER_ELEMENT)).fill(none);
+  return new Int32Array(allocateIndexMemory(entries * 2 * Int32Array.BYTES_PER_ELEMENT)).fill(none);
 }
 
 /** Serves for all that have no entry yet: it has room for one, and is too full with it. */

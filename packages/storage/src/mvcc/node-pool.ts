@@ -1,5 +1,5 @@
 // Nodes of one size in pages of plain memory, given out and taken back by number.
-import { lastingMemory } from './lasting-memory.ts';
+import { allocateIndexMemory } from './index-memory.ts';
 
 const PAGE_BITS = 9;
 const PAGE_NODES = 1 << PAGE_BITS;
@@ -33,7 +33,9 @@ export class NodePool {
     if (free !== undefined) return free;
     const node = this.used++;
     if ((node & PAGE_MASK) === 0)
-      this.pages.push(new Int32Array(lastingMemory(PAGE_NODES * this.ints * Int32Array.BYTES_PER_ELEMENT)));
+      this.pages.push(
+        new Int32Array(allocateIndexMemory(PAGE_NODES * this.ints * Int32Array.BYTES_PER_ELEMENT)),
+      );
     return node;
   }
 
