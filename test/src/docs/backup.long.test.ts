@@ -1,14 +1,14 @@
-// Runs the commands of docs/BACKUP.md in one shell, on free ports, and compares what they print.
+// Runs the commands of each backup guide in a shell of its own, on free ports, and compares what they print.
 import assert from 'node:assert/strict';
 import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { GO_ETCD, hasGoEtcd } from '../harness/cluster.ts';
 import { freePort, projectRoot, temporaryDirectory } from '../harness/process.ts';
 import { consoleExamples } from './console-blocks.ts';
 import { quote, Shell } from './shell.ts';
 
-/** Where the page says that it runs. */
+/** Where the pages say that they run. */
 const SHOWN_DIRECTORY = '/srv/quorate';
 
 const SET_UP = `export PATH=${quote(`${join(projectRoot, 'bin')}:${dirname(process.execPath)}`)}:$PATH
@@ -27,29 +27,43 @@ const SET_UP = `export PATH=${quote(`${join(projectRoot, 'bin')}:${dirname(proce
   }
   solo() { etcd --name solo --archive-url $archive 2>>members.log & healthy; }`;
 
-/** What the page leaves out or says in words, by the start of the command that follows it, in the page's order. */
-const BEFORE: readonly (readonly [command: string, steps: string])[] = [
-  ['etcdctl put /app/color', 'cluster; archived 1'],
-  ['etcdctl del --prefix', 'archived 3'],
-  ['etcdctl undo', 'archived 5'],
-  ['before=', 'archived 6'],
-  ['etcdctl undo', 'archived 8'],
-  ['etcdutl archive restore', 'archived 9; kill -9 $(jobs -p); wait; rm -r m?.etcd'],
-  ['etcdctl get', 'cluster'],
-  [
-    'etcdutl archive restore',
-    // From here on, a member without flags uses the test's ports in place of the default ones.
-    `archived 1000000009; kill $(jobs -p); wait
-    export ETCD_{LISTEN,ADVERTISE}_CLIENT_URLS=http://127.0.0.1:2379 ETCD_LISTEN_PEER_URLS=http://127.0.0.1:2380`,
+/** Makes a member without flags use the test's ports in place of the default ones. */
+const USE_TEST_PORTS =
+  'export ETCD_{LISTEN,ADVERTISE}_CLIENT_URLS=http://127.0.0.1:2379 ETCD_LISTEN_PEER_URLS=http://127.0.0.1:2380';
+
+/** What a page leaves out or says in words, by the start of the command that follows it, in the page's order. */
+type Omitted = readonly (readonly [command: string, steps: string])[];
+
+const PAGES: Record<string, Omitted> = {
+  'BACKUP.md': [
+    ['etcd --data-dir live', USE_TEST_PORTS],
+    ['etcdutl snapshot status backups/', 'until ls backups/*.db; do sleep 0.1; done'],
   ],
-  [
-    'etcdutl archive restore',
-    `kill $(jobs -p); wait; archive=file://$PWD/other-archive
-    solo; archived 1; etcdctl put /app/color red; archived 2; kill -9 $!; wait; rm -r solo.etcd
-    solo; archived 1; kill $!; wait`,
+  'UNDO.md': [
+    ['etcdctl put /app/color', 'cluster; archived 1'],
+    ['etcdctl del --prefix', 'archived 3'],
+    ['etcdctl undo', 'archived 5'],
+    ['before=', 'archived 6'],
+    ['etcdctl undo', 'archived 8'],
   ],
-  ['etcdutl snapshot status backups/', 'until ls backups/*.db; do sleep 0.1; done'],
-];
+  'RESTORE.md': [
+    ['etcdctl put /app/color', 'cluster; archived 1'],
+    ['etcdutl archive restore', 'archived 3; kill -9 $(jobs -p); wait; rm -r m?.etcd'],
+    ['etcdctl get', 'cluster'],
+    ['etcdutl archive restore', `archived 1000000003; kill $(jobs -p); wait; ${USE_TEST_PORTS}`],
+    [
+      'etcdutl archive restore',
+      `kill $(jobs -p); wait; archive=file://$PWD/other-archive
+      solo; archived 1; etcdctl put /app/color red; archived 2; kill -9 $!; wait; rm -r solo.etcd
+      solo; archived 1; kill $!; wait`,
+    ],
+    [
+      'etcdutl snapshot restore backup.db',
+      `etcd --data-dir live 2>etcd.log & healthy
+      etcdctl put planet mars; etcdctl set /moon luna; etcdctl snapshot save backup.db; kill $!; wait`,
+    ],
+  ],
+};
 
 /** The archive's commands print times, log positions and random IDs. */
 function comparable(text: string): string {
@@ -61,8 +75,8 @@ function comparable(text: string): string {
     .trim();
 }
 
-test('the commands of BACKUP.md print what it shows', { timeout: 180_000 }, async (t) => {
-  const examples = consoleExamples(readFileSync(join(projectRoot, 'docs', 'BACKUP.md'), 'utf8'));
+async function checkPage(t: TestContext, page: string, omitted: Omitted): Promise<void> {
+  const examples = consoleExamples(readFileSync(join(projectRoot, 'docs', page), 'utf8'));
   const directory = temporaryDirectory();
   const replacements: [shown: string, real: string][] = [[SHOWN_DIRECTORY, realpathSync(directory.path)]];
   for (const port of [2379, 2380, 12380, 22379, 22380, 32379, 32380])
@@ -81,7 +95,7 @@ test('the commands of BACKUP.md print what it shows', { timeout: 180_000 }, asyn
     );
 
   await run(SET_UP);
-  const pending = [...BEFORE];
+  const pending = [...omitted];
   for (const { command, output } of examples) {
     const [next] = pending;
     if (next !== undefined && command.startsWith(next[0])) {
@@ -96,4 +110,9 @@ test('the commands of BACKUP.md print what it shows', { timeout: 180_000 }, asyn
     if (command.endsWith('&')) await run('healthy');
   }
   assert.deepEqual(pending, []);
-});
+}
+
+for (const [page, omitted] of Object.entries(PAGES))
+  test(`the commands of ${page} print what it shows`, { timeout: 180_000 }, (t) =>
+    checkPage(t, page, omitted),
+  );
