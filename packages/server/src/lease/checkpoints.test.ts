@@ -113,7 +113,7 @@ test('a checkpoint that could not be written sends its renewals back', () => {
   assert.equal(checkpoints.length, 2);
 });
 
-test('the end of a reset of an earlier reign is not taken for that of the newest one', () => {
+test('the end of a reset of an earlier epoch is not taken for that of the newest one', () => {
   const { lessor, checkpoints, applyCheckpoint } = setUp({ checkpoints: 'made' });
   lessor.grant(1n, 1000);
   lessor.checkpoint(1n, 700, true);
@@ -129,7 +129,7 @@ test('the end of a reset of an earlier reign is not taken for that of the newest
   assert.equal(second.text, 'renewed 1000');
 });
 
-test('remaining times of an earlier reign are not given to the log', () => {
+test('remaining times of an earlier epoch are not given to the log', () => {
   const { lessor, clock, checkpoints } = setUp({ checkpoints: 'made' });
   lessor.promote(0);
   lessor.grant(1n, 1000);

@@ -20,15 +20,15 @@ export class Lease {
   readonly ttlSeconds: number;
   /** Last remaining time written to the log, seconds; 0: none, the full TTL counts. */
   remainingTtlSeconds = 0;
-  /** The reign for which what follows holds, up to `reset`: the lessor brings it up to date when it looks at the lease. */
-  reign = 0;
+  /** The epoch for which what follows holds, up to `reset`: the lessor brings it up to date when it looks at the lease. */
+  epoch = 0;
   /** Monotonic deadline on the primary, Infinity elsewhere. */
   expiryMs = Number.POSITIVE_INFINITY;
   /** For when the lease is in the expiry heap; Infinity: it is not. An entry for another time is out of date. */
   queuedMs = Number.POSITIVE_INFINITY;
   /** Whether the lease has its entry in the checkpoint heap (it has at most one). */
   inCheckpointHeap = false;
-  /** For a lease from before this reign: whether it was renewed since. Undefined once it is treated like any other. */
+  /** For a lease from before this epoch: whether it was renewed since. Undefined once it is treated like any other. */
   inherited: 'idle' | 'renewed' | undefined = undefined;
   /** A shorter remaining time was given to the log and may still be applied: on the primary, until a reset has been. */
   shortening = false;

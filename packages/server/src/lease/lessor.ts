@@ -67,19 +67,19 @@ export class Lessor {
   readonly #awaited = new Set<Lease>();
   #primary = false;
   /** Counts promotions and demotions: each changes all leases, which are too many to be gone through at once. */
-  #reign = 0;
-  /** When this reign began, with the extension. */
-  #begunMs = 0;
+  #epoch = 0;
+  /** When this epoch began, with the extension. */
+  #epochStartMs = 0;
   #extendMs = 0;
   readonly #countdown: Countdown;
   readonly #grace: PauseGrace;
-  /** The countdown's time when this reign began. */
+  /** The countdown's time when this epoch began. */
   #countedMs = 0;
   #hasLeader = false;
   /** When the current leader was first seen, and how long after the one before. */
   #electedMs = Number.NEGATIVE_INFINITY;
   #previousTermMs = Number.POSITIVE_INFINITY;
-  /** Where leases of before this reign expire in it. */
+  /** Where leases of before this epoch expire in it. */
   #spread = new ExpirySpread(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
 
   constructor(options: LessorOptions) {
@@ -122,7 +122,7 @@ export class Lessor {
     if (ttlSeconds > MAX_LEASE_TTL_SECONDS) throw errors.leaseTtlTooLarge;
     if (this.has(id)) throw errors.leaseExists;
     const lease = new Lease(id, Math.max(ttlSeconds, this.minTtlSeconds));
-    lease.reign = this.#reign;
+    lease.epoch = this.#epoch;
     this.#leases.add(id, lease);
     this.#save(lease);
     this.counters.granted++;
@@ -190,7 +190,7 @@ export class Lessor {
     }
   }
 
-  /** Whether remaining times may be given to the log: not what an earlier reign has left behind. */
+  /** Whether remaining times may be given to the log: not what an earlier epoch has left behind. */
   isCheckpointDue(records: readonly LeaseCheckpointRecord[]): boolean {
     if (!this.#primary) return false;
     return records.every(({ id, remainingTtlSeconds }) => {
@@ -207,7 +207,7 @@ export class Lessor {
 
   get(id: bigint): Lease | undefined {
     const lease = this.#leases.get(id);
-    if (lease !== undefined && lease.reign !== this.#reign) this.#enter(lease);
+    if (lease !== undefined && lease.epoch !== this.#epoch) this.#enter(lease);
     return lease;
   }
 
@@ -221,7 +221,7 @@ export class Lessor {
   leases(): Lease[] {
     const all = [...this.#leases.values()];
     if (!this.#primary) return all;
-    for (const lease of all) if (lease.reign !== this.#reign) this.#enter(lease);
+    for (const lease of all) if (lease.epoch !== this.#epoch) this.#enter(lease);
     all.sort((a, b) => a.expiryMs - b.expiryMs);
     return all;
   }
@@ -285,19 +285,19 @@ export class Lessor {
   promote(extendMs: number): void {
     this.demote();
     this.#primary = true;
-    this.#reign++;
-    this.#begunMs = this.#clock.nowMs() + extendMs;
+    this.#epoch++;
+    this.#epochStartMs = this.#clock.nowMs() + extendMs;
     this.#extendMs = extendMs;
     this.#countedMs = this.#countdown.elapsedMs();
     this.#spread = new ExpirySpread(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
-    this.#enterAll(this.#reign, this.#leases.values());
+    this.#enterAll(this.#epoch, this.#leases.values());
   }
 
   /** Gives expiry away: nothing expires here until the next promotion. */
   demote(): void {
     if (!this.#primary) return;
     this.#primary = false;
-    this.#reign++;
+    this.#epoch++;
     this.#expiryHeap.clear();
     this.#revokedInExpiryHeap = 0;
     this.#checkpointHeap.clear();
@@ -356,7 +356,7 @@ export class Lessor {
         this.#search = undefined;
         break;
       }
-      if (lease.reign !== this.#reign) this.#enter(lease);
+      if (lease.epoch !== this.#epoch) this.#enter(lease);
       if (!lease.mayBeShortened || lease.reset !== undefined) continue;
       lease.reset = records;
       records.push({ id: lease.id, remainingTtlSeconds: 0 });
@@ -408,19 +408,19 @@ export class Lessor {
   }
 
   /** Queues all leases, some in each turn. Until then a lease may expire late, and is renewed as ever. */
-  #enterAll(reign: number, leases: Iterator<Lease>): void {
-    if (reign !== this.#reign) return;
+  #enterAll(epoch: number, leases: Iterator<Lease>): void {
+    if (epoch !== this.#epoch) return;
     for (let entered = 0; entered < LEASES_QUEUED_PER_TURN; entered++) {
       const { value: lease, done } = leases.next();
       if (done === true) return;
-      if (lease.reign !== reign) this.#enter(lease);
+      if (lease.epoch !== epoch) this.#enter(lease);
     }
-    this.#clock.defer(() => this.#enterAll(reign, leases));
+    this.#clock.defer(() => this.#enterAll(epoch, leases));
   }
 
-  /** Begins a lease anew as this reign has it. */
+  /** Begins a lease anew as this epoch has it. */
   #enter(lease: Lease): void {
-    lease.reign = this.#reign;
+    lease.epoch = this.#epoch;
     lease.queuedMs = Number.POSITIVE_INFINITY;
     lease.inCheckpointHeap = false;
     lease.shortening = false;
@@ -434,7 +434,7 @@ export class Lessor {
       this.#countdown.deadlineMs(lease.id) - this.#countedMs,
     );
     const second = Math.ceil(remainingMs / 1000);
-    lease.expiryMs = this.#begunMs + remainingMs + (this.#spread.take(second) - second) * 1000;
+    lease.expiryMs = this.#epochStartMs + remainingMs + (this.#spread.take(second) - second) * 1000;
     lease.inherited = 'idle';
     this.#queueExpiry(lease);
     this.#scheduleCheckpoint(lease);
@@ -453,11 +453,11 @@ export class Lessor {
     }
   }
 
-  /** From now on; but a lease of before this reign keeps the extension, within which the leader before may have renewed it. */
+  /** From now on; but a lease of before this epoch keeps the extension, within which the leader before may have renewed it. */
   #refresh(lease: Lease): void {
     const ttlMs = lease.ttlSeconds * 1000;
     if (lease.inherited === 'idle') lease.inherited = 'renewed';
-    const keptMs = Math.min(lease.expiryMs, this.#begunMs + ttlMs);
+    const keptMs = Math.min(lease.expiryMs, this.#epochStartMs + ttlMs);
     lease.expiryMs = Math.max(this.#clock.nowMs() + ttlMs, keptMs);
     this.#queueExpiry(lease);
   }
