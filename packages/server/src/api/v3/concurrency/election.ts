@@ -64,9 +64,9 @@ async function campaign(
 ): Promise<{ leader: LeaderKey; revision: number }> {
   const lease = await session.lease(request.lease);
   const { name, value } = request;
-  const { key, createRevision, linedUpRevision } = await takeTurn(session, name, lease, value);
+  const { key, createRevision, enqueueRevision } = await takeTurn(session, name, lease, value);
   // As in etcd, the header has the revision at which the candidate enqueued, not the one at which it won.
-  return { leader: { name, key, rev: createRevision, lease }, revision: linedUpRevision };
+  return { leader: { name, key, rev: createRevision, lease }, revision: enqueueRevision };
 }
 
 /** Changes the leader's value. @returns the revision */

@@ -121,7 +121,7 @@ export class Session {
    * Deletes a key in the background, unless it was written after `modRevision`. It retries until it succeeds: the key
    * would otherwise last as long as its lease, which the client may keep alive for other purposes.
    */
-  takeBack(key: Uint8Array, modRevision: number): void {
+  deleteInBackground(key: Uint8Array, modRevision: number): void {
     const { member, options } = this.#context;
     const request = TxnRequest.create({
       compare: [Compare.create({ key, target: CompareTarget.MOD, result: CompareResult.EQUAL, modRevision })],

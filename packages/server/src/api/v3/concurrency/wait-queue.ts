@@ -16,7 +16,7 @@ export interface Turn {
   /** The revision at which the key was created. */
   readonly createRevision: number;
   /** The revision of this call's enqueue, which may be a retry. */
-  readonly linedUpRevision: number;
+  readonly enqueueRevision: number;
   /** The revision at which it was seen at the head. */
   readonly revision: number;
 }
@@ -43,7 +43,7 @@ export async function takeTurn(
   );
   const before = enqueued.responses[0]?.responsePut?.prevKv;
   const createRevision = before?.createRevision ?? enqueued.revision;
-  const turn = { key, createRevision, linedUpRevision: enqueued.revision };
+  const turn = { key, createRevision, enqueueRevision: enqueued.revision };
   try {
     const place = session.place(prefix, key, createRevision);
     const isFirst = place.before === undefined && place.isTaken;
@@ -55,7 +55,7 @@ export async function takeTurn(
     if (session.cancelled) throw errors.requestCanceled;
     return { ...turn, revision };
   } catch (thrown) {
-    session.takeBack(key, enqueued.revision);
+    session.deleteInBackground(key, enqueued.revision);
     throw thrown;
   }
 }
