@@ -9,7 +9,7 @@ export function secondsToCheckpoint(
   extendMs: number,
 ): number | undefined {
   if (inherited === 'renewed' || reset !== undefined) return undefined;
-  // Every leader adds the extension; on record it would pile up.
+  // Exclude the extension: every new leader adds it, so it would accumulate in the checkpoints.
   if (inherited === 'idle')
     return Math.min(ttlSeconds, Math.max(1, Math.ceil((expiryMs - extendMs - nowMs) / 1000)));
   const seconds = Math.ceil((expiryMs - nowMs) / 1000);
@@ -17,8 +17,9 @@ export function secondsToCheckpoint(
 }
 
 /**
- * Without a checkpoint the next leader change would restart the lease again. But a checkpoint makes the next renewal
- * a log write, so with many leases and stable leadership their clients get half a TTL to show up first.
+ * The delay before checkpointing a lease inherited from the previous leader. Without a checkpoint, the next leader
+ * change would restart its TTL again. But a checkpoint makes the next renewal a log write, so with many leases and
+ * stable leadership, clients first get half a TTL to renew.
  */
 export function inheritedDelayMs(lease: Lease, leaseCount: number, previousTermMs: number): number {
   const ttlMs = lease.ttlSeconds * 1000;

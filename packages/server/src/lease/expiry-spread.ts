@@ -1,21 +1,21 @@
-// Spreads leases over the seconds in which they expire, so that no second gets more than its share.
+// Spreads lease expiry over time, so that at most `perSecond` leases expire in any second.
 
 export class ExpirySpread {
   readonly #perSecond: number;
-  /** Leases in the seconds that have room. */
+  /** The number of leases in each second that is not full. */
   readonly #counts = new Map<number, number>();
-  /** For each full second a later one, before which there is no room. */
+  /** Maps a full second to a later one. All seconds between them are full too. */
   readonly #next = new Map<number, number>();
 
   constructor(perSecond: number) {
     this.#perSecond = perSecond;
   }
 
-  /** Takes a place in the first second with room, from `second` on. @returns that second */
+  /** Reserves a slot in the first second at or after `second` that is not full, and returns that second. */
   take(second: number): number {
     let found = second;
     for (let next = this.#next.get(found); next !== undefined; next = this.#next.get(found)) found = next;
-    // Whoever comes this way again takes one step.
+    // Path compression: the next lookup takes one step.
     for (let at = second; at !== found; ) {
       const next = this.#next.get(at) as number;
       this.#next.set(at, found);

@@ -1,12 +1,12 @@
-// A map for any number of entries. One of JavaScript's own holds 2^24 at most, and with a million it holds up the loop each
-// time it grows.
+// A map that is split into several native Maps. A single Map holds at most 2^24 entries, and at a million entries each
+// resize blocks the event loop.
 import { MAP_PART_ENTRIES } from './limits.ts';
 
 export class LargeMap<K, V> {
   readonly #partEntries: number;
   readonly #parts: Map<K, V>[] = [new Map()];
 
-  /** @param partEntries entries in each of the maps that this one is made of */
+  /** @param partEntries the maximum size of each underlying Map */
   constructor(partEntries = MAP_PART_ENTRIES) {
     this.#partEntries = partEntries;
   }
@@ -25,7 +25,7 @@ export class LargeMap<K, V> {
     return undefined;
   }
 
-  /** Adds an entry whose key is not there. */
+  /** The key must not be in the map yet. */
   add(key: K, value: V): void {
     let part = this.#parts.find(({ size }) => size < this.#partEntries);
     if (part === undefined) {
@@ -43,7 +43,7 @@ export class LargeMap<K, V> {
     for (const part of this.#parts) yield* part.keys();
   }
 
-  /** Of entries that are added meanwhile some may be left out. */
+  /** Entries that are added during the iteration may be skipped. */
   *values(): Generator<V, undefined> {
     for (const part of this.#parts) yield* part.values();
   }

@@ -1,8 +1,8 @@
-// One lease: what the log says about it (ttl, remaining, keys) and, on the primary, when it expires.
+// One lease: its replicated state (TTL, checkpoint and keys) and, on the primary lessor, its deadline.
 
 import { LargeMap } from './large-map.ts';
 
-/** Told how a renewal ended. Exactly one method is called, once. */
+/** Receives the outcome of a renewal. Exactly one method is called, once. */
 export interface RenewSink {
   renewed(ttlSeconds: number): void;
   /** No such lease (any more). */
@@ -18,25 +18,27 @@ export class Lease {
   readonly id: bigint;
   /** Granted time to live in seconds, at least the minimum. */
   readonly ttlSeconds: number;
-  /** Last remaining time written to the log, seconds; 0: none, the full TTL counts. */
+  /** The remaining TTL at the last checkpoint. 0 means that there is none, and the full TTL applies. */
   remainingTtlSeconds = 0;
-  /** The epoch for which what follows holds, up to `reset`: the lessor brings it up to date when it looks at the lease. */
+  /** The lessor epoch in which the fields from here to `reset` are valid. The lessor updates them lazily. */
   epoch = 0;
   /** Monotonic deadline on the primary, Infinity elsewhere. */
   expiryMs = Number.POSITIVE_INFINITY;
-  /** For when the lease is in the expiry heap; Infinity: it is not. An entry for another time is out of date. */
+  /**
+   * The time of the lease's entry in the expiry heap, or Infinity if it has none. Entries with other times are stale.
+   */
   queuedMs = Number.POSITIVE_INFINITY;
   /** Whether the lease has its entry in the checkpoint heap (it has at most one). */
   inCheckpointHeap = false;
-  /** For a lease from before this epoch: whether it was renewed since. Undefined once it is treated like any other. */
+  /** Whether a lease from an earlier epoch was renewed in this one. Undefined once it is treated like any other. */
   inherited: 'idle' | 'renewed' | undefined = undefined;
-  /** A shorter remaining time was given to the log and may still be applied: on the primary, until a reset has been. */
+  /** This primary has proposed a checkpoint, which may or may not be applied yet. Cleared when a reset is applied. */
   shortening = false;
-  /** The newest reset of the remaining time that was given to the log, while it is not known whether it is in. */
+  /** Identifies the latest proposal to reset the checkpoint, while its outcome is unknown. */
   reset: object | undefined = undefined;
-  /** False once revoked; heap entries of dead leases are dropped when met. */
+  /** False once revoked. The heap entries of revoked leases are removed lazily. */
   alive = true;
-  /** Who was granted it, if that was through this member. Not replicated. */
+  /** The client that requested the lease, if it did so through this member. Not replicated. */
   owner: string | undefined = undefined;
   /** Attached keys as latin-1 strings. Most leases have one, which needs no map. */
   #keys: string | LargeMap<string, true> | undefined = undefined;
@@ -48,12 +50,12 @@ export class Lease {
     this.ttlSeconds = ttlSeconds;
   }
 
-  /** The time that counts after a change of leader. */
+  /** The TTL that applies after a leader change. */
   effectiveTtlSeconds(): number {
     return this.remainingTtlSeconds > 0 ? this.remainingTtlSeconds : this.ttlSeconds;
   }
 
-  /** Whether less than the full time may count after a change of leader. */
+  /** Whether a checkpoint, applied or proposed, may shorten the TTL after a leader change. */
   get mayBeShortened(): boolean {
     return this.remainingTtlSeconds > 0 || this.shortening;
   }

@@ -14,29 +14,29 @@ export interface LeaseCheckpointRecord {
   readonly remainingTtlSeconds: number;
 }
 
-/** What the lessor asks the log to do. Called from `tick` and `renew`, on the primary only. */
+/** The proposals that the lessor asks the member to make, on the primary only. */
 export interface LessorEffects {
-  /** These leases are past their deadline. Named again after LEASE_REVOKE_RETRY_MS while they still exist. */
+  /** These leases have expired. They are reported again every LEASE_REVOKE_RETRY_MS until they are revoked. */
   expired(ids: readonly bigint[]): void;
-  /** Write these remaining times down, in the order of the calls; `checkpointEnded` must be called once for each. */
+  /** Proposes these checkpoints, in call order. `checkpointEnded` must be called once for each call. */
   checkpoint(records: readonly LeaseCheckpointRecord[]): void;
   /** For metrics. */
   granted?(ttlSeconds: number): void;
 }
 
 /**
- * Remaining times are written down from time to time, or those that were are taken back, because whoever leads next may not reset
- * them on renewals; or neither.
+ * The checkpoint policy. 'made': write checkpoints periodically. 'taken back': reset existing checkpoints, because the
+ * next leader might not reset them on renewal. 'left': do neither.
  */
 export type CheckpointRule = 'made' | 'taken back' | 'left';
 
 export interface LessorOptions {
   readonly clock: Clock;
   readonly bucket: LeaseBucket;
-  /** Shorter TTLs are lifted to this. */
+  /** Shorter TTLs are raised to this. */
   readonly minTtlSeconds: number;
   readonly effects: LessorEffects;
-  /** What happens now with remaining times. Those that another leader has written are reset by renewals in any case. */
+  /** The current policy. Under any policy, a renewal resets a checkpoint that another leader wrote. */
   readonly checkpoints: () => CheckpointRule;
   readonly checkpointIntervalMs?: number;
   readonly revokeRetryMs?: number;

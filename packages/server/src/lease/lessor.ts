@@ -1,5 +1,5 @@
-// Leases: grant, revoke and attach are replicated facts; expiry and renewal are the primary's (the leader's) business.
-// The lessor never expires a lease by itself: it names expired leases, and the member revokes them through the log.
+// The lessor. Grants, revocations and attached keys are replicated; expiry and renewal happen only on the primary,
+// which is the leader. The lessor only reports expired leases, and the member revokes them through the log.
 
 import { assert, type Clock, coverageMark, errors, latin1Key } from '@quorate/base';
 import { Lease as LeaseRecord } from '@quorate/proto';
@@ -49,37 +49,40 @@ export class Lessor {
   readonly counters: LessorCounters = { granted: 0, revoked: 0, renewed: 0 };
   readonly #clock: Clock;
   readonly #bucket: LeaseBucket;
-  /** Shorter leases are lengthened to it. */
+  /** Shorter TTLs are raised to this. */
   readonly minTtlSeconds: number;
   readonly #effects: LessorEffects;
   readonly #checkpointRule: () => CheckpointRule;
-  /** Where the search for checkpoints to be taken back has got to. */
+  /** The cursor of the scan for checkpoints to reset. */
   #search: Iterator<Lease> | undefined;
   readonly #checkpointIntervalMs: number;
   readonly #revokeRetryMs: number;
   #leases = new LargeMap<bigint, Lease>();
   readonly #expiryHeap = new TimeHeap<Lease>();
   readonly #checkpointHeap = new TimeHeap<Lease>();
-  /** How many of those queued have been revoked. */
+  /** The number of revoked leases that are still in each heap. */
   #revokedInExpiryHeap = 0;
   #revokedInCheckpointHeap = 0;
-  /** Leases with renewals that wait. */
+  /** Leases with pending renewals. */
   readonly #awaited = new Set<Lease>();
   #primary = false;
-  /** Counts promotions and demotions: each changes all leases, which are too many to be gone through at once. */
+  /**
+   * Counts promotions and demotions. Each invalidates the deadlines of all leases, which are too many to update at
+   * once.
+   */
   #epoch = 0;
-  /** When this epoch began, with the extension. */
+  /** The time of the last promotion, plus the extension. */
   #epochStartMs = 0;
   #extendMs = 0;
   readonly #countdown: Countdown;
   readonly #grace: PauseGrace;
-  /** The countdown's time when this epoch began. */
+  /** The countdown's elapsed time at the last promotion. */
   #countedMs = 0;
   #hasLeader = false;
   /** When the current leader was first seen, and how long after the one before. */
   #electedMs = Number.NEGATIVE_INFINITY;
   #previousTermMs = Number.POSITIVE_INFINITY;
-  /** Where leases of before this epoch expire in it. */
+  /** Spreads the expiry of inherited leases. */
   #spread = new ExpirySpread(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
 
   constructor(options: LessorOptions) {
@@ -102,7 +105,7 @@ export class Lessor {
     return this.#leases.size;
   }
 
-  /** Forgets everything and reads the records again. Keys are attached afterwards by the store's own restore. */
+  /** Reloads all leases from the backend. The MVCC store attaches their keys afterwards, when it is restored. */
   restore(): void {
     assert(!this.#primary, 'leases are restored before promotion');
     this.#search = undefined;
@@ -136,8 +139,9 @@ export class Lessor {
   }
 
   /**
-   * Removes a lease. `deleteKeys` gets its keys in byte order, so that every member deletes in the same order, and is
-   * called inside the same backend transaction in which the record goes. @throws EtcdError leaseNotFound
+   * Removes a lease. `deleteKeys` gets its keys in byte order, so that every member deletes in the same order, and runs
+   * in the backend transaction that deletes the lease's record.
+   * @throws EtcdError leaseNotFound
    */
   revoke(id: bigint, deleteKeys: (keys: readonly string[]) => void): void {
     const lease = this.get(id);
@@ -152,11 +156,11 @@ export class Lessor {
     this.#settle(lease, (waiter) => waiter.notFound());
   }
 
-  /** Applies a checkpoint: the time that will count after the next change of leader. Unknown leases are ignored. */
+  /** Applies a checkpoint, which sets the remaining TTL for the next leader. Unknown leases are ignored. */
   checkpoint(id: bigint, remainingTtlSeconds: number, persist: boolean): void {
     const lease = this.get(id);
     if (lease === undefined) return;
-    // A record that was kept must not come back after a reset, whoever keeps them by then.
+    // A reset is persisted even without `persist`. Otherwise a restart could restore an older, persisted checkpoint.
     const isReset = remainingTtlSeconds === 0 && lease.remainingTtlSeconds > 0;
     lease.remainingTtlSeconds = remainingTtlSeconds;
     if (remainingTtlSeconds > 0) this.#countdown.start(id, remainingTtlSeconds);
@@ -166,11 +170,11 @@ export class Lessor {
   }
 
   /**
-   * What `effects.checkpoint` was asked for has been applied, or has failed (it may still be applied then). Renewals that
-   * have waited for it are answered, or have to ask again.
+   * Reports that a proposal from `effects.checkpoint` was applied or has failed. A failed one may still be applied
+   * later. Renewals that waited for it succeed, or must be retried.
    */
   checkpointEnded(records: readonly LeaseCheckpointRecord[], isApplied: boolean): void {
-    // Renewals were sent back by the demotion, and another promotion has begun anew.
+    // The demotion has already failed the pending renewals, and the next promotion reinitializes every lease.
     if (!this.#primary) return;
     const cutoffMs = this.#grace.cutoffMs();
     for (const { id, remainingTtlSeconds } of records) {
@@ -179,9 +183,9 @@ export class Lessor {
       lease.reset = undefined;
       if (!isApplied) this.#settle(lease, (waiter) => waiter.notPrimary());
       else {
-        // All that was given to the log before it has been applied, or is lost.
+        // Every checkpoint that was proposed before this reset has been applied or dropped.
         lease.shortening = false;
-        // Those of an expired lease wait for its revocation.
+        // Renewals of an expired lease keep waiting for its revocation.
         if (lease.waiters === undefined || lease.expiryMs <= cutoffMs) continue;
         this.#refresh(lease);
         this.counters.renewed += lease.waiters.length;
@@ -190,7 +194,7 @@ export class Lessor {
     }
   }
 
-  /** Whether remaining times may be given to the log: not what an earlier epoch has left behind. */
+  /** Whether these checkpoints may still be proposed. Those left over from an earlier epoch must not be. */
   isCheckpointDue(records: readonly LeaseCheckpointRecord[]): boolean {
     if (!this.#primary) return false;
     return records.every(({ id, remainingTtlSeconds }) => {
@@ -233,7 +237,7 @@ export class Lessor {
 
   /** Ties a key to a lease. The store detaches it from its former lease first. */
   attach(id: bigint, key: Uint8Array): void {
-    // A key may name a lease that the log revoked after a crash had lost the order; etcd logs and goes on.
+    // After a crash, a key may refer to a lease that was already revoked. This is not an error.
     this.#leases.get(id)?.attach(latin1Key(key));
   }
 
@@ -258,13 +262,13 @@ export class Lessor {
       return;
     }
     if (lease.expiryMs <= this.#grace.cutoffMs()) {
-      // Its revocation may be on the way through the log: the answer waits for it.
+      // The revocation may already be proposed, so the response waits for it.
       this.#wait(lease, sink);
       return;
     }
     if (lease.mayBeShortened) {
       coverageMark('a renewal waits for a checkpoint to be reset');
-      // The shortened time must be gone, on record and on its way there, before the client may count on the full one.
+      // Checkpoints, applied or in flight, must be reset before the client may rely on the full TTL.
       this.#refresh(lease);
       this.#wait(lease, sink);
       if (lease.reset !== undefined) return;
@@ -279,8 +283,8 @@ export class Lessor {
   }
 
   /**
-   * Takes over expiry after an election: every lease gets its full (or checkpointed) time plus `extendMs`, spread out
-   * so that leases which would pile up in one second stay below the revoke pace.
+   * Makes this lessor the primary. Every lease gets its full or checkpointed TTL plus `extendMs`. Deadlines that fall
+   * in the same second are spread out to limit the rate of revocations.
    */
   promote(extendMs: number): void {
     this.demote();
@@ -293,7 +297,7 @@ export class Lessor {
     this.#enterAll(this.#epoch, this.#leases.values());
   }
 
-  /** Gives expiry away: nothing expires here until the next promotion. */
+  /** Steps down as the primary. No lease expires here until the next promotion. */
   demote(): void {
     if (!this.#primary) return;
     this.#primary = false;
@@ -314,7 +318,7 @@ export class Lessor {
     this.#electedMs = this.#clock.nowMs();
   }
 
-  /** Names the next batch of expired leases, if there are any. */
+  /** Reports the next batch of expired leases, if there are any. */
   expireDue(): void {
     const expired = this.#takeExpired(LEASE_REVOKES_PER_BATCH);
     if (expired.length > 0) this.#effects.expired(expired);
@@ -346,7 +350,7 @@ export class Lessor {
     }
   }
 
-  /** Looks at some leases in each tick, round after round. */
+  /** Resets checkpoints. Each tick scans one batch of leases, and the scan restarts when it reaches the end. */
   #takeBackCheckpoints(): void {
     this.#search ??= this.#leases.values();
     const records: LeaseCheckpointRecord[] = [];
@@ -407,7 +411,10 @@ export class Lessor {
     return due;
   }
 
-  /** Queues all leases, some in each turn. Until then a lease may expire late, and is renewed as ever. */
+  /**
+   * Queues all leases for expiry, one batch per event loop turn. Until then a lease may expire late, but renews
+   * normally.
+   */
   #enterAll(epoch: number, leases: Iterator<Lease>): void {
     if (epoch !== this.#epoch) return;
     for (let entered = 0; entered < LEASES_QUEUED_PER_TURN; entered++) {
@@ -418,7 +425,7 @@ export class Lessor {
     this.#clock.defer(() => this.#enterAll(epoch, leases));
   }
 
-  /** Begins a lease anew as this epoch has it. */
+  /** Reinitializes a lease for the current epoch. */
   #enter(lease: Lease): void {
     lease.epoch = this.#epoch;
     lease.queuedMs = Number.POSITIVE_INFINITY;
@@ -440,7 +447,9 @@ export class Lessor {
     this.#scheduleCheckpoint(lease);
   }
 
-  /** Revoked leases stay queued until their time would have come; most of a queue must not be such. */
+  /**
+   * Revoked leases stay in the heaps until they are due. Rebuilds a heap once they clearly outnumber the live leases.
+   */
   #dropRevoked({ queuedMs, inCheckpointHeap }: Lease): void {
     const kept = this.#leases.size + REVOKED_LEASES_KEPT;
     if (Number.isFinite(queuedMs) && ++this.#revokedInExpiryHeap > kept) {
@@ -453,7 +462,7 @@ export class Lessor {
     }
   }
 
-  /** From now on; but a lease of before this epoch keeps the extension, within which the leader before may have renewed it. */
+  /** Restarts the TTL. An inherited lease keeps its extension, during which the previous leader may have renewed it. */
   #refresh(lease: Lease): void {
     const ttlMs = lease.ttlSeconds * 1000;
     if (lease.inherited === 'idle') lease.inherited = 'renewed';
@@ -462,8 +471,8 @@ export class Lessor {
     this.#queueExpiry(lease);
   }
 
-  // A queued lease stays where it is when its deadline moves back; it is queued anew when its old time comes. The deadline
-  // moves forward with the first renewal after a promotion that had no place for the lease in its own time.
+  // If the deadline moves later, the heap entry stays, and the lease is requeued when that entry is due. An earlier
+  // deadline needs a new entry. That happens on the first renewal of a lease whose expiry a promotion has spread out.
   #queueExpiry(lease: Lease): void {
     if (lease.queuedMs <= lease.expiryMs) return;
     lease.queuedMs = lease.expiryMs;

@@ -1,10 +1,10 @@
-// Bounds and paces of leases.
+// The limits and intervals of the lessor.
 import { assert } from '@quorate/base';
 
 /** Longest TTL that can be granted, seconds. */
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 
-/** How often expiry and checkpoints are looked at. */
+/** The interval between checks for expired leases and due checkpoints. */
 export const LEASE_TICK_MS = 500;
 
 /** Expired leases revoked together. The next batch follows as soon as this one is applied. */
@@ -16,10 +16,10 @@ export const LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION = 10_000;
 /** Leases that are queued in one turn after a promotion: there may be millions. */
 export const LEASES_QUEUED_PER_TURN = 2000;
 
-/** An expired lease whose revocation has not shown up by then is handed out again. */
+/** An expired lease that has not been revoked after this time is reported again. */
 export const LEASE_REVOKE_RETRY_MS = 3000;
 
-/** A lease living longer than this gets its remaining time written down at this interval. */
+/** Leases with a longer TTL are checkpointed at this interval. */
 export const LEASE_CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
 /** A lease that was not renewed since the last leader change is checkpointed this often per TTL, at most once a second. */
 export const INHERITED_CHECKPOINTS_PER_TTL = 8;
@@ -37,10 +37,10 @@ export const LEASE_CHECKPOINT_ENTRIES_PER_TICK = 10;
 /** Renewals that may wait for one lease to be revoked or reset. */
 export const LEASE_WAITERS_PER_LEASE = 1024;
 
-/** Entries of a map that grows without holding up the loop. */
+/** The maximum size of each Map in a `LargeMap`, small enough to resize without blocking the event loop. */
 export const MAP_PART_ENTRIES = 2 ** 18;
 
 assert(MAX_COUNTDOWN_STEP_MS > LEASE_TICK_MS, 'a regular tick is no pause');
 
-/** So many revoked leases more than live ones wait for their time before they are swept out. */
+/** A heap is rebuilt when its revoked leases outnumber the live leases by more than this. */
 export const REVOKED_LEASES_KEPT = 10_000;

@@ -23,7 +23,7 @@ export class PauseGrace {
     const nowMs = this.#clock.nowMs();
     const gapMs = nowMs - this.#seenMs;
     if (gapMs > this.#pauseMs) {
-      // Moving on with each pause keeps a process that stalls again and again from never expiring anything.
+      // Advance the cutoff with each pause, so that leases still expire in a process that stalls repeatedly.
       this.#heldAtMs = this.#seenMs < this.#graceEndMs ? this.#resumedMs : this.#seenMs;
       this.#resumedMs = nowMs;
       this.#graceEndMs = nowMs + Math.min(gapMs, MAX_PAUSE_GRACE_MS);
