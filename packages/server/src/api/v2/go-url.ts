@@ -1,5 +1,5 @@
-// Request targets and forms as Go's net/url and net/http read them: v2 errors quote Go's texts. But text has to be UTF-8:
-// Go keeps other bytes until it writes its store as JSON, where keys that differed become the same.
+// Parses request targets and forms like Go's net/url and net/http, because v2 errors quote Go's messages. Unlike Go, it
+// requires UTF-8: etcd accepts other bytes, but distinct keys then collide when it serializes its store as JSON.
 
 import { isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
@@ -53,7 +53,7 @@ function hexDigit(char: number): number {
   return char <= 0x39 ? char - 0x30 : (char | 0x20) - 0x57;
 }
 
-// Everything but `%`, `+` and what is not ASCII stands for itself.
+// ASCII text without `%` and `+` needs no decoding.
 const plainText = /^[\x20-\x24\x26-\x2a\x2c-\x7e]*$/;
 
 /** Go's QueryUnescape, for UTF-8. @returns the text, or `undefined` and the error in `errors` */
@@ -73,7 +73,7 @@ function quote(text: string): string {
   return JSON.stringify(Buffer.from(text, 'latin1').toString('utf8'));
 }
 
-/** The first thing that was wrong with a form. */
+/** The first parse error of a form. */
 export interface FormErrors {
   first: string | undefined;
 }
@@ -81,7 +81,9 @@ export interface FormErrors {
 /** Receives the fields of a form in order. */
 export type FieldSink = (name: string, value: string) => void;
 
-/** Go's ParseQuery: goes on after an error, whose text it leaves in `errors`. `text` holds one char a byte. */
+/**
+ * Like Go's ParseQuery, continues after an error and records it in `errors`. `text` is Latin-1, one character per byte.
+ */
 export function parseForm(text: string, errors: FormErrors, sink: FieldSink): void {
   let at = 0;
   for (let fields = 1; at < text.length; fields++) {
@@ -145,7 +147,7 @@ export function parseUint64(text: string): bigint | undefined {
   return value > maxUint64 ? undefined : value;
 }
 
-/** As parseUint64, as a number: beyond 2^53 − 1 that value, which no index reaches. */
+/** Like `parseUint64`, but returns a number, clamped to 2^53 − 1, which no index reaches. */
 export function parseIndex(text: string): number | undefined {
   if (text.length <= 15) {
     return /^\d+$/.test(text) ? Number(text) : undefined;
@@ -155,7 +157,7 @@ export function parseIndex(text: string): number | undefined {
   return value > BigInt(Number.MAX_SAFE_INTEGER) ? Number.MAX_SAFE_INTEGER : Number(value);
 }
 
-/** Path without empty and dot segments; a slash at the end stays. Go's mux sends other paths to this one. */
+/** Removes empty and dot segments, and keeps a trailing slash. Go's ServeMux redirects to this path. */
 export function canonicalPath(path: string): string {
   if (path.indexOf('//') < 0 && path.indexOf('/.') < 0) return path;
   return posix.join('/', path);

@@ -132,7 +132,7 @@ export function createHandler(needs: V2Needs): V2Handler {
   };
 }
 
-/** Go's mux sends a path with empty or dot segments to the clean one. */
+/** Redirects a path with empty or dot segments to its canonical form, as Go's ServeMux does. */
 function redirect(needs: V2Needs, request: HttpRequest, response: HttpResponse, location: string): void {
   request.resume();
   setHeaders(response, needs.commonHeaders);

@@ -8,7 +8,7 @@ import type { V2Options } from './needs.ts';
 export type { V2Handler } from './handler.ts';
 export type { V2Options } from './needs.ts';
 
-/** Serves everything below /v2 for a member; the handler answers false to other paths. */
+/** Serves everything below /v2 for a member. The handler returns false for other paths. */
 export function createV2Handler(member: MemberApi, clock: Clock, options: V2Options): V2Handler {
   return createHandler(needsOfMember(member, clock, options));
 }

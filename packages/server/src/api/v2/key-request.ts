@@ -73,11 +73,11 @@ function setField(form: KeyForm, name: string, value: string): void {
   }
 }
 
-/** A checked request and what concerns only its answer. */
+/** A validated request, with the options that affect only its response. */
 export interface KeyRequest {
   readonly request: V2Request;
   readonly noValueOnSuccess: boolean;
-  /** prevIndex as it was sent, where it is beyond what a number holds; for the text of a failed comparison. */
+  /** The exact prevIndex, if it is too large for a number. The error of a failed comparison quotes it. */
   readonly hugePrevIndex: string | undefined;
 }
 
@@ -87,7 +87,7 @@ export type UnixNanoClock = () => bigint;
 /** Prefix of user keys in the store. */
 export const keysNamespace = '/1';
 
-/** Wherever a path holds this, Go members take a value that is set there for what a member publishes of itself, or end. */
+/** Go members treat a set of any path that contains this pattern as an update of member attributes, or crash on it. */
 const memberAttributes = /\/0\/members\/[0-9A-Fa-f]{1,16}\/attributes/;
 
 const noForm = new KeyForm();
@@ -98,8 +98,8 @@ function problem(code: V2ErrorCodeValue, cause: string): V2Error {
 }
 
 /**
- * Reads the parameters of a request. `keyPath` is the URL's path after `/v2/keys`, decoded; `body` the form body, one
- * char a byte ('' when the request has none); `bodyError` what was wrong with getting it.
+ * Parses the parameters of a request. `keyPath` is the decoded path after `/v2/keys`. `body` is the form body as
+ * Latin-1, or '' if there is none. `bodyError` is the error from reading the body.
  */
 export function parseKeyRequest(
   method: string,

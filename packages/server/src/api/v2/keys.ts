@@ -27,10 +27,9 @@ import { serveWatch } from './watch.ts';
 
 type Decoded = (call: V2Call, parsed: KeyRequest) => void;
 
-/** Bodies of these actions are cut down by `noValueOnSuccess`. */
+/** `noValueOnSuccess` omits the nodes from the responses to these actions. */
 const cutActions: ReadonlySet<string> = new Set(['set', 'compareAndSwap', 'create', 'update']);
 
-/** Serves /v2/keys. */
 export class KeysApi {
   readonly #needs: V2Needs;
   readonly #policy: Pick<V2Policy, 'check'>;
@@ -38,8 +37,8 @@ export class KeysApi {
   readonly #clusterId: string;
   readonly #transfers: Transfers;
   readonly #listings: Listings;
-  // One object each, filled anew for every answer: writeHead has read it when it returns, and both node:http and the
-  // garbage collector are much slower with a new object per answer.
+  // Reused for every response, which is safe because `writeHead` reads them synchronously. A new object per response is
+  // much slower, both in node:http and in the garbage collector.
   readonly #eventHeaders: Record<string, string | number>;
   readonly #errorHeaders: Record<string, string | number>;
   readonly #now = (): bigint => this.#unixNano();
@@ -145,7 +144,7 @@ export class KeysApi {
     return this.#needs.nowMs();
   }
 
-  /** The answer to everything but a watch. */
+  /** Sends the response to any request except a watch. */
   sendEvent(response: V2Response, event: V2Event, parsed: KeyRequest): void {
     if (event.partial) {
       this.#sendListing(response, parsed);
@@ -166,9 +165,9 @@ export class KeysApi {
     this.#transfers.end(response, body);
   }
 
-  /** A listing too large for one turn, of the tree as it is now. */
+  /** Streams a listing that is too large for one event loop turn, from a snapshot of the current tree. */
   #sendListing(response: V2Response, { request }: KeyRequest): void {
-    // While the log was asked its client has left: nothing would end the listing.
+    // The client may have disconnected during a quorum read. No `close` event would then cancel the listing.
     if (response.destroyed || !this.#hasRoom(response, listingStepBytes)) return;
     const { path, recursive } = request;
     const job = this.#needs.store.beginListing(path, recursive, keysNamespace.length, this.#needs.wallMs());
@@ -192,7 +191,7 @@ export class KeysApi {
     }
   }
 
-  /** An error of the store, as the log gave it back. */
+  /** Sends the error that the store returned when the entry was applied. */
   sendStoreError(response: V2Response, error: V2Error, parsed: KeyRequest): void {
     if (parsed.hugePrevIndex !== undefined && error.errorCode === V2ErrorCode.testFailed) {
       const cause = error.cause.replace(`[${Number.MAX_SAFE_INTEGER} != `, `[${parsed.hugePrevIndex} != `);
@@ -202,7 +201,7 @@ export class KeysApi {
     }
   }
 
-  /** A denial, or a failure of the log. */
+  /** Sends an auth error, an overload error or the error of a failed proposal. */
   sendFailure(response: V2Response, error: EtcdError): void {
     this.#sendError(response, keyErrorOf(error), statusOf(error));
   }
@@ -282,7 +281,7 @@ class KeySink implements ResultSink {
       this.#counters.fail(applied.error.status);
       this.#api.sendStoreError(this.#response, applied.error, this.#parsed);
     } else {
-      // No request on /v2/keys is answered without either; see v2-apply.ts.
+      // Applying a /v2/keys request always yields an event or an error; see v2-apply.ts.
       sendTextError(this.#response, 500, 'Internal Server Error');
     }
   }

@@ -1,4 +1,4 @@
-// Sends a large listing, a slice a turn of the loop, at the client's pace.
+// Streams a large listing with backpressure, one slice per event loop turn.
 
 import { inlineListingNodes, type ListingJob } from '@quorate/v2store';
 import type { V2Response } from '../../dispatch/v2-call.ts';
@@ -43,7 +43,7 @@ export class Listings {
     next();
   }
 
-  /** A listing keeps the tree of its moment in memory. Slow ones must not keep many generations of it. */
+  /** A listing pins its snapshot of the tree. Disconnects slow clients whose snapshots retain too much old data. */
   #disconnectOutdated(): void {
     for (const [response, releasedBytes] of this.#open) {
       if (this.#needs.store.releasedBytes - releasedBytes <= maxTransferBytes) return;

@@ -1,4 +1,4 @@
-// What the v2 API needs, from the member's seam.
+// Adapts `MemberApi` to the interface that the v2 API uses.
 import type { Clock } from '@quorate/base';
 import type { MemberApi, RaftOp } from '../../contracts/member-api.ts';
 import type { V2MemberChange, V2Needs, V2Options } from './needs.ts';
@@ -14,7 +14,6 @@ function membershipOp(change: V2MemberChange): RaftOp {
   }
 }
 
-/** Adapts a member. */
 export function needsOfMember(member: MemberApi, clock: Clock, options: V2Options): V2Needs {
   return {
     clusterId: member.clusterId,

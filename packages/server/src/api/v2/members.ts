@@ -16,7 +16,6 @@ function memberJson(member: ClusterMember): string {
   );
 }
 
-/** Serves /v2/members. */
 export class MembersApi {
   readonly #needs: V2Needs;
   readonly #clusterId: string;

@@ -1,5 +1,5 @@
-// What the v2 API needs of a member. The member's own seam satisfies it through member-needs.ts; tests bring a member
-// that applies at once to a store.
+// The interface that the v2 API needs from a member. member-needs.ts adapts a real member to it; tests use one that
+// applies requests directly to a store.
 
 import type { V2Request } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
@@ -20,7 +20,6 @@ import type { V2Observers } from '../../dispatch/v2-call.ts';
 import type { V2PolicyNeeds } from '../../dispatch/v2-policy.ts';
 import type { KeyCounters } from './key-counters.ts';
 
-/** A change of membership as the seam takes it. */
 export type V2MemberChange =
   | { readonly kind: 'memberAdd'; readonly change: MemberAddChange }
   | { readonly kind: 'memberRemove'; readonly change: MemberRemoveChange }
@@ -40,9 +39,9 @@ export interface V2Needs extends V2PolicyNeeds, V2Observers {
   nowMs(): number;
   /** Calls `fn` in a later turn of the loop. */
   defer(fn: () => void): void;
-  /** Local reads and watches. Never written through. */
+  /** For local reads and watches only. Writes go through `propose`. */
   readonly store: V2Store;
-  /** Puts a write or a QGET into the log. The result has the kind 'v2'. With a caller, it waits its turn. */
+  /** Proposes a write or a QGET. The result has the kind 'v2'. With a caller, it goes through the fair write queue. */
   propose(request: V2Request, sink: ResultSink, caller?: QueuedCaller): void;
 
   /** All members, ordered by id. */
@@ -60,8 +59,8 @@ export interface V2Needs extends V2PolicyNeeds, V2Observers {
   leaderStats(): readonly FollowerStats[] | undefined;
 
   /**
-   * Headers that every answer carries (cross-origin rules). Given here rather than set on the response beforehand,
-   * which makes node:http take its slow way for each answer.
+   * The CORS headers of every response. They are passed here because setting them on the response beforehand forces
+   * node:http onto its slow path.
    */
   readonly commonHeaders: Readonly<Record<string, string>>;
   /** For metrics. */

@@ -1,4 +1,4 @@
-// Whole answers: headers and bodies as Go etcd's v2 API sends them.
+// Sends complete responses, with the headers and bodies of Go etcd's v2 API.
 
 import { type EtcdError, GrpcCode } from '@quorate/base';
 import { jsonString, V2Error, V2ErrorCode } from '@quorate/v2store';
@@ -17,7 +17,7 @@ function send(response: V2Response, status: number, headers: Headers, body: stri
   response.end(body);
 }
 
-/** Sets headers that are the same for all answers. */
+/** Sets the headers that all responses share. */
 export function setHeaders(response: HttpResponse, headers: Readonly<Record<string, string>>): void {
   for (const name in headers) response.setHeader(name, headers[name] as string);
 }
@@ -29,7 +29,7 @@ export function sendJson(response: V2Response, status: number, body: string, clu
   send(response, status, headers, body);
 }
 
-/** `{"message":…}`: errors of everything but keys. */
+/** Sends `{"message":…}`, the error format of every route except /v2/keys. */
 export function sendMessage(response: V2Response, status: number, message: string, clusterId?: string): void {
   sendJson(response, status, `{"message":${jsonString(message)}}`, clusterId);
 }
@@ -51,7 +51,7 @@ const refusalStatuses: ReadonlyMap<number, number> = new Map([
   [GrpcCode.ResourceExhausted, 503],
 ]);
 
-/** A denial, or a failure of the log or of bcrypt, on any route but /v2/keys. */
+/** Sends an auth, proposal or bcrypt error on any route except /v2/keys. */
 export function sendRefusal(response: V2Response, error: EtcdError): void {
   sendMessage(response, refusalStatuses.get(error.code) ?? 500, error.message);
 }
@@ -67,20 +67,19 @@ export function sendInternalError(
   else sendRefusal(response, error);
 }
 
-/** A denial, or a failure of the log, on /v2/keys. */
+/** Converts an auth or proposal error to the format of /v2/keys. */
 export function keyErrorOf(error: EtcdError): V2Error {
   const code = error.code === GrpcCode.Unauthenticated ? V2ErrorCode.unauthorized : V2ErrorCode.raftInternal;
   return new V2Error(code, error.message, 0);
 }
 
-/** JSON of a v2 error, without newline. `trim`: left out where the cause begins with it. */
+/** The JSON of a v2 error, without a newline. The prefix `trim` is removed from the cause. */
 export function keyErrorJson(error: V2Error, trim: string): string {
   const cause = error.cause.startsWith(trim) ? error.cause.slice(trim.length) : error.cause;
   const causeField = cause === '' ? '' : `,"cause":${jsonString(cause)}`;
   return `{"errorCode":${error.errorCode},"message":"${error.message}"${causeField},"index":${error.index}}`;
 }
 
-/** 204. */
 export function sendNoContent(response: V2Response, clusterId: string): void {
   response.writeHead(204, { 'X-Etcd-Cluster-Id': clusterId });
   response.end();

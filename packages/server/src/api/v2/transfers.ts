@@ -9,7 +9,7 @@ export const transfersFull = new EtcdError(
   'etcdserver: too many large v2 requests in progress for the memory of this member; retry later',
 );
 
-/** Something in memory. Watchers share the text of an event, which then counts once. */
+/** A buffer that is charged to the budget. An event's text is shared by its watchers, and is charged once. */
 interface Held {
   readonly length: number;
 }
@@ -17,7 +17,7 @@ interface Held {
 export class Transfers {
   readonly #nowMs: () => number;
   readonly #maxBytes: number;
-  /** In the order of their last progress. `sinceMs` is undefined while it is the client that waits. */
+  /** Ordered by last progress. `sinceMs` is undefined while the client is waiting for the server. */
   readonly #holders = new Map<V2Response, { readonly held: Held; sinceMs: number | undefined }>();
   readonly #references = new Map<Held, number>();
   #heldBytes = 0;
@@ -27,7 +27,7 @@ export class Transfers {
     this.#maxBytes = maxBytes;
   }
 
-  /** Disconnects stalled clients as far as `bytes` need it. @returns whether they fit */
+  /** Disconnects stalled clients until `bytes` fit the budget. @returns whether they fit */
   makeRoom(bytes: number): boolean {
     if (bytes <= transferPieceBytes) return true;
     for (const [response, { sinceMs }] of this.#holders) {
@@ -51,7 +51,7 @@ export class Transfers {
     return true;
   }
 
-  /** The whole body has arrived: however long the log takes, the client has not stalled. */
+  /** Stops the stall timer once the body has arrived: a slow proposal does not mean that the client has stalled. */
   bodyReceived(response: V2Response): void {
     const holder = this.#holders.get(response);
     if (holder !== undefined) holder.sinceMs = undefined;
@@ -94,7 +94,7 @@ export class PacedWriter {
   #body: Uint8Array | undefined;
   #sent = 0;
 
-  /** `onDrain` is called when the client has taken everything after a `write` that returned false. */
+  /** `onDrain` is called when the output has drained after a `write` that returned false. */
   constructor(transfers: Transfers, response: V2Response, onDrain: () => void) {
     this.#transfers = transfers;
     this.#response = response;

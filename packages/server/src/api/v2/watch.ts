@@ -1,4 +1,4 @@
-// A watch over HTTP: headers at once, then one JSON line per event, as the client takes them.
+// A watch over HTTP. Sends the headers immediately, then one JSON line per event, with backpressure.
 
 import type { EtcdError } from '@quorate/base';
 import { eventJson, type V2Error, type V2Event, type V2Watcher } from '@quorate/v2store';
@@ -10,7 +10,7 @@ import type { V2Needs } from './needs.ts';
 import { keyErrorJson, keyErrorOf } from './respond.ts';
 import { PacedWriter, type Transfers } from './transfers.ts';
 
-// Many watchers are told of the same event one after the other; its text is made once.
+// Caches the last event's JSON, because many watchers receive the same event consecutively.
 let lastEvent: V2Event | undefined;
 let lastText: string | Uint8Array = '';
 
@@ -23,10 +23,10 @@ function eventLine(event: V2Event): string | Uint8Array {
   return lastText;
 }
 
-/** Why the client may no longer read the watched key, if so. */
+/** Returns an error if the client has lost permission to read the watched key. */
 type Recheck = () => EtcdError | undefined;
 
-/** Sends what the watcher gets until it ends or the client goes. */
+/** Streams the watcher's events until it ends or the client disconnects. */
 export function serveWatch(
   needs: V2Needs,
   transfers: Transfers,

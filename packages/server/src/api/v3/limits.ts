@@ -94,5 +94,5 @@ assert(minWatchProgressIntervalMs <= defaultWatchProgressIntervalMs, 'the defaul
 /** Activity reports and space scans that are computed at a time. */
 export const maxActivityReports = 16;
 export const maxSpaceScans = 1;
-/** Watchers or leases that an activity report visits between two looks at the clock. */
+/** How many watchers or leases an activity report visits between checks of its time budget. */
 export const activityStepItems = 256;

@@ -3,8 +3,8 @@
 import type { ServerStream } from '@quorate/wire';
 
 /**
- * Takes over a stream while a snapshot is installed, and opens it again on the next member, whose handler finds its own notes in
- * `stream.state`. A stream with a single request is given that again.
+ * Keeps a stream open while a snapshot is installed, then passes it to the new member instance, whose handler resumes
+ * from `stream.state`. For a server-streaming call, `request` is replayed.
  */
 export type CarryStream = (stream: ServerStream, request?: Uint8Array) => void;
 

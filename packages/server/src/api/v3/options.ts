@@ -47,7 +47,7 @@ export interface V3Options extends PolicyOptions {
   readonly logger?: Logger;
   readonly observer?: V3Observer;
   readonly slowRequestLog?: SlowRequestLog;
-  /** Asked when the member stops. Without a result, open streams are ended. */
+  /** Called when the member stops. If it returns undefined, open streams are ended instead of handed over. */
   readonly carrier?: () => CarryStream | undefined;
 }
 

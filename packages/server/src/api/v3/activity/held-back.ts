@@ -1,4 +1,4 @@
-// The connections that the fair queues hold back most.
+// Reports the connections that the fair queues throttle most.
 import type { TopResponse } from '@quorate/proto';
 import type { HeldBack } from '../../../admission/held-back.ts';
 import { maxReportedRows } from '../../../dispatch/activity/limits.ts';

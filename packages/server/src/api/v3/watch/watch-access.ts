@@ -15,7 +15,7 @@ export interface WatchedRange {
   readonly rangeEnd: string;
 }
 
-/** What the stream does with the decisions. */
+/** The operations of the Watch stream that carry out the access decisions. */
 export interface GuardedWatches {
   open(): Iterable<WatchedRange>;
   create(request: ExactWatchCreateRequest): void;
