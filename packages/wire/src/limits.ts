@@ -1,5 +1,5 @@
-// Every bound of the wire layer, by name. Peers are hostile until proven otherwise: whatever a peer can make us
-// hold, repeat or wait for has its limit here. Callers override single values through `WireLimits`.
+// The limits of the wire layer. Peers are untrusted, so the memory, work and time that they can consume are bounded
+// here. Callers override individual values through `WireLimits`.
 
 /** Parts of a message that are at least so large are not copied while they wait to be sent. */
 export const KEPT_PART_BYTES = 4096;
@@ -32,16 +32,16 @@ export interface WireLimits {
   readonly handshakeTimeoutMs: number;
   /** Time a started header block or frame may stay incomplete without the peer finishing it. */
   readonly frameTimeoutMs: number;
-  /** Time a peer may take no byte of unsent output before the connection is cut. */
+  /** A connection is closed if its peer reads none of the pending output for this long. */
   readonly writeStallTimeoutMs: number;
   /** Unsent output at which we stop reading from the connection. */
   readonly outputHighWaterBytes: number;
   /**
-   * Answers one connection may leave untaken, its windows closed or its network slow. Beyond it further requests wait,
-   * and a client that takes nothing for `writeStallTimeoutMs` is cut.
+   * The limit on one connection's unsent responses. Above it, new requests are deferred, and a client that reads
+   * nothing for `writeStallTimeoutMs` is disconnected.
    */
   readonly maxUntakenAnswerBytes: number;
-  /** Such answers of all connections together: each may leave as much as is left for all the others. See `SharedBudget`. */
+  /** The budget for the unsent responses of all connections; see `SharedBudget`. */
   readonly maxAllUntakenAnswerBytes: number;
   /** Bytes queued on one stream at which `send` returns false. */
   readonly streamHighWaterBytes: number;
@@ -57,11 +57,11 @@ export interface WireLimits {
   readonly maxPingStrikes: number;
   /** Silence after which the server pings the client (grpc-keepalive-interval). */
   readonly keepaliveIntervalMs: number;
-  /** Time for an answer to that ping (grpc-keepalive-timeout). */
+  /** The timeout for that ping's acknowledgement (grpc-keepalive-timeout). */
   readonly keepaliveTimeoutMs: number;
   /** Connections one server accepts at a time. */
   readonly maxConnections: number;
-  /** Connections that all servers of the process together may have when this one accepts another: files need descriptors, too. */
+  /** The limit on the connections of all servers in the process, which reserves descriptors for files. */
   readonly maxConnectionsOfAll: number;
   /** HTTP/1.1: time for a complete request head, and for keeping an idle connection. */
   readonly http1HeadersTimeoutMs: number;
@@ -148,17 +148,17 @@ export const HEAD_WEIGHT = 4;
 export const HEADER_FIELD_BYTES = 64;
 /** Messages smaller than this are never compressed. */
 export const GZIP_MIN_BYTES = 1_024;
-/** Nor are answers larger than this: compressing holds the server's event loop, 5 ms for so many bytes. */
+/** Larger responses are not compressed. Compressing this many bytes blocks the event loop for about 5 ms. */
 export const GZIP_MAX_BYTES = 256 * KIB;
-/** HTTP/1.1: bytes of further requests read while one is being answered. */
+/** HTTP/1.1: how many bytes of pipelined requests are buffered before reading pauses. */
 export const HTTP1_PIPELINE_BYTES = 64 * KIB;
-/** HTTP/1.1: body bytes held for a handler that does not take them. */
+/** HTTP/1.1: how many unread body bytes are buffered before reading pauses. */
 export const HTTP1_BODY_HELD_BYTES = 64 * KIB;
 /** How often node:http looks for requests whose head takes too long. */
 export const HTTP1_CHECK_INTERVAL_MS = 5_000;
-/** TCP keepalive: silence after which a socket asks whether the other end is still there, as in etcd. */
+/** TCP keepalive: the idle time before the first probe, as in etcd. */
 export const TCP_KEEPALIVE_DELAY_MS = 30_000;
-/** TCP keepalive: questions without an answer after which the connection is given up. */
+/** TCP keepalive: the number of unacknowledged probes after which the connection is dropped. */
 export const TCP_KEEPALIVE_PROBES = 9;
 /** How often connections are swept for timeouts. */
 export const SWEEP_INTERVAL_MS = 1_000;
@@ -213,6 +213,9 @@ export const PROBE_CONNECTION_MS = 10_000;
 /** A connection with open streams gets a ping after so long without output. Load balancers usually close it after 50 or 60 s. */
 export const QUIET_PING_MS = 20_000;
 
-/** A client that is to stay away waits this long for its handshake, and then has a moment to send the calls that it has queued. */
+/**
+ * The handshake of a drained client that reconnects is delayed this long. It then has a short window for its queued
+ * calls.
+ */
 export const RECONNECT_DELAY_MS = 2000;
 export const RECONNECT_WINDOW_MS = 100;

@@ -1,4 +1,4 @@
-// The listening side: opens listeners, looks after what they accept, and ends it all, gracefully or not.
+// The server: opens listeners, checks their connections for timeouts, and shuts down gracefully or immediately.
 
 import { type AddressInfo, createServer as createNetServer, type Server as NetServer } from 'node:net';
 import type { SecureContextOptions, Server as TlsServer } from 'node:tls';
@@ -17,7 +17,7 @@ import { ProtocolDetector } from './server/protocol-detector.ts';
 import { createTlsListener } from './server/tls-listener.ts';
 import type { ListenAddress, Listener, ServerStats, ServerTlsOptions, UpgradeHandler } from './types.ts';
 
-/** Connections that wait to be accepted; the kernel allows no more than that by default, and Go asks for as many. */
+/** The length of the accept queue. It equals Linux's default `somaxconn`, which Go uses too. */
 const LISTEN_BACKLOG = 4096;
 
 export interface ServerOptions extends ContextOptions {
@@ -27,13 +27,13 @@ export interface ServerOptions extends ContextOptions {
   readonly http1?: 'lean' | 'node';
   /** Default TLS for all listeners. */
   readonly tls?: ServerTlsOptions;
-  /** Told of connections that ended by the peer's fault (protocol errors, floods, TLS failures). */
+  /** Called when a connection closes because of a peer error: a protocol error, a flood or a TLS failure. */
   readonly onConnectionError?: (error: Error, remoteAddress: string) => void;
 }
 
 export interface WireServer {
   listen(address: ListenAddress): Promise<Listener>;
-  /** Stops listening, drains (GOAWAY), and cuts what is left after `timeoutMs`. */
+  /** Stops listening, drains (GOAWAY), and destroys the remaining connections after `timeoutMs`. */
   closeGracefully(timeoutMs: number): Promise<void>;
   destroy(): void;
   stats(): ServerStats;
@@ -180,7 +180,7 @@ class Server implements WireServer {
     };
   }
 
-  /** Looks at the connections from time to time, as long as there are any. */
+  /** Checks connections for timeouts periodically, while any are open. */
   #armSweep(): Timer {
     return this.#context.clock.setTimer(this.#sweepIntervalMs, () => {
       const nowMs = this.#context.clock.nowMs();

@@ -1,11 +1,8 @@
-// TCP keepalive as etcd has it: NAT and firewalls keep idle watches, and watchers whose machine is gone are found out.
+// TCP keepalive, as in etcd. It keeps idle watches open through NAT and firewalls, and detects dead clients.
 import type { Socket } from 'node:net';
 import { TCP_KEEPALIVE_DELAY_MS, TCP_KEEPALIVE_PROBES } from './limits.ts';
 
-/**
- * Asks after a silence whether the other end is still there, and gives the connection up after as many silences without an
- * answer. Node.js 20 cannot be told the pace: there it is ten questions, a second apart.
- */
+/** Node.js 20 ignores the interval and the count, and sends ten probes, one second apart. */
 export function setTcpKeepalive(socket: Socket): void {
   const setKeepAlive: (enable: boolean, delayMs: number, intervalMs: number, count: number) => unknown =
     socket.setKeepAlive;

@@ -8,15 +8,15 @@ import type { WireLimits } from './limits.ts';
 export type { ClientTlsOptions, ServerTlsOptions };
 
 /**
- * One gRPC message: its bytes, or the parts whose concatenation is the message. Bytes are copied and not retained, but for
- * large parts (limits.KEPT_PART_BYTES and more): they are sent as they are when their turn comes and must not change.
+ * One gRPC message, as a buffer or as parts to concatenate. The bytes are copied, except for parts of at least
+ * KEPT_PART_BYTES, which are queued by reference and must not be modified.
  */
 export type MessageBytes = Uint8Array | readonly Uint8Array[];
 
 export interface PeerInfo {
   readonly remoteAddress: string;
   readonly remotePort: number;
-  /** Whether the connection is one of TLS. */
+  /** Whether the connection uses TLS. */
   readonly encrypted: boolean;
   /** Common name of the verified client certificate, if there is one. */
   readonly tlsCommonName: string | undefined;
@@ -44,7 +44,7 @@ export interface CallContext {
   /** Called at most once when `cancelled` becomes true before the call was answered. */
   onCancel: (() => void) | undefined;
   meter?: CallMeter | undefined;
-  /** As that of `HttpResponse`, for calls that come as plain HTTP. */
+  /** See `HttpResponse.isOpenEnded`. Applies to calls that arrive as plain HTTP. */
   isOpenEnded?: boolean;
   /**
    * Asks the client to use a new connection for its later calls, with a GOAWAY or `Connection: close`. Open calls continue.
@@ -63,18 +63,19 @@ export interface CallContext {
   setTrailer(name: string, value: string | Uint8Array): void;
 }
 
-/** What waits until a client has taken more of its answers. */
+/** Work that is deferred until the client has read more of its responses. */
 export interface Postponed {
   begin(): void;
 }
 
-/** A unary call. Answer it exactly once, now or in any later turn; answers after a cancel are ignored. */
+/** A unary call. Respond exactly once, now or later. A response after cancellation is ignored. */
 export interface UnaryCall extends CallContext {
-  /** `released` is called once the message's memory is the caller's again, sent or not; until then it must not change. */
+  /** The message must not be modified until `released` is called, which happens whether it was sent or dropped. */
   reply(message: MessageBytes, released?: () => void): void;
   /**
-   * To be asked before an answer is made that may be large. True: the client has left too much before it untaken, and
-   * `answer.begin` is called when it has taken some, the call being over by then or not. Absent where nothing piles up.
+   * Call this before building a response that may be large. If it returns true, the client has too many unread
+   * responses, and `answer.begin` is called once the backlog shrinks, even if the call has ended by then. Transports
+   * without a backlog omit it.
    */
   postpone?(answer: Postponed): boolean;
   /** Ends the call with a gRPC status other than 0. */
@@ -94,8 +95,8 @@ export interface ServerStream extends CallContext {
   /** Queues one message; false: past the high-water mark, wait for onDrain (the message is queued nevertheless). */
   send(message: MessageBytes): boolean;
   /**
-   * Queues `count` messages that lie behind each other, each with its gRPC prefix (`writeMessagePrefix`), uncompressed and
-   * within the size limit. The bytes are copied. Returns what `send` does.
+   * Queues `count` concatenated messages, each with its gRPC prefix (`writeMessagePrefix`), uncompressed and within the
+   * size limit. The bytes are copied. The result is that of `send`.
    */
   sendPacked(messages: Uint8Array, count: number): boolean;
   /** Sends the response headers without waiting for a message. */
@@ -112,7 +113,7 @@ export type StreamHandler = (stream: ServerStream) => void;
 
 /** A server's memory for partly received requests (`maxBufferedBytes`). */
 export interface RequestMemory {
-  /** @param evict must drop what the share stands for. Any `resize` may call it, that of this share included. */
+  /** @param evict must free the memory charged to the share. Any `resize` may call it, including this share's. */
   share(evict: () => void): MemoryShare;
 }
 
@@ -151,13 +152,13 @@ export interface HttpRequest {
 export interface HttpResponse {
   statusCode: number;
   /**
-   * Set while the answer may wait without end for something that is given up when the client goes, such as a lock. Who has sent
-   * its last byte may have gone, or wait for what it asked for: it gets no such answer, and every other one.
+   * Set while the response may wait indefinitely for something that a disconnect should cancel, such as a lock. A
+   * half-closed client may be gone or still waiting, so its open-ended responses are aborted and all others are sent.
    */
   isOpenEnded?: boolean;
   readonly headersSent: boolean;
   readonly writableEnded: boolean;
-  /** The answer is over or its client has gone: `close` has been or is about to be emitted, and nothing written arrives. */
+  /** The response has ended or the client has disconnected. `close` was or will be emitted, and writes are dropped. */
   readonly destroyed: boolean;
   setHeader(name: string, value: string | number | readonly string[]): unknown;
   getHeader(name: string): string | number | string[] | undefined;
@@ -180,7 +181,7 @@ export interface HttpResponse {
 
 export type HttpHandler = (request: HttpRequest, response: HttpResponse) => void;
 
-/** HTTP/1.1 `Upgrade` requests (websockets). Those for which it is false, and has done nothing, are served as plain requests. */
+/** Handles HTTP/1.1 upgrades (WebSocket). To have one served as a plain request, return false without side effects. */
 export type UpgradeHandler = (
   request: import('node:http').IncomingMessage & Pick<HttpRequest, 'memory'>,
   socket: import('node:stream').Duplex,

@@ -1,6 +1,5 @@
-// gRPC's length-prefixed messages out of DATA content: the general path, for messages that do not lie whole in one
-// DATA frame, for paused readers and for compressed messages. Memory grows with what arrived, never with what a
-// prefix promises.
+// Parses gRPC's length-prefixed messages from DATA payloads. This is the slow path, for messages that span frames,
+// paused readers and compressed messages. Memory grows with the bytes received, not with the declared length.
 
 import { gunzipSync } from 'node:zlib';
 import { GrpcCode } from '@quorate/base';
@@ -12,7 +11,7 @@ const FIRST_ALLOCATION_BYTES = 4096;
 /** Memory for an incomplete message is at most this multiple of what has arrived. */
 const GROWTH_FACTOR = 4;
 
-/** The peer's message cannot be taken; ends the call with this status. */
+/** The peer's message is rejected, and the call ends with this status. */
 export class MessageError {
   readonly code: number;
   readonly message: string;
@@ -25,15 +24,17 @@ export class MessageError {
 export interface ReaderOwner {
   /** A whole message. */
   onReaderMessage(message: Uint8Array): void;
-  /** `bytes` of the peer's stream window may be given back. */
+  /** `bytes` may be credited to the stream's flow-control window. */
   consumed(bytes: number): void;
   /** Change of the bytes held in memory for this stream. */
   onHeld(change: number): void;
-  /** A message was inflated in its turn, and what came behind it was read, as far as the error of the peer, if there is one. */
+  /**
+   * A deferred decompression has finished, and the data after it was parsed. `error` is the peer's first error, if any.
+   */
   onInflated?(error: MessageError | undefined): void;
 }
 
-/** Does work that holds the event loop when there is time for it. */
+/** Schedules CPU-heavy work so that it does not block the event loop for long. */
 export interface Later {
   add(work: () => void): void;
 }
@@ -44,7 +45,7 @@ export class MessageReader {
   /** `grpc-encoding` of the peer: '' or 'identity', 'gzip', or something we do not know. */
   readonly #encoding: string;
   readonly #later: Later | undefined;
-  // The message under way: prefix and content, as far as they arrived.
+  // The prefix and content received so far of the current message.
   #prefix = Buffer.alloc(PREFIX_BYTES);
   #prefixBytes = 0;
   #size = 0;
@@ -54,13 +55,13 @@ export class MessageReader {
   // Content that arrived while paused.
   readonly #held = new BodyBuffer();
   #paused = false;
-  /** Waits to be inflated; nothing behind it is read meanwhile. */
+  /** A message that awaits decompression. Parsing is suspended until then. */
   #compressed: Buffer | undefined;
   #draining = false;
-  /** The call is over, perhaps while we are inside `#read`: an owner may end it in any callback. */
+  /** The call has ended. This can happen inside `#read`, because the owner may end it in any callback. */
   #cleared = false;
 
-  /** @param later inflates compressed messages in their turn; without it they are inflated at once */
+  /** @param later schedules decompression; without it, messages are decompressed synchronously */
   constructor(owner: ReaderOwner, maxBytes: number, encoding: string, later?: Later) {
     this.#owner = owner;
     this.#maxBytes = maxBytes;
@@ -86,7 +87,7 @@ export class MessageReader {
     return this.#prefixBytes > 0;
   }
 
-  /** True while something is held back, or on its way out: the stream's end comes after it. */
+  /** True while data is buffered or being delivered. The end of the stream must be reported after it. */
   get holding(): boolean {
     return this.#held.bytes > 0 || this.#draining || this.#compressed !== undefined;
   }
@@ -95,7 +96,7 @@ export class MessageReader {
     this.#paused = true;
   }
 
-  /** Delivers what was held back. Returns an error of the peer, if there is one in it. */
+  /** Delivers the buffered messages. Returns an error if one is invalid. */
   resume(): MessageError | undefined {
     this.#paused = false;
     if (this.#compressed !== undefined) this.#later?.add(this.#inflate);
@@ -119,7 +120,7 @@ export class MessageReader {
     }
   }
 
-  /** Takes DATA content. Returns an error of the peer, if there is one in it. */
+  /** Parses a DATA payload. Returns an error if a message is invalid. */
   push(bytes: Buffer, start: number, end: number): MessageError | undefined {
     if (this.#isStopped || this.#held.bytes > 0 || this.#draining) {
       if (start < end) this.#hold(bytes, start, end);
@@ -147,7 +148,7 @@ export class MessageReader {
     this.#owner.onHeld(end - start);
   }
 
-  /** Reads messages until the end or a pause; returns how far it came. */
+  /** Parses messages until `end` or a pause, and returns the offset reached. */
   #read(bytes: Buffer, start: number, end: number): number | MessageError {
     let at = start;
     while (at < end && !this.#isStopped) {
@@ -218,7 +219,7 @@ export class MessageReader {
 
   readonly #inflate = (): void => {
     const compressed = this.#compressed;
-    // Its reader may have stopped meanwhile, or the call be over.
+    // The reader may have been paused, or the call may have ended, since this was scheduled.
     if (compressed === undefined || this.#paused) return;
     this.#compressed = undefined;
     this.#owner.onHeld(-compressed.length);

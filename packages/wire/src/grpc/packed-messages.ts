@@ -1,10 +1,10 @@
-// Several gRPC messages in one piece of bytes, each behind its length prefix (a zero byte and the length, big-endian),
-// as they stand on the wire. Whoever sends thousands of small messages lays them out so, and has them copied at once.
+// Several gRPC messages in one buffer, in wire format: each follows a zero byte and its big-endian length. This lets a
+// sender copy thousands of small messages in one operation.
 
 /** Length-prefix bytes of a gRPC message. */
 export const PREFIX_BYTES = 5;
 
-/** Writes the prefix of an uncompressed message and returns the position behind it. */
+/** Writes the prefix of an uncompressed message and returns the offset after it. */
 export function writeMessagePrefix(out: Uint8Array, at: number, messageBytes: number): number {
   out[at] = 0;
   out[at + 1] = messageBytes >>> 24;

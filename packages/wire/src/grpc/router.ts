@@ -1,4 +1,4 @@
-// Which handler answers which gRPC method. Filled once at start, looked up once per distinct header block.
+// Routes gRPC methods to handlers. It is filled at startup, and consulted once per distinct header block.
 
 import { GrpcCode } from '@quorate/base';
 import type { StreamHandler, UnaryHandler } from '../types.ts';
@@ -6,17 +6,17 @@ import type { StreamHandler, UnaryHandler } from '../types.ts';
 /** The highest status code that gRPC defines. */
 const LAST_GRPC_CODE = GrpcCode.Unauthenticated;
 
-/** What happened on one method so far: plain numbers, read by whoever makes metrics of them. */
+/** The counters of one method, for metrics. */
 export class RouteCounters {
   started = 0;
   messagesReceived = 0;
   messagesSent = 0;
   /** Ended calls by status code. */
   readonly handled: number[] = new Array<number>(LAST_GRPC_CODE + 1).fill(0);
-  /** Told how long each call took, if anybody wants to know: only then is time taken. */
+  /** Receives the duration of each call. Calls are timed only if this is set. */
   onHandled: ((durationMs: number) => void) | undefined = undefined;
 
-  /** One more that wants to know. */
+  /** Adds a listener for call durations. */
   tellDurations(listener: (durationMs: number) => void): void {
     const others = this.onHandled;
     this.onHandled =

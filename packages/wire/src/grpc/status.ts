@@ -1,4 +1,4 @@
-// From what ended a stream to a gRPC status: the mappings of the gRPC-over-HTTP/2 protocol, with grpc-go's texts.
+// Maps HTTP statuses and RST_STREAM codes to gRPC statuses, as the gRPC protocol specifies, with grpc-go's messages.
 
 import { STATUS_CODES } from 'node:http';
 import { GrpcCode } from '@quorate/base';

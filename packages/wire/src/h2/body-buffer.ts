@@ -1,14 +1,13 @@
-// Content that waits for its reader. Small pieces are put together: each kept by itself would take a hundred times the memory
-// that its byte is counted for.
+// Buffers received data until it is read. Small chunks are coalesced, because a separate Buffer for a tiny chunk would
+// use about a hundred times the memory that it is charged for.
 
-/** Largest buffer that small pieces are gathered in. */
+/** The maximum size of a coalescing buffer. */
 const GATHERED_BYTES = 16_384;
 
 export class BodyBuffer {
-  /** How much there is. */
   bytes = 0;
   #chunks: Buffer[] = [];
-  // What small pieces are gathered in, behind all chunks; it grows with what is held.
+  // The coalescing buffer, which follows all chunks. Each new one is sized by the amount already buffered.
   #tail: Buffer | undefined = undefined;
   #tailBytes = 0;
 

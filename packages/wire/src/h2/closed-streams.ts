@@ -1,10 +1,10 @@
-// Which streams were closed lately, and how: frames for a stream we reset may still be under way and are ignored,
-// frames for one that ended in order are an error of the peer (RFC 9113 §5.1 "closed").
+// Tracks recently closed streams. Frames for a stream that we reset may still be in flight and are ignored. Frames for
+// a stream that closed normally are a peer error (RFC 9113 §5.1 "closed").
 
 const REMEMBERED = 256;
 
 export class ClosedStreams {
-  // Two rings of ids, each allocated with its first entry: orderly ends are frequent and must not push out resets.
+  // Two lazily allocated rings of IDs, so that the frequent normal closes do not evict the resets.
   readonly #ended = new Ring();
   readonly #reset = new Ring();
 
@@ -13,12 +13,12 @@ export class ClosedStreams {
     else this.#ended.add(id);
   }
 
-  /** We reset it lately. */
+  /** Whether we recently reset the stream. */
   wasReset(id: number): boolean {
     return this.#reset.has(id);
   }
 
-  /** It ended in order lately. */
+  /** Whether the stream recently closed without a reset from us. */
   ended(id: number): boolean {
     return this.#ended.has(id);
   }

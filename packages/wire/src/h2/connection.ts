@@ -1,5 +1,5 @@
-// One HTTP/2 connection (RFC 9113), either role: its parts, how they hang together, and how it ends. What each part does is
-// in its own file. Roles differ in a subclass (`server/`, `client/`).
+// The base class of an HTTP/2 connection (RFC 9113). It connects the components and handles shutdown. The subclasses in
+// `server/` and `client/` implement the two roles.
 
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
@@ -84,10 +84,10 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
   abstract onStreamEnded(): void;
   /** Highest stream id of the peer that we acted on, for GOAWAY. */
   protected abstract lastPeerStreamId(): number;
-  /** Everything is over, and the open streams know: tell the owner. */
+  /** Called when the connection has closed and its open streams have been notified. */
   protected abstract onClosed(error: Error): void;
 
-  /** What came and is held: content for readers, and large request heads. */
+  /** The received bytes in memory: unread data and large request headers. */
   get bufferedBytes(): number {
     return this.receiveWindow.heldBytes;
   }
@@ -112,11 +112,11 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     }
   }
 
-  /** Regular look at what only time can tell. */
+  /** Checks timeouts. Called periodically. */
   sweep(nowMs: number): void {
     if (this.closed) return;
     const paused = this.socket.isPaused();
-    // Silence is ours then: whether the peer takes bytes tells if it is there.
+    // While reading is paused, silence says nothing about the peer. The write stall timeout detects a dead one.
     if (paused) this.#heard = true;
     const reader = this.#reader;
     const blocks = this.#headerBlocks;
@@ -126,7 +126,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
       this.fail(ErrorCode.enhanceYourCalm, 'timed out reading a frame');
       return;
     }
-    // What other connections hold may have kept the credit back; they do not tell when they let go.
+    // A window update may have been withheld because other connections used the budget. They do not signal a release.
     this.receiveWindow.credit();
   }
 
@@ -176,7 +176,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     this.#detachAll(reason);
   }
 
-  /** The peer gets time to take what was written, and then a moment to close. */
+  /** Gives the peer time to read the remaining output, and then a short time to close. */
   #linger(): void {
     const { socket, clock } = this;
     const destroy = (): void => {

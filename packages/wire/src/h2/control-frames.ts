@@ -1,4 +1,4 @@
-// Writes the frames that steer a connection or a stream (RFC 9113 §6.4 to §6.9). HEADERS and DATA are the sender's.
+// Writes control frames (RFC 9113 §6.4 to §6.9). `Sender` writes HEADERS and DATA.
 
 import { Flag, FRAME_HEADER_BYTES, FrameType } from './frame.ts';
 import type { Output } from './output.ts';

@@ -1,5 +1,4 @@
-// Frames that carry nothing, and streams that are reset, cost us more than the peer: it may send some at once, and then only
-// so many a second.
+// Rate-limits control frames, empty frames and stream resets, which cost the receiver more than the sender.
 
 import type { Clock } from '@quorate/base';
 import type { WireLimits } from '../limits.ts';
@@ -18,7 +17,7 @@ export class FloodGuard {
     this.#resets = new TokenBucket(limits.resetBurst, limits.resetsPerSecond, nowMs);
   }
 
-  /** A frame that carries nothing, or one that makes as much work as `count` of them. @throws ConnectionError */
+  /** Charges for a control or empty frame. An expensive one counts as `count` frames. @throws ConnectionError */
   countControl(what = 'control frames', count = 1): void {
     if (!this.#controls.take(this.#clock, count)) throw tooMany(what);
   }

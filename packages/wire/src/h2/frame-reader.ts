@@ -1,4 +1,4 @@
-// Cuts the bytes of a connection into frames (RFC 9113 §4.1), in place: only a frame that a chunk's end cuts is copied.
+// Splits a connection's bytes into frames (RFC 9113 §4.1) in place. Only a frame that spans chunks is copied.
 
 import { RECEIVE_FRAME_BYTES } from '../limits.ts';
 import { FRAME_HEADER_BYTES, frameSizeError } from './frame.ts';
@@ -10,11 +10,11 @@ export interface FrameSink {
 
 export class FrameReader {
   readonly #sink: FrameSink;
-  // A frame cut by the end of a chunk: its first bytes.
+  // The start of a frame that continues in the next chunk.
   #carry: Buffer | undefined;
   #carryLength = 0;
   #stopped = false;
-  /** Changes whenever a cut frame begins or is complete. */
+  /** Incremented when a frame that spans chunks begins or completes. */
   progress = 0;
 
   constructor(sink: FrameSink) {

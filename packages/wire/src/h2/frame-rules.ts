@@ -1,4 +1,4 @@
-// What each type of frame may be, and what it does (RFC 9113 §6). What a role makes of its peer's frames is its own affair.
+// Validates and dispatches each frame type (RFC 9113 §6). Role-specific handling is delegated to `FrameRole`.
 
 import type { FloodGuard } from './flood-guard.ts';
 import {
@@ -107,7 +107,7 @@ export class FrameRules implements FrameSink {
       case FrameType.pushPromise:
         throw protocolError('PUSH_PROMISE');
       default:
-        // Unknown types are ignored (RFC 9113 §4.1), but not without end.
+        // Unknown types are ignored (RFC 9113 §4.1), but rate-limited.
         this.#floods.countControl();
     }
   }

@@ -1,5 +1,5 @@
-// Header blocks out of HEADERS and CONTINUATION frames (RFC 9113 §6.2, §6.10): nothing else may come between the frames of a
-// block, and a block has an end.
+// Assembles header blocks from HEADERS and CONTINUATION frames (RFC 9113 §6.2, §6.10). The frames of a block must be
+// contiguous, and their number and total size are limited.
 
 import type { WireLimits } from '../limits.ts';
 import { ConnectionError, ErrorCode, Flag, frameSizeError, MAX_STREAM_ID, protocolError } from './frame.ts';
@@ -12,13 +12,13 @@ export interface HeaderBlockSink {
 export class HeaderBlocks {
   readonly #sink: HeaderBlockSink;
   readonly #limits: WireLimits;
-  /** Whose block is under way; 0 if none is. */
+  /** The stream whose header block is incomplete, or 0. */
   streamId = 0;
   #parts: Buffer[] = [];
   #bytes = 0;
   #endsStream = false;
   #continuations = 0;
-  /** Changes whenever a cut block begins or is complete. */
+  /** Incremented when a block that spans frames begins or completes. */
   progress = 0;
 
   constructor(sink: HeaderBlockSink, limits: WireLimits) {

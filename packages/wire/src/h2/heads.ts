@@ -1,5 +1,5 @@
-// Header lists checked and sorted (RFC 9113 §8.2, §8.3): what a request, response or trailer list says. Heads are
-// immutable and shared between all calls whose header blocks are equal.
+// Validates and parses the header lists of requests, responses and trailers (RFC 9113 §8.2, §8.3). The result, a
+// "head", is shared by all calls with identical header blocks.
 
 import type { Route } from '../grpc/router.ts';
 import { type HeaderField, Kind } from '../hpack/header-field.ts';
@@ -24,7 +24,7 @@ export class RequestHead {
   route: Route | undefined = undefined;
   /** How the server treats it: see server-connection.ts. */
   disposition = 0;
-  /** What an open request holds for it; 0 for heads of a usual size. */
+  /** The memory charged to each open request with this head. It is 0 up to USUAL_HEAD_BYTES. */
   readonly heldBytes: number;
 
   constructor(pseudo: PseudoFields, fields: readonly HeaderField[]) {

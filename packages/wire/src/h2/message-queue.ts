@@ -1,4 +1,4 @@
-// Messages that wait in their stream's queue: with their gRPC prefix, copied but for large parts.
+// Adds messages to a stream's send queue, with their gRPC prefix.
 
 import { PREFIX_BYTES } from '../grpc/packed-messages.ts';
 import { KEPT_PART_BYTES } from '../limits.ts';
@@ -15,7 +15,7 @@ export function messageLength(message: MessageBytes): number {
   return total;
 }
 
-/** Copies a message to the stream's queue: its parts belong to the caller again, but for large ones. */
+/** Queues a message. Large parts are queued by reference; the rest is copied, so the caller may reuse it. */
 export function enqueue(
   stream: Http2Stream,
   prefix: number,
@@ -47,7 +47,7 @@ export function enqueue(
   stream.queue.push(copy);
 }
 
-/** Copying a message of many megabytes at once would hold the loop: large parts are queued as they are. */
+/** Queues large parts by reference, because copying many megabytes at once would block the event loop. */
 function enqueueParts(queue: Uint8Array[], prefix: number, parts: readonly Uint8Array[], size: number): void {
   let small: Uint8Array[] = [];
   if (prefix !== Prefix.none) {

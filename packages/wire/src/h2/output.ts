@@ -16,7 +16,7 @@ export class Output {
   length = 0;
   bytesSent = 0;
   readonly #socket: Socket;
-  /** Writes do not end at once (TLS, a slow peer): buffers come back by callback from then on. */
+  /** Set once a write completes asynchronously (TLS or a slow peer). The write callback then releases the buffers. */
   #asynchronous = false;
 
   constructor(socket: Socket) {

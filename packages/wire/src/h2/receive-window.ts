@@ -1,5 +1,5 @@
-// What the peer may still send on the whole connection (RFC 9113 §6.9), and the memory that its content takes while readers
-// wait for the rest of a message: who holds too much gets no more window.
+// The connection's receive window (RFC 9113 §6.9), and the accounting of its buffered data. A connection that exceeds
+// its share of the memory budget gets no window updates.
 
 import type { WireLimits } from '../limits.ts';
 import { type FrameOutput, writeWindowUpdate } from './control-frames.ts';
@@ -15,21 +15,21 @@ export class ReceiveWindow {
   /** Received bytes held for incomplete messages, paused readers and long request heads, over all streams. */
   heldBytes = 0;
 
-  /** @param budget for what all connections hold */
+  /** @param budget shared by all connections */
   constructor(sender: FrameOutput, limits: WireLimits, budget: SharedBudget) {
     this.#sender = sender;
     this.#wholeBytes = limits.connectionWindowBytes;
     this.#budget = budget;
   }
 
-  /** Announces more than the protocol's first window. */
+  /** Raises the window from the protocol's initial size to the configured one. */
   open(): void {
     const more = this.#wholeBytes - DEFAULT_WINDOW_BYTES;
     this.#leftBytes = this.#wholeBytes;
     if (more > 0) writeWindowUpdate(this.#sender, 0, more);
   }
 
-  /** DATA came, on whatever stream. @throws ConnectionError */
+  /** Charges a DATA frame of any stream to the window. @throws ConnectionError */
   take(bytes: number): void {
     this.#leftBytes -= bytes;
     if (this.#leftBytes < 0) {
@@ -37,7 +37,7 @@ export class ReceiveWindow {
     }
   }
 
-  /** Gives window back once little enough of what came is held. */
+  /** Sends a WINDOW_UPDATE once half the window is used, unless the connection buffers too much. */
   credit(): void {
     const used = this.#wholeBytes - this.#leftBytes;
     if (used * 2 < this.#wholeBytes || this.#stopped || this.holdsTooMuch) return;
@@ -49,20 +49,19 @@ export class ReceiveWindow {
     return this.heldBytes > this.#budget.shareBytes;
   }
 
-  /** Readers keep `bytes` more. */
+  /** Charges buffered bytes to the budget. */
   hold(bytes: number): void {
     this.heldBytes += bytes;
     this.#budget.hold(bytes);
   }
 
-  /** Readers let go of `bytes` they had held. */
   release(bytes: number): void {
     this.heldBytes -= bytes;
     this.#budget.release(bytes);
     this.credit();
   }
 
-  /** The connection ended: no window is given back any more. */
+  /** Stops window updates when the connection has closed. */
   stop(): void {
     this.#stopped = true;
   }

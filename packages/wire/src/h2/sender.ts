@@ -42,7 +42,7 @@ export class Sender {
   /** Called after each flush that left bytes unsent, and when all of them went out. */
   onBacklog: ((bytes: number) => void) | undefined = undefined;
 
-  /** Queued on all streams but the paced ones, and how much of such content ever left its queue for the socket. */
+  /** The bytes queued on streams without backpressure (not `paced`), and the total ever written from those queues. */
   answerBytes = 0;
   answerBytesTaken = 0;
   /** Called with every change of `answerBytes`. */
@@ -59,14 +59,14 @@ export class Sender {
     socket.on('drain', () => this.#drained());
   }
 
-  /** True while more output does not pile up before a slow socket. */
+  /** Whether the unsent output is below the high-water mark. */
   get hasRoom(): boolean {
     return this.out.length + this.#unsentBytes < this.#outputHighWaterBytes;
   }
 
   /**
-   * How much queued content may still join this turn's write: what fits in a pooled buffer, and nothing while the
-   * socket holds enough to call back when it is empty.
+   * How many queued bytes may still join this turn's write: the free space of a pooled buffer, or 0 while the socket
+   * needs to drain.
    */
   get #queueRoom(): number {
     return this.#socket.writableNeedDrain ? 0 : OUTPUT_BUFFER_BYTES - FRAME_HEADER_BYTES - this.out.length;
@@ -101,7 +101,7 @@ export class Sender {
     out.reserve(bytes);
   }
 
-  /** A fast socket must not let one connection's backlog keep the event loop: one buffer a turn. */
+  /** Writes one buffer per turn, so that the backlog of a fast connection cannot monopolize the event loop. */
   #continueLater(): void {
     if (this.#continueScheduled) return;
     this.#continueScheduled = true;
@@ -147,7 +147,7 @@ export class Sender {
     return false;
   }
 
-  /** Whether a message joins this turn's write. One of large parts, which are not copied, rather waits than has the buffer grow. */
+  /** Whether a message can be written directly. A large multi-part one is queued by reference if it does not fit. */
   #fits(message: MessageBytes, size: number, total: number): boolean {
     if (message instanceof Uint8Array || size < KEPT_PART_BYTES) return total <= OUTPUT_BUFFER_BYTES;
     return total <= this.#queueRoom;
@@ -222,7 +222,7 @@ export class Sender {
     }
   }
 
-  /** Lets waiting streams go on, one frame each in turn, while the connection has window and room. */
+  /** Serves the waiting streams round-robin, one frame each, while the connection window and the buffer allow it. */
   pumpWaiting(): void {
     for (const stream of this.#waiting) {
       if (this.windowBytes <= 0 || this.#queueRoom <= 0) return;

@@ -1,4 +1,4 @@
-// SETTINGS of both sides (RFC 9113 §6.5): ours, until the peer has acknowledged them, and what the peer's change.
+// Sends our SETTINGS, tracks their acknowledgement, and applies the peer's (RFC 9113 §6.5).
 
 import type { HpackDecoder } from '../hpack/decoder.ts';
 import type { HpackEncoder } from '../hpack/encoder.ts';
@@ -19,11 +19,11 @@ import {
 import type { Sender } from './sender.ts';
 import type { Streams } from './streams.ts';
 
-/** A new window is work for every open stream: for so many of them it counts as a frame of its own. */
+/** A window size change updates every open stream. The flood guard counts this many streams as one control frame. */
 const STREAMS_A_CONTROL = 64;
 /**
- * But for the first changes: grpc-go widens the window by a third or more whenever it finds that the connection carries more,
- * which is some twenty times at most, in quick succession and with however many streams.
+ * The first changes are exempt. grpc-go grows the window by a third or more whenever its bandwidth estimate rises, up
+ * to about twenty times in quick succession, regardless of the number of streams.
  */
 const FREE_WINDOW_CHANGES = 32;
 
@@ -49,13 +49,13 @@ export class Settings {
     this.#options = options;
   }
 
-  /** Sends ours; the first thing either side says. */
+  /** Sends our SETTINGS, which must be the first frame. */
   announce(settings: readonly (readonly [number, number])[]): void {
     writeSettings(this.#options.sender, settings);
     this.#unacknowledged++;
   }
 
-  /** Returns whether the frame was one of the peer's own settings, which hold from now on. */
+  /** Returns true if the peer's settings were applied, and false for an acknowledgement. */
   onFrame(bytes: Buffer, flags: number, id: number, start: number, end: number): boolean {
     if (id !== 0) throw protocolError('SETTINGS on a stream');
     this.#options.floods.countControl();
@@ -69,7 +69,7 @@ export class Settings {
     for (let at = start; at < end; at += 6) {
       this.#apply(bytes.readUInt16BE(at), bytes.readUInt32BE(at + 2));
     }
-    // Once, for the last of its values: a frame may name the window thousands of times, and there are many streams.
+    // Update the streams only once, because a frame may repeat the window size thousands of times.
     const change = sender.initialWindowBytes - windowBefore;
     if (change !== 0) this.#changeWindows(change);
     writeSettingsAck(sender);

@@ -1,7 +1,6 @@
-// Memory that clients make a server hold: for messages of which a part is missing and what waits for its reader, or for
-// answers that were not taken yet.
+// A memory budget for data that clients make the server buffer: incomplete or unread requests, or unsent responses.
 
-/** What all connections of a server may hold together. */
+/** Shared by all connections of a server. */
 export class SharedBudget {
   readonly #totalBytes: number;
   #heldBytes = 0;
@@ -11,8 +10,8 @@ export class SharedBudget {
   }
 
   /**
-   * What one connection may hold: as much as is left for all the others. So a single client gets half of everything, many greedy
-   * ones get less each, and whoever comes after them still finds room.
+   * The limit for one connection, which is the unused part of the budget. A single client can thus use half of the
+   * total, several heavy clients get less each, and some memory remains for new ones.
    */
   get shareBytes(): number {
     return Math.max(0, this.#totalBytes - this.#heldBytes);

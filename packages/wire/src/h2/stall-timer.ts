@@ -1,4 +1,4 @@
-// How long a peer has taken nothing of what waits for it. Asked by the regular sweeps, which is as exact as it gets.
+// Measures how long a peer has made no progress. It is polled, so its resolution is the sweep interval.
 
 import type { Socket } from 'node:net';
 
@@ -7,9 +7,9 @@ export class StallTimer {
   #progress = 0;
 
   /**
-   * @param waiting whether there is anything to take
-   * @param progress a number that changes whenever some of it was taken
-   * @returns milliseconds since the first look that found both as they are now
+   * @param waiting whether any data is pending
+   * @param progress a counter that changes whenever the peer makes progress
+   * @returns the milliseconds since the first poll that saw pending data at this value of `progress`
    */
   stalledMs(waiting: boolean, progress: number, nowMs: number): number {
     if (!waiting) {
@@ -25,16 +25,16 @@ export class StallTimer {
 }
 
 interface Handle {
-  /** What is left of the write the kernel is at. */
+  /** The bytes of pending writes that the kernel has not accepted. */
   readonly writeQueueSize: number;
   readonly bytesWritten: number;
-  /** With TLS: the handle below. */
+  /** With TLS, the underlying handle. */
   readonly _parent?: Handle;
 }
 
 /**
- * The same for the kernel's side of a socket, whatever protocol is above it. Only the socket's handle tells: the socket counts
- * a large write when it is complete, and nothing of what goes through a TLS socket on top of it.
+ * Detects write stalls on a socket, for any protocol. It reads the native handle, because `net.Socket` counts a large
+ * write only on completion, and does not count writes through a TLS socket that wraps it.
  */
 export class SocketStallTimer {
   readonly #socket: Socket;
@@ -44,7 +44,7 @@ export class SocketStallTimer {
     this.#socket = socket;
   }
 
-  /** Milliseconds for which the kernel, and so the other end, has taken nothing of what was written. */
+  /** The milliseconds for which the kernel has accepted none of the pending output. */
   stalledMs(nowMs: number): number {
     const { _handle: own } = this.#socket as unknown as { readonly _handle: Handle | null };
     if (own === null) return 0;

@@ -22,11 +22,11 @@ export abstract class Http2Stream {
   sendWindow: number;
   /** Bytes the peer may still send. */
   receiveWindow: number;
-  /** Bytes taken by the reader and not yet given back to the peer. */
+  /** Bytes that were consumed but not yet credited with a WINDOW_UPDATE. */
   #uncredited = 0;
   /** What `content-length` still promises; -1 without that header. */
   expectedBytes = -1;
-  /** What is held for its request head until it ends. */
+  /** The memory charged for the request headers until the stream closes. */
   headBytes = 0;
   /** Output waiting for window or socket. */
   queue: Uint8Array[] | undefined = undefined;
@@ -46,14 +46,16 @@ export abstract class Http2Stream {
     this.receiveWindow = connection.limits.streamWindowBytes;
   }
 
-  /** Its writer stops when told to, so that its queue stays short however slow the peer is. */
+  /** Whether the writer honours backpressure, which keeps the queue short even with a slow peer. */
   get paced(): boolean {
     return false;
   }
 
-  /** A DATA frame's content. Whoever takes bytes says so with `consumed`. */
+  /** Receives a DATA payload. Call `consumed` to credit its bytes to the window. */
   abstract onData(bytes: Buffer, start: number, end: number, endStream: boolean): void;
-  /** The stream was reset with a code, or its connection ended without one for it. The stream is already closed. */
+  /**
+   * The stream was reset, or its connection closed, in which case `code` is undefined. The stream is already closed.
+   */
   abstract onReset(code: number | undefined, reason: string): void;
   /** The queue is short again after a writer was told to wait. */
   abstract onWritable(): void;
@@ -79,7 +81,7 @@ export abstract class Http2Stream {
     if (this.localClosed) this.connection.streams.remove(this);
   }
 
-  /** Gives receive window back for bytes that are no longer held on the peer's account. */
+  /** Credits consumed bytes to the receive window. A WINDOW_UPDATE is sent once they reach half of it. */
   consumed(bytes: number): void {
     if (this.remoteClosed) return;
     this.#uncredited += bytes;

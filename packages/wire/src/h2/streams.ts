@@ -1,4 +1,4 @@
-// The streams of one connection and how they end (RFC 9113 §5.1): in order on both sides, reset by the peer, reset by us.
+// The open streams of a connection. Each closes normally, or is reset by either side (RFC 9113 §5.1).
 
 import { ClosedStreams } from './closed-streams.ts';
 import { writeReset } from './control-frames.ts';
@@ -8,7 +8,7 @@ import type { Sender } from './sender.ts';
 import type { Http2Stream } from './stream.ts';
 
 export interface StreamsOwner {
-  /** A stream ended; its own object may not know yet. */
+  /** A stream has closed. The stream object may not have been notified yet. */
   onStreamEnded(): void;
 }
 
@@ -19,7 +19,7 @@ export class Streams {
   readonly #receiveWindow: ReceiveWindow;
   readonly #floods: FloodGuard;
   readonly #owner: StreamsOwner;
-  // The stream of the last frame: frames of a stream come in rows.
+  // Caches the last lookup, because consecutive frames usually belong to the same stream.
   #recent: Http2Stream | undefined;
 
   constructor(sender: Sender, receiveWindow: ReceiveWindow, floods: FloodGuard, owner: StreamsOwner) {
@@ -68,7 +68,7 @@ export class Streams {
     stream.onReset(code, reason);
   }
 
-  /** Resets a stream of our own accord; its subclass is not told. */
+  /** Sends RST_STREAM, without calling the stream's `onReset`. */
   reset(stream: Http2Stream, code: number): void {
     if (stream.localClosed && stream.remoteClosed) return;
     stream.localClosed = true;
@@ -78,7 +78,7 @@ export class Streams {
     this.#ended(stream, true);
   }
 
-  /** The peer broke a rule on a stream (RFC 9113 §5.4.2): resets it. @throws ConnectionError too many of these */
+  /** Resets a stream after a stream error (RFC 9113 §5.4.2). @throws ConnectionError if the peer causes too many */
   fail(id: number, code: number, reason: string): void {
     this.#floods.countReset('stream errors');
     const stream = this.#open.get(id);
@@ -91,7 +91,7 @@ export class Streams {
     stream.onReset(code, reason);
   }
 
-  /** The connection ended, and all streams with it. Returns them: they are to be told. */
+  /** Closes all streams with the connection. The caller must notify the returned streams. */
   detachAll(): readonly Http2Stream[] {
     const open = [...this.#open.values()];
     this.#open.clear();

@@ -1,5 +1,4 @@
-// A HEADERS frame that is sent again and again: header (stream id left open) and block, valid for one generation of
-// the encoder's table.
+// A cached HEADERS frame without a stream ID, valid for one generation of the encoder's dynamic table.
 
 import { FRAME_HEADER_BYTES, FrameType } from './frame.ts';
 

@@ -1,4 +1,4 @@
-// Allows bursts, bounds the rate: how often a peer may do what costs us more than it costs the peer.
+// A rate limiter that allows bursts.
 
 export class TokenBucket {
   readonly #burst: number;
@@ -13,7 +13,7 @@ export class TokenBucket {
     this.#tokens = burst;
   }
 
-  /** Takes tokens, never more than a burst; false if there are too few. The clock is asked only when the bucket ran dry. */
+  /** Takes `count` tokens, capped at the burst size, or returns false. Reads the clock only when tokens run short. */
   take(clock: { nowMs(): number }, count = 1): boolean {
     const tokens = Math.min(count, this.#burst);
     if (this.#tokens < tokens) {

@@ -28,7 +28,7 @@ export class HpackDecoder {
 
   /** Changes whenever the dynamic table does: equal blocks mean equal headers while it stays. */
   generation = 0;
-  /** Whether the last decoded list was longer than `maxListBytes` and therefore cut. */
+  /** Whether the last decoded list exceeded `maxListBytes`. */
   truncated = false;
 
   constructor(options: { allowedBytes: number; maxListBytes: number }) {

@@ -1,5 +1,5 @@
-// A decoded header field, made once per table entry and shared by every request that refers to it. What the layers
-// above ask of a name or a value again and again (which header, is it well-formed) is answered here, once.
+// A decoded header field, created once per table entry and shared by every request that refers to it, so that it is
+// classified and validated only once.
 
 /** Names the wire layer acts on. */
 export const Kind = {

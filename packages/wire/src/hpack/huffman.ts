@@ -113,7 +113,7 @@ export function huffmanLength(text: string): number {
   return (bits + 7) >>> 3;
 }
 
-/** Writes the Huffman form of a latin-1 string at `at`; returns the position behind it. */
+/** Huffman-encodes a latin-1 string at `at`, and returns the offset after it. */
 export function huffmanEncode(text: string, out: Uint8Array, at: number): number {
   let pending = 0; // fewer than 8 bits, right-aligned
   let count = 0;

@@ -1,4 +1,4 @@
-// Request and response of the lean HTTP/1.1 path: what `HttpRequest` and `HttpResponse` promise, and no more.
+// Minimal implementations of `HttpRequest` and `HttpResponse` for the HTTP/1.1 fast path.
 
 import { EventEmitter } from 'node:events';
 import { STATUS_CODES } from 'node:http';
@@ -9,7 +9,7 @@ import { type Header, lower, responseHeader } from './response-header.ts';
 
 export interface Exchange {
   readonly socket: Socket;
-  /** Reading of the body may stop or go on. */
+  /** Tells the connection to check whether reading should pause or resume. */
   bodyDemandChanged(): void;
   /** Response output. `behind` is true under backpressure. */
   writeHead(text: string): void;
@@ -36,7 +36,7 @@ export class Http1Request extends EventEmitter implements HttpRequest {
   #complete = false;
   #ended = false;
   #closed = false;
-  /** Undefined until somebody listens or decides. */
+  /** Undefined until a `data` listener is added, or `pause` or `resume` is called. */
   #flowing: boolean | undefined = undefined;
   #deliveryDue = false;
 
@@ -49,7 +49,7 @@ export class Http1Request extends EventEmitter implements HttpRequest {
     this.socket = exchange.socket;
   }
 
-  /** Body bytes nobody has taken. */
+  /** The buffered body bytes that the handler has not read. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
@@ -91,7 +91,7 @@ export class Http1Request extends EventEmitter implements HttpRequest {
     this.#complete = true;
   }
 
-  /** Hands on what has arrived, as far as somebody wants it. */
+  /** Emits the buffered chunks while the request is flowing. */
   deliver(): void {
     while (this.#flowing === true && this.#chunks.length > 0 && !this.#closed) {
       const chunk = this.#chunks.shift() as Buffer;
@@ -254,7 +254,7 @@ export class Http1Response extends EventEmitter implements HttpResponse {
     if (!this.#closed) this.#exchange.socket.destroy();
   }
 
-  /** Whether a writer waits to go on. */
+  /** Whether a writer is waiting for `drain`. */
   get wantsDrain(): boolean {
     return this.#drainWanted;
   }

@@ -1,5 +1,5 @@
-// The sockets that a server has accepted, whatever is spoken on them: how many there may be, how long one may take to show
-// what it is, and how long to take what was written.
+// Tracks accepted sockets of any protocol. Enforces the connection limit, the handshake timeout and the write stall
+// timeout.
 
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
@@ -16,14 +16,14 @@ export interface AcceptedSocketsOptions {
   readonly clock: Clock;
   readonly probeReserve: ProbeReserve;
   readonly onAccepted: () => void;
-  /** The last open one closed. */
+  /** Called when the last open socket closes. */
   readonly onAllClosed: () => void;
 }
 
 export class AcceptedSockets {
   readonly #options: AcceptedSocketsOptions;
   readonly #open = new Map<Socket, SocketStallTimer>();
-  /** Those whose protocol is not known yet, and since when. */
+  /** The sockets whose protocol is not known yet, with the time at which the wait began. */
   readonly #unknown = new Map<Socket, number>();
   #closing = false;
 
@@ -57,7 +57,9 @@ export class AcceptedSockets {
     return true;
   }
 
-  /** Gives a socket a while to show what it is. It tells of its own end: a TLS socket is not the one we accepted. */
+  /**
+   * Starts the handshake timeout. It adds its own `close` listener, because a TLS socket is not the accepted socket.
+   */
   awaitPeer(socket: Socket): void {
     this.#unknown.set(socket, this.#options.clock.nowMs());
     socket.once('close', () => this.#unknown.delete(socket));
@@ -67,7 +69,7 @@ export class AcceptedSockets {
     this.#unknown.delete(socket);
   }
 
-  /** Accepts no more, and ends those that have not said anything yet. */
+  /** Refuses new sockets, and destroys those whose protocol is not known yet. */
   close(): void {
     this.#closing = true;
     for (const socket of this.#unknown.keys()) socket.destroy();
@@ -84,7 +86,7 @@ export class AcceptedSockets {
     for (const [socket, sinceMs] of this.#unknown) {
       if (nowMs - sinceMs > handshakeTimeoutMs) socket.destroy();
     }
-    // Here and not by the protocols: what was written outlives them when a client has sent its last byte.
+    // Checked per socket, because after a half-close the pending output can outlive the protocol's connection object.
     for (const [socket, stall] of this.#open) {
       if (stall.stalledMs(nowMs) > writeStallTimeoutMs) socket.destroy();
     }

@@ -1,5 +1,5 @@
-// Compressing holds the event loop: GZIP_MAX_BYTES take 5 ms, and no more than that is compressed in a turn. All else goes as it
-// is, as gRPC allows for any message.
+// Compression blocks the event loop, so at most GZIP_MAX_BYTES (about 5 ms) are compressed per turn. Other messages are
+// sent uncompressed, which gRPC always allows.
 
 import { gzipSync } from 'node:zlib';
 import { concatBytes } from '@quorate/base';
@@ -9,7 +9,7 @@ import type { MessageBytes } from '../types.ts';
 /** What may still be compressed in this turn. */
 let leftBytes = GZIP_MAX_BYTES;
 
-/** A message for clients that take gzip, or undefined if it is to go as it is. */
+/** Returns the gzipped message, or undefined if it should be sent uncompressed. */
 export function compressResponse(message: MessageBytes, size: number): Uint8Array | undefined {
   if (size < GZIP_MIN_BYTES || size > leftBytes) return undefined;
   if (leftBytes === GZIP_MAX_BYTES) {

@@ -1,4 +1,4 @@
-// The connections of one server, once it is known what they speak: HTTP/2, HTTP/1.1 on the lean path, or that of node:http.
+// A server's connections after protocol detection: HTTP/2, HTTP/1.1 on the fast path, and HTTP/1.1 through node:http.
 
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
@@ -14,7 +14,7 @@ import { ServerConnection, type ServerConnectionOwner } from './server-connectio
 export interface ConnectionsOptions {
   readonly context: ServerContext;
   readonly nodeHttp: NodeHttp;
-  /** Plain HTTP/1.1 requests take the lean path. */
+  /** Whether plain HTTP/1.1 requests use the fast path. */
   readonly lean: boolean;
   readonly reportError: ReportError;
 }
@@ -70,7 +70,7 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
 
   startHttp1(socket: Socket, served: Served, first: Buffer | undefined): void {
     const { lean, nodeHttp, reportError } = this.#options;
-    // gRPC needs HTTP/2. Go etcd ends such connections without a word, too.
+    // gRPC needs HTTP/2. Go etcd also closes such connections without a response.
     if (served === 'grpc') {
       reportError(new Error('HTTP/1.1 is not served on this port'), socket.remoteAddress ?? '');
       socket.destroy();
@@ -80,13 +80,13 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
       nodeHttp.take(socket, first);
       return;
     }
-    // Registered before its first bytes run: they may make it leave again at once.
+    // Register it first: its first bytes may hand it over to node:http immediately, which unregisters it.
     const connection = new Http1Connection(socket, this);
     this.#http1.add(connection);
     if (first !== undefined) connection.receive(first);
   }
 
-  /** Lets requests that are under way finish, and ends the connections then. */
+  /** Closes each connection once its requests in flight have finished. */
   drain(): void {
     this.closing = true;
     for (const connection of [...this.#http2]) connection.drain();
@@ -101,7 +101,7 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
     this.#options.nodeHttp.sweep();
   }
 
-  /** What went over connections that are open or gone. */
+  /** The traffic totals of open and closed connections. */
   traffic(): { openStreams: number; bytesReceived: number; bytesSent: number } {
     let { bytesReceived, bytesSent } = this.context.counters;
     let openStreams = 0;

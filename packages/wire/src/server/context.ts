@@ -1,4 +1,4 @@
-// What all connections of one server share: handlers, limits, memory for what they receive and answer, the deadline wheel, counters.
+// The state that all connections of a server share: handlers, limits, memory budgets, the deadline wheel and counters.
 
 import { type Clock, systemClock } from '@quorate/base';
 import { DeadlineWheel } from '../grpc/deadline-wheel.ts';
@@ -15,21 +15,21 @@ export interface Counters {
   callsStarted: number;
   grpcBytesReceived: number;
   grpcBytesSent: number;
-  /** Of connections that are gone. */
+  /** The totals of closed connections. */
   bytesReceived: number;
   bytesSent: number;
 }
 
-/** What a server is asked for of what its connections share. */
+/** The server options that apply to all connections. */
 export interface ContextOptions {
   readonly grpc?: GrpcRouter;
   /** Everything that is not gRPC, over HTTP/1.1 and HTTP/2; default: 404. */
   readonly http?: HttpHandler;
   readonly limits?: Partial<WireLimits>;
   readonly clock?: Clock;
-  /** Room beyond the connection limit. Default: none. */
+  /** Extra connections for health probes, beyond the connection limit. Default: none. */
   readonly probes?: ProbeOptions;
-  /** Told of each connection that is refused because of the limit. */
+  /** Called for each connection that is refused because of the limit. */
   readonly onConnectionRefused?: () => void;
 }
 
@@ -49,7 +49,7 @@ export interface ServerContext {
 /** Which protocols a listener serves. */
 export type Served = 'all' | 'grpc' | 'http';
 
-/** Told of connections that ended by the peer's fault. */
+/** Called when a connection closes because of a peer error. */
 export type ReportError = (error: Error, remoteAddress: string) => void;
 
 const notFound: HttpHandler = (_request, response) => {
@@ -63,7 +63,6 @@ const tooManyConnections: HttpHandler = (request, response) => {
   response.end('too many client connections\n');
 };
 
-/** What is asked for, with every default filled in, and nothing counted yet. */
 export function createContext(options: ContextOptions): ServerContext {
   const limits = resolveLimits(DEFAULT_LIMITS, options.limits);
   const clock = options.clock ?? systemClock;

@@ -1,6 +1,6 @@
-// Requests that wait until their client has taken more of its answers: who asks without reading would otherwise have us
-// hold any amount. They wait before their handler is called, or, when it was called while there was still room, before
-// their answer is made. The socket is read on, because the window updates that let the answers go come in there.
+// Defers requests while their connection has too many unsent response bytes. Otherwise a client that sends without
+// reading could use unbounded memory. A request waits before its handler runs or, if that has started, before its
+// response is built. The socket is not paused, because the responses need the window updates that arrive on it.
 
 import type { Sender } from '../h2/sender.ts';
 import type { SharedBudget } from '../h2/shared-budget.ts';
@@ -19,7 +19,7 @@ export class DeferredRequests {
   readonly #held = new Set<Postponed>();
   #scheduled = false;
 
-  /** @param budget for the answers of all connections */
+  /** @param budget for the unsent responses of all connections */
   constructor(sender: Sender, limits: DeferredRequestsLimits, budget: SharedBudget) {
     this.#sender = sender;
     this.#limits = limits;
@@ -30,11 +30,11 @@ export class DeferredRequests {
     };
   }
 
-  /** The client has more answers before it than it may leave there: new requests wait. */
+  /** Whether the unsent responses exceed this connection's limit, so that new requests must wait. */
   get behind(): boolean {
     const { answerBytes } = this.#sender;
     const { maxUntakenAnswerBytes, streamHighWaterBytes } = this.#limits;
-    // A little is nobody's fault: others may have used up what there is.
+    // A small backlog is always allowed, because other connections may have exhausted the budget.
     if (answerBytes <= Math.min(maxUntakenAnswerBytes, streamHighWaterBytes)) return false;
     return answerBytes > maxUntakenAnswerBytes || answerBytes > this.#budget.shareBytes;
   }
@@ -47,7 +47,9 @@ export class DeferredRequests {
     this.#held.delete(request);
   }
 
-  /** Begins what waits, if it need not any more. To be called from time to time, too: other connections do not tell. */
+  /**
+   * Starts deferred requests if the backlog allows. Must also be polled: other connections free budget without notice.
+   */
   goOn(): void {
     if (this.#scheduled || this.#held.size === 0 || this.behind) return;
     this.#scheduled = true;
@@ -58,7 +60,10 @@ export class DeferredRequests {
     });
   }
 
-  /** One a turn: answers come later than their requests, and none would be counted yet when the last one began. */
+  /**
+   * Starts one request per turn. Responses are asynchronous, so a whole batch would start before any of them was
+   * charged.
+   */
   #beginNext(): void {
     if (this.behind) return;
     for (const request of this.#held) {

@@ -22,7 +22,7 @@ const CONNECTION_HEADERS = new Set([
   'upgrade',
 ]);
 
-/** How long a client may send on when it has its answer. */
+/** How long a client may keep sending its body after the response is complete. */
 const UNWANTED_BODY_MS = 5_000;
 
 const BODILESS_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
@@ -36,7 +36,7 @@ export class HttpExchange extends Http2Stream implements Postponed {
   #finished: (() => void) | undefined = undefined;
   /** The handler, until it is called. */
   #waiting: HttpHandler | undefined = undefined;
-  /** Runs while the client sends on, though it has its answer. */
+  /** Runs while the client keeps sending after the response is complete. */
   #unwanted: Timer | undefined = undefined;
 
   constructor(connection: ServerConnection, id: number, head: RequestHead) {
@@ -53,8 +53,8 @@ export class HttpExchange extends Http2Stream implements Postponed {
   }
 
   /**
-   * Calls the handler: as soon as may be, or, for a method whose content means nothing (RFC 9110 §9.3.1), when the
-   * request is complete, so that nothing of it can cross the answer.
+   * Calls the handler as soon as possible. For a method whose body has no meaning (RFC 9110 §9.3.1), it waits for the
+   * end of the request, so that the response cannot race with the request's last frames.
    */
   start(handler: HttpHandler, endStream: boolean): void {
     if (endStream) this.#request.complete();
@@ -100,7 +100,7 @@ export class HttpExchange extends Http2Stream implements Postponed {
     this.#response.destroy();
   }
 
-  /** The writer of the answer holds the rest of it until the client has taken some. */
+  /** Whether the response writer is blocked by backpressure. */
   get isWriterWaiting(): boolean {
     return this.#writable !== undefined;
   }
@@ -117,8 +117,8 @@ export class HttpExchange extends Http2Stream implements Postponed {
   }
 
   /**
-   * END_STREAM is sent. A client that still sends need not (RFC 9113 §8.1), but some lose their answer when they are told so at
-   * once, such as curl 7.88: what comes is dropped for a while.
+   * Called after END_STREAM is sent. RFC 9113 §8.1 allows resetting a client that is still sending, but some, such as
+   * curl 7.88, then lose the response. So the rest of the body is discarded for a while first.
    */
   finished(): void {
     if (!this.remoteClosed) {
@@ -173,7 +173,7 @@ export class HttpExchange extends Http2Stream implements Postponed {
     this.connection.sender.finish(this);
   }
 
-  /** The server closes: events are not waited for. */
+  /** Graceful shutdown. Open-ended responses, such as watches, are aborted. */
   drain(): void {
     if (this.#unwanted !== undefined) {
       this.#unwanted.cancel();
@@ -181,7 +181,7 @@ export class HttpExchange extends Http2Stream implements Postponed {
     } else if (this.#response.isOpenEnded) this.#response.destroy();
   }
 
-  /** The handler gave up on the response. */
+  /** The handler aborted the response. */
   abandon(): void {
     this.connection.streams.reset(this, ErrorCode.internalError);
     this.#request.abort();
@@ -250,7 +250,7 @@ class Http2Request extends Readable implements HttpRequest {
     else this.#wanted = true;
   }
 
-  /** The answer is complete: the rest of the body is not wanted. */
+  /** Discards the unread body once the response is complete. */
   discard(): void {
     if (this.#unread.bytes > 0) this.destroy();
   }

@@ -1,4 +1,4 @@
-// HTTP/1.1 requests that the lean path does not take: node:http serves them, on sockets that were accepted here.
+// Passes accepted sockets to node:http, for the HTTP/1.1 requests that the fast path does not support.
 
 import type { EventEmitter } from 'node:events';
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
@@ -21,7 +21,7 @@ export interface NodeHttpOptions {
   readonly reportError: ReportError;
 }
 
-/** An answer of node:http, which tells the same of itself as one of the lean path. */
+/** Extends node:http's response with `isOpenEnded` and `beginChunk`, as on the fast path. */
 class NodeResponse extends ServerResponse implements HttpResponse {
   isOpenEnded = false;
   /** What is still missing of the chunk that `beginChunk` announced. */
@@ -63,7 +63,7 @@ class NodeResponse extends ServerResponse implements HttpResponse {
 
 export class NodeHttp {
   readonly #server: Server<typeof IncomingMessage, typeof NodeResponse>;
-  /** The answers that each client waits for, in their order. */
+  /** The pending responses of each socket, in request order. */
   readonly #answers = new Map<Socket, Set<NodeResponse>>();
   /** node:http does not tell how much of a head it holds, so a sweep counts what a socket has read since it became idle. */
   readonly #nextHeads = new Map<Socket, { startBytes: number; readonly share: MemoryShare }>();
@@ -84,11 +84,11 @@ export class NodeHttp {
       connectionsCheckingInterval: Math.max(10, Math.min(HTTP1_CHECK_INTERVAL_MS, http1HeadersTimeoutMs / 4)),
     });
     server.timeout = 0;
-    // None may be missing where a request is read again.
+    // No limit, so that no header is lost when a request is parsed again after a declined upgrade.
     server.maxHeadersCount = 0;
-    // Who has sent its last byte may wait for its answers (`nc -N`). What node:http does without this cannot be undone.
+    // A half-closed client may still be waiting for responses (`nc -N`). By default, node:http would close the socket.
     Object.assign(server, { httpAllowHalfOpen: true });
-    // This server never listens itself, but only then does it watch over its timeouts.
+    // This server never listens, but node:http starts its timeout checks only on this event.
     server.emit('listening');
     server.on('request', (request, response) => {
       if (this.#closing) response.setHeader('connection', 'close');
@@ -107,7 +107,7 @@ export class NodeHttp {
       });
     }
     server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      // A client that went away has done nothing wrong.
+      // A disconnect is not a protocol error.
       if (error.code !== 'ECONNRESET') reportError(error, (socket as Socket).remoteAddress ?? '');
       answerBadInput(error, socket as Socket);
     });
@@ -157,7 +157,9 @@ export class NodeHttp {
     });
   }
 
-  /** Ends a connection of a client that has sent its last byte, or of a server that closes, once only events are waited for. */
+  /**
+   * After a half-close or during shutdown, closes the connection once it is idle or its next response is open-ended.
+   */
   #endIfOver(socket: Socket): void {
     const answers = this.#answers.get(socket);
     if (answers === undefined || !(this.#closing || socket.readableEnded)) return;
@@ -165,14 +167,14 @@ export class NodeHttp {
     if (next === undefined || next.isOpenEnded) socket.destroySoon();
   }
 
-  /** An answer may turn out to wait for events when the client has sent its last byte already. */
+  /** Polls, because a response may become open-ended after the client has half-closed. */
   sweep(): void {
     for (const socket of this.#answers.keys()) this.#endIfOver(socket);
     for (const [socket, { startBytes, share }] of this.#nextHeads)
       share.resize(this.#answers.get(socket)?.size === 0 ? socket.bytesRead - startBytes : 0);
   }
 
-  /** Ends idle connections and those that wait for events; the others end with their answer. */
+  /** Closes idle connections and those with open-ended responses. The others close after their responses. */
   drain(): void {
     this.#closing = true;
     this.sweep();
@@ -186,7 +188,7 @@ export class NodeHttp {
 
 const AUTHORITY = /^https?:\/\/([^/?]*)/i;
 
-/** A target as proxies are sent it, `http://host/path`: its host is the one that counts (RFC 9112 §3.2.2). */
+/** Rewrites an absolute-form target, `http://host/path`. Its host overrides the Host header (RFC 9112 §3.2.2). */
 function toOriginForm(request: IncomingMessage): void {
   const [start, host] = AUTHORITY.exec(request.url ?? '') ?? [];
   if (start === undefined) return;
@@ -196,8 +198,8 @@ function toOriginForm(request: IncomingMessage): void {
 }
 
 /**
- * The bytes of a request without its offer to upgrade, which may be ignored (RFC 9110 §7.8): node:http, which has taken it for
- * the last of its connection and not read its body, is to read it again.
+ * Serializes a request without its Upgrade header, which may be ignored (RFC 9110 §7.8). node:http must parse it again,
+ * because it stops parsing at an upgrade, before the body.
  */
 function withoutOffer({ method, url, httpVersion, rawHeaders }: IncomingMessage, rest: Buffer): Buffer {
   let head = `${method} ${url} HTTP/${httpVersion}\r\n`;
@@ -208,7 +210,7 @@ function withoutOffer({ method, url, httpVersion, rawHeaders }: IncomingMessage,
   return Buffer.concat([Buffer.from(`${head}\r\n`, 'latin1'), rest]);
 }
 
-/** What the parser of node:http tells of bytes it refuses. */
+/** An error from node:http's parser. */
 interface ParseError extends NodeJS.ErrnoException {
   readonly rawPacket?: Buffer;
 }
@@ -226,14 +228,14 @@ function answerBadInput(error: ParseError, socket: Socket): void {
   );
 }
 
-/** Undefined: nobody there would read it. */
+/** Returns undefined if the client has disconnected or does not speak HTTP. */
 function statusOf({ code, rawPacket }: ParseError): string | undefined {
   switch (code) {
     case 'ECONNRESET':
       return undefined;
     case 'HPE_INVALID_METHOD':
     case 'HPE_INVALID_CONSTANT':
-      // The parser knows some methods only. Whoever sends no request line does not speak HTTP/1.1.
+      // The parser accepts only known methods. Without a valid request line, the client is not speaking HTTP/1.1.
       return REQUEST_LINE.test(rawPacket?.toString('latin1') ?? '') ? '405 Method Not Allowed' : undefined;
     case 'HPE_HEADER_OVERFLOW':
       return '431 Request Header Fields Too Large';
@@ -245,8 +247,8 @@ function statusOf({ code, rawPacket }: ParseError): string | undefined {
 }
 
 /**
- * node:http closes the answer that has the socket when that closes, and leaves alone those that wait for their turn behind it:
- * their handlers would go on for ever.
+ * When a socket closes, node:http closes only the active response. This closes a pipelined one too, whose handler would
+ * otherwise run forever.
  */
 function closeWith(socket: Socket, response: ServerResponse): void {
   const close = (): void => {

@@ -1,9 +1,9 @@
-// Work that comes in heaps and holds the event loop, such as the handshakes of hundreds of clients that connect again at once.
-// A few milliseconds' worth of it is done in a turn of the loop: heartbeats have to go out in between.
+// Spreads bursts of CPU-heavy work, such as the TLS handshakes of hundreds of reconnecting clients, over event loop
+// turns. Each turn does a few milliseconds of it, so that heartbeats are still sent.
 
 import { type Clock, systemClock } from '@quorate/base';
 
-/** Beyond that the rest waits for the next turn. */
+/** The time budget of one turn. */
 const TURN_MS = 5;
 
 export class PacedWork {
@@ -17,7 +17,7 @@ export class PacedWork {
     this.#clock = clock;
   }
 
-  /** Does it in this turn of the loop or in a later one, never before this returns. */
+  /** Queues `work`. It never runs synchronously. */
   add(work: () => void): void {
     this.#waiting.add(work);
     if (this.#isRunning) return;
@@ -39,11 +39,11 @@ export class PacedWork {
     } else {
       this.#waiting.delete(work);
       work();
-      // What it leaves to do at once counts, too: that is where a TLS socket reads its client's hello.
+      // Include the work's own nextTick callbacks in the budget: a TLS socket processes the ClientHello in one.
       process.nextTick(this.#next);
     }
   };
 }
 
-/** That of the whole process, which has one loop. */
+/** Shared by all servers, because they share the event loop. */
 export const pacedWork = new PacedWork(systemClock);

@@ -25,8 +25,8 @@ export class ProtocolDetector {
   }
 
   /**
-   * On a listener with TLS: handshakes begin in turns, since each takes milliseconds of the loop. A TLS connection begins with
-   * the byte 22 (RFC 8446 §5.1), which no plain request does; those are served as well with `plainToo`.
+   * Accepts a socket on a TLS listener. Handshakes are paced, because each blocks the event loop for milliseconds. With
+   * `plainToo`, plaintext is served as well: only TLS begins with the byte 22 (RFC 8446 §5.1).
    */
   acceptSecure(socket: Socket, served: Served, secure: Server, plainToo: boolean): void {
     if (!this.#sockets.accept(socket)) return;
@@ -56,7 +56,7 @@ export class ProtocolDetector {
     });
   }
 
-  /** The handshake is over, and the certificate taken. */
+  /** Called after the handshake and the certificate checks have succeeded. */
   acceptTls(socket: TLSSocket, served: Served): void {
     if (socket.alpnProtocol === 'h2') this.#connections.startHttp2(socket, served, undefined);
     else if (socket.alpnProtocol === 'http/1.1') this.#connections.startHttp1(socket, served, undefined);

@@ -31,7 +31,7 @@ export class HttpRequestMemory implements RequestMemory {
     const hasGrown = counted > holding.bytes;
     this.#set(holding, counted);
     if (!hasGrown) return;
-    // Together they may hold as much as is left for gRPC, as one HTTP/2 connection may.
+    // All these requests together have the same limit as one HTTP/2 connection.
     for (const oldest of this.#holdings) {
       if (this.#heldBytes <= this.#budget.shareBytes) break;
       this.#set(oldest, 0);

@@ -1,4 +1,4 @@
-// What answers begin and end with: gRPC's response headers and trailers, mostly out of templates, and answers of a status alone.
+// Writes gRPC response headers and trailers, mostly from cached frames, and status-only HTTP responses.
 
 import type { MetadataPair } from '../grpc/metadata.ts';
 import { Flag } from '../h2/frame.ts';
@@ -47,7 +47,7 @@ export class ResponseHeads {
     }
   }
 
-  /** An answer without messages: one HEADERS frame. */
+  /** A response without messages, in one HEADERS frame. */
   trailersOnly(
     id: number,
     code: number,

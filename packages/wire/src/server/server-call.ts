@@ -34,10 +34,10 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   #reader: MessageReader | undefined = undefined;
   /** Unary: the message, while its END_STREAM is outstanding. */
   #request: Uint8Array | undefined = undefined;
-  /** The answer is complete, queued or sent; or the call is cancelled. */
+  /** The response is complete (queued or sent), or the call is cancelled. */
   #ended = false;
   #headersSent = false;
-  /** The last message was delivered and onHalfClose called. */
+  /** END_STREAM arrived while the reader was paused or had buffered data, and has yet to be handled. */
   #halfCloseDue = false;
   #statusCode = 0;
   #statusMessage = '';
@@ -100,7 +100,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     this.connection.drain(delaysReturn);
   }
 
-  // ---- answering
+  // ---- responding
 
   reply(message: MessageBytes, released?: () => void): void {
     if (this.#ended) {
@@ -113,7 +113,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     if (sent) this.end(0, '');
   }
 
-  /** Others that wait are no reason: this one has waited for its turn already. */
+  /** Only the backlog defers the response, not other deferred requests: this call was already admitted. */
   postpone(answer: Postponed): boolean {
     const { held } = this.connection;
     if (!held.behind) return false;
@@ -181,7 +181,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
       );
     }
     this.closeLocal();
-    // The answer is complete before the request is: ask the client to stop (RFC 9113 §8.1).
+    // The response is complete before the request is, so ask the client to stop sending (RFC 9113 §8.1).
     if (!this.remoteClosed) connection.streams.reset(this, ErrorCode.noError);
   }
 
@@ -294,7 +294,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     this.#route.unary?.(this, this.#takeRequest());
   }
 
-  /** Until its handler gets it, a request is held on the connection's account, as parts of messages are. */
+  /** Until its handler receives it, a request is charged to the connection's memory, like an incomplete message. */
   #keepRequest(request: Uint8Array): void {
     this.#request = request;
     this.onHeld(request.length);
@@ -413,7 +413,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     }
   }
 
-  /** The client's message cannot be taken: status to the client, cancel to the handler. */
+  /** Rejects the client's message: sends the status and cancels the handler. */
   #reject(error: MessageError): void {
     if (this.#ended) return;
     const { onCancel } = this;

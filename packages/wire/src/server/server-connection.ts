@@ -261,13 +261,13 @@ export class ServerConnection extends Http2Connection {
     }
   }
 
-  /** Answers with a status alone. */
+  /** Sends a status-only HTTP response. */
   #answerBare(id: number, status: number, endStream: boolean): void {
     this.responses.bare(id, status);
     this.#closeAnswered(id, endStream);
   }
 
-  /** A stream answered without ever having been kept. */
+  /** Closes a stream that got its response without being registered as open. */
   #closeAnswered(id: number, endStream: boolean): void {
     if (endStream) {
       this.streams.closed.add(id, false);
@@ -359,7 +359,7 @@ export class ServerConnection extends Http2Connection {
       return;
     }
     this.held.goOn();
-    // Closed windows keep the socket empty: what it has not sent says nothing about such a client.
+    // A client with exhausted flow-control windows leaves the socket empty, so the socket's stall timer misses it.
     const isBehind = this.held.behind || this.#isWriterWaiting;
     const untakenMs = this.#answerStall.stalledMs(isBehind, this.sender.answerBytesTaken, nowMs);
     if (untakenMs > this.limits.writeStallTimeoutMs) {
@@ -392,7 +392,7 @@ export class ServerConnection extends Http2Connection {
     return false;
   }
 
-  /** A client that does not read is not read from: its requests would only pile up answers. */
+  /** Pauses reading while the client is not reading, because more requests would only queue more responses. */
   #onBacklog(bytes: number): void {
     if (!this.#readingPaused && bytes >= this.limits.outputHighWaterBytes) {
       this.#readingPaused = true;

@@ -1,4 +1,4 @@
-// TLS of a listener: certificates that change while it is open, and clients whose certificate its owner has to take.
+// TLS for a listener, with certificate reloading and custom verification of client certificates.
 
 import { createServer, type SecureContextOptions, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { describeTlsError, RejectedHandshake } from '@quorate/tls';
@@ -66,8 +66,7 @@ export function createTlsListener(options: TlsListenerOptions): TlsServer {
 }
 
 /**
- * Goes on with a connection if its owner takes the certificate; one that cannot be judged is refused. Meanwhile nothing of
- * it is read.
+ * Accepts the connection if `verifyPeer` accepts its certificate. An exception rejects it. Nothing is read until then.
  */
 function verify(
   socket: TLSSocket,
