@@ -1,5 +1,5 @@
-// Hashes of the newest compactions: of what the store held up to a compaction's revision just before it took effect. Members
-// that made the same compactions have the same, however far apart they are by now.
+// The hashes of recent compactions. Each covers the store up to the compact revision, just before the compaction took
+// effect. Members that ran the same compactions have equal hashes, whatever their current revisions.
 import { maxCompactionHashes } from './limits.ts';
 import type { RevisionHash } from './types.ts';
 
@@ -7,7 +7,7 @@ export class CompactionHashes {
   /** By compact revision, the oldest first. */
   private readonly hashes = new Map<number, Promise<RevisionHash>>();
 
-  /** Keeps a hash that is being made. One that fails, because the store was closed, is forgotten. */
+  /** Stores a pending hash. It is removed if it fails because the store was closed. */
   keep(revision: number, hash: Promise<RevisionHash>): void {
     this.hashes.set(revision, hash);
     hash.catch(() => this.hashes.delete(revision));

@@ -1,6 +1,6 @@
-// Removal of what a compaction made unreachable: a walk over the index that says which revisions go, and their
-// deletion in the backend, both in slices with pauses. Oldest revisions of a key go first, so that a crash in between
-// never makes an overwritten or deleted value look current.
+// Physical compaction: scans the index for obsolete revisions and deletes them from the backend, in batches with
+// pauses. A key's oldest revisions are deleted first, so that a crash never makes an overwritten or deleted value look
+// current.
 import { type Clock, clearTimer, coverageMark, type Timer } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
@@ -14,7 +14,7 @@ export interface CompactionOptions {
   readonly index: KeyIndex;
   readonly batchLimit: number;
   readonly sleepIntervalMs: number;
-  /** Whether an open scan still reads below this revision. Those for which it has waited long enough fail instead. */
+  /** Whether an open scan still reads below this revision. Scans whose grace period has expired are failed instead. */
   readonly scansBelow: (revision: number, waitedMs: number) => boolean;
   readonly onError: (error: Error) => void;
   readonly onCompacted?: ((revision: number, durationMs: number) => void) | undefined;
@@ -27,7 +27,7 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** How many slots are looked at between two looks at the clock. */
+/** How many slots are visited between checks of the time budget. */
 const CLOCK_SLOTS = 256;
 
 export class Compaction {
@@ -75,7 +75,7 @@ export class Compaction {
     this.pauses--;
   }
 
-  /** Revisions that the index knows no more and that the backend still holds, as pairs (main, sub). */
+  /** Appends the revisions that were removed from the index but not yet from the backend, as (main, sub) pairs. */
   pendingInto(out: number[]): void {
     const { mains, subMarks } = this.dropped;
     for (let at = this.droppedAt; at < mains.length; at++) {
@@ -84,7 +84,7 @@ export class Compaction {
     }
   }
 
-  /** Stops; what is left to do is taken up when the store is opened again. */
+  /** Stops. An unfinished compaction resumes when the store is reopened. */
   close(error: Error): void {
     this.closed = true;
     clearTimer(this.timer);
@@ -130,7 +130,7 @@ export class Compaction {
     else this.finish();
   }
 
-  /** Goes on over the index until there is a batch of revisions to remove. */
+  /** Continues the index scan until it has a batch of revisions to delete, or the slice ends. */
   private walk(): void {
     const { clock, index, batchLimit } = this.options;
     const untilMs = clock.nowMs() + sliceMs;

@@ -1,4 +1,4 @@
-// Reads past events from the stored revisions, in bounded portions, for watchers that catch up.
+// Reads past events from the backend in bounded batches, for unsynced watchers.
 import { asBuffer } from '@quorate/base';
 import type { Backend, RevisionEntry } from '../backend/index.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';

@@ -49,7 +49,7 @@ export class StoredEvent implements WatchEvent {
 
   get encodedWithPrev(): Uint8Array {
     if (this.withPrev === undefined) {
-      // Nothing comes before a creation, not even if the txn deleted the key first: so it is in etcd.
+      // As in etcd, a create event has no prev_kv, even if the same txn deleted the key first.
       const isCreation = this.type === EventType.put && this.version === 1;
       const previous = isCreation ? undefined : this.previous(keyFromLatin1(this.key), this.modRevision);
       this.withPrev = previous === undefined ? this.encoded : encodeEvent(this, previous);

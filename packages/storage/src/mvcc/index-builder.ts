@@ -1,4 +1,4 @@
-// The index of a store that is not open yet: made out of the stored revisions, portion by portion.
+// Rebuilds the key index from batches of stored revisions, before the store opens.
 import type { Random } from '@quorate/base';
 import { type IndexPortion, portionMarks, portionNumbers } from '../backend/index.ts';
 import { KeyIndex } from './key-index.ts';
@@ -8,7 +8,7 @@ export class IndexBuilder {
   readonly index: KeyIndex;
   #revision = 1;
   #revisions = 0;
-  /** What is left of putting the keys in order, once that has begun. */
+  /** The remaining steps of sorting the keys, once that has begun. */
   #ordering: Generator<undefined, void> | undefined;
 
   constructor(random: Random) {
@@ -21,12 +21,12 @@ export class IndexBuilder {
     return this.#revision;
   }
 
-  /** Revisions taken in. */
+  /** The number of revisions added. */
   get revisions(): number {
     return this.#revisions;
   }
 
-  /** Takes in the next revisions, ascending. None come once `orderStep` has been called. */
+  /** Adds the next revisions, in ascending order. Must not be called after `orderStep`. */
   add({ count, numbers, marks, keys }: IndexPortion): void {
     const { index } = this;
     const { slots } = index;
@@ -55,7 +55,7 @@ export class IndexBuilder {
     this.#revisions += count;
   }
 
-  /** Does some of what `finish` would have to do, while there is time. @returns whether there is more of it */
+  /** Does one step of the work of `finish` ahead of time. @returns whether more steps remain */
   orderStep(): boolean {
     this.#ordering ??= this.index.finishSteps();
     return this.#ordering.next().done !== true;

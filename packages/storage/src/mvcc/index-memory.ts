@@ -1,8 +1,8 @@
-// Memory of the index, which grows with the store and stays.
+// Allocates the long-lived, off-heap memory of the key index.
 
 /**
- * Zeroed memory that lives as long as the index. It is shared memory, though nothing shares it: V8 counts plain memory
- * outside of its heap as if it were garbage to be, and begins a collection, which finds nothing, each time a few megabytes have been added.
+ * Returns zeroed memory. It is a SharedArrayBuffer, although nothing shares it, because V8 counts ArrayBuffers as
+ * external memory pressure and would start a useless garbage collection every few megabytes.
  */
 export function allocateIndexMemory(bytes: number): SharedArrayBuffer {
   return new SharedArrayBuffer(bytes);

@@ -1,5 +1,5 @@
-// Which ranges hold a key: a treap ordered by (start, end), every node knowing the largest end under it. Equal ranges
-// share a node, so its payload is whatever the owner keeps per range.
+// Finds the ranges that contain a key. It is a treap ordered by (start, end), in which each node stores the largest end
+// in its subtree. Equal ranges share a node and its payload.
 import type { Random } from '@quorate/base';
 
 /** A range of latin-1 keys: start ≤ key < end; end undefined: no upper bound. */

@@ -1,5 +1,5 @@
-// Key → slot for point lookups: open addressing in small tables, chosen by the upper bits of the hash, so that growing
-// one of them is short work and nothing ever rehashes the whole.
+// Maps keys to slots for point lookups, with open addressing. The table is sharded by the upper bits of the hash, so
+// that a resize rehashes only one small shard.
 import { compareBytes } from '@quorate/base';
 import { allocateIndexMemory } from './index-memory.ts';
 import type { KeySlab, SearchKey } from './key-slab.ts';
@@ -9,10 +9,7 @@ const SHARD_BITS = 10;
 const SHARDS = 1 << SHARD_BITS;
 const INITIAL_ENTRIES = 8;
 
-/**
- * Tables hold pairs (slot, hash): with the hash beside it an entry of another key is passed over without a look at the
- * slot's memory, and a table grows without one.
- */
+/** Entries are (slot, hash) pairs, so that skipping other keys and resizing do not have to read the slots. */
 export class KeyHash {
   private readonly slots: SlotTable;
   private readonly keys: KeySlab;
@@ -54,8 +51,8 @@ export class KeyHash {
   }
 
   /**
-   * Adds slots that follow each other, table by table: where they are many, each table is visited once.
-   * @param twice told of a slot whose key is in the tables already, and is not added
+   * Adds the slots in [from, to). A large batch is grouped by shard, so that each table is visited once.
+   * @param twice called for a slot that is not added because its key is a duplicate
    */
   addAll(from: number, to: number, twice: (slot: number, earlier: number) => void): void {
     const count = to - from;
@@ -97,7 +94,7 @@ export class KeyHash {
     }
   }
 
-  /** Adds a slot, which has been counted, unless its key is there. */
+  /** Adds a slot for which space is reserved, unless its key is a duplicate. */
   private addUnless(
     slot: number,
     hash: number,
@@ -139,7 +136,7 @@ export class KeyHash {
     return entries === table.length >> 1 ? table : this.grow(shard, table, entries);
   }
 
-  /** Removes a slot. The entries behind it move up, so that no marks of removed ones gather. */
+  /** Removes a slot by backward-shift deletion, so that the table needs no tombstones. */
   remove(slot: number): void {
     const hash = this.slots.hash(slot);
     const shard = hash >>> (32 - SHARD_BITS);
@@ -174,7 +171,7 @@ function newTable(entries: number): Int32Array {
   return new Int32Array(allocateIndexMemory(entries * 2 * Int32Array.BYTES_PER_ELEMENT)).fill(none);
 }
 
-/** Serves for all that have no entry yet: it has room for one, and is too full with it. */
+/** Shared by all empty shards. It is never written, because the first insert exceeds its load factor. */
 const emptyTable = newTable(1);
 
 function place(table: Int32Array, slot: number, hash: number): void {

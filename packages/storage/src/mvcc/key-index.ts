@@ -1,5 +1,5 @@
-// The index of all keys: which revisions of which keys exist. It holds no values. What it knows about a key lies in
-// its slot, older revisions in the history, order in the tree, point lookups go through the hash.
+// The key index, which records the revisions of every key but no values. A key's latest state is in its slot, and its
+// older revisions are in the history. The tree serves ranges, and the hash table serves point lookups.
 import { assert, type Random } from '@quorate/base';
 import { KeyHash } from './key-hash.ts';
 import { KeySlab, SearchKey } from './key-slab.ts';
@@ -8,7 +8,7 @@ import { RevisionHistory } from './revision-history.ts';
 import { none, SlotTable } from './slot-table.ts';
 import { sortSlots } from './sort-slots.ts';
 
-/** Revisions given up by a compaction, oldest first for each key. */
+/** The revisions that a compaction removed from the index, oldest first for each key. */
 export class DroppedRevisions {
   readonly mains: number[] = [];
   /** Sub revision times two, plus one for a tombstone. */
@@ -35,7 +35,7 @@ export class IntList {
   }
 }
 
-/** Keys entered in the hash at a time while the index is rebuilt. */
+/** The batch size for hash table inserts during a rebuild. */
 const HASHED_TOGETHER = 65_536;
 
 export class KeyIndex {
@@ -45,15 +45,15 @@ export class KeyIndex {
   readonly tree: KeyTree;
   private readonly hash: KeyHash;
   private readonly search: SearchKey;
-  /** While the index is rebuilt keys come in the order of revisions and the tree is made at the end. */
+  /** During a rebuild, keys arrive in revision order, and the tree is built at the end. */
   private building = false;
-  /** While it is rebuilt: slots from here on are not in the hash yet. */
+  /** During a rebuild: the first slot that is not in the hash table yet. */
   private unhashed = 0;
-  /** While it is rebuilt: slots that are to be given back. */
+  /** During a rebuild: duplicate slots to free at the end. */
   private merged: number[] = [];
-  /** While it is rebuilt: the keys have come in order. */
+  /** During a rebuild: whether the keys have arrived in sorted order so far. */
   private sorted = true;
-  /** While it is rebuilt: no tombstone has come, so that a key of version 1 cannot have come before. */
+  /** During a rebuild: no tombstone was seen yet, so a key with version 1 is assumed to be new. */
   private allLive = true;
 
   // Results of `locate` and `bound`, kept in fields so that no object is made per key.
@@ -199,11 +199,11 @@ export class KeyIndex {
   }
 
   /**
-   * Forgets what is not needed to read revisions ≥ `revision`: everything older than the newest revision that is not
-   * above it, and that one too if it is a tombstone of a revision below (as newer etcd: a tombstone of exactly this
-   * revision stays until the next compaction). The key goes when nothing is left of it.
-   * @param limit so many revisions of a key's history are given up in one call, the oldest first
-   * @returns whether that was all; otherwise the rest is for further calls
+   * Drops the revisions of a key that reads at or after `revision` do not need. The newest revision at or below
+   * `revision` is kept, unless it is a tombstone below it. As in newer etcd, a tombstone at exactly `revision` stays
+   * until the next compaction. A key with no revisions left is removed.
+   * @param limit the maximum number of history entries to drop in one call, oldest first
+   * @returns false if the key needs another call
    */
   compact(slot: number, revision: number, limit: number, dropped: DroppedRevisions): boolean {
     const { slots, history } = this;
@@ -242,7 +242,7 @@ export class KeyIndex {
     }
     const head = slots.historyHead(slot);
     if (head === none) return exists;
-    // History entries at or below the compact revision hang together at the old end of the chain.
+    // History entries at or below the compact revision are contiguous at the old end of the chain.
     let entry = history.find(head, slots.historyFloor(slot), compactRevision);
     for (; entry !== none; entry = history.older(entry)) {
       if (history.main(entry) !== keptMain || history.subMark(entry) !== keptSub) {
@@ -252,7 +252,7 @@ export class KeyIndex {
     return exists;
   }
 
-  /** From here on keys come through `restore`, until `finishBuilding`. */
+  /** Starts a rebuild. Keys are added with `restore` until `finishSteps`. */
   beginBuilding(): void {
     assert(this.slots.capacity === 0, 'only an empty index is rebuilt');
     this.building = true;
@@ -289,12 +289,12 @@ export class KeyIndex {
     if (this.sorted && last >= 0) {
       this.sorted = keys.compare(search, slots.keyPosition(last), slots.keyLength(last)) > 0;
     }
-    // Those that are entered are complete: the next one has come.
+    // Flush before allocating, so that every slot in the batch is fully initialized.
     if (slots.capacity - this.unhashed >= HASHED_TOGETHER) this.hashRest();
     return slots.allocate(keys.add(search), search.length, search.hash);
   }
 
-  /** Enters the keys that came since in the hash: many at once, each of its tables is visited once. */
+  /** Inserts the pending slots into the hash table as one batch. */
   private hashRest(): void {
     const { capacity } = this.slots;
     if (this.unhashed === capacity) return;
@@ -303,8 +303,8 @@ export class KeyIndex {
   }
 
   /**
-   * A store that has lost a tombstone, or was made by others, may begin a key anew that it has: then the slot taken for a
-   * new key is the next revision of an earlier one.
+   * A store that has lost a tombstone, or was written by another tool, may create a key that already exists. The
+   * duplicate slot then becomes the next revision of the earlier one.
    */
   private readonly merge = (slot: number, earlier: number): void => {
     const { slots } = this;
@@ -318,7 +318,7 @@ export class KeyIndex {
     this.merged.push(slot);
   };
 
-  /** Puts all keys in order: done when these steps are, which are short unless the keys have to be sorted. */
+  /** Finishes a rebuild by building the tree. The steps are short, unless the keys have to be sorted. */
   *finishSteps(): Generator<undefined, void> {
     assert(this.building, 'the index is being rebuilt');
     this.building = false;
@@ -375,7 +375,9 @@ export class KeyIndex {
     if (head === none) slots.setHistoryFloor(slot, history.depth(entry));
   }
 
-  /** Gives up what is older than the entry `kept` of a key's history (none: all of it), or the `limit` oldest of that. */
+  /**
+   * Drops up to `limit` history entries older than `kept` (any, if it is `none`), oldest first. Returns true when done.
+   */
   private dropHistory(slot: number, kept: number, limit: number, dropped: DroppedRevisions): boolean {
     const { slots, history } = this;
     const head = slots.historyHead(slot);

@@ -1,5 +1,5 @@
-// The bytes of all keys, outside the heap: pieces of memory cut into 8-byte units, with a free list for every length.
-// A key is padded with zeros to whole units, so that it can be compared four bytes at a time.
+// An off-heap slab allocator for key bytes, with 8-byte units and a free list for each length. Keys are zero-padded to
+// whole units, so that they can be compared four bytes at a time.
 import { assert } from '@quorate/base';
 import { allocateIndexMemory } from './index-memory.ts';
 import { keySlabBytes } from './limits.ts';
@@ -20,13 +20,13 @@ export class SearchKey {
   private readonly secret0: number;
   private readonly secret1: number;
 
-  /** The secrets are random: with them nobody outside can choose keys that share a hash. */
+  /** The secrets are random, so that clients cannot choose keys whose hashes collide. */
   constructor(secret0: number, secret1: number) {
     this.secret0 = secret0;
     this.secret1 = secret1;
   }
 
-  /** Takes over `source[start, end)` and computes its hash on the way: HalfSipHash-1-3 of Aumasson and Bernstein. */
+  /** Copies `source[start, end)` and hashes it in the same pass, with Aumasson and Bernstein's HalfSipHash-1-3. */
   set(source: Uint8Array, start = 0, end = source.length): void {
     const { secret0, secret1 } = this;
     const length = end - start;
@@ -80,9 +80,9 @@ export class KeySlab {
   /** Where the next new key goes, in units from the beginning of all slabs. */
   private nextUnit = 0;
   private endUnit = 0;
-  /** First free run of so many units, or −1; the run's first word holds the next one. */
+  /** The head of the free list for each length in units, or −1. A free block's first word links to the next. */
   private readonly free: Int32Array = new Int32Array(MAX_POOLED_UNITS + 1).fill(-1);
-  /** Places of slabs given back by long keys. */
+  /** Slab indexes that were freed by long keys. */
   private readonly freeIndexes: number[] = [];
   private bytesHeld = 0;
 
@@ -110,7 +110,7 @@ export class KeySlab {
     return position;
   }
 
-  /** Gives the room of a key back. */
+  /** Frees a key's memory. */
   remove(position: number, length: number): void {
     const units = Math.max(1, Math.ceil(length / UNIT));
     const index = position >>> 17;

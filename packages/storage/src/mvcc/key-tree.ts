@@ -1,16 +1,16 @@
-// The order of all keys: a B+-tree over slot numbers in plain memory, with the number of live keys under every branch,
-// so that the rank of a key (and so the size of a range) costs one walk down.
+// An off-heap B+ tree of slot numbers in key order. Branches count their live keys, so the rank of a key, and thus the
+// size of a range, takes logarithmic time.
 //
-// A leaf holds up to 64 slots, negative (~slot) for keys that are dead at the current revision but still have history.
-// A branch holds for each child its number, the first slot under it and the live keys under it. Searching compares
-// against first slots only; they are exact, for a removed key leaves the branches too.
+// A leaf holds up to 64 slots, stored as ~slot for deleted keys that still have history. A branch holds each child's
+// node number, first slot and live key count. The first slots are the separators. They are always exact, because
+// removing a key updates the branches too.
 import { assert } from '@quorate/base';
 import type { KeySlab, SearchKey } from './key-slab.ts';
 import { NodePool } from './node-pool.ts';
 import { none, type SlotTable } from './slot-table.ts';
 
 const FANOUT = 64;
-/** Leaves made in one step of a tree that is built. */
+/** How many leaves one step of a bulk load creates. */
 const LEAVES_PER_STEP = 64;
 
 // Leaf: [count, live, next leaf, previous leaf, 64 slots]
@@ -41,12 +41,12 @@ export class KeyTree {
   private root: number;
   private firstLeaf: number;
   private liveTotal = 0;
-  // The way of the last walk down: branch and position at each level, then the leaf.
+  // The path of the last `seek`: the branch and child position at each level.
   private readonly pathNode = new Int32Array(MAX_HEIGHT);
   private readonly pathAt = new Int32Array(MAX_HEIGHT);
   /** Leaf found by the last `seek`. */
   leaf = 0;
-  /** Position in that leaf: of the key itself, or of the first one behind it (may be one past the leaf's last). */
+  /** The position of the key in that leaf, or its insertion point, which may be one past the last entry. */
   at = 0;
   /** Whether the key itself was found. */
   found = false;
@@ -207,7 +207,7 @@ export class KeyTree {
     return this.leaves.base(leaf) + SLOTS;
   }
 
-  /** Builds the tree anew from slots in key order, in short steps; `sorted[i]` is ~slot for a dead key. */
+  /** Bulk-loads an empty tree from slots in key order, in short steps. `sorted[i]` is ~slot for a deleted key. */
   *buildSteps(sorted: Int32Array): Generator<undefined, void> {
     assert(this.height === 0 && this.leafCount(this.root) === 0, 'only an empty tree is built');
     if (sorted.length === 0) return;
@@ -312,7 +312,7 @@ export class KeyTree {
     page[base + LIVE] = (page[base + LIVE] as number) + 1;
   }
 
-  /** Moves the upper half of a full leaf into a new one (all new keys at the end: the new one starts empty). */
+  /** Moves the upper half of a full leaf to a new one. For an append to the last leaf, the new one starts empty. */
   private splitLeaf(leaf: number, at: number): number {
     const right = this.newLeaf();
     const page = this.leaves.page(leaf);
@@ -420,7 +420,7 @@ export class KeyTree {
     }
   }
 
-  /** The path's leaf begins with another slot now. */
+  /** Updates the separators along the path after the leaf's first slot has changed. */
   private fixFirst(slot: number): void {
     for (let level = this.height - 1; level >= 0; level--) {
       const node = this.pathNode[level] as number;
@@ -495,7 +495,7 @@ export class KeyTree {
     }
   }
 
-  /** Moves the keys of the path's small leaf's right neighbour (under the same branch) over, if there are few. */
+  /** Merges the right sibling into the path's leaf, if together they hold at most MERGE_LIMIT keys. */
   private mergeLeaf(): void {
     const level = this.height - 1;
     const node = this.pathNode[level] as number;

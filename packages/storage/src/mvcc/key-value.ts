@@ -128,7 +128,7 @@ export class KeyValueReader {
     while (at < end) {
       const tag = bytes[at++] as number;
       assert(at < end, 'stored KeyValue contains an invalid varint');
-      // Most numbers are short; those of more than two bytes take the long way.
+      // Fast path for varints of one or two bytes.
       let number = bytes[at++] as number;
       if (number >= 0x80) {
         const second = at < end ? (bytes[at] as number) : 0x80;

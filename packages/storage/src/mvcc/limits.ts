@@ -5,11 +5,11 @@ import { assert } from '@quorate/base';
 export const recordCacheBytes = 64 * 2 ** 20;
 /** The cache starts with this limit, and grows toward the one above as reads miss it. */
 export const initialRecordCacheBytes = 4 * 2 ** 20;
-/** Records are kept in pieces of this size. */
+/** The segment size of the record cache. */
 export const recordSegmentBytes = 2 ** 20;
-/** Keys are kept in pieces of this size (longer keys get one of their own). */
+/** The size of a key slab. A longer key gets its own slab. */
 export const keySlabBytes = 2 ** 20;
-/** Ranges of more keys than this do not displace the records in memory. */
+/** Ranges with more keys than this do not populate the record cache. */
 export const maxCachedRangeKeys = 1_000;
 
 /** Revisions removed in one slice of a compaction, as etcd's compaction-batch-limit. */
@@ -18,15 +18,15 @@ export const defaultCompactionBatchLimit = 1_000;
 export const defaultCompactionSleepIntervalMs = 10;
 /** Keys looked at in one slice of a walk over the whole index. */
 export const indexSliceKeys = 20_000;
-/** Sliced work gives the loop back after this long. */
+/** Sliced work yields to the event loop after this time. */
 export const sliceMs = 5;
 /** Hashes of compactions that are kept, as in etcd. */
 export const maxCompactionHashes = 10;
 /** A compaction waits this long for open scans before it makes them fail. */
 export const scanGraceMs = 5_000;
-/** The same for a scan that is held. */
+/** The grace period for a scan on which `hold` was called. */
 export const heldScanGraceMs = 60_000;
-/** After reading this many revisions at the start the memory map's pages are given back. */
+/** If startup reads at least this many revisions, the pages of the memory map are released afterwards. */
 export const releaseMemoryRevisions = 100_000;
 
 /** Unsynced watchers that share one reading of the history. etcd's maxWatchersPerSync is 512. */
@@ -37,16 +37,16 @@ export const watchResyncMs = 100;
 export const watchSyncRecords = 500;
 /** Bytes of records read from history in one slice of a catch-up. */
 export const watchSyncBytes = 2 * 2 ** 20;
-/** Slices of a catch-up follow each other in one turn of the loop for so long. */
+/** The time budget for syncing watchers in one event loop turn. */
 export const watchSyncMs = 2;
 /**
- * So long the same watchers are brought forward while others wait: by far more revisions than are written in the meantime.
- * Turns of a slice each would leave many watchers behind for ever under load.
+ * How long one batch of unsynced watchers is served before the next. It must advance by far more revisions than are
+ * written meanwhile. Rotating after every slice would leave many watchers unsynced forever under load.
  */
 export const watchTurnMs = 100;
 
 assert(recordCacheBytes >= 2 * recordSegmentBytes, 'the record cache holds at least two segments');
-/** Bytes of events after which what a watcher is given is split between two revisions. */
+/** A batch of events ends at the first revision boundary after this many bytes. */
 export const watchBatchBytes = 256 * 2 ** 10;
 /** Events of a sliced txn that are matched against the watchers at a time. */
 export const eventStepCount = 128;

@@ -21,7 +21,7 @@ function readUint64(backend: Backend, key: Uint8Array): number {
   return view.getUint32(0) * 2 ** 32 + view.getUint32(4);
 }
 
-/** What the bookkeeping said when the store was opened; −1: no such mark. */
+/** The metadata found when the store was opened. A missing compact revision is −1. */
 export interface StoredMeta {
   readonly consistentIndex: number;
   readonly term: number;

@@ -1,4 +1,4 @@
-// Nodes of one size in pages of plain memory, given out and taken back by number.
+// A pool of fixed-size nodes in off-heap pages, addressed by number.
 import { allocateIndexMemory } from './index-memory.ts';
 
 const PAGE_BITS = 9;
@@ -19,7 +19,7 @@ export class NodePool {
     return this.pages.length * PAGE_NODES * this.ints * 4;
   }
 
-  /** Memory a node lies in, and where in it the node begins. What a node holds when allocated is not defined. */
+  /** The page that holds a node; `base` gives its offset. A newly allocated node is uninitialized. */
   page(node: number): Int32Array {
     return this.pages[node >>> PAGE_BITS] as Int32Array;
   }

@@ -1,4 +1,4 @@
-// A large range in portions, all of one revision. While a scan is open compactions wait for it, within reason.
+// Reads a large range in batches at one revision. Compaction waits for an open scan, up to a grace period.
 import { assert, emptyBytes } from '@quorate/base';
 import { keyOf } from './key-value.ts';
 import type { RangeReader } from './range.ts';
@@ -46,7 +46,7 @@ export class StoreRangeScan implements RangeScan {
   private ended = false;
   private closed = false;
   private readonly held: Uint8Array[] = [];
-  /** Set by a compaction that waits no longer: the revision may be gone. */
+  /** Set when a compaction stops waiting for this scan, so its revision may be gone. */
   outrun = false;
   isHeld = false;
 

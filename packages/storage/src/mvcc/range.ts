@@ -79,7 +79,7 @@ export class RangeReader {
     }
     const { candidates, count } = this.gather(query, revision, live);
     let chosen = filtered ? candidates.filter((candidate) => passes(candidate, query)) : candidates;
-    // etcd reads no more than the limit and one, unless an order or a filter is given, and sorts only those.
+    // Without a sort order or a filter, etcd reads only limit + 1 keys and sorts only those.
     if (!filtered && sortOrder === SortOrder.none && limit > 0) chosen = chosen.slice(0, limit + 1);
     if (!inOrder) sort(chosen, sortOrder, sortTarget);
     const more = limit > 0 && chosen.length > limit;
@@ -303,7 +303,10 @@ export class RangeReader {
   }
 }
 
-/** Whether nothing is to be sorted. An unknown order or target sorts nothing, as in etcd: a txn of the log may hold one. */
+/**
+ * Whether no sort is needed. As in etcd, an unknown order or target is ignored, because a committed txn may contain
+ * one.
+ */
 function isInKeyOrder(order: number, target: number): boolean {
   const isKnown =
     order >= SortOrder.none &&

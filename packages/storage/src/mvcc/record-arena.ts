@@ -1,8 +1,6 @@
-// Encoded records of recent writes and reads, in pieces of memory: where a put writes its record before the backend
-// takes it, and where current values are found without asking the backend. A piece that is dropped is never written
-// again, so views handed out stay good as long as anybody holds them.
-//
-// Each record has a header of 8 bytes in front: its slot and its length.
+// A cache of recently written and read records, in segments. A put encodes its record here before passing it to the
+// backend. Evicted segments are never reused, so views of them stay valid. Each record has an 8-byte header with its
+// slot and its length.
 import { initialRecordCacheBytes, recordSegmentBytes } from './limits.ts';
 import { none, type SlotTable } from './slot-table.ts';
 
@@ -72,7 +70,7 @@ export class RecordArena {
     // A whole number of such records fits, so that a run of large ones leaves little unused.
     const recordBytes = bound + HEADER_BYTES;
     const bytes = Math.max(1, Math.floor(recordSegmentBytes / recordBytes)) * recordBytes;
-    // Not from the shared pool: a view of it must not keep strangers' memory alive, and words need alignment.
+    // Not from Node's buffer pool: a view must not retain unrelated buffers, and `words` needs alignment.
     this.buffer = Buffer.allocUnsafeSlow((bytes + 3) & ~3);
     this.words = new Int32Array(this.buffer.buffer);
     this.at = 0;

@@ -1,4 +1,4 @@
-// From a slot or a revision to the encoded record: memory first, then the backend.
+// Reads the encoded record of a slot or revision, from the cache or else from the backend.
 
 import { AssertionError } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';

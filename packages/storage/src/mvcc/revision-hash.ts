@@ -1,9 +1,9 @@
-// HashKV: which stored revisions count at a revision, found out in slices; the sum itself is the backend's work.
+// HashKV. This file selects the revisions to hash, in time slices, and the backend computes the hash.
 //
-// etcd's rule: all revisions up to the one asked for, but of those not above the compact revision only the ones that are
-// some key's state at the revision asked for; if no key exists at that revision, all that the compaction left.
+// etcd hashes all revisions up to the requested one. At or below the compact revision, it includes only those that are
+// a key's state at the requested revision. If no key exists at that revision, it includes all that the compaction kept.
 // A compaction's own hash has no such exception, because there etcd counts the tombstones of that revision as kept.
-// Tombstones of exactly the compact revision are left out (older versions removed them, newer ones keep them).
+// Tombstones at exactly the compact revision are excluded (older versions removed them, newer ones keep them).
 import type { Clock } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import type { Compaction } from './compaction.ts';
@@ -31,7 +31,7 @@ export async function hashRevisions(
   const { backend, compaction } = source;
   let query: Promise<number>;
   let isIncomparable = false;
-  // While the index is walked nothing may be removed; the backend's cut is made in the turn the walk ends.
+  // Nothing may be deleted during the index scan. The backend fixes its view in the turn in which the scan ends.
   compaction.pause();
   try {
     let skip: number[] = [];
@@ -56,7 +56,7 @@ export async function hashRevisions(
   }
 }
 
-/** Looks at all keys. @returns whether any exists at the revision */
+/** Collects the revisions to skip, over all keys. @returns whether any key exists at the revision */
 function walk(
   source: HashSource,
   compactRevision: number,

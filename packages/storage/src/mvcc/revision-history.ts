@@ -1,9 +1,8 @@
-// Older revisions of keys: for every key a chain from newer to older, in pages of plain memory.
+// The older revisions of each key, as an off-heap linked list from newest to oldest.
 //
-// Beside the link to the next older entry each entry has a jump: an entry of depth d jumps to the one of depth
-// d & (d − 1), so that a revision is found in O(log² n) steps however often a key was written. Compaction cuts the old
-// end of a chain off; entries there are used again for other keys, so a jump is followed only if it does not go below
-// the chain's floor. Depths wrap at 2^32; a chain is always shorter than 2^31.
+// Each entry also has a jump pointer, from depth d to depth d & (d − 1), so a lookup takes O(log² n) steps. Compaction
+// truncates the old end of a chain, and other keys reuse those entries, so a jump is followed only if it stays at or
+// above the chain's floor. Depths wrap at 2^32; a chain is always shorter than 2^31.
 import { allocateIndexMemory } from './index-memory.ts';
 import { none } from './slot-table.ts';
 
@@ -116,7 +115,7 @@ export class RevisionHistory {
     return entry;
   }
 
-  /** Cuts the chain behind `entry`. @returns the first entry that was cut off, or none */
+  /** Truncates the chain after `entry`. @returns the first detached entry, or none */
   cutAfter(entry: number): number {
     const ints = this.ints[entry >>> PAGE_BITS] as Int32Array;
     const at = (entry & PAGE_MASK) * 6 + OLDER;
@@ -125,7 +124,6 @@ export class RevisionHistory {
     return rest;
   }
 
-  /** Gives an entry back. */
   release(entry: number): void {
     (this.ints[entry >>> PAGE_BITS] as Int32Array)[(entry & PAGE_MASK) * 6 + OLDER] = this.firstFree;
     this.firstFree = entry;
@@ -136,7 +134,7 @@ export class RevisionHistory {
   private jumpFor(head: number, floor: number, depth: number): number {
     const target = depth & (depth - 1);
     if (((target - floor) | 0) < 0 || depth === 0) return none;
-    // The jumps of the entries in front lead there one after the other: each clears one more low bit of the depth.
+    // Follow the jumps from the head. Each clears the lowest set bit of the depth, so they reach the target.
     let entry = head;
     while (this.int(entry, DEPTH) !== target) entry = this.int(entry, JUMP);
     return entry;

@@ -32,9 +32,9 @@ export class SlotTable {
   private readonly doubles: Float64Array[] = [];
   private readonly ints: Int32Array[] = [];
   private readonly longs: BigInt64Array[] = [];
-  /** Beside the records, which are full. */
+  /** Stored separately, because the 64-byte records have no space left. */
   private readonly checksums: Int32Array[] = [];
-  /** Filled while the index is rebuilt. An open store keeps them only if it counts prefixes, and current only for those. */
+  /** Filled during a rebuild. Afterwards they are kept only if prefixes are counted, and updated only under those. */
   private valueLengths: Int32Array[] | undefined = [];
   /** The sum of all checksums, modulo 2^32. */
   digest = 0;
@@ -42,7 +42,7 @@ export class SlotTable {
   private firstFree = none;
   private freeCount = 0;
 
-  /** Slots up to here have been used at some time. */
+  /** The high-water mark of allocated slots. */
   get capacity(): number {
     return this.used;
   }
@@ -84,7 +84,7 @@ export class SlotTable {
     return slot;
   }
 
-  /** Gives a slot back; isFree tells it from the others until it is used again. */
+  /** Frees a slot. `isFree` is true for it until it is reused. */
   release(slot: number): void {
     this.setChecksum(slot, 0);
     const ints = this.ints[slot >>> PAGE_BITS] as Int32Array;

@@ -1,12 +1,12 @@
-// Slots in the order of their keys, for a million keys in a fraction of a second: in each group the next four bytes of
-// every key are fetched once and sorted as numbers; groups that agree in them go on four bytes further.
+// An MSD radix sort of slots by key, which sorts a million keys in a fraction of a second. Each group is sorted by the
+// next four bytes of its keys, read once as a number. Ties are then sorted by the following four bytes.
 import type { KeySlab } from './key-slab.ts';
 import type { SlotTable } from './slot-table.ts';
 
 const STEP = 4;
 /** Groups up to this size are sorted by insertion. */
 const SMALL = 32;
-/** Bits sorted by in one pass: in large groups, and in others, where clearing the counters would cost more than sorting. */
+/** The radix width. Small groups use fewer bits, because clearing the counters would cost more than sorting. */
 const LARGE = 4096;
 const LARGE_BITS = 12;
 const FEW_BITS = 8;
@@ -25,7 +25,7 @@ class SlotSorter {
   private readonly list: Int32Array;
   private readonly slots: SlotTable;
   private readonly keys: KeySlab;
-  /** Bytes looked at now, of list[i]; bytes behind a key's end are zero. */
+  /** The current four bytes of the key of list[i], zero-padded past its end. */
   private readonly heads: Uint32Array;
   private readonly otherHeads: Uint32Array;
   private readonly otherList: Int32Array;
@@ -75,7 +75,7 @@ class SlotSorter {
     }
   }
 
-  /** Keys that agree before `depth`: those that end there come first, the shortest in front. */
+  /** Sorts keys that are equal up to `depth`. Those that end by then come first, shortest first. */
   private sortRun(from: number, to: number, depth: number): void {
     const { list, slots } = this;
     let front = from;

@@ -1,5 +1,5 @@
-// The multi-version store put together: index in memory, records in the backend, one writer, watchers told at the end
-// of every txn. Nothing here waits: long work is sliced by compaction, hash, scan and watch on their own.
+// The MVCC store: an in-memory index, records in the backend, a single writer, and watchers that are notified after
+// each txn. Compaction, hashing, scans and watches each split their own long work into time slices.
 
 import { assert, type Clock } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
@@ -57,7 +57,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
   readonly counters = new MvccCounters();
   private readonly backend: Backend;
   private readonly clock: Clock;
-  /** Of the index, until the store is open. */
+  /** Set until the store is open. */
   private builder: IndexBuilder | undefined;
   private readonly index: KeyIndex;
   private readonly records: RecordReader;
@@ -69,7 +69,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
   private readonly scans = new Set<StoreRangeScan>();
   private currentRevision = 1;
   private compactedRevision = -1;
-  /** The hash that is being made, for all who ask for it meanwhile. */
+  /** The hash in progress, shared by concurrent requests for the same revisions. */
   private hashing: { readonly of: string; readonly hash: Promise<RevisionHash> } | undefined;
   private keysBeforeSlicedTxn = 0;
   private appliedIndex = 0;
@@ -116,7 +116,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
     });
   }
 
-  /** Takes over what is on disk. */
+  /** Restores the state from the backend. */
   async open(options: MvccOptions): Promise<void> {
     const meta = readMeta(this.backend);
     this.appliedIndex = meta.consistentIndex;
@@ -128,14 +128,14 @@ class Store implements MvccStore, ScanSource, WatchSource {
     else this.index.slots.dropValueLengths();
     this.backend.setBeforeCommit(() => this.writeMeta());
     if (meta.scheduledCompact > meta.finishedCompact) {
-      // A crash came between: what is left to remove is found by walking the index once more.
+      // Resume an interrupted compaction. Scanning the index again finds the remaining revisions.
       this.compaction.request(meta.scheduledCompact).catch((error: Error) => {
         if (!this.closed) options.onError(error);
       });
     }
   }
 
-  /** Reads everything once, if the index has not come along with the store. */
+  /** Builds the index from the backend, unless the caller has supplied one. */
   private async finishIndex({ index, leases, onRestoreProgress }: MvccOptions): Promise<void> {
     const { builder, backend } = this;
     assert(builder !== undefined, 'a store is opened once');
@@ -267,8 +267,8 @@ class Store implements MvccStore, ScanSource, WatchSource {
     this.appliedIndex = index;
     this.appliedTerm = term;
     if (this.indexChanged) return;
-    // The first change since the last commit is written down at once, so that a commit will come even if nothing
-    // else is written; the hook brings it up to date when the commit is cut.
+    // Write the first change after a commit immediately, so that a commit is scheduled even without other writes. The
+    // pre-commit hook then writes the latest value.
     this.indexChanged = true;
     writeConsistentIndex(this.backend, index, term);
   }
@@ -278,10 +278,9 @@ class Store implements MvccStore, ScanSource, WatchSource {
       throw new MvccError(MvccErrorKind.compacted, this.compactedRevision);
     }
     if (revision > this.currentRevision) throw new MvccError(MvccErrorKind.futureRevision);
-    // First, since a hash may cut a commit, which takes the applied index along.
+    // Write this first: hashing may trigger a commit, which includes the consistent index.
     writeScheduledCompact(this.backend, revision);
-    // What it takes in is settled now; nothing is removed before.
-    // To HashKV, revision 0 means the current one.
+    // Start the hash before anything is deleted. Skip revision 0, which HashKV takes to mean the current revision.
     if (revision > 0) this.compactionHashes?.keep(revision, this.hashAt(revision, 'compaction'));
     this.compactedRevision = revision;
     return this.compaction.request(revision);
@@ -329,7 +328,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
 
   readonly previous = (key: Uint8Array, beforeRevision: number): Uint8Array | undefined => {
     const { index } = this;
-    // Reading at a compacted revision finds nothing, as etcd answers it.
+    // As in etcd, there is no previous value if the preceding revision is compacted.
     if (beforeRevision - 1 < this.compactedRevision) return undefined;
     const slot = index.find(key);
     if (slot === none || !index.locate(slot, beforeRevision - 1)) return undefined;
@@ -385,8 +384,8 @@ class Store implements MvccStore, ScanSource, WatchSource {
 }
 
 /**
- * Opens the store over a backend: rebuilds the index, attaches leases, takes up an unfinished compaction. The backend
- * stays its owner's to close, after the store.
+ * Opens the store on a backend: rebuilds the index, attaches leases and resumes an unfinished compaction. The caller
+ * closes the backend, after the store.
  */
 export async function openMvccStore(
   options: MvccOptions,

@@ -1,4 +1,4 @@
-// Walks over all stored revisions in portions, to find out what takes up the space.
+// Iterates over all stored revisions in batches, for space usage reports.
 import type { WatchSource } from './event-reader.ts';
 import type { KeyIndex } from './key-index.ts';
 import { keyOf } from './key-value.ts';
@@ -18,7 +18,7 @@ export function* storedRecords(
     const last = entries.at(-1);
     if (last === undefined) return;
     next = { main: last.main, sub: last.sub + 1 };
-    // A compaction may overtake the walk, and the index knows nothing before it.
+    // A compaction may overtake the scan, and the index has no state below the compact revision.
     const asOf = Math.max(revision, source.compactRevision);
     yield entries.map(({ main, sub, value }) => {
       const key = keyOf(value);

@@ -11,7 +11,7 @@ export const MvccErrorKind = {
   futureRevision: 'futureRevision',
   /** The store is being closed. */
   closed: 'closed',
-  /** What was found holds more bytes than were allowed. */
+  /** The result exceeds the size limit. */
   tooLarge: 'tooLarge',
   /** range_end is not above key (watch). */
   emptyWatchRange: 'emptyWatchRange',
@@ -36,7 +36,7 @@ export const SortOrder = { none: 0, ascend: 1, descend: 2 } as const;
 /** Values of RangeRequest.sort_target. */
 export const SortTarget = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
 
-/** What was done so far, by etcd's rules of counting. Live; read for metrics. */
+/** Operation counters for metrics, counted as in etcd. */
 export class MvccCounters {
   ranges = 0;
   puts = 0;
@@ -52,7 +52,7 @@ export class MvccCounters {
   lastCompactionMs = 0;
 }
 
-/** Told how long things took, in milliseconds; every method must be cheap and never throw. */
+/** Receives durations in milliseconds. Every method must be cheap and must not throw. */
 export interface MvccObserver {
   /** One slice of a compaction's walk over the index. */
   indexSlice(durationMs: number): void;
@@ -66,7 +66,7 @@ export interface MvccObserver {
 /** What to read; zero values mean "not asked for", as in RangeRequest. */
 export interface RangeQuery {
   readonly key: Uint8Array;
-  /** Empty: the one key; `\0`: all keys from `key` on; else up to, not with, this key. */
+  /** The exclusive end of the range. Empty means only `key`, and `\0` means all keys from `key` on. */
   readonly rangeEnd: Uint8Array;
   /** 0: the current one. */
   readonly revision: number;
@@ -83,7 +83,6 @@ export interface RangeQuery {
   readonly maxCreateRevision: number;
 }
 
-/** What a range found. */
 export interface RangeResult {
   /** Encoded mvccpb.KeyValue, in response order: the stored bytes, ready to be framed. Do not change them. */
   readonly kvs: Uint8Array[];
@@ -94,11 +93,13 @@ export interface RangeResult {
   readonly revision: number;
 }
 
-/** A large range read in portions at one revision, so that the loop can turn between them. Close it. */
+/**
+ * A large range that is read in batches at one revision, so that the event loop can run in between. It must be closed.
+ */
 export interface RangeScan {
   /** The revision read. */
   readonly revision: number;
-  /** Keys in the whole range at that revision. Like `done` and `next`, it first does at once what `countSome` has left. */
+  /** The number of keys in the whole range. Like `done` and `next`, it first finishes the count synchronously. */
   readonly count: number;
   readonly done: boolean;
   /**
@@ -118,10 +119,9 @@ export interface RangeScan {
   close(): void;
 }
 
-/** What a deletion did. */
 export interface DeleteResult {
   readonly deleted: number;
-  /** Encoded previous key-values if asked for, in key order; else empty. Undefined: they hold more than was allowed. */
+  /** The encoded previous key-values in key order. Empty if not requested; undefined if they exceed the size limit. */
   readonly prevKvs: readonly Uint8Array[] | undefined;
 }
 
@@ -178,7 +178,7 @@ export interface LeaseAttacher {
   detach(lease: bigint, key: Uint8Array): void;
 }
 
-/** Answer of hashByRevision. */
+/** The result of `hashByRevision`. */
 export interface RevisionHash {
   readonly hash: number;
   /** −1 when the store was never compacted, as in etcd. */
@@ -244,7 +244,7 @@ export interface WatchEvent {
 /** What to watch. */
 export interface WatchQuery {
   readonly key: Uint8Array;
-  /** Empty: the one key; `\0`: all keys from `key` on; else up to, not with, this key. */
+  /** The exclusive end of the range. Empty means only `key`, and `\0` means all keys from `key` on. */
   readonly rangeEnd: Uint8Array;
   /** First revision to see; 0: from now on. May lie in the future. */
   readonly startRevision: number;
@@ -260,22 +260,22 @@ export interface Watcher {
   readonly createdRevision: number;
   /** Every event below this revision has been given to the sink. */
   readonly nextRevision: number;
-  /** Whether it gets events at the moment they happen (and not from history, nor is it stopped by its sink). */
+  /** Whether the watcher receives live events: it is neither catching up from history nor paused by its sink. */
   readonly synced: boolean;
   readonly cancelled: boolean;
   /** Free for the owner. */
   data: unknown;
 }
 
-/** Where a watcher's events go. Its methods must not call back into the hub except as said. */
+/** Receives a watcher's events. Its methods may call the hub only where `WatchHub` allows it. */
 export interface WatchSink {
   /** Whether events of a very large revision may arrive packed into runs, which take far less memory and time. */
   readonly acceptsRuns?: boolean;
   /**
-   * Events of one or more revisions, whole revisions only, ascending, for each of these watchers. `revision` is the
-   * revision for the header: no event up to there is still to come. Return false when no more can be taken for now
-   * (these were taken): the hub keeps nothing for any of the watchers until `hub.resume(watcher)`, then reads what was
-   * missed from history.
+   * Delivers the events of one or more whole revisions, in order, to each of these watchers. `revision` is for the
+   * response header: all events up to it have been delivered.
+   * Return false to accept these events and pause the watchers. The hub buffers nothing for a paused watcher, which
+   * catches up from history after `hub.resume(watcher)`.
    */
   events(watchers: readonly Watcher[], events: readonly WatchEvent[], revision: number): boolean;
   /** The start revision has been compacted: the watcher is gone. */
@@ -312,13 +312,13 @@ export interface MvccOptions {
   /** For the seed of the key hash. */
   readonly random: Random;
   readonly leases: LeaseAttacher;
-  /** Made of this very store while it came in. Default: the store is read to make one. */
+  /** An index that was built while this store was being received. By default, it is built from the backend. */
   readonly index?: IndexBuilder;
   /** The prefixes for `prefixUsage`. They must not overlap. */
   readonly countedPrefixes?: readonly Uint8Array[];
-  /** Told while the index is rebuilt: revisions read so far. */
+  /** Called during the index rebuild with the number of revisions read so far. */
   readonly onRestoreProgress?: (revisions: number) => void;
-  /** Told about a compaction, sliced work and so on that failed; the store is unusable afterwards. */
+  /** Called when background work, such as a compaction, fails. The store is unusable afterwards. */
   readonly onError: (error: Error) => void;
   /** Bytes of recently used records kept in memory. Default limits.recordCacheBytes. */
   readonly recordCacheBytes?: number;
@@ -345,7 +345,7 @@ export interface MvccStore {
   /** 32 bits that depend on the live KeyValues alone, not on history or compaction. Meaningless during a txn. */
   readonly digest: number;
   readonly watchHub: WatchHub;
-  /** The store writes them; whoever reads several things for one txn adds to `txns`. */
+  /** Updated by the store, except that the caller counts a read-only txn of several operations in `txns`. */
   readonly counters: MvccCounters;
   /** For metrics. */
   setObserver(observer: MvccObserver): void;
@@ -383,26 +383,27 @@ export interface MvccStore {
    * the entry is applied, before or after its writes.
    */
   setConsistentIndex(index: number, term: number): void;
-  /** What setConsistentIndex last said; after opening, what was found on disk (0 when nothing). */
+  /** The last value passed to `setConsistentIndex`. Initially it is the persisted value, or 0. */
   readonly consistentIndex: number;
   readonly consistentTerm: number;
 
   /**
-   * Compacts: from now on revisions below `revision` cannot be read; what they alone need is removed in slices.
-   * @returns a promise that resolves when all is removed and committed (for `physical`)
+   * Makes revisions below `revision` unreadable immediately, and deletes the obsolete records in the background.
+   * @returns a promise that resolves when the deletions are committed (for `physical`)
    * @throws MvccError compacted, futureRevision
    */
   compact(revision: number): Promise<void>;
   /** Whether a compaction is still removing revisions. */
   readonly compacting: boolean;
   /**
-   * HashKV at a revision (0: current). With `hashCompactions`, the answer at the revision of a recent compaction is the
-   * hash made before that took effect, as in etcd. @throws (rejects) MvccError compacted, futureRevision
+   * HashKV at a revision (0: current). With `hashCompactions`, the revision of a recent compaction yields the hash from
+   * before that compaction, as in etcd.
+   * @throws (rejects) MvccError compacted, futureRevision
    */
   hashByRevision(revision: number): Promise<RevisionHash>;
   /** Revisions of the compactions whose hashes are kept, the newest first. */
   compactionHashRevisions(): readonly number[];
 
-  /** Stops sliced work and watchers. What was written is the backend's, which is closed afterwards. */
+  /** Stops background work and watchers. The backend holds all completed writes, and must be closed afterwards. */
   close(): void;
 }

@@ -1,8 +1,7 @@
-// All watches of a store. A watcher is in exactly one of three states:
-// - synced: gets the events of a turn of the event loop in the turn after it, so that the writers are answered first and
-//   many writes make one message;
-// - unsynced: behind; catches up from history in slices, many watchers in one reading;
-// - paused: its sink takes no more for now; nothing is kept for it but the revision to go on from.
+// All watchers of a store. An open watcher is in one of three states:
+// - synced: receives events in the next event loop turn, so writers get responses first and events are batched;
+// - unsynced: lags, and catches up from history in time slices, sharing each read with other watchers;
+// - paused: its sink is full; nothing is buffered, and only the revision to resume from is kept.
 import { assert, type Clock, clearTimer, latin1Key, type Random, type Timer } from '@quorate/base';
 import { EventReader, type WatchSource } from './event-reader.ts';
 import type { StoredEvent } from './events.ts';
@@ -71,7 +70,7 @@ class HubWatcher implements Watcher, Watching {
     return event.type === EventType.put ? !this.noPut : !this.noDelete;
   }
 
-  /** Whether it wants these and all that follow. */
+  /** Whether this event and all later ones pass the watcher's filters. */
   wantsAllFrom(event: WatchEvent): boolean {
     return event.modRevision >= this.next && !this.noPut && !this.noDelete;
   }
@@ -83,12 +82,12 @@ export class StoreWatchHub implements WatchHub {
   private readonly random: Random;
   private readonly onError: (error: Error) => void;
   private readonly syncedSet: WatcherSet<HubWatcher>;
-  /** In the order in which they are looked at. */
+  /** In the order in which they are synced. */
   private readonly unsynced = new Set<HubWatcher>();
   private paused = 0;
   private eventsSent = 0;
   private syncScheduled = false;
-  /** Until then the unsynced watchers in front are brought forward; then it is the turn of those behind them. */
+  /** When the current batch of unsynced watchers rotates to the back of the queue. */
   private turnUntilMs = 0;
   private resyncTimer: Timer | undefined;
   private closed = false;
@@ -103,7 +102,7 @@ export class StoreWatchHub implements WatchHub {
   private touched: WatcherGroup<HubWatcher>[] = [];
   /** First revision of which events were gathered and not delivered; 0 while there are none. */
   private firstGathered = 0;
-  // The gathering under way, in a field so that the visitor is made once.
+  // The event being matched. It is a field so that the visitor closure is allocated only once.
   private gathering: StoredEvent | undefined;
   private readonly gatherOne = (group: WatcherGroup<HubWatcher>): void => this.gatherFor(group);
   private readonly deliverLater = (): void => this.guarded(() => this.deliverGathered());
@@ -170,13 +169,13 @@ export class StoreWatchHub implements WatchHub {
     this.deliverGathered();
     const { revision } = this.source;
     for (const watcher of watchers) {
-      // One that begins in the future, after a while at a member that was ahead, has seen more than this one can tell.
+      // A watcher with a future start revision may come from a member that is ahead. Progress must not move it back.
       if (!watcher.synced || watcher.nextRevision > revision + 1) return undefined;
     }
     return revision;
   }
 
-  /** A txn has ended, `events` are all its events, of one revision: the synced watchers get them in a later turn. */
+  /** Queues all events of a finished txn. The synced watchers receive them in a later turn. */
   notify(events: StoredEvent[], revision: number): void {
     const before = this.touched.length;
     this.gather(this.syncedSet, events);
@@ -185,7 +184,7 @@ export class StoreWatchHub implements WatchHub {
     this.clock.defer(this.deliverLater);
   }
 
-  /** A sliced txn begins. @returns what takes its events */
+  /** Begins a sliced txn. @returns the callback for its events */
   beginSliced(): (events: readonly StoredEvent[]) => void {
     const events = new LargeRevision(this.syncedSet);
     this.sliced = { events, late: new Set() };
@@ -263,7 +262,7 @@ export class StoreWatchHub implements WatchHub {
     events: readonly WatchEvent[],
     through: number,
   ): void {
-    // A sink may cancel watchers, and full ones leave: the list is not kept over a call.
+    // Copy the list first: a sink call may cancel or pause watchers, which modifies it.
     const first = events[0] as WatchEvent;
     const alike: HubWatcher[] = [];
     let others: HubWatcher[] | undefined;
@@ -343,7 +342,7 @@ export class StoreWatchHub implements WatchHub {
     }
   }
 
-  /** As many revisions may be written in a turn of the loop as one slice reads: some slices a turn get ahead of that. */
+  /** Runs several slices per turn, because one turn can write as many revisions as one slice reads. */
   private syncSlices(): void {
     const untilMs = this.clock.nowMs() + watchSyncMs;
     do {
@@ -365,7 +364,9 @@ export class StoreWatchHub implements WatchHub {
     return set;
   }
 
-  /** Brings some of the unsynced watchers a step forward. Yields between the portions of a large revision. */
+  /**
+   * Advances one batch of unsynced watchers by one read of the history. Yields between the parts of a large revision.
+   */
   private *catchUp(): Generator<void, void> {
     const { source } = this;
     const batch: HubWatcher[] = [];
@@ -425,7 +426,7 @@ export class StoreWatchHub implements WatchHub {
   }
 }
 
-/** Whole revisions from `from` on, of about `watchBatchBytes`: the index behind them. */
+/** The exclusive end index of the batch that starts at `from`: whole revisions of about `watchBatchBytes` in total. */
 function endOfBatch(events: readonly WatchEvent[], from: number): number {
   let bytes = 0;
   let to = from;

@@ -1,4 +1,4 @@
-// Watchers by what they watch: those of one key in a map, those of ranges in an interval tree, equal ones in one group.
+// Indexes watchers by key (a map) or by range (an interval tree). Watchers of the same keys share a group.
 import type { Random } from '@quorate/base';
 import { IntervalTree } from './interval-tree.ts';
 import type { WatchEvent, WatchSink } from './types.ts';
@@ -18,7 +18,7 @@ export class WatcherGroup<W extends Watching> {
   readonly bySink = new Map<WatchSink, W[]>();
   /** How many of them want previous values. */
   wantPrevious = 0;
-  /** What happened to the keys and was not delivered yet, ascending. */
+  /** The undelivered events, in revision order. */
   gathered: WatchEvent[] = [];
 
   add(watcher: W): void {
@@ -32,7 +32,7 @@ export class WatcherGroup<W extends Watching> {
     if (watcher.prevKv) this.wantPrevious++;
   }
 
-  /** The last of the same sink takes its place. */
+  /** Removes in constant time, by moving the sink's last watcher into the gap. */
   remove(watcher: W): void {
     const watchers = this.bySink.get(watcher.sink) as W[];
     const last = watchers.pop() as W;

@@ -1,5 +1,5 @@
-// The writes of one log entry. Index, record and backend are changed at once; the revision moves when the txn ends.
-// A sliced txn keeps its records from the backend until then.
+// The writes of one log entry. The index, the record cache and the backend are updated immediately, and the store's
+// revision advances when the txn ends. A sliced txn stages its records, and passes them to the backend only then.
 
 import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
@@ -45,7 +45,7 @@ export interface TxnParts {
   readonly previous: PreviousReader;
   readonly scanSource: ScanSource;
   readonly compactRevision: () => number;
-  /** Whether anybody watches. */
+  /** Whether there are synced watchers, for which events must be created. */
   readonly watched: () => boolean;
   /** The txn is over. @returns the store's revision */
   readonly ended: (txn: StoreWriteTxn) => number;
@@ -57,7 +57,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
   open = false;
   /** Set once the store is open, if it counts prefixes. */
   prefixUsage: StorePrefixUsage | undefined;
-  /** What the watchers are told. */
+  /** The events for the watchers. */
   events: StoredEvent[] = [];
   private watched = false;
   /** Set in a sliced txn, which hands its events over as it goes. */
