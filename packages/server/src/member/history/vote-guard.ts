@@ -7,7 +7,7 @@ import { REJECTION_REPORT_INTERVAL_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 
 /** After truncating a torn WAL tail, a member waits this long for voters that are down before it votes without them. */
-export const TORN_TAIL_WAIT_MS = 60_000;
+export const TORN_TAIL_WAIT_MS = 30_000;
 
 type Context = Pick<
   MemberContext,
