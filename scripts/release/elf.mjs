@@ -99,6 +99,16 @@ export class Elf {
     this.#setWord(at + 8, address);
   }
 
+  /** Node.js leaves wrong addresses in two section headers when it embeds an application, and `strip` would drop both sections. */
+  repairSectionAddresses() {
+    const [note, data, bss] = ['.note.node.sea', '.data', '.bss'].map((name) => this.#section(name));
+    const segmentOf = ({ offset }) => this.#loadedSegments().findLast((one) => one.offset <= offset);
+    this.#setWord(note.at + 16, segmentOf(note).address + note.offset - segmentOf(note).offset);
+    const { at, address, offset, size } = segmentOf(data);
+    this.#setWord(bss.at + 16, address + this.#word(at + 40) - bss.size);
+    this.#setWord(bss.at + 24, offset + size);
+  }
+
   /** @returns a copy without the sections that are not loaded: debug information and the static symbol table */
   stripped() {
     const sections = this.#sections();

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { collectAssets, LOADER } from './assets.mjs';
+import { Elf } from './elf.mjs';
 import { makePortable } from './portable.mjs';
 import { localRuntime } from './runtime.mjs';
 import { run } from './tools.mjs';
@@ -35,6 +36,7 @@ async function embed(assets, runtime, scratch) {
   await run(await localRuntime(), ['--build-sea=config.json'], scratch);
   const application = readFileSync(join(scratch, config.output));
   rmSync(scratch, { recursive: true });
+  new Elf(application).repairSectionAddresses();
   return application;
 }
 

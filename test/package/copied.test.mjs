@@ -61,6 +61,34 @@ test('a renamed command stays what it is, and takes no argument for a flag of No
   assert.match(await run(renamed('etcdctl'), ['--help']), /etcdctl/);
 });
 
+test('a command survives `strip`, which packaging tools run by default', async (t) => {
+  const program = join(newFolder(), 'etcd');
+  await run('strip', [
+    '--remove-section=.comment',
+    '--remove-section=.note',
+    '-o',
+    program,
+    join(copies, 'etcd'),
+  ]);
+  const { member } = await startAlone(t, [program], []);
+  await member.put('greeting', 'hello');
+  assert.equal(await member.get('greeting'), 'hello');
+});
+
+test('the commands work in a working directory that has been deleted', async (t) => {
+  const [folder, backups] = [newFolder(), newFolder()];
+  const { member } = await startAlone(t, ['env', `--chdir=${folder}`, join(copies, 'etcd')], []);
+  rmSync(folder, { recursive: true });
+  const inDeleted = (command, ...args) =>
+    run('sh', ['-c', 'cd "$0" && rmdir "$0" && exec "$@"', newFolder(), join(copies, command), ...args]);
+  const file = join(backups, 'saved.db');
+  await inDeleted('etcdctl', `--endpoints=${member.clientURL}`, 'snapshot', 'save', file);
+  await inDeleted('etcdutl', 'snapshot', 'restore', file, `--data-dir=${backups}/restored`);
+  assert.ok(existsSync(join(backups, 'restored/member/wal')));
+  // The data must not end up in some other directory.
+  await assert.rejects(inDeleted('etcdutl', 'snapshot', 'restore', file), { stderr: /default\.etcd/ });
+});
+
 test('every embedded library loads, and has the exports that the code imports', async () => {
   const probe = join(scratch, 'probe.cjs');
   writeFileSync(

@@ -31,3 +31,4 @@ export * from './unix-process.ts';
 export * from './unix-url.ts';
 export * from './version.ts';
 export * from './worker-url.ts';
+export { tolerateDeletedDirectory } from './working-directory.ts';

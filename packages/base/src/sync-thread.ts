@@ -3,6 +3,7 @@
 import { Worker } from 'node:worker_threads';
 import { WORKER_CODE_RANGE_MB } from './address-space.ts';
 import type { DiskWrite } from './disk.ts';
+import { leaveDeletedDirectory } from './working-directory.ts';
 
 /** The largest write. Its bytes are copied to shared memory. */
 export const MAX_THREAD_WRITE_BYTES = 4 * 1024 * 1024;
@@ -58,6 +59,7 @@ export class SyncThread {
   constructor() {
     // Deno's threads do not share file descriptors.
     if ('deno' in process.versions) return;
+    leaveDeletedDirectory();
     try {
       this.#worker = new Worker(THREAD_SOURCE, {
         eval: true,

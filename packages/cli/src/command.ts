@@ -1,5 +1,12 @@
 // The `etcd` command: chooses between a member, the proxies and the discovery service.
-import { exitOnSignalsAsPid1, exitProcess, FatalError, nameProcess } from '@quorate/base';
+import { inspect } from 'node:util';
+import {
+  exitOnSignalsAsPid1,
+  exitProcess,
+  FatalError,
+  nameProcess,
+  tolerateDeletedDirectory,
+} from '@quorate/base';
 import { createLogger, type LogLevel, loadCommand, type ServerConfig, SettingsError } from '@quorate/server';
 import { helpText, usage } from '@quorate/server/internal';
 import { startMemberOrProxy } from './role.ts';
@@ -9,6 +16,7 @@ import { versionText } from './version.ts';
 const SUBCOMMANDS: readonly string[] = ['gateway', 'grpc-proxy', 'discovery-service'];
 
 function serve(config: ServerConfig, warnings: readonly string[]): Promise<void> {
+  tolerateDeletedDirectory(inspect(config, { depth: null, maxArrayLength: null }));
   const logger = createLogger({
     level: config.logLevel as LogLevel,
     outputs: config.logOutputs,

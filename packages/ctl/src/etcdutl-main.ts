@@ -1,5 +1,5 @@
 /** The `etcdutl` command. */
-import { exitOnSignalsAsPid1, exitProcess, nameProcess } from '@quorate/base';
+import { exitOnSignalsAsPid1, exitProcess, nameProcess, tolerateDeletedDirectory } from '@quorate/base';
 import { commandArguments } from './cli/argument-bytes.ts';
 import { runEtcdutl } from './etcdutl/run.ts';
 
@@ -7,5 +7,6 @@ import { runEtcdutl } from './etcdutl/run.ts';
 const args = commandArguments();
 nameProcess('etcdutl');
 exitOnSignalsAsPid1();
+tolerateDeletedDirectory([...args, ...Object.values(process.env)].join(' '));
 // Threads of a store that was opened would keep the process alive after the command is done.
 exitProcess(await runEtcdutl(args));

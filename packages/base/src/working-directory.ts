@@ -1,0 +1,36 @@
+// Node.js cannot start a worker thread in a working directory that has been deleted, as an installer's unpacked folder often is.
+import { realpathSync } from 'node:fs';
+
+/** Nobody can create a file there, so relative paths go on failing as they do in a deleted directory. */
+const UNWRITABLE_DIRECTORY = '/sys';
+
+let mayLeave = false;
+
+/**
+ * For a command, which owns its process. A path through `..` still works in a deleted directory, so a command with one stays.
+ * @param settings contains every path that the command uses
+ */
+export function tolerateDeletedDirectory(settings: string): void {
+  mayLeave = !/(?<![\w.])\.\.(?![\w.])/.test(settings);
+  leaveDeletedDirectory();
+}
+
+/** Call it before starting a worker thread. */
+export function leaveDeletedDirectory(): void {
+  if (!mayLeave || !isDeleted()) return;
+  try {
+    process.chdir(UNWRITABLE_DIRECTORY);
+  } catch {
+    // The worker reports the deleted directory.
+  }
+}
+
+function isDeleted(): boolean {
+  try {
+    // `process.cwd()` is cached.
+    realpathSync.native('.');
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT';
+  }
+}
