@@ -29,7 +29,8 @@ assert.ok(
 );
 const plan: Plan = JSON.parse(process.argv[3] as string);
 for (const port of PORTS) await run('ip', ['address', 'add', peerHostOf(port), 'dev', 'lo']);
-const { members } = await startCluster(process.argv[2] as Contender, PORTS[0], {
+const contender = process.argv[2] as Contender;
+const { members } = await startCluster(contender, PORTS[0], {
   ownPeerHosts: true,
   hangsSyncs: true,
   flags: ['--bcrypt-cost=4'],
@@ -81,14 +82,17 @@ async function list(operator: EtcdClient, key: string): Promise<Map<string, numb
   return new Map(kvs.map((kv) => [utf8Text(kv.key), kv.version]));
 }
 
-/** Resolves when every client has its watches and its lease, and waits for its lock. */
+/**
+ * Resolves when every client has its watches and its lease, and waits for its lock.
+ * @returns false if a Go member has rejected a token that another had just issued, which it sometimes does in a healthy cluster
+ */
 async function openAll(
   applications: readonly Application[],
   operator: EtcdClient,
   victim: RunningServer,
   prefix: string,
   { seconds }: Incident,
-): Promise<void> {
+): Promise<boolean> {
   const endpoints = { all: [...new Set([victim.url, ...urls])], one: [victim.url], balancer: [BALANCER_URL] };
   // Long enough that no lease depends on the moment of its last renewal.
   const leaseSeconds = plan.isUntimed === true ? 600 : 2 * seconds + 20;
@@ -114,6 +118,7 @@ async function openAll(
       );
     }
   });
+  if (contender === 'go-etcd' && errors().some((error) => error.includes('invalid auth token'))) return false;
   assert.deepEqual(errors(), []);
   // The Go client's lock would fail if the first compaction came between its key and its watch.
   const watches = applications.flatMap(({ row }) =>
@@ -123,6 +128,7 @@ async function openAll(
     const counts = await Promise.all(urls.map((url) => metric(url, 'etcd_debugging_mvcc_watcher_total')));
     assert.ok(counts.reduce((sum, count) => sum + count) >= watches.length, 'every watch is open');
   });
+  return true;
 }
 
 /** Writes the busy key, and compacts up to the write before. @returns the function that stops it */
@@ -177,7 +183,11 @@ async function stage(incident: Incident, prefix: string): Promise<Outcomes> {
     for (let copy = 0; copy < (row.copies ?? 1); copy++)
       applications.push(new Application(row, driver, prefix, applications.length, outcome));
   }
-  await openAll(applications, operator, victim, prefix, incident);
+  if (!(await openAll(applications, operator, victim, prefix, incident))) {
+    for (const application of applications) application.close([]);
+    operator.close();
+    return stage(incident, `again-${prefix}`);
+  }
   const stopWriting = keepBusy(operator, prefix, incident);
   const begun = await metric(other.url, 'etcd_debugging_mvcc_current_revision');
   if (incident.fault !== 'restart')
