@@ -35,6 +35,8 @@ interface Response {
 
 export class Clients {
   readonly #world: World;
+  /** Members with a probe in flight. More probes would overload a log that replicates one entry per round trip. */
+  readonly #probed = new WeakSet<object>();
   readonly #answers: AnswerJudge;
   #number = 0;
   #stopped = false;
@@ -346,7 +348,8 @@ export class Clients {
   /** A write of the end of the run, to see whether a member serves. */
   probe(node: SimNode, number: number, done: () => void): void {
     const { member } = node;
-    if (member === undefined) return;
+    if (member === undefined || this.#probed.has(member)) return;
+    this.#probed.add(member);
     const life = node.clock.life;
     this.#world.onNode(node, () => {
       const request = op('put', put(`probe/${node.name}`, `probe${number}`));
@@ -357,7 +360,7 @@ export class Clients {
           done: () => {
             if (node.clock.life === life && !node.disk.crashed) done();
           },
-          failed: () => {},
+          failed: () => this.#probed.delete(member),
         },
       );
     });
