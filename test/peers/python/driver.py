@@ -37,6 +37,9 @@ def hold_lease(name, key, seconds):
         try:
             lease.refresh()
         except Exception as error:
+            # Neither logs in again, so the lease will expire.
+            if "invalid auth token" in f"{error!r} {getattr(error, 'detail_text', '')}":
+                raise
             print(name, repr(error), file=sys.stderr)
         time.sleep(2)
 

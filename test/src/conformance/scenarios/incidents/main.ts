@@ -196,7 +196,7 @@ async function stage(incident: Incident, prefix: string): Promise<Outcomes> {
     );
   await database?.begin();
 
-  const repair = FAULTS[incident.fault](victim, members);
+  const repair = await FAULTS[incident.fault](victim, members);
   const [acknowledged] = await Promise.all([
     Promise.all(
       applications.map((one, at) => sendRequests(one, (at * REQUEST_GAP_MS) / applications.length, incident)),
