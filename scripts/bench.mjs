@@ -5,7 +5,7 @@ import { localRuntime } from './release/runtime.mjs';
 import { root, setUp } from './setup.mjs';
 
 setUp();
-const measures = !process.argv.some((argument) => ['--help', '--render'].includes(argument));
+const measures = !process.argv.some((argument) => ['--help', '--render', '--show'].includes(argument));
 if (measures && process.env.BENCH_NODE === undefined) process.env.BENCH_ARCHIVE_NODE = await localRuntime();
 const { status } = spawnSync(
   process.execPath,

@@ -53,6 +53,11 @@ function freeze({ volume }: RunningServer): Repair {
   return () => volume.thaw();
 }
 
+function suspend(member: RunningServer): Repair {
+  member.signal('SIGSTOP');
+  return () => member.signal('SIGCONT');
+}
+
 function lasting(repair?: Repair): Promise<Repair | undefined> {
   return sleep(INCIDENT_SECONDS * 1000, repair);
 }
@@ -92,6 +97,10 @@ export const incidents: Readonly<Record<string, Incident>> = {
     row: "the leader's file system is frozen",
     ownVolumes: true,
     run: ([leader]) => lasting(freeze(leader)),
+  },
+  'follower-suspended': {
+    row: "a follower's process is frozen",
+    run: ([, follower]) => lasting(suspend(follower)),
   },
   'rolling-restart': { row: 'rolling restart with SIGTERM', run: restartInTurn },
   'busy-rolling-restart': {

@@ -1,19 +1,17 @@
 // `npm run bench`: measures Quorate and Go etcd in alternation.
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { availableParallelism, cpus, totalmem } from 'node:os';
-import { join } from 'node:path';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { QUORATE_VERSION } from '@quorate/base';
-import { renderChart } from './chart.ts';
+import { conditions } from './conditions.ts';
 import { incidents } from './incidents.ts';
 import { renderPage } from './page.ts';
-import { type Contender, goVersionOf, memberNode, nodeVersionOf, root } from './programs.ts';
+import { type Contender, goVersionOf, memberNode, programOf, root } from './programs.ts';
 import { renderReadme } from './readme.ts';
-import { readResults, type SectionResult, type Series, saveResult } from './results.ts';
+import { joinSeries, pool, readResults, roundsOf, type Series, saveResult } from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { startCluster, startServer } from './servers.ts';
-import { figureTable } from './tables.ts';
+import { figureTable, MIN_ROUNDS } from './tables.ts';
 import type { AnyWorkload, Figure } from './workload.ts';
 
 const PORT = Number(process.env['BENCH_PORT'] ?? 27_100);
@@ -21,9 +19,10 @@ const PORT = Number(process.env['BENCH_PORT'] ?? 27_100);
 const HELP = `Usage: npm run bench -- [SECTION...] [OPTION...]
 
 Sections: ${sections.map(({ id, onDemand }) => (onDemand ? `${id}*` : id)).join(', ')}
-Those marked * run only when named. The results of other sections are kept.
+Those marked * run only when named. New rounds are added to the stored rounds of the same product code.
 
-  --seconds S, --rounds R   Length of a timed run (2), and number of rounds (3)
+  --seconds S, --rounds R   Length of a timed run (2), and number of rounds (${MIN_ROUNDS})
+  --show                    Print every stored figure of the sections without measuring
   --render                  Regenerate docs/reference/BENCHMARKS.md and the README's tables without measuring
   BENCH_GIGABYTES           Store size of huge-store (20), which needs 2.5 times that on disk, and of archive (2)
   BENCH_MILLIONS            Store sizes of scale (1,2,5,10)
@@ -34,6 +33,7 @@ Those marked * run only when named. The results of other sections are kept.
 With these, or with a workload's name in place of a section, results are printed but not saved:
 
   --no-write
+  --against PATH            Compare with another Quorate's bin/etcd, such as the last release's, in place of Go etcd
   --only quorate|go-etcd    Measure one system
   BENCH_ROWS                Regular expression that selects rows of production
   BENCH_PHASES              Phases of stalls, separated by commas
@@ -50,7 +50,9 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     seconds: { type: 'string', default: '2' },
-    rounds: { type: 'string', default: '3' },
+    rounds: { type: 'string', default: String(MIN_ROUNDS) },
+    against: { type: 'string' },
+    show: { type: 'boolean', default: false },
     only: { type: 'string' },
     'no-write': { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -62,6 +64,7 @@ const rounds = Number(values.rounds);
 const isExperiment =
   values['no-write'] ||
   values.only !== undefined ||
+  values.against !== undefined ||
   [
     'BENCH_ROWS',
     'BENCH_PHASES',
@@ -100,47 +103,61 @@ async function runOnce(workload: AnyWorkload, contender: Contender): Promise<Fig
   return workload.run(server, seconds).finally(server.dispose);
 }
 
-async function measure(workload: AnyWorkload, contenders: readonly Contender[]): Promise<Series[]> {
-  const all = new Map<string, Series>();
-  for (let round = 0; round < (workload.once === true ? 1 : rounds); round++) {
-    for (const contender of round % 2 === 0 ? contenders : [...contenders].reverse()) {
-      console.error(`${workload.name}: round ${round + 1}, ${contender}`);
-      for (const { row = workload.name, name, unit, value } of await runOnce(workload, contender)) {
-        const series = all.get(`${row}: ${name}`) ?? { row, name, unit, quorate: [], go: [] };
-        series[contender === 'quorate' ? 'quorate' : 'go'].push(Number(value.toPrecision(4)));
-        all.set(`${row}: ${name}`, series);
-      }
-    }
-  }
-  return [...all.values()];
+/** One of the two systems that are compared. */
+interface Side {
+  readonly label: string;
+  readonly column: 'quorate' | 'go';
+  readonly contender: Contender;
+  /** The bin/etcd of every Quorate member that the workload starts. */
+  readonly quorate: string;
 }
 
-function conditions(
-  goVersion: string | undefined,
-  node: string,
-): Pick<SectionResult, 'date' | 'commit' | 'software' | 'machine'> {
-  const git = (...args: string[]): string | undefined =>
-    spawnSync('git', [...args, '--', 'packages'], { cwd: root, encoding: 'utf8' }).stdout?.trim();
-  const commit = `${git('log', '-1', '--format=%h') || 'unknown'}${git('status', '--short') ? ', modified' : ''}`;
-  const memory = `${Math.round(totalmem() / 2 ** 30)} GiB`;
-  return {
-    date: new Date().toISOString().slice(0, 10),
-    commit,
-    software: `Quorate ${QUORATE_VERSION}${goVersion === undefined ? '' : `, Go etcd ${goVersion}`}`,
-    machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()}), ${memory}, Node.js ${nodeVersionOf(node)}`,
-  };
+const own: Side = {
+  label: 'Quorate',
+  column: 'quorate',
+  contender: 'quorate',
+  quorate: programOf('quorate'),
+};
+
+function opponentOf({ id, baseline }: Section): (Side & { readonly goVersion?: string }) | undefined {
+  if (values.against !== undefined)
+    return { ...own, label: 'Other Quorate', column: 'go', quorate: resolve(values.against) };
+  if (baseline === undefined) return undefined;
+  const goVersion = goVersionOf(baseline);
+  if (goVersion !== undefined)
+    return { ...own, label: 'Go etcd', column: 'go', contender: baseline, goVersion };
+  console.error(`${id}: Go etcd is not installed; measuring Quorate without saving`);
+  return undefined;
+}
+
+/** The systems run each workload back to back, and take turns to go first. */
+async function measureRound(
+  { workloads }: Section,
+  sides: readonly Side[],
+  round: number,
+): Promise<Series[]> {
+  const series: Series[] = [];
+  for (const workload of workloads) {
+    for (const { label, column, contender, quorate } of round % 2 === 0 ? sides : sides.toReversed()) {
+      console.error(`${workload.name}: round ${round + 1}, ${label}`);
+      // Through the environment, because an incident starts its members from another process.
+      process.env['BENCH_QUORATE'] = quorate;
+      for (const { row = workload.name, name, unit, value } of await runOnce(workload, contender))
+        series.push({ row, name, unit, quorate: [], go: [], [column]: [Number(value.toPrecision(4))] });
+    }
+  }
+  return series;
 }
 
 function writePage(): void {
   const results = readResults();
   writeFileSync(join(root, 'docs', 'reference', 'BENCHMARKS.md'), renderPage(results));
-  writeFileSync(join(root, 'docs', 'reference', 'benchmarks.svg'), renderChart(results));
   const readme = join(root, 'README.md');
   writeFileSync(readme, renderReadme(readFileSync(readme, 'utf8'), results));
 }
 
 async function runSection(section: Section): Promise<void> {
-  const { id, title, baseline, needs, workloads } = section;
+  const { id, baseline, needs, workloads } = section;
   if (needs !== undefined && spawnSync(needs, ['--help']).error !== undefined) {
     console.error(`${id}: skipped, because ${needs} is not on the PATH`);
     return;
@@ -149,27 +166,44 @@ async function runSection(section: Section): Promise<void> {
     console.error(`${id}: skipped, because this is not Node.js ${section.nodeMajor}`);
     return;
   }
-  const goVersion = baseline && goVersionOf(baseline);
-  const lacksBaseline = baseline !== undefined && goVersion === undefined;
-  if (lacksBaseline) console.error(`${id}: Go etcd is not installed; measuring Quorate without saving`);
-  const available: Contender[] = baseline && goVersion ? ['quorate', baseline] : ['quorate'];
-  const contenders = available.filter((name) => name.startsWith(values.only ?? ''));
-  const series: Series[] = [];
-  for (const workload of workloads) series.push(...(await measure(workload, contenders)));
-  console.log(`\n${title}\n${figureTable(series)}\n`);
-  if (isExperiment || lacksBaseline || !sections.includes(section)) return;
-  saveResult(id, {
-    ...conditions(goVersion, workloads[0]?.node ?? memberNode),
-    command: `npm run bench -- ${id} --seconds ${seconds} --rounds ${rounds}`,
-    workloads: workloads.map(({ name, what, once }) => `**${name}**${once ? ' (one round)' : ''}: ${what}`),
-    series,
-  });
-  writePage();
+  const opponent = opponentOf(section);
+  const sides = (opponent ? [own, opponent] : [own]).filter(({ contender }) =>
+    contender.startsWith(values.only ?? ''),
+  );
+  const maySave =
+    !isExperiment && sections.includes(section) && (baseline === undefined || opponent !== undefined);
+  const stored = maySave
+    ? pool(readResults()[id], {
+        ...conditions(opponent?.goVersion, workloads[0]?.node ?? memberNode),
+        command: `npm run bench -- ${id} --seconds ${seconds}`,
+        workloads: workloads.map(({ name, what }) => `**${name}**: ${what}`),
+        series: [],
+      })
+    : undefined;
+  if (maySave && stored === undefined)
+    console.error(
+      `${id}: measuring without saving, because this code has stored rounds from another machine or other settings`,
+    );
+  let series = stored?.series ?? [];
+  for (let round = 0; round < rounds; round++) {
+    series = joinSeries([...series, ...(await measureRound(section, sides, roundsOf(stored) + round))]);
+    if (stored === undefined) continue;
+    saveResult(id, { ...stored, series });
+    writePage();
+  }
+  console.log(`\n${id}\n${figureTable(series, opponent?.label)}\n`);
+}
+
+function showStored(): void {
+  for (const { id } of positionals.length > 0 ? selected : sections)
+    console.log(`${id}\n${figureTable(readResults()[id]?.series ?? [])}\n`);
 }
 
 if (!(seconds > 0 && Number.isInteger(rounds) && rounds > 0))
   usageError('--seconds must be a positive number and --rounds a positive integer');
 if (![undefined, 'quorate', 'go-etcd'].includes(values.only)) usageError('--only must be quorate or go-etcd');
+if (values.against !== undefined && (!existsSync(values.against) || values.only !== undefined))
+  usageError("--against must be the path of a Quorate's bin/etcd, and excludes --only");
 // Exit handlers stop the servers and remove their data.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
@@ -177,4 +211,5 @@ const selected =
   positionals.length > 0 ? positionals.map(sectionNamed) : sections.filter(({ onDemand }) => !onDemand);
 if (values.help) console.log(HELP);
 else if (values.render) writePage();
+else if (values.show) showStored();
 else for (const section of selected) await runSection(section);

@@ -1,43 +1,46 @@
 // Generates docs/reference/BENCHMARKS.md. Every measured figure on the page comes from the results.
-import type { Results, SectionResult } from './results.ts';
-import { type Section, sections } from './sections.ts';
-import { workloadTable } from './tables.ts';
+import { type Question, questions } from './questions.ts';
+import { findSeries, type Results, roundsOf, type SectionResult } from './results.ts';
 
 const SUMMARY = `# Benchmarks
-
-![Headline figures of Quorate relative to Go etcd](benchmarks.svg)
 
 **A Quorate member handles requests on one core, while Go etcd uses all cores.** Here the members and the load generator
 share one machine, so throughput mostly reflects CPU cost. With many cores, Go etcd's keeps growing after Quorate's has stopped.
 
-Tables give Quorate's figure and, in parentheses, Quorate ÷ Go etcd. **Bold** marks where Go etcd is better.`;
+Figures are medians of the rounds, with their range in parentheses. A ratio is Quorate ÷ Go etcd within one round. It is **bold** if
+Go etcd was better in every round, and "about equal" if its range includes 1.`;
 
 const METHOD = `## Method
 
-Each round starts new servers on loopback, with fsync enabled, and the two systems alternate. Figures are medians of the rounds, and vary by about a quarter between runs.
-Those of a single client vary by up to a factor of two on this virtual machine, for both systems.
-\`bench/results.json\` has every round, the commit and each workload's parameters. A failed request aborts the run. Clients wait for each
-response, except at a steady rate, where a request is timed from its scheduled start. Clusters are driven by etcd's Go client,
-single members by Quorate's. Resident memory (RSS) includes mapped files.
+In a round, the two systems run a workload one after the other, each on new members on loopback, with fsync enabled. They take turns to go first.
+A run has five rounds by default, and adds them to the rounds of the same product code in \`bench/results.json\`. Clients wait for each response,
+except at a steady rate, where a request is timed from its scheduled start.
 
-\`npm run bench -- SECTION...\` measures the named sections on Linux and regenerates this page. \`--help\` lists sections and options.
-The first run downloads the Node.js of the release archives. The lists below give each section's number of rounds in parentheses.`;
+The rows with one client vary most. On this virtual machine, even the load generator's own CPU time for a request varies by half or more between
+rounds, in step with that of either system. Read the ranges of those rows, not their medians.
 
-type Measured = readonly [Section, SectionResult];
+| Command, on Linux | Effect |
+|---|---|
+| \`npm run bench -- SECTION...\` | Measures and regenerates this page. The first run downloads the Node.js of the release archives. |
+| \`npm run bench -- SECTION... --against PATH\` | Compares with another Quorate's \`bin/etcd\`, and saves nothing. |
+| \`npm run bench -- --show\` | Prints every stored figure, including those of proxies, authentication and Node.js 20. |
 
-function renderSection([{ title, note, omits = [], withoutRatios = false }, { series }]: Measured): string {
-  return `## ${title}\n\n${note}\n\n${workloadTable(
-    series.filter(({ name }) => !omits.includes(name)),
-    { withoutRatios },
-  )}`;
+The lists below give each section's number of rounds in parentheses.`;
+
+type Measured = readonly [id: string, SectionResult];
+
+function answer({ title, text, render, figures }: Question, results: Results): string[] {
+  const series = figures.flatMap(([id, pattern, label = '$']) =>
+    findSeries(results, id, pattern).map((one) => ({ ...one, row: label.replace('$', one.row) })),
+  );
+  return series.length === 0 ? [] : [`## ${title}`, text, render(series)];
 }
 
 /** States each machine once, and under it each set of versions once. */
 function conditions(measured: readonly Measured[]): string[] {
   const distinct = (values: string[]): string[] => [...new Set(values)];
   const run = ([, { date, software }]: Measured): string => `${date}, ${software}`;
-  const name = ([{ id }, { series }]: Measured): string =>
-    `\`${id}\` (${Math.max(...series.map(({ quorate }) => quorate.length))})`;
+  const name = ([id, result]: Measured): string => `\`${id}\` (${roundsOf(result)})`;
   return distinct(measured.map(([, { machine }]) => machine)).map((machine) => {
     const here = measured.filter(([, result]) => result.machine === machine);
     const items = distinct(here.map(run)).map((label) => {
@@ -49,9 +52,6 @@ function conditions(measured: readonly Measured[]): string[] {
 }
 
 export function renderPage(results: Results): string {
-  const measured = sections.flatMap((section): Measured[] => {
-    const result = results[section.id];
-    return result === undefined ? [] : [[section, result]];
-  });
-  return `${[SUMMARY, ...measured.map(renderSection), METHOD, ...conditions(measured)].join('\n\n')}\n`;
+  const answers = questions.flatMap((question) => answer(question, results));
+  return `${[SUMMARY, ...answers, METHOD, ...conditions(Object.entries(results))].join('\n\n')}\n`;
 }

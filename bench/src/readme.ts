@@ -1,7 +1,16 @@
 // Generates the README's tables of incidents and of speed, so that their figures come from the results too.
-import { advantageOf, findSeries, type Results, ratioOf, type Series } from './results.ts';
+import { incidents } from './incidents.ts';
+import { findSeries, type Results, type Series } from './results.ts';
 import { median } from './statistics.ts';
-import { table } from './tables.ts';
+import { comparison, markOfFewRounds, noteOnFewRounds, table } from './tables.ts';
+
+const INCIDENT_ROWS = [
+  'leader-partitioned',
+  'leader-disk-hangs',
+  'leader-killed',
+  'rolling-restart',
+  'follower-suspended',
+];
 
 /** Label, section, and a pattern for the row. Rows that are not measured are left out. */
 const SPEED_ROWS: readonly (readonly [string, string, RegExp])[] = [
@@ -15,55 +24,60 @@ const SPEED_ROWS: readonly (readonly [string, string, RegExp])[] = [
   ['1000 clients on new members, on a slow disk', 'slow-disk', /^first/],
 ];
 
-/** The figures vary by about a quarter between runs, so a third digit would be noise. */
-function twoDigits(value: number): number {
-  return Number(value.toPrecision(2));
-}
+const COST_ROWS: typeof SPEED_ROWS = [
+  ['CPU time while kube-apiserver writes without a pause', 'kubernetes', /^kube-apiserver: CPU$/],
+  ['Private memory under the load of 5000 Kubernetes nodes', 'kube-nodes', /^5000 nodes, 1 .*: RSS without/],
+  ['Size of the database, with 4 KiB values', 'large-store', /^2\.0 GB: database$/],
+];
 
 function percent(rounds: readonly number[]): string {
-  if (rounds.length === 0) return '–';
   const value = median(rounds);
   if (value > 0 && value < 0.05) return '< 0.1 %';
   return `${value < 10 ? Number(value.toFixed(1)) : Math.round(value)} %`;
 }
 
-function ratio(series: Series | undefined): string {
-  if (series === undefined) return '–';
-  const value = twoDigits(ratioOf(series));
-  const text = `${value < 10 ? value.toPrecision(2) : value}×`;
-  return advantageOf(series) < 1 && value !== 1 ? `**${text}**` : text;
-}
-
-function incidentParagraphs({ incidents }: Results): string[] {
-  if (incidents === undefined) return [];
-  const rows = incidents.series
-    .filter(({ name }) => name === 'failed')
-    .map(({ row, quorate, go }) => [
-      `${row[0]?.toUpperCase()}${row.slice(1)}`,
-      percent(quorate),
-      percent(go),
-    ]);
+function incidentParagraphs(results: Results): string[] {
+  const failed = findSeries(results, 'incidents', /: failed$/);
+  const shown: Series[] = [];
+  const rows = INCIDENT_ROWS.map((name) => {
+    const row = incidents[name]?.row as string;
+    const label = `${row[0]?.toUpperCase()}${row.slice(1)}`;
+    const series = failed.find((one) => one.row === row);
+    if (series === undefined) return [label, 'not measured', 'not measured'];
+    shown.push(series);
+    return [label + markOfFewRounds([series]), percent(series.quorate), percent(series.go)];
+  });
   return [
-    "This is the share of requests that fail during [an incident](docs/reference/BENCHMARKS.md#incidents), with three members and etcd's unmodified Go client:",
+    'This is the median share of requests that fail during [an incident](docs/reference/BENCHMARKS.md#incidents). Three members share one machine, and a fault lasts 20 s.\n' +
+      "etcd's unmodified Go clients **know all three endpoints**, and send 100 requests a second with a 5 s deadline.",
     table(['Incident', 'Quorate', 'Go etcd'], rows),
+    ...noteOnFewRounds(shown),
   ];
 }
 
 function speedParagraphs(results: Results): string[] {
-  const rows = SPEED_ROWS.flatMap(([label, id, pattern]) => {
-    const series = results[id]?.series.filter(({ row }) => pattern.test(row)) ?? [];
-    const cell = (figure: string): string => ratio(series.find(({ name }) => name === figure));
-    return series.length === 0 ? [] : [[label, cell('throughput'), cell('p99')]];
+  const shown: Series[] = [];
+  const cell = (series: Series | undefined): string => {
+    if (series === undefined) return '–';
+    shown.push(series);
+    return comparison(series) + markOfFewRounds([series]);
+  };
+  const speeds = SPEED_ROWS.flatMap(([label, id, pattern]) => {
+    const series = findSeries(results, id, pattern);
+    const cells = ['throughput', 'p99'].map((figure) => cell(series.find(({ name }) => name === figure)));
+    return series.length === 0 ? [] : [[label, ...cells]];
   });
-  const cpu = findSeries(results, 'kubernetes', /: CPU$/);
-  const memory = findSeries(results, 'kubernetes', /: peak RSS$/);
-  const disk = findSeries(results, 'large-store', /^2\.0 GB: database$/);
-  const costs = [
-    cpu &&
-      `Under a lightly loaded kube-apiserver, a sole member takes ${ratio(cpu)} the CPU time and ${ratio(memory)} the memory.`,
-    disk && `With 4 KiB values, its database is ${ratio(disk)} the size.`,
-  ].filter((sentence) => sentence !== undefined);
-  return [table(['Three members', 'Throughput', 'p99 latency'], rows), costs.join(' ')];
+  const costs = COST_ROWS.flatMap(([label, id, pattern]) =>
+    findSeries(results, id, pattern).map((series) => [label, cell(series)]),
+  );
+  return [
+    table(['Three members', 'Throughput', 'p99 latency'], speeds),
+    table(['One member', 'Cost'], costs),
+    [
+      'Each figure is the median of the rounds, with their range in parentheses.',
+      ...noteOnFewRounds(shown),
+    ].join(' '),
+  ];
 }
 
 function replaceBetweenMarkers(readme: string, name: string, paragraphs: readonly string[]): string {

@@ -1,8 +1,7 @@
-// bench/results.json: every round of the latest measurement of each section.
+// bench/results.json: every round of each section, for the product code that it last measured.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './programs.ts';
-import { median } from './statistics.ts';
 
 /** One figure, with a value for each round. */
 export interface Series {
@@ -10,12 +9,15 @@ export interface Series {
   readonly name: string;
   readonly unit: string;
   readonly quorate: number[];
+  /** Of Go etcd, or with `--against` of the other Quorate. */
   readonly go: number[];
 }
 
 export interface SectionResult {
   readonly date: string;
   readonly commit: string;
+  /** A hash of the product's source. The oldest results have none. */
+  readonly code?: string;
   /** The versions of Quorate and Go etcd. */
   readonly software: string;
   readonly machine: string;
@@ -34,6 +36,33 @@ export function readResults(): Results {
   return existsSync(FILE) ? (JSON.parse(readFileSync(FILE, 'utf8')) as Results) : {};
 }
 
+export function roundsOf(result: SectionResult | undefined): number {
+  return Math.max(0, ...(result?.series.map(({ quorate }) => quorate.length) ?? []));
+}
+
+/** Joins the rounds of equal figures, in order. */
+export function joinSeries(series: readonly Series[]): Series[] {
+  const joined = new Map<string, Series>();
+  for (const one of series) {
+    const key = `${one.row}: ${one.name}`;
+    const { quorate = [], go = [] } = joined.get(key) ?? {};
+    joined.set(key, { ...one, quorate: [...quorate, ...one.quorate], go: [...go, ...one.go] });
+  }
+  return [...joined.values()];
+}
+
+/**
+ * What to store after a run. Rounds of the same code are never dropped, so nobody can repeat a run until it looks good.
+ * @returns undefined if the same code was measured under other conditions
+ */
+export function pool(stored: SectionResult | undefined, run: SectionResult): SectionResult | undefined {
+  if (stored === undefined || stored.code !== run.code) return run;
+  const isComparable =
+    (['software', 'machine', 'command'] as const).every((key) => stored[key] === run[key]) &&
+    stored.workloads.every((workload) => run.workloads.includes(workload));
+  return isComparable ? { ...run, series: joinSeries([...stored.series, ...run.series]) } : undefined;
+}
+
 /** Replaces one section and keeps the others. */
 export function saveResult(id: string, result: SectionResult): void {
   const json = JSON.stringify({ ...readResults(), [id]: result }, undefined, 2);
@@ -44,17 +73,7 @@ export function saveResult(id: string, result: SectionResult): void {
   writeFileSync(FILE, `${compact}\n`);
 }
 
-/** The first figure of a section whose `row: name` matches. */
-export function findSeries(results: Results, id: string, pattern: RegExp): Series | undefined {
-  return results[id]?.series.find(({ row, name }) => pattern.test(`${row}: ${name}`));
-}
-
-/** Quorate ÷ Go etcd, or NaN if one was not measured. */
-export function ratioOf({ quorate, go }: Series): number {
-  return median(quorate) / median(go);
-}
-
-/** Above 1 where Quorate is better, whatever the unit. */
-export function advantageOf(series: Series): number {
-  return series.unit.endsWith('/s') ? ratioOf(series) : 1 / ratioOf(series);
+/** The figures of a section whose `row: name` matches. */
+export function findSeries(results: Results, id: string, pattern: RegExp): Series[] {
+  return results[id]?.series.filter(({ row, name }) => pattern.test(`${row}: ${name}`)) ?? [];
 }

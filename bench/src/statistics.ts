@@ -7,9 +7,10 @@ export function percentile(values: Float64Array, p: number): number {
   return values[Math.min(values.length - 1, Math.floor(values.length * p))] as number;
 }
 
-/** The middle value. */
+/** The middle value, or the mean of the two in the middle. */
 export function median(values: readonly number[]): number {
-  return percentile(Float64Array.from(values), 0.5);
+  const sorted = Float64Array.from(values).sort();
+  return ((sorted[(sorted.length - 1) >> 1] ?? Number.NaN) + (sorted[sorted.length >> 1] ?? Number.NaN)) / 2;
 }
 
 /** A number with three significant digits and thousands as k or M. */

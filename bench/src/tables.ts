@@ -1,75 +1,93 @@
-// Renders measurements as Markdown: in full for the terminal, and in brief for the page.
-import { advantageOf, ratioOf, type Series } from './results.ts';
+// Turns the rounds of a figure into a median, a range and a verdict, in Markdown.
+import type { Series } from './results.ts';
 import { brief, median } from './statistics.ts';
 
-/** With fewer cells filled, figures are listed in one column instead. */
-const MIN_FILLED_SHARE = 0.6;
+/** One of two equal systems wins all of five rounds once in 16 runs, and all of three once in 4. */
+export const MIN_ROUNDS = 5;
 
 export function table(head: readonly string[], rows: readonly string[][]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
 }
 
-function value(rounds: readonly number[]): string {
-  return rounds.length === 0 ? '–' : brief(median(rounds));
+function range(rounds: readonly number[], format: (value: number) => string): string {
+  const [low, high] = [Math.min(...rounds), Math.max(...rounds)].map(format);
+  return low === high ? '' : ` (${low}–${high})`;
 }
 
-function ratioWithRange(series: Series): string {
-  if (Number.isNaN(ratioOf(series))) return '–';
-  const ratios = series.quorate.map((own, round) => own / (series.go[round] as number));
-  const range = ` (${Math.min(...ratios).toFixed(2)}–${Math.max(...ratios).toFixed(2)})`;
-  return `${ratioOf(series).toFixed(2)}${ratios.length > 1 ? range : ''}`;
+function medianAndRange(rounds: readonly number[]): string {
+  return rounds.length === 0 ? '–' : brief(median(rounds)) + range(rounds, brief);
+}
+
+function formatRatio(ratio: number): string {
+  if (ratio === Number.POSITIVE_INFINITY) return '∞';
+  if (ratio < 0.01) return String(Number(ratio.toPrecision(1)));
+  return ratio.toFixed(ratio < 2 ? 2 : ratio < 10 ? 1 : 0);
+}
+
+/** Quorate ÷ the other system, round by round. Bold if the other was better in every round. */
+export function comparison({ quorate, go, unit }: Series): string {
+  if (quorate.length === 0 || go.length !== quorate.length) return '–';
+  const ratios = quorate.map((own, round) => (own === go[round] ? 1 : own / (go[round] as number)));
+  const text = `${formatRatio(median(ratios))}×${range(ratios, formatRatio)}`;
+  if (ratios.every((ratio) => ratio === 1)) return 'equal';
+  if (Math.min(...ratios) <= 1 && Math.max(...ratios) >= 1) return `about equal: ${text}`;
+  const isHigherBetter = unit.endsWith('/s') || unit === '% of anonymous';
+  return median(ratios) > 1 === isHigherBetter ? text : `**${text}**`;
+}
+
+function tooFewRounds(series: readonly Series[]): number[] {
+  const counts = series.map(({ quorate, go }) => Math.max(quorate.length, go.length));
+  return [...new Set(counts)].filter((count) => count < MIN_ROUNDS).sort();
+}
+
+export function markOfFewRounds(series: readonly Series[]): string {
+  return tooFewRounds(series).length > 0 ? ' †' : '';
+}
+
+/** The paragraph that explains the mark, if any of the figures has it. */
+export function noteOnFewRounds(series: readonly Series[]): string[] {
+  const counts = tooFewRounds(series).join(' or ');
+  return counts === ''
+    ? []
+    : [`† From only ${counts} round${counts === '1' ? '' : 's'}, so it may not repeat.`];
+}
+
+function heading({ name, unit }: Series): string {
+  return unit === '' ? name : `${name} (${unit})`;
 }
 
 /** One line for each figure. */
-export function figureTable(series: readonly Series[]): string {
-  return table(
-    ['workload', 'figure', 'unit', 'Quorate', 'Go etcd', 'ratio'],
-    series.map((one) => [
-      one.row,
-      one.name,
-      one.unit,
-      value(one.quorate),
-      value(one.go),
-      ratioWithRange(one),
-    ]),
+export function figureTable(series: readonly Series[], opponent = 'Go etcd'): string {
+  const columns = series.some(({ go }) => go.length > 0) ? 4 : 2;
+  const rows = series.map((one) =>
+    [
+      `${one.row}: ${heading(one)}${markOfFewRounds([one])}`,
+      medianAndRange(one.quorate),
+      medianAndRange(one.go),
+      comparison(one),
+    ].slice(0, columns),
+  );
+  return [table(['', 'Quorate', opponent, 'Ratio'].slice(0, columns), rows), ...noteOnFewRounds(series)].join(
+    '\n\n',
   );
 }
 
-export interface TableStyle {
-  readonly withoutRatios: boolean;
+function cell(series: Series | undefined): string {
+  if (series === undefined) return '';
+  if (series.go.length === 0) return medianAndRange(series.quorate);
+  return `${brief(median(series.quorate))} / ${brief(median(series.go))}<br>${comparison(series)}`;
 }
 
-function cell(series: Series, { withoutRatios }: TableStyle, unit = ''): string {
-  const own = `${value(series.quorate)}${unit === '' || unit === '/s' ? unit : ` ${unit}`}`;
-  if (series.go.length === 0) return own;
-  // A count, such as that of elections, has no ratio to zero.
-  const other =
-    withoutRatios || median(series.go) === 0 ? `Go: ${value(series.go)}` : `${ratioOf(series).toFixed(2)}×`;
-  return advantageOf(series) < 1 ? `**${own} (${other})**` : `${own} (${other})`;
-}
-
-/** One line for each workload: Quorate's figures and their ratios, bold where Go etcd is better. */
-export function workloadTable(series: readonly Series[], style: TableStyle): string {
-  const heading = ({ name, unit }: Series): string => (unit === '' ? name : `${name} (${unit})`);
+/** One line for each workload, with a column for each of its figures. */
+export function workloadTable(series: readonly Series[]): string {
   const columns = [...new Set(series.map(heading))];
-  const rows = [...new Set(series.map(({ row }) => row))].map(
-    (row) => [row, series.filter((one) => one.row === row)] as const,
-  );
-  if (series.length < MIN_FILLED_SHARE * rows.length * columns.length) {
-    const list = (own: Series[]): string =>
-      own.map((one) => `${one.name} ${cell(one, style, one.unit)}`).join(', ');
-    return table(
-      ['workload', 'figures'],
-      rows.map(([row, own]) => [row, list(own)]),
-    );
-  }
-  const cells = (own: Series[]): string[] =>
-    columns
-      .map((column) => own.find((one) => heading(one) === column))
-      .map((one) => (one ? cell(one, style) : ''));
-  return table(
-    ['workload', ...columns],
-    rows.map(([row, own]) => [row, ...cells(own)]),
-  );
+  const rows = [...new Set(series.map(({ row }) => row))].map((row) => {
+    const own = series.filter((one) => one.row === row);
+    return [
+      row + markOfFewRounds(own),
+      ...columns.map((column) => cell(own.find((one) => heading(one) === column))),
+    ];
+  });
+  return [table(['Quorate / Go etcd', ...columns], rows), ...noteOnFewRounds(series)].join('\n\n');
 }

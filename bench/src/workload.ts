@@ -15,8 +15,6 @@ interface WorkloadBase extends Setup {
   readonly name: string;
   /** The description in the results. */
   readonly what: string;
-  /** Runs for one round only. */
-  readonly once?: boolean;
 }
 
 /** Each round gets a new member. */

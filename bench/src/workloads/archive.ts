@@ -8,7 +8,7 @@ import { EtcdClient } from '@quorate/client';
 import { PutRequest } from '@quorate/proto';
 import { ArchiveReader, openObjectStore, restorableRanges } from '@quorate/server/internal';
 import { grpcLoad } from '../load.ts';
-import { memberNode, root } from '../programs.ts';
+import { memberNode, programOf } from '../programs.ts';
 import { type RunningServer, startServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
 
@@ -59,7 +59,7 @@ async function fill(server: RunningServer, url: string, count: number, value: Bu
 function restoreSeconds(url: string, dataDir: string, revision: number): number {
   const startMs = performance.now();
   const args = ['archive', 'restore', url, `--data-dir=${dataDir}`, `--revision=${revision}`];
-  execFileSync(memberNode, [join(root, 'bin', 'etcdutl'), ...args], { stdio: 'pipe' });
+  execFileSync(memberNode, [join(programOf('quorate'), '..', 'etcdutl'), ...args], { stdio: 'pipe' });
   const seconds = (performance.now() - startMs) / 1000;
   rmSync(dataDir, { recursive: true });
   return seconds;
@@ -97,7 +97,6 @@ const restores = [GIGABYTES / 10, GIGABYTES].map(
   (gigabytes): Workload => ({
     name: `restore of ${gigabytes} GB`,
     what: `a base of 10 kB values, and ${ENTRIES_PER_GB} puts of 100 B per GB after it`,
-    once: true,
     run: (plain) => withArchive(plain, (server, url) => measureRestore(server, url, gigabytes)),
   }),
 );

@@ -54,7 +54,6 @@ async function compare(server: RunningServer, auth: AuthSwitch, name: string, lo
 export const authV3: Workload = {
   name: 'auth v3',
   what: 'simple token of a user with one range permission, 8 × 32 in flight',
-  once: true,
   run: async (server, seconds) => {
     const call = (path: string, body: object, token?: string): Promise<string> =>
       send('POST', `http://127.0.0.1:${server.port}/v3/auth/${path}`, body, token);
@@ -94,7 +93,6 @@ export const authV3: Workload = {
 export const authV2: Workload = {
   name: 'auth v2',
   what: 'Basic credentials of a user with one path pattern, 64 connections',
-  once: true,
   run: async (server, seconds) => {
     const url = `http://127.0.0.1:${server.port}/v2/auth`;
     const basic = (name: string): string => `Basic ${btoa(`${name}:${PASSWORD}`)}`;

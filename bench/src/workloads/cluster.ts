@@ -18,7 +18,6 @@ function randomPut(): Uint8Array {
 export const clusterIdle: ClusterWorkload = {
   name: 'idle, 3 members',
   what: `CPU of all three over ${IDLE_SECONDS} s without requests, ${SETTLE_SECONDS} s after their start`,
-  once: true,
   runCluster: async (cluster) => {
     await new Promise((resolve) => setTimeout(resolve, SETTLE_SECONDS * 1000));
     const cpuSeconds = (): number => cluster.members.reduce((sum, member) => sum + member.cpuSeconds(), 0);

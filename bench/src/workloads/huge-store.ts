@@ -94,7 +94,6 @@ async function measure(leader: RunningServer, gigabytes: number): Promise<Figure
 export const hugeStores: readonly Workload[] = [GIGABYTES / 10, GIGABYTES].map((gigabytes) => ({
   name: `${gigabytes} GB under load`,
   what: `two plaintext members with ${KEYS_PER_GB} keys and ${WATCHERS_PER_GB} watchers per GB, and ${RATE} puts/s`,
-  once: true,
   flags,
   run: (server) => measure(server, gigabytes),
 }));

@@ -94,7 +94,6 @@ async function measure(server: RunningServer, keys: number): Promise<Figure[]> {
 export const largeStores: readonly Workload[] = [50_000, 500_000].map((keys) => ({
   name: `${((keys * VALUE.length) / 1e9).toFixed(1)} GB`,
   what: `${keys} keys with 4 KiB values`,
-  once: true,
   flags,
   run: (server) => measure(server, keys),
 }));

@@ -69,7 +69,6 @@ export const memory: Workload = {
   what:
     `one member with mutual TLS: ${SETTLE_SECONDS} s after its start, after ${LOAD_SECONDS} s of the load of ${NODES} nodes, ` +
     `and ${REST_SECONDS} s after that has ended`,
-  once: true,
   mutualTls: true,
   nodeFlags: ['--import', new URL('../probes/heap-probe.js', import.meta.url).href],
   run: async (server) => {

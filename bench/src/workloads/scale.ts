@@ -72,6 +72,5 @@ async function run(server: RunningServer): Promise<Figure[]> {
 export const scale: Workload = {
   name: 'scale',
   what: `${MILLIONS.join(', ')} million keys of 23 bytes in scattered order with 32-byte values, loaded into one member in transactions of 100 puts`,
-  once: true,
   run,
 };

@@ -151,7 +151,6 @@ export const stalls: Workload = {
   what:
     `one plaintext member with ${KEYS} keys and ${REVISIONS} revisions. During each operation, a high-priority client gets ` +
     "a key every 2 ms. The command also prints the longest stall of Quorate's event loop",
-  once: true,
   nodeFlags: ['--import', new URL('../probes/loop-probe.js', import.meta.url).href],
   run,
 };

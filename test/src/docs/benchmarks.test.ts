@@ -1,59 +1,82 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { renderChart } from '../../../bench/dist/chart.js';
 import { renderPage } from '../../../bench/dist/page.js';
 import { renderReadme } from '../../../bench/dist/readme.js';
-import { readResults } from '../../../bench/dist/results.js';
+import { pool, readResults, type SectionResult, type Series } from '../../../bench/dist/results.js';
+import { comparison } from '../../../bench/dist/tables.js';
 
-test('the benchmark page and its chart match the recorded results', () => {
-  const read = (name: string): string =>
-    readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8');
-  assert.equal(read('BENCHMARKS.md'), renderPage(readResults()), 'run: npm run bench -- --render');
-  assert.equal(read('benchmarks.svg'), renderChart(readResults()), 'run: npm run bench -- --render');
+const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+
+function run(...series: Series[]): SectionResult {
+  return {
+    series,
+    date: '',
+    commit: '',
+    code: 'a',
+    software: '',
+    machine: '',
+    command: '',
+    workloads: ['puts'],
+  };
+}
+
+function rate(quorate: number[], go: number[]): Series {
+  return { row: 'first puts', name: 'throughput', unit: '/s', quorate, go };
+}
+
+test('the benchmark page matches the recorded results', () => {
+  assert.equal(
+    read('docs/reference/BENCHMARKS.md'),
+    renderPage(readResults()),
+    'run: npm run bench -- --render',
+  );
 });
 
 test("the README's figures match the recorded results, and new results replace them", () => {
-  const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
+  const readme = read('README.md');
   assert.equal(readme, renderReadme(readme, readResults()), 'run: npm run bench -- --render');
-  const series = [
-    { row: 'a disk hangs', name: 'failed', unit: '%', quorate: [0.01, 9, 0.0996], go: [30.4] },
-    { row: 'a disk hangs', name: 'p99', unit: 'ms', quorate: [3], go: [1] },
-  ];
-  const incidents = { series, date: '', commit: '', software: '', machine: '', command: '', workloads: [] };
-  const cold = [
-    { row: 'first puts', name: 'throughput', unit: '/s', quorate: [704], go: [1000] },
-    { row: 'first puts', name: 'p99', unit: 'ms', quorate: [1], go: [3] },
-  ];
-  const rendered = renderReadme(readme, { incidents, 'cold-start': { ...incidents, series: cold } });
-  assert.match(rendered, /\|---\|\n\| [^|]+ new members \| \*\*0\.70×\*\* \| 0\.33× \|\n\n/);
-  assert.match(rendered, /\|---\|\n\| A disk hangs \| 0\.1 % \| 30 % \|\n\n<!-- end of incidents/);
+  const rendered = renderReadme(readme, {
+    incidents: run({
+      row: "the leader's disk hangs",
+      name: 'failed',
+      unit: '%',
+      quorate: [0.01, 9, 0.0996],
+      go: [30.4, 30, 31],
+    }),
+    'cold-start': run(rate([704], [1000])),
+  });
+  assert.match(rendered, /\|---\|\n\| [^|]+ new members \| \*\*0\.70×\*\* † \| – \|\n\n/);
+  assert.match(
+    rendered,
+    /\| The leader's disk hangs † \| 0\.1 % \| 30 % \|\n\| The leader is killed \| not measured /,
+  );
   assert.equal(renderReadme(rendered, readResults()), readme);
 });
 
-test('a lower rate and a higher cost are shown as losses, by their medians', () => {
-  const series = [
-    { row: 'slow', name: 'throughput', unit: '/s', quorate: [1, 90, 2], go: [4, 4, 4] },
-    { row: 'slow', name: 'p99', unit: 'ms', quorate: [3], go: [1] },
-    { row: 'fast', name: 'throughput', unit: '/s', quorate: [3], go: [1] },
-    { row: 'fast', name: 'p99', unit: 'ms', quorate: [1], go: [4] },
-  ];
-  const results = {
-    'cold-start': {
-      series,
-      date: '',
-      commit: 'abc1234',
-      software: '',
-      machine: '',
-      command: '',
-      workloads: [],
-    },
-  };
-  const page = renderPage(results);
-  assert.ok(
-    page.includes('| slow | **2 (0.50×)** | **3 (3.00×)** |\n| fast | 3 (3.00×) | 1 (0.25×) |'),
-    page,
-  );
-  assert.deepEqual(page.match(/^## .*/gm), ['## Cold start', '## Method']);
-  assert.deepEqual(renderChart(results).match(/"end">[\d.]+×/g), ['"end">2.0×', '"end">3.0×']);
+test('a lower rate or a higher cost in every round is a loss, and a range that includes 1 is about equal', () => {
+  const cost = (quorate: number[], go: number[]): Series => ({ ...rate(quorate, go), unit: 'ms' });
+  assert.equal(comparison(rate([1, 3, 20], [4, 4, 40])), '**0.50× (0.25–0.75)**');
+  assert.equal(comparison(cost([1, 3, 20], [4, 4, 40])), '0.50× (0.25–0.75)');
+  assert.equal(comparison(rate([2, 4], [1, 1])), '3.0× (2.0–4.0)');
+  assert.equal(comparison(cost([2, 4], [1, 1])), '**3.0× (2.0–4.0)**');
+  assert.equal(comparison(rate([9, 17, 18], [10, 10, 10])), 'about equal: 1.70× (0.90–1.80)');
+  assert.equal(comparison(cost([0, 0], [0, 0])), 'equal');
+  assert.equal(comparison(cost([1], [0])), '**∞×**');
+});
+
+test('a figure from fewer than five rounds says so', () => {
+  const page = (rounds: number): string =>
+    renderPage({ 'cold-start': run(rate(Array(rounds).fill(2), Array(rounds).fill(1))) });
+  assert.match(page(4), / † \| 2 \/ 1<br>2\.0× \|\n\n† From only 4 rounds/);
+  assert.doesNotMatch(page(5), /†/);
+  assert.deepEqual(page(5).match(/^## .*/gm), ['## Throughput and latency', '## Method']);
+});
+
+test('rounds of the same code are pooled, and only those of other code replace them', () => {
+  const [stored, next] = [run(rate([1, 2], [3, 4])), run(rate([5], [6]))];
+  assert.deepEqual(pool(stored, { ...next, commit: 'rebased' })?.series, [rate([1, 2, 5], [3, 4, 6])]);
+  assert.deepEqual(pool(stored, { ...next, code: 'b' })?.series, next.series);
+  for (const other of [{ machine: 'b' }, { software: 'b' }, { command: 'b' }, { workloads: ['larger puts'] }])
+    assert.equal(pool(stored, { ...next, ...other }), undefined);
 });

@@ -1,0 +1,36 @@
+// What a measurement depends on: the code, the versions and the machine.
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { availableParallelism, cpus, totalmem } from 'node:os';
+import { join } from 'node:path';
+import { QUORATE_VERSION } from '@quorate/base';
+import { nodeVersionOf, root } from './programs.ts';
+import type { SectionResult } from './results.ts';
+
+/** Unlike a commit, it stays the same after a rebase or a change to tests and docs. */
+function productHash(): string {
+  const sources = readdirSync(join(root, 'packages'), { recursive: true, encoding: 'utf8' })
+    .filter((path) => /^(?!simulator\/)[^/]+\/src\/.*(?<!\.test)\.ts$/.test(path))
+    .map((path) => join('packages', path));
+  const hash = createHash('sha256');
+  for (const path of ['package-lock.json', ...sources.sort()]) hash.update(readFileSync(join(root, path)));
+  return hash.digest('hex').slice(0, 12);
+}
+
+export function conditions(
+  goVersion: string | undefined,
+  node: string,
+): Pick<SectionResult, 'date' | 'commit' | 'code' | 'software' | 'machine'> {
+  const git = (...args: string[]): string | undefined =>
+    spawnSync('git', [...args, '--', 'packages'], { cwd: root, encoding: 'utf8' }).stdout?.trim();
+  const commit = `${git('log', '-1', '--format=%h') || 'unknown'}${git('status', '--short') ? ', modified' : ''}`;
+  const memory = `${Math.round(totalmem() / 2 ** 30)} GiB`;
+  return {
+    date: new Date().toISOString().slice(0, 10),
+    commit,
+    code: productHash(),
+    software: `Quorate ${QUORATE_VERSION}${goVersion === undefined ? '' : `, Go etcd ${goVersion}`}`,
+    machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()}), ${memory}, Node.js ${nodeVersionOf(node)}`,
+  };
+}

@@ -1,0 +1,91 @@
+// The tables of docs/reference/BENCHMARKS.md: one for each question that a user has.
+import type { Series } from './results.ts';
+import { figureTable, workloadTable } from './tables.ts';
+
+export interface Question {
+  readonly title: string;
+  /** The question, and the conditions of the measurement. */
+  readonly text: string;
+  readonly render: (series: readonly Series[]) => string;
+  /** A section, a pattern for `row: figure`, and a new label for the row, in which `$` stands for the stored one. */
+  readonly figures: readonly (readonly [string, RegExp, string?])[];
+}
+
+export const questions: readonly Question[] = [
+  {
+    title: 'Throughput and latency',
+    text: `How fast is a cluster? Unless a row says otherwise, it has three members with mutual TLS, and reads are linearizable. Rows give
+connections × clients, and "first" means new members. A slow disk delays every sync by 5 ms, and its members use no TLS. The v2 API is compared with etcd 3.4.`,
+    render: workloadTable,
+    figures: [
+      ['production', /: (throughput|p99)$/],
+      ['cold-start', /./, '$ to the leader (1 × 1)'],
+      ['slow-disk', /: p99$/, 'slow disk, $'],
+      ['watchers', /: p99$/, 'a put reaches 100 of $'],
+      ['single', /^put( 512 KiB)?:/, 'one plaintext member, $'],
+      ['v2', /^v2 /, 'one plaintext member, $'],
+      ['node-20', /^first/, 'on Node.js 20, $ to the leader (1 × 1)'],
+    ],
+  },
+  {
+    title: 'Incidents',
+    text: `What do clients notice when a member is sick? Nine Go clients with all three endpoints and default settings send 100 requests a second,
+half puts and half linearizable gets, with a 5 s deadline. Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is
+aborted if a read is stale, or a put is lost or applied twice. [Availability](../AVAILABILITY.md) describes what the members do.`,
+    render: workloadTable,
+    figures: [['incidents', /: (failed|p99|longest watch silence|leases lost)$/]],
+  },
+  {
+    title: 'A noisy neighbour',
+    text: `Can one client starve another? A quiet client sends 100 requests a second to three plaintext members, with a 5 s deadline. Another keeps
+the requests of the row in flight on 8 connections. Both use the leader unless the row says otherwise. [Isolation](../ISOLATION.md) describes what the members do.`,
+    render: workloadTable,
+    figures: [['noisy-neighbour', /: (p50|p99|failed requests|flood)$/]],
+  },
+  {
+    title: 'The load of a large Kubernetes cluster',
+    text: `Will it carry Kubernetes? A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes: updates of node leases and of
+pods of 1 to 8 KiB, events with a TTL, paged lists, watches and compactions. The watch delay runs from sending a write until its event arrives.
+The memory is one sample at the end of the run. On this machine, 50000 nodes overload Go etcd.`,
+    render: workloadTable,
+    figures: [['kube-nodes', /: (CPU per request|p99\.9|watch delay p99|RSS without mapped files)$/]],
+  },
+  {
+    title: 'CPU',
+    text: `How much CPU does a member need? In the kube-apiserver row, 16 clients create, list, update and delete 3200 config maps without a pause.
+The ceiling is the inverse of the time that the leader's main thread spends on a request, with 1000 clients.`,
+    render: figureTable,
+    figures: [
+      ['idle', /./],
+      ['kubernetes', /: CPU$/, '$, 1 member'],
+      ['production', /^put 256 B (\(100 |to the leader).*: CPU/, '$, 3 members'],
+      ['ceiling', /: estimated/],
+    ],
+  },
+  {
+    title: 'What the memory consists of',
+    text: `How much memory does a member need? This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
+RSS includes mapped files, which the kernel can drop, so the private memory is what a container's limit must hold. It consists of V8's heaps and of
+the last row: the Raft log, the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.`,
+    render: workloadTable,
+    figures: [['memory', /^(RSS|private memory|buffers)/]],
+  },
+  {
+    title: 'Large stores',
+    text: `What takes longer as the store grows? The 0.2 and 2.0 GB stores have 4 KiB values, and the millions of keys 32-byte values. The 20 GB store has
+10 million keys and takes 200 puts a second. A new member is timed from its start until it has all keys. The page cache is not controlled.`,
+    render: figureTable,
+    figures: [
+      ['large-store', /: new member$|^2\.0 GB: (restart|database|snapshot)$/],
+      ['scale', /^5 M keys: (RSS|restart)$/],
+      ['stalls', /^(watch catch-up|snapshot|compaction|defragment): get p99$/, '1 M revisions, during $'],
+      ['huge-store', /^20 GB, (new member|restart|snapshot): duration$/],
+    ],
+  },
+  {
+    title: 'The archive',
+    text: 'What does a continuous backup cost? One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.',
+    render: figureTable,
+    figures: [['archive', /: (throughput lost|with entries)$/]],
+  },
+];
