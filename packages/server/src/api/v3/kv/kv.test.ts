@@ -194,6 +194,29 @@ test('large ranges that exceed the budget together run one at a time', async () 
   for (const { kvs, count } of answers) assert.deepEqual([kvs.length, count], [1000, 1000]);
 });
 
+test('a large read that has waited is denied if its permission was revoked meanwhile', async (t) => {
+  const limited = new GrpcRouter();
+  registerV3(limited, member.api, { ...testWorld, maxAnswersBytes: 12_000_000 });
+  const all = RangeRequest.create({ key: bytes('much/'), rangeEnd: bytes('much0') });
+  let take = (): void => {};
+  await start(limited, KV.Range, all, {}, (released) => {
+    take = released;
+  }).outcome;
+  // The head of the queue keeps its revision, and the others begin again.
+  const [head, ...others] = [
+    start(limited, KV.Range, all),
+    start(limited, KV.Range, all),
+    start(limited, KV.Txn, { success: [RequestOp.create({ requestRange: all })] }),
+  ];
+  for (let turn = 0; turn < 100; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (const check of ['checkRead', 'checkTxn'] as const)
+    t.mock.method(member.api.auth, check, () => errors.permissionDenied);
+  take();
+  await head.outcome;
+  for (const { outcome } of others)
+    assert.equal((await outcome).error?.message, errors.permissionDenied.message);
+});
+
 test('a large range waits for clients to read their responses, and times out at the head of the queue', async () => {
   const limited = new GrpcRouter();
   let lateMs = 0;

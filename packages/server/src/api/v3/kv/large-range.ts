@@ -31,5 +31,9 @@ export function serveLargeRange(
       release: () => reading.release(),
     };
   };
-  runLargeRead(context, call, caller, { begin, mayRestart: request.revision <= 0 });
+  runLargeRead(context, call, caller, {
+    denial: () => context.auth.checkRead(caller.identity, request.key, request.rangeEnd),
+    begin,
+    mayRestart: request.revision <= 0,
+  });
 }

@@ -23,6 +23,8 @@ export interface ReadAttempt {
 }
 
 export interface LargeReadPlan {
+  /** Each attempt reads a newer revision, by which the caller may have lost its permission. */
+  denial(): EtcdError | undefined;
   /** @throws EtcdError, MvccError */
   begin(): ReadAttempt;
   /** Whether a new attempt can succeed after a compaction has overtaken this one. */
@@ -63,6 +65,8 @@ class LargeRead implements SlicedTask {
     }
     const { answers, options, rangeQueue } = this.#context;
     if (answers.isFull && answers.isFullFor(this.#heldBytes)) return this.#waitForMemory();
+    const denial = this.#attempt === undefined ? this.#plan.denial() : undefined;
+    if (denial !== undefined) return this.#fail(denial);
     let hasMore: boolean;
     try {
       this.#attempt ??= this.#plan.begin();
@@ -110,6 +114,8 @@ class LargeRead implements SlicedTask {
     if (error !== errors.compacted || this.#attempt === undefined || !mayRestart) return this.#fail(error);
     this.#abandonAttempt();
     if (lastResort === undefined || this.#restarts++ < maxRangeRestarts) return true;
+    const denial = this.#plan.denial();
+    if (denial !== undefined) return this.#fail(denial);
     this.#close();
     lastResort();
     return false;

@@ -42,6 +42,7 @@ export function serveReadTxn(
 ): void {
   if (!isLarge(request, context.member.kv) && readAtOnce(context, call, request, rangeAtOnceBytes)) return;
   runLargeRead(context, call, caller, {
+    denial: () => context.auth.checkTxn(caller.identity, request),
     begin: () => new TxnAttempt(context, request),
     // A range at a revision that is compacted by then fails when the next attempt checks it.
     mayRestart: true,
