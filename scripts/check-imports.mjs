@@ -1,6 +1,6 @@
 // Enforces the architecture's import table: which package may import which, no deep imports into another
 // package, relative imports that stay inside, no cycles between packages, the layers of server and client,
-// no deprecated exports, and the purity of the Raft cores (no I/O, no clock, no async, no randomness of its own).
+// no deprecated exports, and the purity of the Raft core (no I/O, no clock, no async, no randomness of its own).
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { filesUnder, root } from './setup.mjs';
@@ -10,7 +10,6 @@ const mayImport = {
   base: [],
   proto: ['base'],
   raft: ['base', 'proto'],
-  // No package may import this one while `raft` exists, because only one core may ship.
   tls: ['base'],
   wire: ['base', 'tls'],
   storage: ['base', 'proto'],

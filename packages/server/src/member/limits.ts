@@ -11,7 +11,7 @@ export const MAX_QUEUED_READS = 100_000;
 /** A batch of entries given to the log at once. */
 export const MAX_BATCH_ENTRIES = 4096;
 export const MAX_BATCH_BYTES = 16 * 1024 * 1024;
-/** Committed entries that may wait to be applied before requests are refused (etcd's maxGapBetweenApplyAndCommitIndex). */
+/** Committed entries that may wait to be applied before new writes wait too (etcd's maxGapBetweenApplyAndCommitIndex). */
 export const MAX_APPLY_LAG_ENTRIES = 5000;
 
 /** A request times out after this plus two election timeouts. */

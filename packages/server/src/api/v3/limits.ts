@@ -28,7 +28,7 @@ export const rangeStepKeys = 64;
 /** How long all large ranges together may block the event loop in one turn. */
 export const rangeSliceBudgetMs = 0.5;
 
-/** How often a large read of the current revision restarts after a compaction overtakes it. */
+/** How often a large read-only txn restarts after a compaction overtakes it. */
 export const maxRangeRestarts = 3;
 
 /** Size of the pooled chunks that hold large responses. */
