@@ -1,5 +1,6 @@
 // Sequences of disk operations off the event loop, written as generators. Unlike an async function, a sequence continues inside the
 // disk's callback, so a simulated disk decides exactly when each step runs.
+import { assert } from './assert.ts';
 import {
   type Disk,
   type DiskCallback,
@@ -26,6 +27,11 @@ export function runDiskSteps(steps: DiskSteps, done: DiskCallback): void {
     else next.value(resume);
   };
   resume(undefined);
+}
+
+/** Runs a sequence whose operations all block, so that it never yields. @throws DiskError */
+export function runBlockingSteps(steps: DiskSteps): void {
+  assert(steps.next().done === true, 'a blocking sequence does not yield');
 }
 
 export function* openStep(disk: Disk, path: string, mode: DiskOpenMode): DiskSteps<DiskFile> {

@@ -16,7 +16,9 @@ import {
   type DiskWrite,
   joinPath,
   parentPath,
+  renameDurably,
   renameDurablySteps,
+  runBlockingSteps,
   runDiskSteps,
   truncateStep,
 } from '@quorate/base';
@@ -51,6 +53,9 @@ interface Tail {
   readonly segment: SegmentName;
   offset: number;
 }
+
+/** A member that starts, and the offline tools, block. A serving member does not. */
+type IoMode = 'blocking' | 'background';
 
 export class Wal {
   /** How long the last sync took, in milliseconds: what decides whether the next one is done inline. */
@@ -279,13 +284,15 @@ export class Wal {
     const tail = this.#writable();
     assertAppendable(entries, snapshot.index);
     try {
-      this.#cut(tail, () => {
-        const next = this.#startSegment(this.#allocator.take(), snapshot.index);
-        this.#writer.snapshot(snapshot);
-        for (const entry of entries) this.#writer.entry(entry);
-        this.#writer.hardState(hardState);
-        return next;
-      });
+      runBlockingSteps(
+        this.#cut(tail, 'blocking', (file) => {
+          const next = this.#startSegment(file, snapshot.index);
+          this.#writer.snapshot(snapshot);
+          for (const entry of entries) this.#writer.entry(entry);
+          this.#writer.hardState(hardState);
+          return next;
+        }),
+      );
     } catch (error) {
       throw this.#poison(error);
     }
@@ -297,7 +304,7 @@ export class Wal {
   sync(): void {
     const tail = this.#writable();
     try {
-      if (this.#isFull(tail)) this.#cut(tail);
+      if (this.#isFull(tail)) runBlockingSteps(this.#cut(tail, 'blocking'));
       else this.#writeAndSync(tail);
     } catch (error) {
       throw this.#poison(error);
@@ -312,10 +319,13 @@ export class Wal {
     const tail = this.#writable();
     this.#syncing = true;
     let isLater = false;
-    runDiskSteps(this.#isFull(tail) ? this.#cutSteps(tail) : this.#syncSteps(tail), (error) => {
-      if (isLater) this.#asyncSyncEnded(error, done);
-      else this.#clock.defer(() => this.#asyncSyncEnded(error, done));
-    });
+    runDiskSteps(
+      this.#isFull(tail) ? this.#cut(tail, 'background') : this.#syncSteps(tail, 'background'),
+      (error) => {
+        if (isLater) this.#asyncSyncEnded(error, done);
+        else this.#clock.defer(() => this.#asyncSyncEnded(error, done));
+      },
+    );
     isLater = true;
   }
 
@@ -517,7 +527,8 @@ export class Wal {
     return false;
   }
 
-  *#syncSteps(tail: Tail): DiskSteps {
+  *#syncSteps(tail: Tail, mode: IoMode): DiskSteps {
+    if (mode === 'blocking') return this.#writeAndSync(tail);
     yield (done) => {
       if (this.#handOver(tail, 'sync', 0, done)) done(undefined);
     };
@@ -549,30 +560,23 @@ export class Wal {
    * Closes a full segment and continues in the next. The new segment's header is written only once the old segment is
    * durable, and it is renamed only once the header is durable, so a crash at any point leaves no gap.
    */
-  #cut(full: Tail, start = () => this.#startSegment(this.#allocator.take())): void {
-    this.#write(full);
-    full.file.truncate(full.offset);
-    this.#writeAndSync(full);
-    const next = start();
-    this.#writeAndSync(next);
-    this.#lock.addSegment?.(next.file.path);
-    this.#disk.rename(next.file.path, segmentPath(this.directory, next.segment));
-    this.#disk.syncDirectory(this.directory);
-    this.#switchTo(full, next);
-  }
-
-  /** `#cut` off the event loop. */
-  *#cutSteps(full: Tail): DiskSteps {
-    this.#isWriting = true;
-    yield* truncateStep(full.file, full.offset + this.#writer.length);
-    yield* this.#syncSteps(full);
+  *#cut(full: Tail, mode: IoMode, start = (file: DiskFile) => this.#startSegment(file)): DiskSteps {
+    const blocks = mode === 'blocking';
+    this.#isWriting = !blocks;
+    const sizeBytes = full.offset + this.#writer.length;
+    if (blocks) full.file.truncate(sizeBytes);
+    else yield* truncateStep(full.file, sizeBytes);
+    yield* this.#syncSteps(full, mode);
     if (this.#closed)
       throw new DiskError('ECANCELED', 'cut', this.directory, { detail: 'the log was closed' });
-    const next = this.#startSegment(yield* this.#allocator.takeSteps());
-    this.#switchTo(full, next);
-    yield* this.#syncSteps(next);
+    const next = start(blocks ? this.#allocator.take() : yield* this.#allocator.takeSteps());
+    this.#tail = next;
+    full.file.close();
+    yield* this.#syncSteps(next, mode);
     this.#lock.addSegment?.(next.file.path);
-    yield* renameDurablySteps(this.#disk, next.file.path, segmentPath(this.directory, next.segment));
+    const path = segmentPath(this.directory, next.segment);
+    if (blocks) renameDurably(this.#disk, next.file.path, path);
+    else yield* renameDurablySteps(this.#disk, next.file.path, path);
   }
 
   /** Encodes the head of the next segment, whose file still has its temporary name. */
@@ -584,11 +588,6 @@ export class Wal {
     writer.metadata(this.#metadata);
     if (!isEmpty(this.#hardState)) writer.hardState(this.#hardState);
     return { file, segment, offset: 0 };
-  }
-
-  #switchTo(full: Tail, next: Tail): void {
-    this.#tail = next;
-    full.file.close();
   }
 }
 
