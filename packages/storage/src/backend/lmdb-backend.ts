@@ -2,10 +2,8 @@
 // Until a commit is reported its writes are answered from memory, so a read never waits and never sees less than was
 // written. Several commits may be under way; they are done in the order in which they were cut.
 
-import { renameSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { assert, type Clock, makeMappingPrivate, nodeDisk, syncDirectoryAsync } from '@quorate/base';
+import { assert, type Clock, makeMappingPrivate, nodeDisk } from '@quorate/base';
 import { checkStoreFile } from '../pages/scan.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { freeDiskBytes, removalsThatFit } from './disk-full.ts';
@@ -14,22 +12,15 @@ import {
   defaultCommitIntervalMs,
   defaultCommitRecords,
   defaultMapSizeBytes,
-  defragmentPollMs,
   indexPortionsAhead,
   maxKeyBytes,
 } from './limits.ts';
 import { LmdbEnvironment } from './lmdb-environment.ts';
+import { LmdbExchange } from './lmdb-exchange.ts';
 import type { WriterSettings } from './lmdb-protocol.ts';
 import type { PendingRevisions } from './pending-revisions.ts';
 import { isTombstoneKey, mainOf, revisionKeyText, subOf } from './revision-key.ts';
-import {
-  COPY_SUFFIX,
-  checkRoomForCopy,
-  clearDefragmentation,
-  OLD_SUFFIX,
-  storeFilePath,
-  storePlacement,
-} from './store-directory.ts';
+import { clearDefragmentation, storeFilePath } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
 import { StoreLayers } from './store-layers.ts';
 import {
@@ -66,6 +57,7 @@ export class LmdbBackend implements Backend {
   readonly directory: string;
   damage: StoreDamageError | undefined;
   private readonly clock: Clock;
+  private readonly exchange: LmdbExchange;
   private readonly options: LmdbBackendOptions;
   private readonly scheduler: CommitScheduler;
   private readonly writer: WriterThread;
@@ -75,12 +67,8 @@ export class LmdbBackend implements Backend {
   private beforeCommit: () => void = () => {};
   private failure: Error | undefined;
   private lastSize: BackendSize;
-  /** An exchange of the files under way; no snapshot is opened before it is over. */
-  private exchange: Promise<void> | undefined;
-  private defragmenting: Promise<void> | undefined;
   /** Each ends a thread that opens the store by its path. `close` waits for them, so that the directory can then be replaced. */
   readonly readerThreads: Set<() => Promise<void>> = new Set();
-  private openSnapshots = 0;
   private runningHashes = 0;
   private readonly pageBytes: number;
   private observer: BackendObserver | undefined;
@@ -118,6 +106,19 @@ export class LmdbBackend implements Backend {
       (error) => this.fail(error),
       (detail) => this.reportDamage(detail),
     );
+    this.exchange = new LmdbExchange({
+      ...options,
+      writer: this.writer,
+      layers: this.layers,
+      observer: () => this.observer,
+      size: () => this.lastSize,
+      resized: (size) => {
+        this.lastSize = size;
+      },
+      forceCommit: () => this.forceCommit(),
+      openEnvironment: (directory) => this.openEnvironment(directory),
+      fail: (error) => this.fail(error),
+    });
   }
 
   reportDamage(detail: string): StoreDamageError {
@@ -244,7 +245,8 @@ export class LmdbBackend implements Backend {
 
   removalAllowance(): number {
     const { current, inFlight } = this.layers;
-    const longReaders = this.openSnapshots + this.runningHashes + (this.defragmenting === undefined ? 0 : 1);
+    const longReaders =
+      this.exchange.openSnapshots + this.runningHashes + (this.exchange.defragmenting === undefined ? 0 : 1);
     let allowance = removalsThatFit(
       freeDiskBytes(this.directory) - this.pendingBytes,
       this.pageBytes,
@@ -266,7 +268,7 @@ export class LmdbBackend implements Backend {
   }
 
   get openReaders(): number {
-    return this.openSnapshots;
+    return this.exchange.openSnapshots;
   }
 
   setObserver(observer: BackendObserver): void {
@@ -275,18 +277,6 @@ export class LmdbBackend implements Backend {
 
   size(): BackendSize {
     return { ...this.lastSize, quotaBytes: this.lastSize.quotaBytes + this.pendingBytes };
-  }
-
-  defragment(): Promise<void> {
-    if (this.defragmenting === undefined) {
-      const startedMs = this.clock.nowMs();
-      this.observer?.defragmentBegan();
-      this.defragmenting = this.rewrite().finally(() => {
-        this.defragmenting = undefined;
-        this.observer?.defragmentEnded(this.clock.nowMs() - startedMs);
-      });
-    }
-    return this.defragmenting;
   }
 
   async hashRevisions(query: HashRevisionsQuery): Promise<number> {
@@ -302,53 +292,16 @@ export class LmdbBackend implements Backend {
     return hash;
   }
 
-  async snapshot(): Promise<BackendSnapshot> {
-    while (this.exchange !== undefined) await this.exchange;
-    // Counted from here on, so that the files are not exchanged in between.
-    this.openSnapshots++;
-    try {
-      await this.forceCommit();
-    } catch (error) {
-      this.openSnapshots--;
-      throw error;
-    }
-    const { environment } = this.layers;
-    environment.refresh();
-    const transaction = environment.root.useReadTransaction();
-    const openedMs = this.clock.nowMs();
-    let open = true;
-    return {
-      read(bucket, afterKey, maxBytes) {
-        assert(open, 'the snapshot is open');
-        const start = afterKey === undefined ? undefined : Buffer.concat([afterKey, Buffer.alloc(1)]);
-        return environment.read(bucket, start, undefined, 0, maxBytes, transaction);
-      },
-      close: () => {
-        if (!open) return;
-        open = false;
-        transaction.done();
-        this.openSnapshots--;
-        this.observer?.snapshotClosed(this.clock.nowMs() - openedMs);
-      },
-    };
+  defragment(): Promise<void> {
+    return this.exchange.defragment();
   }
 
-  async releaseMemory(): Promise<void> {
-    if (this.openSnapshots > 0 || this.exchange !== undefined || this.defragmenting !== undefined) return;
-    const over = this.beginExchange();
-    try {
-      await this.writer.ask({ kind: 'release' });
-      // In one go, so that reads notice nothing. Nothing is written through this side, so closing needs no waiting.
-      void this.layers.environment.close();
-      assert(!this.layers.environment.isOpen, 'the environment is closed at once');
-      this.layers.environment = this.openEnvironment();
-      await this.writer.ask({ kind: 'reopen' });
-    } catch (error) {
-      this.fail(error as Error);
-      throw error;
-    } finally {
-      over();
-    }
+  snapshot(): Promise<BackendSnapshot> {
+    return this.exchange.snapshot();
+  }
+
+  releaseMemory(): Promise<void> {
+    return this.exchange.releaseMemory();
   }
 
   abandon(): void {
@@ -360,7 +313,7 @@ export class LmdbBackend implements Backend {
     if (this.closed) return;
     this.setWaitsForSpace(false);
     for (const end of this.readerThreads) await end();
-    await this.defragmenting?.catch(() => {});
+    await this.exchange.defragmenting?.catch(() => {});
     try {
       if (!this.abandoned) await this.forceCommit();
     } finally {
@@ -465,82 +418,5 @@ export class LmdbBackend implements Backend {
     for (const batch of [...this.layers.inFlight, this.layers.current]) {
       for (const waiter of batch.waiters.splice(0)) waiter.reject(error);
     }
-  }
-
-  private async rewrite(): Promise<void> {
-    while (this.exchange !== undefined) await this.exchange;
-    if (storePlacement(this.directory) === 'mount point') {
-      throw new Error(
-        `cannot defragment ${this.directory}: it is a mount point; mount its parent directory instead`,
-      );
-    }
-    const copy = this.directory + COPY_SUFFIX;
-    const old = this.directory + OLD_SUFFIX;
-    await rm(copy, { recursive: true, force: true });
-    checkRoomForCopy(
-      'defragment',
-      this.directory,
-      this.lastSize.bytesInUse,
-      this.options.defragmentSpareBytes,
-    );
-    await this.writer.ask({ kind: 'defragment', directory: copy });
-    // Views of the old file must be gone before it is.
-    while (this.openSnapshots > 0) {
-      await new Promise<void>((resolve) => this.clock.setTimer(defragmentPollMs, resolve));
-    }
-    const over = this.beginExchange();
-    try {
-      try {
-        await this.writer.ask({ kind: 'finishDefragment' });
-      } catch (error) {
-        // The copy is gone, the environment as it was.
-        await this.writer.ask({ kind: 'reopen' });
-        throw error;
-      }
-      await this.takeOver(copy, old);
-    } finally {
-      over();
-    }
-    // Freeing a large file takes the kernel a while: not on this thread.
-    await rm(old, { recursive: true, force: true });
-  }
-
-  /** Both threads go over to the copy: first the readers here, at once; then the writer, with what waits there. */
-  private async takeOver(copy: string, old: string): Promise<void> {
-    // Windows cannot rename a directory with open files. Elsewhere the writer unmaps the old file, off this thread.
-    const mustClose = process.platform === 'win32';
-    try {
-      if (mustClose) await this.writer.ask({ kind: 'release' });
-      const before = this.layers.environment;
-      if (!mustClose) this.layers.environment = this.openEnvironment(copy);
-      void before.close();
-      if (mustClose) {
-        renameSync(this.directory, old);
-        renameSync(copy, this.directory);
-        this.layers.environment = this.openEnvironment();
-      } else {
-        await rename(this.directory, old);
-        await rename(copy, this.directory);
-      }
-      // The writer commits nothing to the copy before its name is durable.
-      await syncDirectoryAsync(nodeDisk, dirname(this.directory));
-      const reply = await this.writer.ask({ kind: mustClose ? 'reopen' : 'adopt' });
-      if (reply.size !== undefined) this.lastSize = reply.size;
-    } catch (error) {
-      this.fail(error as Error);
-      throw error;
-    }
-  }
-
-  /** Until the function returned is called no snapshot is opened. */
-  private beginExchange(): () => void {
-    let over = (): void => {};
-    this.exchange = new Promise((resolve) => {
-      over = resolve;
-    });
-    return () => {
-      this.exchange = undefined;
-      over();
-    };
   }
 }
