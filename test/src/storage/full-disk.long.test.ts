@@ -2,7 +2,7 @@
 // FULL_DISK_ROUNDS the number of drawn sequences, and TEST_SEED the first of them.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { type TestContext, test } from 'node:test';
 import { nodeDisk, seededRandom } from '@quorate/base';
@@ -87,6 +87,7 @@ async function startOnDisk(t: TestContext, diskMb: number, args: readonly string
     member,
     put,
     unfill,
+    free: (bytes: number) => truncateSync(`${disk}/filler`, statSync(`${disk}/filler`).size - bytes),
     leaveFree(bytes: number): void {
       unfill();
       const length = Math.floor(nodeDisk.space(disk).freeBytes - bytes);
@@ -135,6 +136,44 @@ test('a store that has filled its disk takes writes again after keys are deleted
   await subject.defragment();
   await subject.takesWrites();
   await subject.restart('SIGKILL');
+  await subject.check();
+});
+
+test('if deleting every other small key frees too little, the member says how much is missing', {
+  skip,
+}, async (t) => {
+  const subject = await startOnDisk(t, 96);
+  subject.leaveFree(48 * MIB);
+  for (let txn = 0; await subject.put(128 * txn, 1500); txn++);
+  for (const group of [0, 2])
+    await eventually('a delete', PATIENCE_MS, async () => (await subject.delete(group)) || undefined);
+  await subject.compact();
+  assert.equal(await subject.put(0, 10), false);
+  // Every change is reported.
+  subject.free(MIB / 16);
+  subject.member.log = '';
+  const missingMib = Number(
+    await eventually(
+      'the advice',
+      PATIENCE_MS,
+      async () => /free (\d+) MiB more/.exec(subject.member.log)?.[1],
+    ),
+  );
+  assert.ok(missingMib < (3 * 96) / 16, 'what is already free counts');
+  subject.free(missingMib * MIB);
+  await subject.takesWrites();
+  await subject.check();
+});
+
+test('a store at its quota takes writes again after every other small key is deleted, compacted and defragmented', {
+  skip,
+}, async (t) => {
+  const subject = await startOnDisk(t, 512, [`--quota-backend-bytes=${8 * MIB}`]);
+  for (let txn = 0; await subject.put(128 * txn, 1500); txn++);
+  for (const group of [0, 2]) assert.ok(await subject.delete(group));
+  await subject.compact();
+  assert.ok(await subject.defragment());
+  await subject.takesWrites();
   await subject.check();
 });
 

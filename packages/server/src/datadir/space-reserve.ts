@@ -21,7 +21,7 @@ const CHUNK_BYTES = 1024 * 1024;
 
 export class SpaceReserve {
   readonly #disk: Disk;
-  readonly #directory: string;
+  readonly directory: string;
   readonly #path: string;
   /** `unknown`: an earlier run may have left the file, whole or in part. `settled`: it exists, or could not be created. */
   #state: 'unknown' | 'released' | 'settled' = 'unknown';
@@ -31,13 +31,13 @@ export class SpaceReserve {
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
-    this.#directory = directory;
+    this.directory = directory;
     this.#path = sidePath({ memberDir: directory }, 'reserve');
   }
 
   /** @throws DiskError */
   measure(): DiskSpace {
-    return this.#disk.space(this.#directory);
+    return this.#disk.space(this.directory);
   }
 
   sizeFor({ totalBytes }: DiskSpace): number {

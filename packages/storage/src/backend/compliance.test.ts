@@ -16,7 +16,7 @@ import { indexPortionKeyBytes, indexPortionRecords } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import { MemoryBackend } from './memory-backend.ts';
 import { encodeRevisionKey } from './revision-key.ts';
-import type { Backend, BackendOptions } from './types.ts';
+import { type Backend, type BackendOptions, bucketNames } from './types.ts';
 
 interface Subject {
   readonly name: string;
@@ -450,4 +450,43 @@ test('LMDB: a defragmentation that would leave too little of the disk is not beg
   append(backend, 3, 0, false, 'x');
   await backend.close();
   rmSync(directory, { recursive: true, force: true });
+});
+
+test('LMDB: a defragmentation fills half-empty pages, and keeps what is committed meanwhile', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-backend-'));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const options = { clock: systemClock, onError: fail, directory: join(directory, 'db.lmdb') };
+  const [backend, model] = [new LmdbBackend(options), new MemoryBackend(options)];
+  const change = (work: (one: Backend) => void) =>
+    Promise.all(
+      [backend, model].map((one) => {
+        work(one);
+        return one.forceCommit();
+      }),
+    );
+  await change((one) => {
+    for (let main = 1; main <= 4000; main++) append(one, main, 0, false, 'v'.repeat(600));
+    for (const name of bucketNames) if (name !== 'key') one.put(name, bytes('\0'), bytes(name));
+  });
+  const fullBytes = backend.size().bytesInUse;
+  await change((one) => {
+    for (let main = 1; main <= 4000; main += 2) one.deleteRevision(main, 0, false);
+  });
+  let isDone = false;
+  const defragmented = backend.defragment().finally(() => (isDone = true));
+  for (let round = 1; !isDone && round < 2000; round++) {
+    await change((one) => {
+      append(one, 4000 + round, 0, false, 'new');
+      one.deleteRevision(2 * round, 0, false);
+      one.put('lease', bytes(`${round}`), bytes('new'));
+      one.delete('lease', bytes(`${round - 1}`));
+    });
+  }
+  await defragmented;
+  await backend.close();
+  const reopened = new LmdbBackend(options);
+  const [{ bytesInUse }, hash] = [reopened.size(), await reopened.hashAll()];
+  await reopened.close();
+  assert.equal(hash, await model.hashAll());
+  assert.ok(bytesInUse < fullBytes - (0.9 * 4000 * 600) / 2, `${bytesInUse} of ${fullBytes}`);
 });

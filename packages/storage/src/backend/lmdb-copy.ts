@@ -1,10 +1,10 @@
 // The second half of a defragmentation: a compact copy of the environment that is kept up to date while writes go on.
-// LMDB copies a snapshot on a thread of its own; whatever commits touched since then is carried over afterwards, first
+// A snapshot is copied, by pages or by records; whatever commits touched since then is carried over afterwards, first
 // in slices, the rest once commits are held. Carrying over reads the state of today, so doing it twice does no harm.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, keyFromLatin1, latin1Key, nodeDisk, syncFile } from '@quorate/base';
-import { defragmentSliceBytes, defragmentSliceRecords } from './limits.ts';
+import { defragmentSliceBytes, defragmentSliceRecords, repackSlackShare } from './limits.ts';
 import { dataFileName, LmdbEnvironment } from './lmdb-environment.ts';
 import type { CommitRequest } from './lmdb-protocol.ts';
 import { encodeRevisionKey } from './revision-key.ts';
@@ -68,11 +68,17 @@ export class LmdbCopy {
   }
 
   /** Copies and catches up until little is left. On failure nothing of the copy remains. */
-  async run(): Promise<void> {
+  async run(slackPages: number): Promise<void> {
     try {
       mkdirSync(this.directory, { recursive: true, mode: 0o700 });
-      await this.from.root.backup(this.directory, true);
-      this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes);
+      const { from } = this;
+      // The last leaf of each bucket stays partly empty.
+      const savedBytes = (slackPages - bucketNames.length) * from.pageBytes;
+      // LMDB's own copy leaves out free pages, but keeps half-empty ones as they are.
+      const repacks = savedBytes > repackSlackShare * from.size().bytesInUse;
+      if (!repacks) await from.root.backup(this.directory, true);
+      this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes, { format: from.format });
+      if (repacks) for (const name of bucketNames) await this.carryRecords(name, undefined);
       this.to.beginFreePages();
       for (let round = 0; round < MAX_ROUNDS && this.touched.isMuch; round++) {
         const { touched } = this;
@@ -96,6 +102,7 @@ export class LmdbCopy {
     try {
       await this.carryOver(this.touched);
       syncFile(nodeDisk, join(this.directory, dataFileName));
+      nodeDisk.syncDirectory(this.directory);
     } catch (error) {
       await this.discard();
       throw error;
@@ -109,7 +116,7 @@ export class LmdbCopy {
 
   private async carryOver(touched: Touched): Promise<void> {
     this.from.refresh();
-    if (touched.firstAppended !== undefined) await this.carryRevisions(touched.firstAppended);
+    if (touched.firstAppended !== undefined) await this.carryRecords('key', touched.firstAppended);
     const to = this.environment;
     to.root.transactionSync(() => {
       for (const key of touched.removed) to.bucket('key').removeSync(key);
@@ -127,13 +134,13 @@ export class LmdbCopy {
   }
 
   /** Of one snapshot: what is appended meanwhile is for the next round, or this one might never end. */
-  private async carryRevisions(first: Uint8Array): Promise<void> {
+  private async carryRecords(name: BucketName, first: Uint8Array | undefined): Promise<void> {
     const to = this.environment;
     const transaction = this.from.root.useReadTransaction();
     try {
       for (let start = first; ; ) {
         const entries = this.from.read(
-          'key',
+          name,
           start,
           undefined,
           defragmentSliceRecords,
@@ -143,7 +150,8 @@ export class LmdbCopy {
         const last = entries[entries.length - 1];
         if (last === undefined) return;
         to.write(defragmentSliceBytes, () => {
-          for (const { key, value } of entries) to.put('key', key, value);
+          // Appending fills each page. It fails for a record that an earlier round has copied.
+          for (const { key, value } of entries) if (!to.append(name, key, value)) to.put(name, key, value);
         });
         start = Buffer.concat([last.key, Buffer.alloc(1)]);
         await new Promise((resolve) => setImmediate(resolve));

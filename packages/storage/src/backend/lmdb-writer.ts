@@ -337,21 +337,19 @@ export class LmdbWriter {
   private async makeCopy(copy: LmdbCopy): Promise<void> {
     this.environment.refresh();
     const transaction = this.environment.root.useReadTransaction();
-    try {
-      await this.checkPages();
-    } finally {
-      transaction.done();
-    }
-    await copy.run();
+    const slackPages = await this.checkPages().finally(() => transaction.done());
+    await copy.run(slackPages);
   }
 
-  /** Of the last commit, which the caller must have pinned in this turn. @throws StoreDamageError (rejects) */
-  private async checkPages(): Promise<void> {
+  /** Of the last commit, which the caller must have pinned in this turn. @returns its slack in pages @throws StoreDamageError (rejects) */
+  private async checkPages(): Promise<number> {
     const path = join(this.settings.directory, dataFileName);
     // A descriptor of its own, since a defragmentation may replace the file meanwhile.
     const file = openSync(path, 'r');
     try {
-      for (const _ of checkPinnedPages(path, file, () => readNewestMeta(file))) await this.nextTurn();
+      let slackPages = 0;
+      for (slackPages of checkPinnedPages(path, file, () => readNewestMeta(file))) await this.nextTurn();
+      return slackPages;
     } finally {
       closeSync(file);
     }

@@ -89,6 +89,8 @@ interface Bucket {
 export class PagePacker {
   /** Of the file that comes out. */
   readonly sizeBytes: number;
+  /** An estimate of the pages that filling the leaves read so far would save. */
+  slackPages = 0;
   readonly #file: PageFile;
   readonly #pageBytes: number;
   readonly #buckets: readonly Bucket[];
@@ -185,6 +187,7 @@ export class PagePacker {
     this.#visit = -1;
     const flags = page.readUInt16LE(18);
     if (flags === leafPage) {
+      this.slackPages += slackOf(page);
       this.#noteLong(page);
       this.#put(page);
       return;
@@ -268,6 +271,15 @@ export class PagePacker {
     this.#file.read(number, page);
     this.#onUsed?.(number, 1);
   }
+}
+
+/** The share of a leaf that more records of its average size could fill. */
+function slackOf(leaf: Buffer): number {
+  const lower = leaf.readUInt16LE(20);
+  const nodes = lower >> 1;
+  const freeBytes = leaf.readUInt16LE(22) - lower;
+  const more = Math.floor((nodes * freeBytes) / (leaf.length - headBytes - freeBytes));
+  return more > 0 ? more / (nodes + more) : 0;
 }
 
 function newPiece(): Buffer {

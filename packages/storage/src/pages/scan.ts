@@ -63,17 +63,18 @@ export function checkStoreFile(path: string): void {
 /**
  * Checks the page headers of a state that a reader holds, while others may write. LMDB aborts the process when its
  * cursor meets a zeroed page, and the kernel does when the file is truncated, so this comes before a pass over everything.
+ * Each step yields the packer's `slackPages`.
  * @throws StoreDamageError
  */
 export function* checkPinnedPages(
   path: string,
   file: number,
   state: () => PinnedState,
-): Generator<void, void, void> {
+): Generator<number, void, void> {
   try {
     const memory = Buffer.allocUnsafeSlow(pieceBytes);
     const packer = new PagePacker(file, state(), () => memory);
-    while (packer.next() !== undefined) yield;
+    while (packer.next() !== undefined) yield packer.slackPages;
   } catch (error) {
     throw isDamage(error) ? new StoreDamageError(path, error.message) : error;
   }

@@ -16,6 +16,9 @@ import {
 } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
 
+const MIB = 1024 * 1024;
+const SHORTAGE_REPORT_MS = 10_000;
+
 export interface DiskRoomOptions {
   /** The first is in the data directory. Without any, nothing is watched. */
   readonly reserves: readonly SpaceReserve[];
@@ -42,6 +45,7 @@ export class DiskRoom {
   readonly #startedMs: number;
   #hasLoggedExhaustion = false;
   #wasStoreWaiting = false;
+  readonly #shortages = new Map<SpaceReserve, { readonly bytes: number; readonly reportedMs: number }>();
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   /** Free space at the last check, less what has been admitted since. */
   #unclaimedBytes = Number.POSITIVE_INFINITY;
@@ -107,6 +111,11 @@ export class DiskRoom {
         coverageMark('a disk is measured as full');
         isFull = true;
         reserve.release();
+        const neededBytes = Math.max(
+          RECOVERED_ABOVE_RESERVES * sizeBytes - freePageBytes,
+          WAL_ROOM_RESERVES * sizeBytes,
+        );
+        if (!reserve.isReleasing) this.#reportShortage(reserve, neededBytes - freeBytes, nowMs);
       } else if (
         !this.isFull &&
         space.freeBytes >= RECOVERED_ABOVE_RESERVES * sizeBytes &&
@@ -127,5 +136,17 @@ export class DiskRoom {
     this.isFull = isFull;
     this.isExhausted = isExhausted;
     if (isFull && !wasFull) this.filled.notify();
+  }
+
+  /** Deleting keys frees only the pages that it empties, so an operator cannot work this figure out. */
+  #reportShortage(reserve: SpaceReserve, bytes: number, nowMs: number): void {
+    const last = this.#shortages.get(reserve);
+    if (bytes <= 0 || (last && (last.bytes === bytes || nowMs - last.reportedMs < SHORTAGE_REPORT_MS)))
+      return;
+    this.#shortages.set(reserve, { bytes, reportedMs: nowMs });
+    this.#options.logger.warn(
+      `to accept writes again, free ${Math.ceil(bytes / MIB)} MiB more on the disk, or delete keys and compact`,
+      { path: reserve.directory, 'missing-bytes': bytes },
+    );
   }
 }
