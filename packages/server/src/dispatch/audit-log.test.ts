@@ -3,7 +3,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { EtcdError, GrpcCode } from '@quorate/base';
 import { eventually } from '@quorate/base/testing';
+import type { AuditSettings } from '../config/observer-settings.ts';
 import { silentLogger } from '../contracts/logger.ts';
 import { basic, startHttpMember } from '../embed/testing/http-member.ts';
 import { RotatingFile } from '../log/log-rotation.ts';
@@ -279,4 +281,66 @@ test('a blocked file delays the responses that it must record, and nothing else'
   unblock();
   await Promise.all(requests);
   assert.equal(early, 0);
+});
+
+test('an Unavailable error waits for its record', () => {
+  const log = auditLog({ file: { write: () => new Promise(() => {}), close() {} } });
+  assert.ok(
+    log.begin(requestFor('k'))?.({ code: GrpcCode.Unavailable, error: 'request timed out' }) instanceof
+      Promise,
+  );
+});
+
+test('the refusal of a request that was never decoded waits for its record', async (t) => {
+  const { send, expect, enableV3Auth } = await startHttpMember(t, [
+    '--audit-log',
+    join(directory, 'unread.log'),
+  ]);
+  await enableV3Auth();
+  let unblock = (): void => {};
+  const blocked = new Promise<void>((resolve) => (unblock = resolve));
+  const { mock } = t.mock.method(RotatingFile.prototype, 'write', () => blocked);
+  const response = send('POST /v3/kv/put', { key: btoa('k'.repeat(20_000)) });
+  await eventually('the record', 60_000, async () => mock.callCount() || undefined);
+  await expect(200, 'GET /metrics');
+  const early = await Promise.race([response, undefined]);
+  unblock();
+  assert.deepEqual([early?.status, (await response).status], [undefined, 400]);
+});
+
+test('no record is dropped, however many wait', async () => {
+  const file = openAuditFile({ path: '/dev/null', rotation: {} } as AuditSettings);
+  const counters = { written: 0, dropped: 0 };
+  const log = auditLog({ file, counters });
+  const request = { ...requestFor('k'), method: 'm'.repeat(60_000) };
+  const records = Array.from({ length: 300 }, () => log.begin(request)?.({ code: GrpcCode.OK }));
+  assert.equal(log.refusal('write')?.code, GrpcCode.Unavailable);
+  await Promise.all(records);
+  assert.equal(log.refusal('write'), undefined);
+  log.close();
+  assert.deepEqual(counters, { written: 300, dropped: 0 });
+});
+
+test('while too many records wait, requests of every kind are refused before they run', async (t) => {
+  const { send, expect } = await startHttpMember(t, [
+    '--audit-log',
+    join(directory, 'backlog.log'),
+    '--audit-log-level=all',
+  ]);
+  const { mock } = t.mock.method(
+    AuditLog.prototype,
+    'refusal',
+    () => new EtcdError(GrpcCode.Unavailable, 'no room'),
+  );
+  const key = btoa('k');
+  for (const response of await Promise.all([
+    send('POST /v3/kv/put', { key }),
+    send('PUT /v2/keys/k'),
+    send('POST /v3/watch', { create_request: { key } }),
+    send('POST /v3/maintenance/snapshot', {}),
+  ]))
+    assert.match(await response.text(), /no room/);
+  mock.restore();
+  await expect(404, 'GET /v2/keys/k');
+  assert.doesNotMatch(await expect(200, 'POST /v3/kv/range', { key }), /kvs/);
 });

@@ -1,7 +1,7 @@
 // Writes a record before its response is sent, so a killed process loses no record of an acknowledged request. If the
 // file cannot be written, requests continue and the lost records are counted.
 import { lstatSync } from 'node:fs';
-import { type Clock, FatalError, GrpcCode, type Timer } from '@quorate/base';
+import { type Clock, EtcdError, FatalError, GrpcCode, type Timer } from '@quorate/base';
 import type { AuditLevel, AuditSettings } from '../config/observer-settings.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { LineOptions } from '../log/line-file.ts';
@@ -15,6 +15,10 @@ const recordedAt: Readonly<Record<AuditLevel, readonly Category[]>> = {
   writes: ['admin', 'write'],
   all: ['admin', 'write', 'read'],
 };
+
+/** With more than this waiting for a blocked file, audited requests are refused. `Refusals` bounds the records of that. */
+const MAX_WAITING_BYTES = 16 * 1024 * 1024;
+const auditBlocked = new EtcdError(GrpcCode.Unavailable, 'etcdserver: the audit log is blocked');
 
 export interface AuditCounters {
   written: number;
@@ -50,6 +54,7 @@ export class AuditLog implements RequestObserver {
   readonly #options: AuditLogOptions;
   /** Records dropped since the last successful write. */
   #gap = 0;
+  #waitingBytes = 0;
   #isFailing = false;
   #isClosed = false;
   readonly #refusals = new Refusals();
@@ -66,6 +71,11 @@ export class AuditLog implements RequestObserver {
     return (outcome) => (request.caller.login === undefined ? undefined : this.#record(request, outcome));
   }
 
+  refusal(category: Category): EtcdError | undefined {
+    const isFull = this.#waitingBytes > MAX_WAITING_BYTES;
+    return isFull && recordedAt[this.#options.level].includes(category) ? auditBlocked : undefined;
+  }
+
   close(): void {
     if (this.#isClosed) return;
     this.#endPeriod();
@@ -79,10 +89,7 @@ export class AuditLog implements RequestObserver {
     const line = isRefused(request, outcome)
       ? this.#refusalLine(time, request, outcome)
       : auditLine(time, request, outcome);
-    if (line === undefined) return undefined;
-    const written = this.#write(time, line, { inBackground: outcome.error === undefined });
-    // A member whose disk is frozen must still be able to send its clients elsewhere.
-    return request.api === 'v3' && outcome.code === GrpcCode.Unavailable ? undefined : written;
+    return line === undefined ? undefined : this.#write(time, line);
   }
 
   #refusalLine(time: string, request: ObservedRequest, outcome: Outcome): string | undefined {
@@ -94,24 +101,31 @@ export class AuditLog implements RequestObserver {
     this.#periodTimer?.cancel();
     this.#periodTimer = undefined;
     const time = this.#now();
-    for (const line of this.#refusals.summarize(time)) void this.#write(time, line, {});
+    for (const line of this.#refusals.summarize(time)) void this.#write(time, line);
   }
 
   #now(): string {
     return new Date(this.#options.clock.wallMs()).toISOString();
   }
 
-  #write(time: string, line: string, options: LineOptions): Promise<void> | undefined {
+  #write(time: string, line: string): Promise<void> | undefined {
     const gap = this.#gap;
     const gapLine = gap === 0 ? '' : `${JSON.stringify({ time, dropped: gap })}\n`;
     this.#gap = 0;
     try {
-      const pending = this.#options.file.write(Buffer.from(gapLine + line), options);
-      if (pending instanceof Promise)
-        return pending.then(
-          () => this.#written(gap),
-          (error) => this.#dropped(gap, error),
-        );
+      const bytes = Buffer.from(gapLine + line);
+      const pending = this.#options.file.write(bytes, { inBackground: true });
+      if (pending instanceof Promise) {
+        this.#waitingBytes += bytes.length;
+        return pending
+          .then(
+            () => this.#written(gap),
+            (error) => this.#dropped(gap, error),
+          )
+          .then(() => {
+            this.#waitingBytes -= bytes.length;
+          });
+      }
       this.#written(gap);
     } catch (error) {
       this.#dropped(gap, error);

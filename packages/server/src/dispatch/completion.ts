@@ -1,5 +1,6 @@
 // The dispatcher's last step: what the audit log and the tracer learn about a request. It never includes values,
 // passwords or tokens.
+import type { EtcdError } from '@quorate/base';
 import type { Caller } from './caller.ts';
 
 /** `admin`: logins and operations on the cluster or on auth. `write`: changes to keys and leases. `read`: the rest. */
@@ -53,12 +54,15 @@ export type Complete = (outcome: Outcome) => unknown;
 export interface RequestObserver {
   /** Undefined if the observer ignores this request. Neither function throws. */
   begin(request: ObservedRequest): Complete | undefined;
+  /** The error for new requests of this category, while the observer has no room for their outcomes. */
+  refusal?(category: Category): EtcdError | undefined;
 }
 
 /** One observer that notifies all; undefined if there are none, so that requests pay nothing. */
 export function combineObservers(observers: readonly RequestObserver[]): RequestObserver | undefined {
   if (observers.length <= 1) return observers[0];
   return {
+    refusal: (category) => observers.map((observer) => observer.refusal?.(category)).find(Boolean),
     begin(request) {
       const completions = observers.flatMap((observer) => observer.begin(request) ?? []);
       if (completions.length === 0) return undefined;

@@ -95,15 +95,19 @@ export class Dispatcher {
             if (!received.cancelled) dispatch(received, bytes, meter, 'paused');
           };
           if (turn === 'paused' || !this.admission.shedding.pause(diversion, bytes.length, resume)) {
-            refuse(received, meter, this.#reported(method, received, diversion.error));
+            this.#report(method, received, diversion.error, (error) => refuse(received, meter, error));
           }
           return;
         }
         const refusal =
-          this.admission.refuse(method, received, request) ?? method.validate?.(request, this.#validation);
+          this.admission.refuse(method, received, request) ??
+          method.validate?.(request, this.#validation) ??
+          policy.observerRefusal(method, request);
         pending = new PendingCall(endpoint, received, request, meter, bytes, refusal);
       } catch (thrown) {
-        refuse(received, meter, this.#unreadable(method, received, thrown, 'unary'));
+        this.#report(method, received, this.#unreadable(received, thrown, 'unary'), (error) =>
+          refuse(received, meter, error),
+        );
         return;
       }
       const complete = policy.observe(method, received, meter.caller, pending);
@@ -132,8 +136,9 @@ export class Dispatcher {
     const screen = new CallerScreen(this.#policy, this.admission, this.#member);
     this.#screens.set(endpoint.method.codec.path, (call, bytes, decide) =>
       screen.screen(call, bytes, (refusal) => {
-        if (refusal !== undefined && call.meter === undefined) meterOf(endpoint, call, bytes);
-        decide(refusal && this.#reported(endpoint.method, call, refusal));
+        if (refusal === undefined) return decide(undefined);
+        if (call.meter === undefined) meterOf(endpoint, call, bytes);
+        this.#report(endpoint.method, call, refusal, decide);
       }),
     );
   }
@@ -160,7 +165,7 @@ export class Dispatcher {
       const identifying = this.#policy.identify(stream, access.caller);
       const open = (): void => {
         handle(stream, access);
-        this.#guardMessages(stream);
+        this.#guardMessages(method, stream);
       };
       const { reads } = this.queues;
       const mustWait = (): boolean => method.isQueuedRead === true && !reads.admits();
@@ -182,10 +187,17 @@ export class Dispatcher {
     });
   }
 
-  /** If the handler throws on a message, the stream ends with INTERNAL and the handler releases what it holds. */
-  #guardMessages(stream: ServerStream): void {
+  /** If the handler throws on a message, or it could not be audited, the stream ends and the handler releases what it holds. */
+  #guardMessages<Request>(method: Method<Request>, stream: ServerStream): void {
     const { onMessage } = stream;
     stream.onMessage = (bytes) => {
+      const refusal = this.#policy.observerRefusal(method);
+      if (refusal !== undefined) {
+        stream.onCancel?.();
+        stream.onMessage = stream.onHalfClose = stream.onCancel = ignore;
+        this.#report(method, stream, refusal, (error) => endWith(stream, error));
+        return;
+      }
       try {
         onMessage?.(bytes);
       } catch (thrown) {
@@ -196,17 +208,10 @@ export class Dispatcher {
   }
 
   /** The error for a request whose decoding or validation threw. */
-  #unreadable<Request>(
-    method: Method<Request>,
-    call: CallContext,
-    thrown: unknown,
-    place: 'unary' | 'stream',
-  ): EtcdError {
-    const error =
-      thrown instanceof DecodeError
-        ? undecodable(thrown, place)
-        : this.#member.internalErrors.ofRequest(call.path, thrown);
-    return this.#reported(method, call, error);
+  #unreadable(call: CallContext, thrown: unknown, place: 'unary' | 'stream'): EtcdError {
+    return thrown instanceof DecodeError
+      ? undecodable(thrown, place)
+      : this.#member.internalErrors.ofRequest(call.path, thrown);
   }
 
   #admitStreams<Request>(method: Method<Request>, open: (stream: ServerStream) => void): void {
@@ -216,7 +221,8 @@ export class Dispatcher {
       const refusal = diversion?.error ?? this.admission.refuse(method, stream);
       if (refusal === undefined) return open(stream);
       meterOf(this.#metered(method), stream, 0);
-      const end = (): void => shedding.endUnread(stream, this.#reported(method, stream, refusal));
+      const end = (): void =>
+        this.#report(method, stream, refusal, (error) => shedding.endUnread(stream, error));
       if (diversion === undefined || !shedding.pause(diversion, 0, end)) end();
     });
   }
@@ -225,14 +231,19 @@ export class Dispatcher {
     return { method, activity: this.activity, keys: this.#member.kv };
   }
 
-  /** Tells the observers of a call that is refused without a decoded request. */
-  #reported<Request>(method: Method<Request>, call: CallContext, error: EtcdError): EtcdError {
+  /** Tells the observers of a call that is refused without a decoded request, and responds once they have recorded it. */
+  #report<Request>(
+    method: Method<Request>,
+    call: CallContext,
+    error: EtcdError,
+    respond: (error: EtcdError) => void,
+  ): void {
     const caller = anonymousCaller(call.peer);
     const complete = this.#policy.observe(method, call, caller, undefined);
-    if (complete === undefined) return error;
-    void this.#policy.identify(call, caller);
-    complete(outcomeOf(error));
-    return error;
+    if (complete !== undefined) void this.#policy.identify(call, caller);
+    const recorded = complete?.(outcomeOf(error));
+    if (recorded instanceof Promise) void recorded.then(() => call.cancelled || respond(error));
+    else respond(error);
   }
 
   #startServerStream<Request>(
@@ -257,10 +268,13 @@ export class Dispatcher {
     let pending: PendingCall<ServerStream, Request>;
     try {
       const request = decodeRequest(method, bytes);
-      const refusal = method.validate?.(request, this.#validation);
+      const refusal =
+        method.validate?.(request, this.#validation) ?? this.#policy.observerRefusal(method, request);
       pending = new PendingCall(endpoint, stream, request, meter, bytes, refusal);
     } catch (thrown) {
-      endWith(stream, this.#unreadable(method, stream, thrown, 'stream'));
+      this.#report(method, stream, this.#unreadable(stream, thrown, 'stream'), (error) =>
+        endWith(stream, error),
+      );
       return;
     }
     const observe = () => this.#policy.observe(method, stream, meter.caller, pending);

@@ -66,6 +66,14 @@ export class Policy {
     return caller.authError ?? permission(auth, caller.identity, request);
   }
 
+  /** Why the request must not run, if its outcome could not be recorded. */
+  observerRefusal<Request>({ category, isProbe }: Method<Request>, request?: Request): EtcdError | undefined {
+    if (this.#observer === undefined || isProbe) return undefined;
+    return this.#observer.refusal?.(
+      typeof category === 'string' ? category : request === undefined ? 'write' : category(request),
+    );
+  }
+
   /** The function to call with the request's outcome; undefined if nobody observes it. */
   observe<Request>(
     method: Method<Request>,

@@ -8,7 +8,7 @@ const WRITE_WAIT_MS = 100;
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
 
 export interface LineOptions {
-  /** The caller does not block at all, because it awaits the result. */
+  /** The caller awaits the result and limits its own backlog, so it never blocks, and no line is dropped for waiting. */
   readonly inBackground?: boolean;
 }
 
@@ -59,7 +59,8 @@ export class LineFile {
       return undefined;
     }
     if (isNext) return this.#writeBounded(bytes);
-    if (this.#waitingBytes > MAX_WAITING_BYTES) throw new Error('writes to the file are blocked');
+    if (!inBackground && this.#waitingBytes > MAX_WAITING_BYTES)
+      throw new Error('writes to the file are blocked');
     return new Promise((resolve, reject) => {
       this.#waiting.push({ bytes, done: (error) => (error === undefined ? resolve() : reject(error)) });
       this.#waitingBytes += bytes.length;

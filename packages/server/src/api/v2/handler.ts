@@ -101,6 +101,13 @@ export function createHandler(needs: V2Needs): V2Handler {
       return;
     }
     const call = new V2Call(row, rest, request, response, needs);
+    const refusal = needs.requestObserver?.refusal?.(call.category);
+    if (refusal !== undefined) {
+      request.resume();
+      setHeaders(response, needs.commonHeaders);
+      sendRefusal(call.response, refusal);
+      return;
+    }
     if (row.service === 'keys') {
       keys.decode(call, query, serveKeys);
       return;
