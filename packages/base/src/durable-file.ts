@@ -137,6 +137,12 @@ export function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): P
   return completion((done) => runDiskSteps(replaceSteps(disk, path, bytes), done));
 }
 
+/** Removes a file and syncs its directory, off the event loop. @throws DiskError (rejects) */
+export async function removeDurablyAsync(disk: Disk, path: string): Promise<void> {
+  await completion((done) => disk.removeAsync(path, done));
+  await syncDirectoryAsync(disk, parentPath(path));
+}
+
 function* replaceSteps(disk: Disk, path: string, bytes: Uint8Array): DiskSteps {
   const file = yield* openStep(disk, `${path}.tmp`, 'replace');
   try {

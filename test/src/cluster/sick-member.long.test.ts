@@ -1,15 +1,24 @@
 // A real member whose syncs hang, as its clients and its probes see it. The rules are tested in server/src/member/fitness.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { until } from '@quorate/base/testing';
 import { EtcdClient } from '@quorate/client';
 import { Child } from '../harness/child.ts';
-import { eventually, TestCluster } from '../harness/cluster.ts';
+import { eventually, programOf, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
 import { canTraceSyncs, SyncTracer } from '../robustness/sync-trouble.ts';
 
 const skip = canTraceSyncs ? false : 'needs strace';
+/** Without -f, strace follows only the main thread. */
+const STRACE = [
+  'strace',
+  '-y',
+  '-e',
+  'trace=/sync$|write|truncate|^(open|rename|unlink|mkdir|rmdir|fchmod|fallocate)',
+] as const;
+const DISK_WRITES = /^(\w*write\w*\(\d+<\/|open.*O_(CREAT|TRUNC)|(?!\w*write|open)\w+\().*/gm;
 
 test('a leader whose disk hangs stays responsive, and its client continues elsewhere', {
   skip,
@@ -55,6 +64,8 @@ test('the thread that serves clients never writes to a disk, so a frozen one can
       '--snapshot-count=10',
       `--backup-dir=${backups.path}`,
       '--backup-interval=1s',
+      `--archive-url=file://${backups.path}/archive`,
+      '--max-snapshots=1',
       `--log-outputs=stderr,${backups.path}/etcd.log`,
       `--audit-log=${backups.path}/audit.log`,
       '--audit-log-rotation-config-json={"maxsize":1}',
@@ -63,15 +74,7 @@ test('the thread that serves clients never writes to a disk, so a frozen one can
   t.after(() => cluster.dispose().then(backups.dispose));
   const member = await cluster.leader();
   await member.put('first', '1');
-  // Without -f, strace follows only the main thread.
-  const strace = new Child([
-    'strace',
-    '-y',
-    '-e',
-    'trace=/sync$|write|truncate|^(open|rename|unlink|mkdir|rmdir|fchmod|fallocate)',
-    '-p',
-    String(member.pid),
-  ]);
+  const strace = new Child([...STRACE, '-p', String(member.pid)]);
   t.after(strace.kill);
   await strace.prints('attached');
 
@@ -96,9 +99,62 @@ test('the thread that serves clients never writes to a disk, so a frozen one can
   );
 
   strace.signal('SIGTERM');
-  const changes = /^(\w*write\w*\(\d+<\/|open.*O_(CREAT|TRUNC)|(?!\w*write|open)\w+\().*/gm;
   // LMDB opens the existing files of a defragmented copy with O_CREAT.
-  const calls = (await strace.exited).match(changes)?.filter((call) => !/^open.*\.defrag\//.test(call));
+  const calls = (await strace.exited).match(DISK_WRITES)?.filter((call) => !/^open.*\.defrag\//.test(call));
   assert.deepEqual(calls ?? [], []);
   assert.doesNotMatch(readFileSync(`/proc/${member.pid}/maps`, 'utf8'), /rw-s .*\.mdb/);
+});
+
+test('nor does it write when it names its history, ends a join or a catch-up, or receives a snapshot', {
+  skip,
+}, async (t) => {
+  const args = ['--snapshot-count=10', '--snapshot-catchup-entries=1'];
+  const cluster = await TestCluster.start({ kinds: ['ours'], args });
+  t.after(() => cluster.dispose());
+  const trace = (member: TestMember): void => {
+    member.log = '';
+    member.program = [...STRACE, '-D', '-s', '300', '-o', `${member.dataDir}.trace`, ...programOf('ours')];
+  };
+  const logs = (member: TestMember, text: string) => until(() => member.log.includes(text), 120_000);
+
+  const first = await cluster.leader();
+  const file = (name: string): string => join(first.dataDir, 'member', name);
+  await first.end('SIGTERM');
+  rmSync(file('history'));
+  writeFileSync(file('catch-up'), '1\n');
+  trace(first);
+  cluster.startMember(first, 'new', [first], ['--self-heal']);
+  await logs(first, 'recorded the cluster history');
+  await until(() => existsSync(file('home')) && !existsSync(file('catch-up')), 120_000);
+
+  const [second, third] = [await cluster.make('ours'), await cluster.make('ours')];
+  trace(second);
+  cluster.startMember(second, 'new', [first, second], ['--self-heal']);
+  await logs(second, 'joined the cluster as a voting member');
+  trace(third);
+  third.start([...args, `--join=${first.clientURL}`]);
+  await logs(third, 'joined the cluster as a voting member');
+
+  const leader = await cluster.leader();
+  const follower = leader === third ? second : third;
+  leader.log = follower.log = '';
+  follower.signal('SIGSTOP');
+  await logs(leader, 'peer became inactive');
+  // More than the sockets can hold for it.
+  for (let put = 0; put < 12; put++) await leader.put('large', 'v'.repeat(1024 * 1024), 60_000);
+  leader.log = '';
+  await eventually('the log to be compacted', 120_000, async () => {
+    await leader.put('small', '1');
+    return leader.log.includes('compacted Raft logs') || undefined;
+  });
+  follower.signal('SIGCONT');
+  await logs(follower, 'restarting with a store from another member');
+
+  // The trace includes the log lines, which tell when the member was serving.
+  const calls = cluster.members.flatMap(({ dataDir }) => {
+    const [, ...periods] = readFileSync(`${dataDir}.trace`, 'utf8').split('ready to serve client requests');
+    assert.ok(periods.length > 0);
+    return periods.flatMap((text) => text.split('restarting with a store')[0]?.match(DISK_WRITES) ?? []);
+  });
+  assert.deepEqual(calls, []);
 });

@@ -37,6 +37,14 @@ export class LogDoubt {
     this.#guarded(() => this.#file.remove());
   }
 
+  /** The doubt ends at once. A crash may bring it back, which only delays a vote. @throws DiskError, FatalError (rejects) */
+  async clearInBackground(): Promise<void> {
+    this.#index = undefined;
+    await this.#file.removeInBackground();
+    // The removal may have overtaken a later `raise`.
+    if (this.index !== undefined) this.raise(this.index);
+  }
+
   #guarded(work: () => void): void {
     try {
       work();

@@ -5,6 +5,7 @@ import {
   joinPath,
   parentPath,
   readWholeFile,
+  removeDurablyAsync,
   replaceSmallFile,
   utf8Bytes,
   utf8Text,
@@ -68,7 +69,7 @@ export class SideFile {
     writeFileDurably(this.#disk, this.path, text === '' ? [] : [utf8Bytes(text)]);
   }
 
-  /** A hung disk does not block the thread in the syncs. Calls must not overlap. */
+  /** For a serving member, which a frozen disk must not block. Calls must not overlap. */
   writeInBackground(text: string): Promise<void> {
     return replaceSmallFile(this.#disk, this.path, utf8Bytes(text));
   }
@@ -77,6 +78,10 @@ export class SideFile {
     if (!this.exists()) return;
     this.#disk.remove(this.path);
     this.#disk.syncDirectory(parentPath(this.path));
+  }
+
+  async removeInBackground(): Promise<void> {
+    if (this.exists()) await removeDurablyAsync(this.#disk, this.path);
   }
 }
 

@@ -18,7 +18,7 @@ import type { MemberParts } from './member-parts.ts';
 import type { Proposals } from './requests/proposals.ts';
 import type { Requests } from './requests/requests.ts';
 
-export interface ShutdownOptions extends Pick<MemberParts, 'cluster' | 'settings'> {
+export interface ShutdownOptions extends Pick<MemberParts, 'cluster' | 'settings' | 'history'> {
   readonly lifecycle: Lifecycle;
   readonly leadership: Leadership;
   readonly elections: Elections;
@@ -144,6 +144,7 @@ export class Shutdown {
     if (failed) closeLog();
     await transport?.stop();
     await snapshots.stop();
+    await this.#options.history.settled();
     try {
       kv.close();
     } catch (error) {

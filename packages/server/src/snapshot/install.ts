@@ -12,8 +12,9 @@
 // and its log record → closes the store → `switchStore` → opens the new one. What a start finds is settled by
 // `recoverStore`: once the log names the snapshot, the store that was made of it counts, before that the old one.
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { FatalError, nodeDisk, renameDurably, systemClock } from '@quorate/base';
+import { FatalError, nodeDisk, renameDurably, renameDurablyAsync, systemClock } from '@quorate/base';
 import {
   LmdbBackend,
   type LoadedFile,
@@ -52,8 +53,7 @@ export async function stageSnapshot(
   options: BuildOptions & InstallHooks = {},
 ): Promise<LoadedFile> {
   const building = storeDirectory + BUILDING;
-  const ready = storeDirectory + READY;
-  rmSync(building, { recursive: true, force: true });
+  await rm(building, { recursive: true, force: true });
   let loaded: LoadedFile;
   try {
     loaded = await buildStore(file, building, options);
@@ -64,12 +64,11 @@ export async function stageSnapshot(
       );
     }
   } catch (error) {
-    rmSync(building, { recursive: true, force: true });
+    await rm(building, { recursive: true, force: true });
     throw error;
   }
   options.step?.('built');
-  rmSync(ready, { recursive: true, force: true });
-  renameDurably(nodeDisk, building, ready);
+  await stageStore(building, storeDirectory);
   options.step?.('ready');
   return loaded;
 }
@@ -83,28 +82,20 @@ export function stagedPath(storeDirectory: string): string {
   return storeDirectory + READY;
 }
 
-/** A fetched store, complete and on stable storage, has been found to be good: from now on it waits. */
-export function placeFetched(storeDirectory: string): void {
-  const ready = storeDirectory + READY;
-  rmSync(ready, { recursive: true, force: true });
-  renameDurably(nodeDisk, storeDirectory + FETCHED, ready);
-}
-
 /** Where a store is made that comes page by page, the nth of this process. */
 export function intakePath(storeDirectory: string, n: number): string {
   return `${storeDirectory}${COMING}${n}`;
 }
 
-/** A store that came page by page is complete and on stable storage: from now on it waits. */
-export function placeTakenIn(path: string, storeDirectory: string): void {
-  const ready = storeDirectory + READY;
-  rmSync(ready, { recursive: true, force: true });
-  renameDurably(nodeDisk, path, ready);
+/** Stages the complete and durable store at `path`, in place of any other. */
+export async function stageStore(path: string, storeDirectory: string): Promise<void> {
+  await dropStaged(storeDirectory);
+  await renameDurablyAsync(path, storeDirectory + READY);
 }
 
 /** Drops a staged store: the snapshot was not recorded in the log. */
-export function dropStaged(storeDirectory: string): void {
-  rmSync(storeDirectory + READY, { recursive: true, force: true });
+export function dropStaged(storeDirectory: string): Promise<void> {
+  return rm(storeDirectory + READY, { recursive: true, force: true });
 }
 
 export interface SwitchOptions extends InstallHooks {
@@ -184,7 +175,7 @@ export async function recoverStore(
       await takeStaged(storeDirectory, received, snapshot, logger, hooks);
     }
   }
-  dropStaged(storeDirectory);
+  await dropStaged(storeDirectory);
   for (const path of receivedFiles(storeDirectory)) rmSync(path, { force: true });
 }
 

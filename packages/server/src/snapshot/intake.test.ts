@@ -89,7 +89,7 @@ test('a store that comes in is the one that was sent, and its index comes with i
     assert.deepEqual(taken.position, { index: SENT.index, term: 4 });
     assert.equal(taken.index.revisions, SENT.revisions);
     assert.equal(taken.index.revision, 1 + SENT.revisions);
-    taken.place();
+    await taken.place();
     assert.deepEqual(readdirSync(snap).sort(), ['db.lmdb', 'db.lmdb.ready']);
     switchStore(store);
     assert.deepEqual(await describeStore(store), SENT);
@@ -150,7 +150,7 @@ test('an intake that is given up leaves nothing, whenever that is', async () => 
   const late = await scene('afterwards');
   await late.write(bytes, 65_536);
   const taken = await late.intake.finish(snapshotAt(SENT.index));
-  taken.drop();
+  await taken.drop();
   assert.deepEqual(readdirSync(late.snap), ['db.lmdb']);
 });
 
@@ -173,7 +173,7 @@ test('a store taken in counts once the log names its snapshot, and not before', 
   ] as const) {
     const { snap, store, intake, write } = await scene(`named-${named}`);
     await write(bytes, 65_536);
-    (await intake.finish(snapshotAt(SENT.index))).place();
+    await (await intake.finish(snapshotAt(SENT.index))).place();
     await recoverStore(store, { index: named, term: 4 }, silentLogger);
     assert.deepEqual(await describeStore(store), expected);
     assert.deepEqual(readdirSync(snap), ['db.lmdb']);

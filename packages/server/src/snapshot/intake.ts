@@ -1,6 +1,6 @@
 // Takes in a store page by page, beside the member's own, and makes its index meanwhile. A thread checks the pages and writes
 // them; here bytes are passed on and the index grows.
-import { rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { Worker } from 'node:worker_threads';
 import { type Random, workerUrl } from '@quorate/base';
 import type { Message } from '@quorate/raft';
@@ -11,7 +11,7 @@ import {
   pieceBytes,
   type StorePosition,
 } from '@quorate/storage';
-import { intakePath, placeTakenIn } from './install.ts';
+import { intakePath, stageStore } from './install.ts';
 import type { IntakeOrder, IntakeReply } from './intake-protocol.ts';
 import { ORDERING_SLICE_MS, PIECES_RESUME, PIECES_TAKEN_IN, WORKER_LIMITS } from './limits.ts';
 
@@ -25,9 +25,9 @@ export interface StagedIndex {
 /** A store that was taken in: complete, checked, on stable storage. */
 export interface TakenIn extends StagedIndex {
   /** From now on it waits in the place of a staged one. */
-  place(): void;
+  place(): Promise<void>;
   /** It is not wanted after all. */
-  drop(): void;
+  drop(): Promise<void>;
 }
 
 export interface IntakeEvents {
@@ -94,7 +94,6 @@ export class StoreIntake {
     this.#directory = intakePath(storeDirectory, intakes++);
     this.#events = events;
     this.#index = new IndexBuilder(random);
-    rmSync(this.#directory, { recursive: true, force: true });
     this.#worker = thread.worker;
     this.#worker.ref();
     this.#worker.on('message', (reply: IntakeReply) => this.#told(reply));
@@ -102,7 +101,7 @@ export class StoreIntake {
       this.#outcome ??= { kind: 'failed', message: error.message };
     });
     // Only then is everything that the thread had open closed.
-    this.#worker.on('exit', () => this.#exited());
+    this.#worker.on('exit', () => void this.#exited());
     this.#order({ kind: 'open', directory: this.#directory });
   }
 
@@ -122,7 +121,7 @@ export class StoreIntake {
     const { position } = await this.#end();
     const { index = 0, term = 0 } = message.snapshot?.metadata ?? {};
     if (position.index !== index || position.term !== term) {
-      this.abandon();
+      await this.#discard();
       throw new Error(
         `the store is at index ${position.index} of term ${position.term}, but its snapshot is at index ${index} of term ${term}`,
       );
@@ -130,16 +129,25 @@ export class StoreIntake {
     return {
       position,
       index: this.#index,
-      place: () => placeTakenIn(this.#directory, this.#storeDirectory),
-      drop: () => this.abandon(),
+      place: () => stageStore(this.#directory, this.#storeDirectory),
+      drop: () => this.#discard(),
     };
   }
 
   /** Gives the store up, and removes what there is of it. */
   abandon(): void {
+    void this.#discard();
+  }
+
+  async #discard(): Promise<void> {
     this.#outcome = { kind: 'failed', message: 'snapshot transfer aborted' };
-    if (this.#isOver) rmSync(this.#directory, { recursive: true, force: true });
+    if (this.#isOver) await this.#removeFiles();
     else this.#order({ kind: 'abandon' });
+  }
+
+  /** The next start removes what is left after a failure. */
+  #removeFiles(): Promise<void> {
+    return rm(this.#directory, { recursive: true, force: true }).catch(() => {});
   }
 
   #end(): Promise<PagedStoreResult> {
@@ -202,13 +210,12 @@ export class StoreIntake {
     }
   }
 
-  #exited(): void {
-    this.#isOver = true;
+  async #exited(): Promise<void> {
     const outcome = this.#outcome;
-    if (outcome?.kind !== 'done') {
-      rmSync(this.#directory, { recursive: true, force: true });
+    if (outcome?.kind !== 'done') await this.#removeFiles();
+    this.#isOver = true;
+    if (outcome?.kind !== 'done')
       this.#events.failed(new Error(outcome?.message ?? 'snapshot worker exited'));
-    }
     this.#ended?.();
   }
 }

@@ -1,4 +1,5 @@
 // The thread that takes in a store page by page. When it reports success the store is complete and on stable storage.
+import { rmSync } from 'node:fs';
 import { parentPort } from 'node:worker_threads';
 import { crc32 } from 'node:zlib';
 import { assert } from '@quorate/base';
@@ -18,6 +19,7 @@ let sum = 0;
 let isOver = false;
 
 function open(directory: string): PagedStore {
+  rmSync(directory, { recursive: true, force: true });
   return new PagedStore(directory, (portion) => {
     tell({ kind: 'portion', portion }, memoryOfPortion(portion));
   });

@@ -27,12 +27,15 @@ export function historyPath(memberDir: string): string {
   return joinPath(memberDir, 'history');
 }
 
-/** @throws DiskError */
-export function writeHistory(disk: Disk, memberDir: string, stored: StoredHistory): void {
+export function encodeHistory(stored: StoredHistory): string {
   const { memberId, clusterId } = stored;
   const json = JSON.stringify({ ...stored, memberId: hex64(memberId), clusterId: hex64(clusterId) });
-  const text = `quorate-history ${FORMAT}\n${json}\n${crc32c(utf8Bytes(json))}\n`;
-  writeFileDurably(disk, historyPath(memberDir), [utf8Bytes(text)]);
+  return `quorate-history ${FORMAT}\n${json}\n${crc32c(utf8Bytes(json))}\n`;
+}
+
+/** @throws DiskError */
+export function writeHistory(disk: Disk, memberDir: string, stored: StoredHistory): void {
+  writeFileDurably(disk, historyPath(memberDir), [utf8Bytes(encodeHistory(stored))]);
 }
 
 /** Undefined if the file is missing or damaged. @throws FatalError for a newer format, DiskError */

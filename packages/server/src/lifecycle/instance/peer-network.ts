@@ -155,7 +155,7 @@ export class PeerNetwork {
         openPages: (events) => this.#openPages(paths.backendDir, events),
         unstage: () => {
           this.#stagedIndex = undefined;
-          dropStaged(paths.backendDir);
+          return dropStaged(paths.backendDir);
         },
       }),
       snapshotServer: this.#snapshotServer,
@@ -190,8 +190,9 @@ export class PeerNetwork {
       finish: async (message) => {
         const taken = await intake.finish(message);
         return {
-          place: () => {
-            taken.place();
+          place: async () => {
+            this.#stagedIndex = undefined;
+            await taken.place();
             this.#stagedIndex = taken;
           },
           drop: () => taken.drop(),

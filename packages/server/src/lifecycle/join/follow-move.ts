@@ -9,7 +9,6 @@ import { shellWord } from '../../membership/replacement.ts';
 import { MOVE_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { HealParts } from '../parts.ts';
 import type { Instance } from '../route.ts';
-import { recordHome } from './home.ts';
 
 /** Runs until the member is reachable or has stopped. Never rejects. @param formerUrls those at which it last served */
 export async function followMove(
@@ -18,6 +17,7 @@ export async function followMove(
   formerUrls: readonly string[],
   current: () => Instance | undefined,
   attempt: AbortSignal,
+  recordMove: () => Promise<void>,
 ): Promise<void> {
   const { clock, network, logger } = parts;
   let silentSinceMs: number | undefined;
@@ -69,8 +69,8 @@ export async function followMove(
     permit(logger, step);
     const fields = { from: listed, to: parts.peerURLs };
     await instance.changePeerUrls(parts.peerURLs).then(
-      () => {
-        recordHome(parts, parts.peerURLs);
+      async () => {
+        await recordMove();
         logger.info('self-heal: changed the peer URL of this member', fields);
       },
       (error: Error) =>

@@ -18,6 +18,7 @@ import { watchStart } from './watch-start.ts';
 export class HealRoute implements Route {
   readonly #parts: HealParts;
   readonly #whenRemoved: 'wait' | 'fail';
+  #homeWrites = Promise.resolve();
 
   constructor(parts: HealParts, whenRemoved: 'wait' | 'fail') {
     this.#parts = parts;
@@ -30,13 +31,17 @@ export class HealRoute implements Route {
 
   async next(context: AttemptContext<Instance>): Promise<Attempt> {
     const parts = this.#parts;
+    // The directory may be set aside next.
+    await this.#homeWrites;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
     const watch = watchStart(parts, context);
     let isFollowing = origin.identity !== undefined;
     const onOpened = (identity: OpenedIdentity): void => {
       watch.begin(identity);
       if (!isFollowing)
-        void followMove(parts, identity.memberId, homeUrls(parts), context.instance, context.signal);
+        void followMove(parts, identity.memberId, homeUrls(parts), context.instance, context.signal, () =>
+          this.#recordHome(parts.peerURLs),
+        );
       isFollowing = true;
     };
     return {
@@ -47,7 +52,8 @@ export class HealRoute implements Route {
       complete: async (learner) => {
         watch.end();
         const listed = learner.member.membership.member(learner.member.memberId)?.peerURLs ?? [];
-        recordHome(parts, sharesUrl(listed, parts.peerURLs) ? parts.peerURLs : undefined);
+        await this.#recordHome(sharesUrl(listed, parts.peerURLs) ? parts.peerURLs : undefined);
+        context.signal.throwIfAborted();
         const paths = setAsideDirectories(parts.disk, parts.paths);
         if (paths.length > 0) {
           const { freeBytes } = parts.disk.space(parts.paths.dataDir);
@@ -67,7 +73,7 @@ export class HealRoute implements Route {
         await promote(parts, learner, new RetryPacer(parts), context.signal, () =>
           this.#requestPromotion(learner.member, requests++),
         );
-        forgetPeers(parts);
+        await forgetPeers(parts);
         parts.logger.info('self-heal: joined the cluster as a voting member', {
           'local-member-id': hex64(learner.member.memberId),
         });
@@ -77,6 +83,11 @@ export class HealRoute implements Route {
         parts.network.disconnect();
       },
     };
+  }
+
+  #recordHome(agreedUrls: readonly string[] | undefined): Promise<void> {
+    this.#homeWrites = this.#homeWrites.then(() => recordHome(this.#parts, agreedUrls));
+    return this.#homeWrites;
   }
 
   /** @throws the failure (rejects), unless a new identity is the remedy */

@@ -28,11 +28,11 @@ function setUp(t: TestContext) {
   return { paths, seen };
 }
 
-test('a birth time that is the change time or zero neither shows a copy nor hides one', (t) => {
+test('a birth time that is the change time or zero neither shows a copy nor hides one', async (t) => {
   const { seen } = setUp(t);
-  recordHome(seen(100n, 100n), ['url']);
+  await recordHome(seen(100n, 100n), ['url']);
   assert.equal(isCopy(seen(200n, 200n)), false);
-  recordHome(seen(0n, 100n), undefined);
+  await recordHome(seen(0n, 100n), undefined);
   assert.deepEqual([isCopy(seen(0n, 200n)), isCopy(seen(0n, 200n, 9n))], [false, true]);
   assert.deepEqual(homeUrls(seen(0n, 200n)), ['url']);
 });

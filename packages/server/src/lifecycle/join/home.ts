@@ -38,13 +38,13 @@ export function homeUrls(parts: Parts): string[] {
   return fileOf(parts).lines()[1]?.split(',') ?? [];
 }
 
-/** @param agreedUrls undefined to keep the recorded ones */
-export function recordHome(parts: Parts, agreedUrls: readonly string[] | undefined): void {
+/** Calls must not overlap. @param agreedUrls undefined to keep the recorded ones */
+export async function recordHome(parts: Parts, agreedUrls: readonly string[] | undefined): Promise<void> {
   const directory = parts.identifyDirectory?.(parts.paths.memberDir);
   if (directory === undefined) return;
   try {
     const text = `${directory}\n${agreedUrls ?? homeUrls(parts)}\n`;
-    if (text !== fileOf(parts).read()) fileOf(parts).write(text);
+    if (text !== fileOf(parts).read()) await fileOf(parts).writeInBackground(text);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     parts.logger.warn('self-heal: cannot record the identity of the data directory', {

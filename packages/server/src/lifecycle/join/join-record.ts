@@ -34,6 +34,11 @@ export function deleteJoinRecord(paths: DataPaths): void {
   if (record !== undefined) fileOf(paths, record).remove();
 }
 
+export async function deleteJoinRecordInBackground(paths: DataPaths): Promise<void> {
+  const record = readJoinRecord(paths);
+  if (record !== undefined) await fileOf(paths, record).removeInBackground();
+}
+
 export function hasStoredData({ snapDir }: DataPaths): boolean {
   return list(snapDir).some((name) => /^db|\.snap/.test(name));
 }

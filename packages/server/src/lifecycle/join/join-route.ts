@@ -16,7 +16,7 @@ import { addLearner, promote, retry, unreachable } from './engine.ts';
 import { flagsRoute } from './flags-route.ts';
 import { JoinClient, type Roster } from './join-client.ts';
 import {
-  deleteJoinRecord,
+  deleteJoinRecordInBackground,
   discardJoin,
   hasStoredData,
   type JoinRecord,
@@ -107,7 +107,7 @@ class Join {
         this.#waitingFor = () => state.reason;
         const peerURLs = config.initialAdvertisePeerUrls;
         await promote({ peerURLs, state }, learner, this.#pacer, signal, () => this.#promote(memberId));
-        this.#finish(memberId);
+        await this.#finish(memberId);
       },
       rollBack: (error, member) => this.#rollBack(memberId, error as Error, member),
       end,
@@ -160,8 +160,8 @@ class Join {
     await this.#client.promote(id, leader?.clientURLs ?? []);
   }
 
-  #finish(memberId: bigint): void {
-    deleteJoinRecord(this.#paths);
+  async #finish(memberId: bigint): Promise<void> {
+    await deleteJoinRecordInBackground(this.#paths);
     this.#parts.logger.info('joined the cluster as a voting member', { 'local-member-id': hex64(memberId) });
   }
 

@@ -27,6 +27,6 @@ export function isJoining(parts: Parts): boolean {
   return fileOf(parts).exists();
 }
 
-export function forgetPeers(parts: Parts): void {
-  fileOf(parts).remove();
+export function forgetPeers(parts: Parts): Promise<void> {
+  return fileOf(parts).removeInBackground();
 }

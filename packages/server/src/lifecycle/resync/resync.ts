@@ -18,8 +18,8 @@ import { buildStore } from '../../snapshot/build.ts';
 import {
   CORRUPT_SUFFIX,
   fetchedPath,
-  placeFetched,
   stagedPath,
+  stageStore,
   storedPosition,
   switchStore,
 } from '../../snapshot/install.ts';
@@ -163,7 +163,7 @@ async function fetchFrom(
     if (objectionTo(step) !== undefined)
       throw new Error("the fetched store does not match the majority's hash");
     permit(options.logger, step);
-    placeFetched(paths.backendDir);
+    await stageStore(fetched, paths.backendDir);
     options.step?.('verified');
     return snapshot;
   } finally {

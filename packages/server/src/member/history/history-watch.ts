@@ -220,10 +220,8 @@ export class HistoryWatch {
       } else this.#ask(id, peer, nowMs);
     }
     this.#held.tick(nowMs);
-    this.#guarded(() => {
-      this.#guard.tick();
-      this.#adoptIfUnnamed();
-    });
+    this.#guard.tick();
+    this.#adoptIfUnnamed();
   }
 
   #peerOf(id: bigint): Peer {
@@ -327,7 +325,7 @@ export class HistoryWatch {
     const { lifecycle, history: ownHistory } = this.#context;
     if (own.history?.id !== undefined || own.isDeriving || history?.id === undefined) return;
     if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
-    if (lifecycle.isReady || !own.hasRunBefore) ownHistory.learn(history);
+    if (lifecycle.isReady || !own.hasRunBefore) ownHistory.learn(history).catch(this.#fail);
   }
 
   /** A member that has received a snapshot has not seen the earlier terms begin, but may one day be the only one to ask. */
@@ -352,7 +350,7 @@ export class HistoryWatch {
       if (compareHistories(unnamed, report.history) === 'unrelated') return;
       unnamed ??= report.history;
     }
-    history.adopt(unnamed);
+    history.adopt(unnamed).catch(this.#fail);
   }
 
   #stop(error: WrongHistoryError | undefined, witnesses: readonly bigint[]): void {

@@ -3,10 +3,11 @@
 
 import { type Clock, type Disk, FatalError, hex64, type Random } from '@quorate/base';
 import { type Entry, EntryType } from '@quorate/raft';
-import { type History, historyHash, lineageOf, type StoredHistory, writeHistory } from '@quorate/storage';
+import { encodeHistory, type History, historyHash, lineageOf, type StoredHistory } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
+import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 import { markSuperseded } from '../../datadir/superseded.ts';
 import type { WrongHistoryError } from '../../membership/wrong-history.ts';
 import { TermStarts } from './term-starts.ts';
@@ -26,12 +27,16 @@ export class OwnHistory {
   readonly doubt: LogDoubt;
   readonly terms: TermStarts;
   readonly #options: OwnHistoryOptions;
+  readonly #file: SideFile;
   #current: History | undefined;
   #originIndex: number;
   #isDeriving = false;
+  #saving: Promise<void> | undefined;
+  #clearingDoubt: Promise<void> | undefined;
 
   constructor(options: OwnHistoryOptions) {
     this.#options = options;
+    this.#file = sideFile(options.disk, options.paths, 'history');
     this.doubt = new LogDoubt(options.disk, options.paths.memberDir);
     this.terms = new TermStarts(options.disk, options.paths.memberDir, options.logger);
     this.#current = options.stored?.history;
@@ -46,8 +51,9 @@ export class OwnHistory {
     return this.#options.paths;
   }
 
+  /** Whether an ID is about to come from the log, or is being written. Meanwhile, no member may draw another. */
   get isDeriving(): boolean {
-    return this.#isDeriving;
+    return this.#isDeriving || this.#saving !== undefined;
   }
 
   /** Whether a log that ends at this index holds only what the member wrote by itself. */
@@ -68,7 +74,10 @@ export class OwnHistory {
     this.#save({ kind: 'founded', origin, id: undefined, ancestors: [], beganMs: 0 });
   }
 
-  /** The first request after the origin names the history, because its request ID holds the time. @throws FatalError */
+  /**
+   * The first request after the origin names the history, because its request ID holds the time. At the latest that is the request
+   * with which this member publishes itself, so it does not serve yet and may block. @throws FatalError
+   */
   applying(entry: Entry): void {
     const { index, term, type, data } = entry;
     this.terms.committed(entry);
@@ -83,16 +92,16 @@ export class OwnHistory {
     return this.terms.save(this.#current?.id);
   }
 
-  /** Takes the history of a peer that follows the same leader. @throws FatalError */
-  learn(history: History): void {
-    this.#save(history);
+  /** Takes the history of a peer that follows the same leader. @throws FatalError (rejects) */
+  learn(history: History): Promise<void> {
+    return this.#saveInBackground(history);
   }
 
-  /** Names a log that has no ID. @param unnamed what any member knows of its origin @throws FatalError */
-  adopt(unnamed: History | undefined): void {
+  /** Names a log that has no ID. @param unnamed what any member knows of its origin @throws FatalError (rejects) */
+  adopt(unnamed: History | undefined): Promise<void> {
     const id = this.#randomId();
     const beganMs = this.#options.clock.wallMs();
-    this.#save({ kind: 'adopted', origin: id, ancestors: [], ...unnamed, id, beganMs });
+    return this.#saveInBackground({ kind: 'adopted', origin: id, ancestors: [], ...unnamed, id, beganMs });
   }
 
   /** Begins a history in which this member goes on alone. @throws FatalError */
@@ -102,6 +111,18 @@ export class OwnHistory {
     this.#originIndex = 0;
     this.doubt.clear();
     this.#save({ kind: 'recovered', origin: id, id, ancestors: lineageOf(this.#current), beganMs });
+  }
+
+  /** The log holds every entry that this member has acknowledged. */
+  endDoubt(): void {
+    this.#clearingDoubt = this.doubt.clearInBackground().catch((error) => {
+      this.#options.logger.warn('cannot record that this member has caught up', { error: String(error) });
+    });
+  }
+
+  /** Waits for the writes in flight, which must not land in the next member's directory. */
+  async settled(): Promise<void> {
+    await Promise.allSettled([this.#saving, this.#clearingDoubt]);
   }
 
   /** Makes later starts fail with this error. */
@@ -120,12 +141,28 @@ export class OwnHistory {
   }
 
   #save(history: History): void {
-    const { disk, paths, memberId, clusterId, logger } = this.#options;
     try {
-      writeHistory(disk, paths.memberDir, { memberId, clusterId, history, originIndex: this.#originIndex });
+      this.#file.write(this.#encode(history));
     } catch (cause) {
-      throw new FatalError(`cannot record the cluster's history: ${(cause as Error).message}`, { cause });
+      cannotRecord(cause);
     }
+    this.#announce(history);
+  }
+
+  async #saveInBackground(history: History): Promise<void> {
+    this.#saving = this.#file.writeInBackground(this.#encode(history));
+    await this.#saving.catch(cannotRecord);
+    this.#saving = undefined;
+    this.#announce(history);
+  }
+
+  #encode(history: History): string {
+    const { memberId, clusterId } = this.#options;
+    return encodeHistory({ memberId, clusterId, history, originIndex: this.#originIndex });
+  }
+
+  #announce(history: History): void {
+    const { clusterId, logger } = this.#options;
     this.#current = history;
     if (history.id === undefined) return;
     this.#isDeriving = false;
@@ -136,4 +173,8 @@ export class OwnHistory {
       predecessor: history.ancestors[0],
     });
   }
+}
+
+function cannotRecord(cause: unknown): never {
+  throw new FatalError(`cannot record the cluster's history: ${(cause as Error).message}`, { cause });
 }

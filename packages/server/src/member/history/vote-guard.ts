@@ -44,11 +44,10 @@ export class VoteGuard {
     this.#last.delete(id);
   }
 
-  /** @throws FatalError */
   tick(): void {
     const { history, lifecycle, node } = this.#context;
     const { index } = history.doubt;
-    if (index !== undefined && lifecycle.isReady && node.log.committed >= index) history.doubt.clear();
+    if (index !== undefined && lifecycle.isReady && node.log.committed >= index) history.endDoubt();
   }
 
   /** Whether this member may support a candidate, including itself, whose log ends at `last`. */

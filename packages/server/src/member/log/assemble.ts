@@ -54,11 +54,11 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
         // A member cannot campaign until a committed membership change is in effect, so that does not wait for a time slice.
         if (!loop.isIdle && changesMembership(entries)) loop.drain();
       },
-      snapshot: (snapshot) => {
+      snapshot: (snapshot, done) => {
         if (context.onReplaced === undefined) {
           throw new FatalError('received a snapshot, but this member is not configured to install snapshots');
         }
-        snapshots.saveReceived(snapshot, loop.appliedIndex);
+        snapshots.saveReceived(snapshot, loop.appliedIndex, done);
       },
     },
   });

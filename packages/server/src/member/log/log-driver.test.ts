@@ -113,7 +113,25 @@ test('a snapshot of entries that were committed during a sync follows their comm
   ]);
 });
 
-test('the WAL is readable after any torn write of a snapshot and the entries after it', () => {
+test('a received snapshot is saved, recorded and committed in that order, with no other write in between', () => {
+  const { wal, records, endSync } = slowWal();
+  let saved = (): void => {};
+  const { driver, receive } = follower(wal, {
+    snapshot: (_: Snapshot, done: () => void) => (saved = done),
+    replaced: () => records.push('replaced'),
+  });
+  receive(MessageType.MsgSnap, {
+    snapshot: { data: Buffer.from('{}'), metadata: { index: 200, term: 2, confState } },
+  });
+  driver.recordSnapshot({ index: 1, term: 1, confState }, (isDurable) => records.push(`own ${isDurable}`));
+  const steps = [() => driver.flushCommit(), saved, endSync, endSync].map((step) => {
+    step();
+    return records.splice(0);
+  });
+  assert.deepEqual(steps, [[], ['snapshot 200'], ['[] commit 200'], ['replaced', 'own false']]);
+});
+
+test('the WAL is readable after any torn write of a snapshot and the entries after it', async () => {
   const root = mkdtempSync(join(tmpdir(), 'quorate-log-driver-'));
   const [directory, snapDirectory] = [join(root, 'wal'), join(root, 'snap')];
   const snapshot: Snapshot = { data: Buffer.from('{}'), metadata: { index: 200, term: 2, confState } };
@@ -123,13 +141,13 @@ test('the WAL is readable after any torn write of a snapshot and the entries aft
   wal.save({ term: 1, vote: 1n, commit: 20 }, entries(1, 20, 1));
   wal.sync();
   const before = wal.bytesWritten; // the log's record of the snapshot comes next
-  follower(wal, {
-    snapshot: () => {
-      snapshotter.save(snapshot);
-      wal.saveSnapshot(snapshot.metadata);
-    },
-    replaced() {},
-  }).receive(MessageType.MsgSnap, { snapshot });
+  await new Promise((replaced) =>
+    follower(wal, {
+      snapshot: ({ data, metadata }: Snapshot, done: () => void) =>
+        snapshotter.savePartsAsync([data], metadata, done),
+      replaced,
+    }).receive(MessageType.MsgSnap, { snapshot }),
+  );
   wal.save({ term: 2, vote: 0n, commit: 205 }, entries(201, 205, 2));
   wal.sync();
   const after = wal.bytesWritten;

@@ -22,8 +22,8 @@ export interface LogDriverHooks {
   readsConfirmed(reads: readonly ConfirmedRead[]): void;
   /** Entries were committed; called in log order. */
   committed(entries: readonly Entry[]): void;
-  /** Persists a snapshot from the leader. @throws FatalError */
-  snapshot(snapshot: Snapshot): void;
+  /** Writes the file of a snapshot from the leader. `done` runs in a later turn. @throws FatalError */
+  snapshot(snapshot: Snapshot, done: (error: unknown) => void): void;
   /** The snapshot is recorded in the WAL and the driver has stopped: the member must restart from it. */
   replaced(): void;
   /** A sync has ended, or a write that had blocked. */
@@ -65,6 +65,7 @@ export class LogDriver {
   #needsTurn = false;
   #isCommitSaveScheduled = false;
   #syncing = false;
+  #isRecordingSnapshot = false;
   #stopped = false;
 
   constructor(options: LogDriverOptions) {
@@ -128,6 +129,7 @@ export class LogDriver {
     this.saveCommit();
     if (this.#stopped) done(false);
     else this.#persist(() => this.#wal.appendSnapshot(mark), done);
+    this.#isRecordingSnapshot = this.#syncing;
   }
 
   /** Adds a commit index that no later batch has carried to the WAL's next write. */
@@ -192,7 +194,7 @@ export class LogDriver {
       this.#node.written();
       this.#saveCommitSoon();
     } else if (this.#syncing) {
-      coverageMark('a batch waits for the sync of a snapshot record');
+      if (this.#isRecordingSnapshot) coverageMark('a batch waits for the sync of a snapshot record');
       this.#waiting.push(() => this.#store(write));
     } else if (snapshot !== undefined) this.#install(snapshot, hardState);
     else {
@@ -226,7 +228,7 @@ export class LogDriver {
     this.saveCommit();
     if (this.#savedCommit === before || this.#stopped) return;
     try {
-      if (this.#wal.flushWithin(this.#inlineLimitMs, (error) => this.#synced(error, undefined))) return;
+      if (this.#wal.flushWithin(this.#inlineLimitMs, (error) => this.#synced(error, 'other'))) return;
       this.#syncing = true;
       this.#syncingSinceMs = this.#clock.nowMs();
     } catch (error) {
@@ -234,26 +236,33 @@ export class LogDriver {
     }
   }
 
-  /** The snapshot becomes valid with the commit index that follows it. */
+  /** The file, its WAL record and the commit index that makes it valid become durable in that order. Other writes wait. */
   #install(snapshot: Snapshot, hardState: Write['hardState']): void {
     coverageMark('a snapshot from the leader is recorded in the WAL');
+    const writes = [() => this.#wal.appendSnapshot(snapshot.metadata), () => this.#wal.save(hardState, [])];
+    const next = (isDurable: boolean): void => {
+      if (!isDurable || this.#stopped) return;
+      const write = writes.shift();
+      if (write !== undefined) this.#persist(write, next);
+      else {
+        this.stop();
+        this.#hooks.replaced();
+      }
+    };
     try {
-      this.#hooks.snapshot(snapshot);
-      this.#wal.save(hardState, []);
-      this.#wal.sync();
+      this.#hooks.snapshot(snapshot, (error) => this.#synced(error, 'other', next));
+      this.#syncing = true;
+      this.#syncingSinceMs = this.#clock.nowMs();
     } catch (error) {
       this.#fail(error);
-      return;
     }
-    this.stop();
-    this.#hooks.replaced();
   }
 
   /** Writes to the WAL and syncs it. `done` runs at once after an inline sync, and otherwise later. */
   #persist(write: () => void, done: (isDurable: boolean) => void): void {
     try {
       write();
-      const late = (error: unknown): void => this.#synced(error, done);
+      const late = (error: unknown): void => this.#synced(error, 'wal-sync', done);
       if (!this.#policy.inline) this.#wal.syncAsync(late);
       else if (this.#wal.syncWithin(this.#inlineLimitMs, late)) {
         this.#observe();
@@ -273,17 +282,18 @@ export class LogDriver {
     this.#hooks.synced();
   }
 
-  /** @param done undefined after a write without a sync */
-  #synced(error: unknown, done: ((isDurable: boolean) => void) | undefined): void {
+  /** Only a sync of the WAL is measured. */
+  #synced(error: unknown, kind: 'wal-sync' | 'other', done?: (isDurable: boolean) => void): void {
     this.#syncing = false;
+    this.#isRecordingSnapshot = false;
     this.#node.beginTurn(this.#clock.nowMs());
     if (error !== undefined) this.#fail(error);
-    else if (done === undefined) this.#hooks.synced();
+    else if (kind === 'other') this.#hooks.synced();
     else this.#observe();
     done?.(error === undefined);
     // Also after a failure, so that their callers do not hang.
     for (const write of this.#waiting.splice(0)) write();
-    if (error !== undefined) return;
+    if (this.#stopped) return;
     // Before the next sync starts: other members' entries may keep this one syncing without a pause.
     this.#hooks.resumed();
     this.pump();

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError, hex64 } from '@quorate/base';
+import { eventually } from '@quorate/base/testing';
 import { EntryType, RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import { foundCluster } from '@quorate/storage';
@@ -57,6 +58,13 @@ class Follower {
     });
   }
 
+  halted() {
+    return eventually('the member to halt', 60_000, async () => {
+      await this.clock.turns(3);
+      return this.replaced[0] ?? this.place.fatals[0];
+    });
+  }
+
   start() {
     const options: Partial<MemberOptions> = {
       initialCluster: INITIAL,
@@ -79,7 +87,7 @@ test('once Raft has accepted a snapshot, the member accepts no other', async () 
   assert.equal(receiver.takesSnapshots(), true);
   receiver.step(snapshotAt(SNAPSHOT_INDEX));
   assert.equal(receiver.takesSnapshots(), false, 'raft has it, the log not yet');
-  await follower.clock.turns(3);
+  await follower.halted();
   assert.deepEqual(follower.replaced, ['replaced']);
   assert.equal(receiver.takesSnapshots(), false, 'the log has it, the store is not in place');
   await member.stop();
@@ -108,7 +116,7 @@ test('a partly recorded snapshot stays invalid, however far the log grows', asyn
     if (++writes === 2) throw new DiskError('ENOSPC', 'write', 'wal');
   };
   first.step(snapshotAt(SNAPSHOT_INDEX));
-  await follower.clock.turns(3);
+  await follower.halted();
   assert.equal(follower.place.fatals.length, 1);
   await follower.place.crash(member);
 

@@ -53,6 +53,7 @@ export class SnapshotKeeper {
   /** The applied index and `#bytesSinceCompaction` when the log was last considered for trimming. */
   #lastTrim = { index: 0, bytes: 0 };
   #running: Promise<void> | undefined;
+  #savingReceived: Promise<void> | undefined;
   #stopped = false;
 
   constructor(options: SnapshotKeeperOptions) {
@@ -85,17 +86,21 @@ export class SnapshotKeeper {
     this.#resuming.set(id, this.#options.clock.nowMs() + LOG_HOLD_MS);
   }
 
-  /** Persists a snapshot from the leader. Its store is already on disk, and takes effect at the next start. */
-  saveReceived(snapshot: Snapshot, appliedIndex: number): void {
-    const { logger, snapshotter, wal } = this.#options;
-    const { index, term, confState } = snapshot.metadata;
+  /** Writes the file of a snapshot from the leader. Its store is already on disk, and takes effect at the next start. */
+  saveReceived(snapshot: Snapshot, appliedIndex: number, done: (error: unknown) => void): void {
+    const { logger, snapshotter } = this.#options;
+    const { index, term } = snapshot.metadata;
     logger.info('applying snapshot', {
       'current-applied-index': appliedIndex,
       'incoming-leader-snapshot-index': index,
       'incoming-leader-snapshot-term': term,
     });
-    snapshotter.save(snapshot);
-    wal.saveSnapshot({ index, term, confState });
+    this.#savingReceived = new Promise((resolve) => {
+      snapshotter.savePartsAsync([snapshot.data], snapshot.metadata, (error) => {
+        resolve();
+        done(error);
+      });
+    });
   }
 
   /** Takes a snapshot of the state as of `index`, which is the present one, if one is due. */
@@ -153,6 +158,7 @@ export class SnapshotKeeper {
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#running;
+    await this.#savingReceived;
   }
 
   async #take(index: number, term: number, confState: ConfState): Promise<void> {

@@ -29,12 +29,11 @@ export function serveSnapshot(parts: PeerPortParts, request: HttpRequest, respon
     return;
   }
   snapshots.receive(request).then(
-    (message) => {
-      if (!rejectRemoved(parts, request, message, response)) {
-        transport.receive(message);
-        noContent(response);
-      }
-      snapshots.settle(message);
+    async (message) => {
+      const isRejected = rejectRemoved(parts, request, message, response);
+      if (!isRejected) transport.receive(message);
+      await snapshots.settle(message);
+      if (!isRejected) noContent(response);
     },
     (error: unknown) => {
       const reason = error instanceof Error ? error.message : String(error);

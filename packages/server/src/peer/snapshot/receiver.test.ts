@@ -163,7 +163,10 @@ test('pages are streamed to the store builder, and counted once verified', async
         }),
     };
   };
-  const staged: StagedPages = { place: () => steps.push('place'), drop: () => steps.push('drop') };
+  const staged: StagedPages = {
+    place: async () => void steps.push('place'),
+    drop: async () => void steps.push('drop'),
+  };
   const receiver = new SnapshotReceiver({
     directory,
     logger: silentLogger,

@@ -1,6 +1,5 @@
 // Receives a snapshot from the leader and streams its store to disk. Raft gets the MsgSnap only after the store is
 // complete, durable and verified.
-import { rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { renameDurablyAsync } from '@quorate/base';
@@ -31,13 +30,13 @@ export interface SnapshotReceiverOptions {
   /** Builds a store next to the live one as its pages arrive. `place` is called once it is accepted. */
   readonly openPages: (events: SinkEvents) => StoreSink<StagedPages>;
   /** Removes the staged store. */
-  readonly unstage: () => void;
+  readonly unstage: () => Promise<void>;
 }
 
 /** A complete and durable store built from pages. `place` stages it, and `drop` removes it. */
 export interface StagedPages {
-  place(): void;
-  drop(): void;
+  place(): Promise<void>;
+  drop(): Promise<void>;
 }
 
 export class SnapshotReceiver {
@@ -45,6 +44,8 @@ export class SnapshotReceiver {
   /** The snapshot that is being received. */
   #arrival: Arrival | undefined;
   #files = 0;
+  /** The removal of a rejected store, which must end before the next one takes its name. */
+  #unstaging: Promise<void> | undefined;
 
   constructor(options: SnapshotReceiverOptions) {
     this.#options = options;
@@ -84,11 +85,15 @@ export class SnapshotReceiver {
    * Must be called in the turn in which the message is passed to Raft or rejected. Removes the staged store if Raft did
    * not accept it, so that a member that caught up in another way does not keep a second store.
    */
-  settle(message: Message): void {
-    const { directory, isOpen, unstage } = this.#options;
+  async settle(message: Message): Promise<void> {
+    const { directory, isOpen, unstage, logger } = this.#options;
     if (!isOpen()) return;
-    unstage();
-    rmSync(join(directory, snapDatabaseName(indexOf(message))), { force: true });
+    this.#unstaging = unstage()
+      .then(() => rm(join(directory, snapDatabaseName(indexOf(message))), { force: true }))
+      .catch((error) =>
+        logger.warn('cannot remove a snapshot that was not needed', { error: String(error) }),
+      );
+    await this.#unstaging;
   }
 
   async #receiveFile(request: HttpRequest, arrival: Arrival): Promise<Message> {
@@ -98,6 +103,7 @@ export class SnapshotReceiver {
     try {
       const { message, bytes, stored } = await storeSnapshot(request, temporary, arrival);
       const index = indexOf(message);
+      await this.#unstaging;
       this.#checkMayStage();
       counters.fileSyncs.observeMs(stored.syncMs);
       const path = join(directory, snapDatabaseName(index));
@@ -126,12 +132,13 @@ export class SnapshotReceiver {
     const { message, bytes, stored } = await receiveSnapshot(request, openPages, arrival);
     try {
       indexOf(message);
+      await this.#unstaging;
       this.#checkMayStage();
     } catch (error) {
-      stored.drop();
+      await stored.drop();
       throw error;
     }
-    stored.place();
+    await stored.place();
     counters.fileSaves.observeMs(performance.now() - started);
     logReceived(logger, message, bytes, started);
     return message;
