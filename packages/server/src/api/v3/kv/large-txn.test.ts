@@ -1,7 +1,7 @@
 // Large ranges inside txns, and at older revisions: they give the results of a read in one step, in many steps.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { type Clock, errors, seededRandom, systemClock } from '@quorate/base';
+import { type Clock, errors, GrpcCode, seededRandom, systemClock } from '@quorate/base';
 import {
   Compare,
   CompareResult,
@@ -19,7 +19,7 @@ import { GrpcRouter } from '@quorate/wire';
 import { LargeDeletes } from '../../../apply/large-deletes.ts';
 import { runLargeTxn, runReadTxn } from '../../../apply/txn.ts';
 import { registerV3 } from '../register.ts';
-import { call, failure, start } from '../testing/fake-calls.ts';
+import { call, FakeStream, failure, start } from '../testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../testing/memory-member.ts';
 
 const { KV } = services;
@@ -154,6 +154,27 @@ test('compactions neither fail nor restart a large range at the current revision
       await Promise.all(compactions);
     }
   }
+});
+
+test('a stalled stream does not hold up a compaction for ever, and only a named revision fails as compacted', async (t) => {
+  const { kv, router, change } = await memberWithKeys(t, 1000);
+  const streams = [0, kv.revision].map((revision) => {
+    const stream = new FakeStream(router, KV.RangeStream);
+    stream.highWaterBytes = 1;
+    stream.write({ ...all, serializable: true, revision });
+    return stream;
+  });
+  for (const stream of streams) await stream.until((received) => received.length > 0);
+  change(20);
+  const compacted = kv.compact(kv.revision);
+  t.mock.method(systemClock, 'nowMs', () => performance.now() + 60_000);
+  await compacted;
+  const codes = streams.map(async (stream) => {
+    stream.highWaterBytes = Number.POSITIVE_INFINITY;
+    stream.drain();
+    return (await stream.ended()).code;
+  });
+  assert.deepEqual(await Promise.all(codes), [GrpcCode.Unavailable, GrpcCode.OutOfRange]);
 });
 
 test('an older revision is counted in steps, even for one key of it', async (t) => {

@@ -1,5 +1,5 @@
 // KV: RangeStream (etcd 3.7): a range in chunks at one revision. Header, `more` and `count` come with the last chunk.
-import type { EtcdError } from '@quorate/base';
+import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { RangeRequest } from '@quorate/proto';
 import type { MvccStore, RangeScan } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
@@ -28,6 +28,11 @@ type RangeStreamContext = V3Context<'kv' | 'range' | 'revision'>;
 
 const responseTag = bytesTag(1);
 const noBytes = new Uint8Array(0);
+/** A client that named no revision cannot act on `compacted`, but it can repeat its request. */
+const streamTooSlow = new EtcdError(
+  GrpcCode.Unavailable,
+  'etcdserver: the range stream was read too slowly; retry it',
+);
 
 /** Registers KV.RangeStream. */
 export function registerRangeStream(dispatcher: Dispatcher, context: RangeStreamContext): void {
@@ -84,7 +89,8 @@ class RangeStream implements SlicedTask, LeaderBound {
       if (this.#scan.countSome(COUNT_STEP_KEYS)) return true;
       if (!request.countOnly && this.#fillChunk(this.#scan)) return true;
     } catch (thrown) {
-      this.abort(refusalOf(thrown));
+      const error = refusalOf(thrown);
+      this.abort(error === errors.compacted && request.revision <= 0 ? streamTooSlow : error);
       return false;
     }
     if (request.countOnly) {
