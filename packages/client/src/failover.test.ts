@@ -48,6 +48,32 @@ describe('failover', { concurrency: true, timeout: 60_000 }, () => {
     assert.deepEqual(connected, [first.endpoint, second.endpoint, first.endpoint]);
   });
 
+  it('keeps a watch on a leaderless member until the others could resume it', async (t) => {
+    const first = await Object.assign(new FakeMember(), { version: '3.7.0' }).start();
+    t.after(() => first.stop());
+    const second = await start(t);
+    const client = connect(t, [first.endpoint, second.endpoint]);
+    const values: string[] = [];
+    client.watch(
+      { key: 'a' },
+      {
+        onResponse: ({ events, canceled }) =>
+          values.push(...(canceled ? ['canceled'] : events.map(({ kv }) => `${kv?.value}`))),
+      },
+    );
+    await until(() => first.calls.has('Status'));
+    for (const value of ['1', '2', '3']) put(second.store, 'a', value);
+    second.store.compacted = 3;
+    second.failures.push(...Array.from({ length: 200 }, () => errors.compacted));
+    first.loseLeader();
+    await until(() => second.calls.has('Range'));
+    for (const value of ['1', '2']) put(first.store, 'a', value);
+    await until(() => values.length > 1 || values.includes('canceled'));
+    second.failures.length = 0;
+    await until(() => values.length > 2 || values.includes('canceled'));
+    assert.deepEqual(values, ['1', '2', '3']);
+  });
+
   it('moves a pending read, watches and renewals from a frozen member', async (t) => {
     const first = await start(t);
     const second = await start(t, first.store);

@@ -14,6 +14,8 @@ import {
 } from '@quorate/proto';
 import { type CallStatus, type ClientStream, callBack, GrpcError } from '@quorate/wire';
 import {
+  COMPACTED_WATCH_POLL_MS,
+  COMPACTED_WATCH_WAIT_MS,
   CONCURRENT_ROLLBACK_CHECKS,
   FOLLOWING_PAUSE_MS,
   MAX_LOGINS,
@@ -25,7 +27,7 @@ import type { Caller } from './caller.ts';
 import { isTransient, ROLLED_BACK } from './request-error.ts';
 import type { Watch } from './watch.ts';
 import { WatchCreations } from './watch-creations.ts';
-import { advance, isRolledBack } from './watch-position.ts';
+import { advance, isAnyCompacted, isRolledBack } from './watch-position.ts';
 import { askForOrderedProgress } from './watch-progress.ts';
 
 const { Watch: Method } = services.Watch;
@@ -45,6 +47,7 @@ export class WatchHub {
   readonly #options: HubOptions;
   #stream: ClientStream | undefined;
   #opening = false;
+  #isLeaving = false;
   #closed = false;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
   #followedMs = Number.NEGATIVE_INFINITY;
@@ -119,7 +122,7 @@ export class WatchHub {
   follow(): void {
     const nowMs = performance.now();
     if (this.#stream === undefined || nowMs - this.#followedMs < FOLLOWING_PAUSE_MS) return;
-    if (!this.#caller.isLeftBehind(this.#stream)) return;
+    if (this.#isLeaving || !this.#caller.isLeftBehind(this.#stream)) return;
     this.#followedMs = nowMs;
     this.#dropStream();
     this.#open();
@@ -130,6 +133,7 @@ export class WatchHub {
     this.#timer = undefined;
     const stream = this.#stream;
     this.#stream = undefined;
+    this.#isLeaving = false;
     this.#creations.reset();
     this.#byId.clear();
     this.#unchecked = [];
@@ -197,10 +201,30 @@ export class WatchHub {
       if (this.#stream === stream) this.#received(WatchResponse.decode(Buffer.from(message)));
     };
     stream.onEnd = (status) => this.#broken(stream, status);
-    this.#stopListening = this.#caller.onAbandon(stream, (error) => this.#broken(stream, error));
+    this.#stopListening = this.#caller.onAbandon(stream, (error) => void this.#leave(stream, error));
     for (const watch of this.#watches) this.#resume(stream, watch);
     if (this.#progressWanted) this.requestProgress();
     this.#scheduleTick(stream);
+  }
+
+  /**
+   * Leaves an unhealthy member. One that only lacks a leader delivers every event when it recovers, so the stream waits there for a
+   * while if the other members have compacted past a watch. A new watch must not wait with it.
+   */
+  async #leave(stream: ClientStream, error: GrpcError): Promise<void> {
+    const mayWait =
+      !this.#options.requireLeader &&
+      this.#hasOrderedProgress === true &&
+      error.message.includes(errors.noLeader.message);
+    const untilMs = mayWait ? performance.now() + COMPACTED_WATCH_WAIT_MS : 0;
+    const waiting = new Set(this.#watches);
+    this.#isLeaving = true;
+    while (performance.now() < untilMs && [...this.#watches].every((watch) => waiting.has(watch))) {
+      if (!(await isAnyCompacted(this.#caller, this.#watches)) || this.#stream !== stream) break;
+      await this.#trackProgress(stream);
+      await new Promise<void>((resolve) => systemClock.setTimer(COMPACTED_WATCH_POLL_MS, resolve));
+    }
+    this.#broken(stream, error);
   }
 
   #scheduleTick(stream: ClientStream): void {

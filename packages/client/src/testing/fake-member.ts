@@ -161,6 +161,8 @@ export class FakeMember {
   reordersWatches = false;
   /** Watches of this key are refused. */
   deniedWatchKey: string | undefined;
+  /** If set before the start, Status is served with it. */
+  version: string | undefined;
   #server: WireServer | undefined;
   #listener: Listener | undefined;
 
@@ -208,7 +210,9 @@ export class FakeMember {
   #router(): GrpcRouter {
     const router = new GrpcRouter();
     const { KV, Lease, Auth, Maintenance, Watch } = services;
-    const { store } = this;
+    const { store, version } = this;
+    if (version !== undefined)
+      this.#unary(router, Maintenance.Status, () => Maintenance.Status.response.create({ version }));
     this.#unary(router, KV.Range, (request) => store.range(request));
     this.#unary(router, KV.Put, (request) => {
       store.put(request.key, request.value, request.lease);

@@ -90,12 +90,13 @@ export class Admission {
   /** Why the call cannot be served now, if so. A stream is admitted when it opens, before it has a request. */
   refuse<Request>(method: Method<Request>, call: CallContext, request?: Request): EtcdError | undefined {
     const member = this.#member;
-    if (method.isProbe) return this.shedding.failsProbe(call) ? errors.noLeader : undefined;
+    const lacksLeader = this.lacksLeaderFor(call);
+    if (method.isProbe) return lacksLeader || this.shedding.failsProbe(call) ? errors.noLeader : undefined;
     if (member.isLearner() && !holds(method.onLearner, request)) return errors.notSupportedForLearner;
     const version = call.header(versionHeader) ?? 'unknown';
     if (request === undefined) this.#counter?.stream(version);
     else this.#counter?.unary(version);
-    if (this.lacksLeaderFor(call)) return errors.noLeader;
+    if (lacksLeader) return errors.noLeader;
     return member.isQuarantined() && holds(method.readsData, request) ? errors.corrupt : undefined;
   }
 

@@ -36,5 +36,3 @@ export const maxRememberedRefusals = 10_000;
 /** In election timeouts: how long a call waits for a late refusal, and how often open watches are judged again. */
 export const lateRefusalTimeouts = 4;
 export const watchReviewTimeouts = 3;
-/** Quorate's client keeps a watch that it may not be able to resume on a leaderless member for this many election timeouts. */
-export const anchoredWatchTimeouts = 8;

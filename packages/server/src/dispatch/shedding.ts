@@ -24,7 +24,6 @@ import {
 import { loginIndexOf } from '../auth/simple-tokens.ts';
 import { type Fitness, INSTALLING_SNAPSHOT, type Sickness, sickText } from '../contracts/fitness.ts';
 import {
-  anchoredWatchTimeouts,
   goClientAttempts,
   lateRefusalTimeouts,
   maxRefusalPauseMs,
@@ -86,17 +85,13 @@ export class Shedding {
   readonly #unsubscribe: (() => void) | undefined;
   readonly #streams = new Map<AbortableStream, CallContext>();
   readonly #history: RefusalHistory;
-  /**
-   * The connections with a watch that could not be resumed elsewhere, as of the last review. The value is true if that watch can
-   * stay without a leader while its client's requests go elsewhere.
-   */
-  readonly #anchored = new Map<PeerInfo, boolean>();
+  /** The connections with a watch that could not be resumed elsewhere, as of the last review. */
+  readonly #anchored = new Set<PeerInfo>();
   /** Calls in `unlessShed`, by the function that refuses them. */
   readonly #waiting = new Map<() => void, CallContext>();
   /** The functions that end the pauses, in order of arrival. */
   readonly #paused = new Set<() => void>();
   #reviewTimer: Timer | undefined;
-  #sickSinceMs: number | undefined;
   #isClosed = false;
   #pausedBytes = 0;
 
@@ -167,13 +162,11 @@ export class Shedding {
 
   /** Whether to fail the health check on which Quorate's client leaves a member with all its watches. */
   failsProbe(call: CallContext): boolean {
-    if (!requiresLeader(call)) return false;
-    const { clock, electionTimeoutMs, lacksLeader } = this.#options;
-    const outlivesLeader = this.#anchored.get(call.peer);
-    if (!lacksLeader())
-      return outlivesLeader === undefined && this.#fitness?.sickness?.othersServe === 'likely';
-    const sickMs = clock.nowMs() - (this.#sickSinceMs ?? 0);
-    return outlivesLeader !== true || sickMs >= anchoredWatchTimeouts * electionTimeoutMs;
+    return (
+      this.#fitness?.sickness?.othersServe === 'likely' &&
+      requiresLeader(call) &&
+      !this.#anchored.has(call.peer)
+    );
   }
 
   /** Calls `resume` after the pause, or when the member recovers. False if there is none, or too many calls are paused already. */
@@ -264,7 +257,6 @@ export class Shedding {
   }
 
   #changed(): void {
-    this.#sickSinceMs = this.isActive ? (this.#sickSinceMs ?? this.#options.clock.nowMs()) : undefined;
     if (!this.isActive) this.#history.clear();
     if (!this.isActive || this.#fitness?.sickness?.isEnding === true) this.#endPauses();
     for (const [stream, call] of [...this.#streams]) {
@@ -292,8 +284,7 @@ export class Shedding {
       if (call.path !== WATCH) continue;
       if (stream.prepareToMove?.(bound) !== true) {
         coverageMark('a sick member keeps a watch that could not be resumed');
-        if (this.#anchored.get(call.peer) !== true)
-          this.#anchored.set(call.peer, retries(call) && !requiresLeader(call));
+        this.#anchored.add(call.peer);
       } else if (this.#judge(call, 'open-watch') === 'refuse') this.#move(stream, call);
     }
   }

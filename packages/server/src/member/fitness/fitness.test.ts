@@ -143,19 +143,6 @@ for (const [compaction, expected] of [
   });
 }
 
-test("a short partition does not make Quorate's client leave a watch that it could not resume", async (t) => {
-  const { trio, follower } = await startTrio(t);
-  const { send, put, watch, states } = apiOf(follower, trio.clock);
-  watch({ 'quorate-retries': 'true' });
-  await states(100, put(), put(), put());
-  await states(100, send(KV.Compact, { revision: 3 }));
-  trio.cutOff.add(follower.memberId);
-  await trio.clock.advance(7 * ELECTION_MS);
-  assert.deepEqual(await states(0, send(Health.Check, {}, HAS_LEADER)), ['ok']);
-  await trio.clock.advance(4 * ELECTION_MS);
-  assert.deepEqual(await states(0, send(Health.Check, {}, HAS_LEADER)), [errors.noLeader.message]);
-});
-
 test('followers that reach each other keep their keep-alive streams while they replace a silent leader', async (t) => {
   const polling = new Trio();
   polling.capabilities.push('history');
