@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { nodeDisk } from '@quorate/base';
+import { FatalError, nodeDisk } from '@quorate/base';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
 import { homeUrls, identifyDirectory, isCopy, recordHome } from './home.ts';
@@ -44,4 +44,11 @@ test('the files of 0.4 still count', (t) => {
   writeFileSync(join(paths.dataDir, 'self-heal-peers'), 'a\nb,c\n');
   assert.deepEqual(knownPeers({ disk: nodeDisk, paths, peerURLs: ['a'] }), [['a'], ['b', 'c']]);
   assert.deepEqual(knownPeers({ disk: nodeDisk, paths, peerURLs: ['elsewhere'] }), []);
+});
+
+test('a record that cannot be read stops the start with a plain error', (t) => {
+  const { paths, seen } = setUp(t);
+  // Permissions would not stop root.
+  symlinkSync('home', join(paths.memberDir, 'home'));
+  assert.throws(() => isCopy(seen(100n, 300n)), FatalError);
 });

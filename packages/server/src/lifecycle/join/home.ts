@@ -2,7 +2,7 @@
 // was renamed, or mounted on another host, keeps that identity. A copy does not, and its original may still be in use. The second
 // line has the peer URLs on which the flags and the cluster last agreed.
 import { type BigIntStats, statSync } from 'node:fs';
-import { DiskError, joinPath } from '@quorate/base';
+import { DiskError, FatalError, joinPath } from '@quorate/base';
 import { sideFile } from '../../datadir/side-files.ts';
 import type { HealParts } from '../parts.ts';
 
@@ -24,13 +24,22 @@ export function identifyDirectory(
   return `${ino} ${birth} ${stat(joinPath(memberDir, 'snap'))?.ino ?? UNKNOWN}`;
 }
 
-/** Compares the numbers that are known on both sides. False for data of 0.3 or earlier, which has no record. */
+/** Compares the numbers that are known on both sides. False for data of 0.3 or earlier, which has no record. @throws FatalError */
 export function isCopy(parts: Parts): boolean {
-  const recorded = fileOf(parts).lines()[0]?.split(' ') ?? [];
+  const recorded = recordedIdentity(parts);
   const present = parts.identifyDirectory?.(parts.paths.memberDir).split(' ') ?? [];
   return recorded.some(
     (value, at) => value !== UNKNOWN && ![value, UNKNOWN].includes(present[at] ?? UNKNOWN),
   );
+}
+
+function recordedIdentity(parts: Parts): string[] {
+  try {
+    return fileOf(parts).lines()[0]?.split(' ') ?? [];
+  } catch (cause) {
+    if (!(cause instanceof DiskError)) throw cause;
+    throw new FatalError(`cannot access data directory: ${cause.message}`, { cause });
+  }
 }
 
 /** Empty if they are not recorded. */
