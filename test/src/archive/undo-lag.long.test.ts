@@ -1,6 +1,6 @@
 // `undo --time` with an archive that ends before the changes that it is asked about.
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { sleep, TestCluster } from '../harness/cluster.ts';
@@ -45,4 +45,18 @@ test('undo does not report success about a time that the archive cannot see', as
   await archived(`file://${current}`, member);
   await undo(current, '/app/', 0);
   assert.equal(await member.get('/app/key'), 'value');
+
+  // The member restarts on an archive that lacks these writes, and uploads them with the time of the restart.
+  await member.end('SIGTERM');
+  rmSync(current, { recursive: true });
+  cpSync(stale, current, { recursive: true });
+  cluster.startMember(member, 'new');
+  await cluster.healthy();
+  await member.put('/other/key', 'mistake');
+  await archived(`file://${current}`, member);
+  assert.match(await undo(current, '/app/', 1), /after a restart.*which changes came after that time/s);
+  await undo(current, '/other/', 0);
+  assert.equal(await member.get('/other/key'), 'value');
+  const restore = ['archive', 'restore', `file://${current}`, time, `--output=${join(directory, 'db')}`];
+  assert.match(await run('etcdutl', restore), /Warning: .*after a restart/);
 });

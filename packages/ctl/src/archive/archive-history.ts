@@ -73,10 +73,25 @@ export class ArchiveHistory implements KeyHistory {
     this.#isSelected = options.isSelected;
   }
 
-  /** The last entry at or before a time, and whether the archive ends before that time. */
-  async markAt(wallMs: number): Promise<Mark & { readonly endsEarly: boolean }> {
+  /**
+   * The last entry at or before a time, and whether the archive ends before that time. The revisions that follow, up to
+   * `undatedUntil`, were archived after a restart, and may lie on either side of the time.
+   */
+  async markAt(
+    wallMs: number,
+  ): Promise<Mark & { readonly endsEarly: boolean; readonly undatedUntil: number }> {
     const plan = planRestore(this.#archive.spans, { kind: 'time', wallMs }, Date.now());
-    return { ...(await this.#open(plan)).mark, endsEarly: plan.endsEarly === true };
+    const playback = await this.#open(plan);
+    const found = { ...playback.mark, endsEarly: plan.endsEarly === true };
+    if (!playback.isNextUndated) return { ...found, undatedUntil: found.revision };
+    // Of the entries that a restart replays, only the last has a revision.
+    await replay(playback, { isReached: () => false, isBeyond: ({ revision }) => revision !== 0 });
+    const lastIndex = playback.mark.index + 1;
+    await replay(playback, { isReached: ({ index }) => index >= lastIndex, isBeyond: () => false });
+    const undatedUntil = playback.mark.revision;
+    // Back to the time, because its revision alone may not identify the history.
+    await this.#open(plan);
+    return { ...found, undatedUntil };
   }
 
   /** The ID that --span needs in order to select a revision, if it needs one. @param span any of the same history */

@@ -119,7 +119,7 @@ function scratchNear(destination: string): string {
 }
 
 function describeChoice(
-  { span, mark }: Playback,
+  { span, mark, isNextUndated }: Playback,
   { endsEarly }: RestorePlan,
   target: Target,
   spans: readonly ReadSpan[],
@@ -130,6 +130,10 @@ function describeChoice(
   if (endsEarly) {
     stdout.write(
       `Warning: the archive has not reached ${time}. It ends at the point above, so any later writes are missing.\n`,
+    );
+  } else if (time !== undefined && isNextUndated) {
+    stdout.write(
+      `Warning: the next entries were archived after a restart, without their times, so writes from before ${time} may be missing. Use --revision to include them.\n`,
     );
   }
   if (target.kind === 'revision') {

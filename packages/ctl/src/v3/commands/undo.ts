@@ -178,24 +178,27 @@ async function planForTime(
   { wallMs, mayWait }: { readonly wallMs: number; readonly mayWait: boolean },
 ): Promise<UndoPlan | undefined> {
   const time = new Date(wallMs).toISOString();
-  const { revision, endsEarly, wallMs: endMs } = await archive.markAt(wallMs);
+  const { revision, endsEarly, undatedUntil, wallMs: endMs } = await archive.markAt(wallMs);
   const lags = endsEarly && (await mayHaveChanged(job, revision));
   if (lags && mayWait) return undefined;
   stdout.write(
     endsEarly
       ? `The archive has not reached ${time}. It ends with revision ${revision} at ${new Date(endMs).toISOString()}.\n`
-      : `At ${time} the revision was ${revision}.\n`,
+      : undatedUntil > revision
+        ? `At ${time} the revision was between ${revision} and ${undatedUntil}. Those writes were archived after a restart, without their times.\n`
+        : `At ${time} the revision was ${revision}.\n`,
   );
   const spanId = archive.spanFor(revision);
   const result = await plan(job, archive, revision);
   const differing = result.edits.length + result.kept.length;
-  const isUndated = lags || (endsEarly && differing > 0);
+  const { changes } = result;
+  const all = changes.all();
+  const isUndated =
+    lags || (endsEarly && differing > 0) || all.some((one) => one.firstRevision <= undatedUntil);
   // A kept key differs because of a later change, which may be the real mistake.
   if (!isUndated && (result.kept.length === 0 || job.flags.changed('until')))
     return describePlan(job, result, revision);
 
-  const { changes } = result;
-  const all = changes.all();
   const listed = largestChanges(all, LISTED_PAST_CHANGES).reverse();
   const selection = listed.length < changes.count ? ` These are the largest ${listed.length}.` : '';
   if (listed.length > 0) stdout.write(`${plural(changes.count, 'change')} followed.${selection}\n`);

@@ -72,6 +72,11 @@ export class Playback<State extends PlaybackState> {
     return { index, wallMs, revision: this.state.revision };
   }
 
+  /** After `advance` to a time: whether a restart replayed the next entry. It then has the restart's time, and may be much older. */
+  get isNextUndated(): boolean {
+    return this.#records[this.#at]?.revision === 0;
+  }
+
   /** May be called again with a later point. @throws ArchiveError (rejects), which names the last restorable point */
   async advance(
     until: Pick<RestorePlan, 'isReached' | 'isBeyond'>,
