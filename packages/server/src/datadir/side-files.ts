@@ -31,6 +31,8 @@ export const SIDE_FILES = {
   'recovered-from': 'log',
   'former-peers': 'log',
   'go-disputes': 'log',
+  // Binary, so the archive reads and writes it.
+  'archive-point': 'log',
   recovering: 'work',
   'refill.json': 'work',
   'self-heal-peers': 'join',

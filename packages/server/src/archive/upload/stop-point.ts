@@ -1,5 +1,6 @@
 // The point at which a member last stopped, in its data directory. Without it, a restart may begin a new span.
-import { type Disk, joinPath, readWholeFile, replaceSmallFile } from '@quorate/base';
+import { type Disk, readWholeFile, replaceSmallFile } from '@quorate/base';
+import { sidePath } from '../../datadir/side-files.ts';
 import { seal, unseal } from '../format/envelope.ts';
 import type { Point } from '../format/records.ts';
 
@@ -7,12 +8,16 @@ const NAME = 'archive-point';
 
 export function readStopPoint(disk: Disk, memberDir: string): Point | undefined {
   try {
-    return JSON.parse(unseal(NAME, readWholeFile(disk, joinPath(memberDir, NAME))).toString()) as Point;
+    return JSON.parse(unseal(NAME, readWholeFile(disk, sidePath({ memberDir }, NAME))).toString()) as Point;
   } catch {
     return undefined;
   }
 }
 
 export function writeStopPoint(disk: Disk, memberDir: string, point: Point): Promise<void> {
-  return replaceSmallFile(disk, joinPath(memberDir, NAME), seal(NAME, [Buffer.from(JSON.stringify(point))]));
+  return replaceSmallFile(
+    disk,
+    sidePath({ memberDir }, NAME),
+    seal(NAME, [Buffer.from(JSON.stringify(point))]),
+  );
 }
