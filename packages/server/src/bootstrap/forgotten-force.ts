@@ -6,6 +6,7 @@ import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
 import { sideFile } from '../datadir/side-files.ts';
+import { hasStarted } from '../evidence/authority.ts';
 import type { OpenedLog } from './open-log.ts';
 import type { Startup } from './startup.ts';
 
@@ -47,7 +48,7 @@ export function forcesNewCluster(
   return flags.forceNewCluster === true;
 }
 
-/** @throws FatalError (rejects) if the flag has acted before, and a member that was added since is running */
+/** @throws FatalError (rejects) if the flag has acted before, and a member that was added since is running or may be ahead */
 export async function checkForceIsNew(
   { options, settings, paths }: Startup,
   { memberId, clusterId }: OpenedLog,
@@ -58,15 +59,23 @@ export async function checkForceIsNew(
   if (!settings.forceNewCluster || inquirer === undefined || urls.length === 0) return;
   const marker = sideFile(disk, paths, 'forced');
   if (!marker.exists()) return;
+  const selfHeals = options.origin !== undefined;
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     if (attempt > 0) await new Promise<void>((resolve) => clock.setTimer(ATTEMPT_MS, resolve));
     const clusters = await Promise.all(urls.map((url) => inquirer.members([url], ATTEMPT_MS)));
     const at = clusters.findIndex((cluster) => cluster?.clusterId === clusterId);
     if (at < 0) continue;
-    const selfHeals = options.origin !== undefined;
     if (selfHeals) marker.write(REFUSED);
     throw new FatalError(
       `--force-new-cluster has already acted on member ${hex64(memberId)}, and would now remove the running member at ${urls[at]}: remove the flag. To use it again on purpose, stop the other members first${selfHeals ? `, and delete ${marker.path}` : ''}`,
     );
   }
+  // Self-healing members would rejoin without the writes that they committed on their own, and nothing would look wrong.
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const others = voters.filter((voter) => voter.id !== memberId && hasStarted(voter));
+  if (!selfHeals || 2 * others.length <= voters.length) return;
+  marker.write(REFUSED);
+  throw new FatalError(
+    `--force-new-cluster has already acted on member ${hex64(memberId)}, and the members at ${urls.join(', ')} may have newer writes, although they do not respond: remove the flag. If they are lost for good, delete ${marker.path} and start again`,
+  );
 }
