@@ -3,7 +3,7 @@ import { AssertionError, exitProcess, FatalError } from '@quorate/base';
 import { createLogger, SettingsError } from '@quorate/server';
 import { notifySystemd } from '@quorate/server/internal';
 import { tuneMemory } from './memory-tuning.ts';
-import { tuneV8 } from './v8-tuning.ts';
+import { setV8Flags } from './v8-tuning.ts';
 
 /** A member, a proxy or the discovery service, once it is ready. */
 export interface Service {
@@ -52,6 +52,7 @@ export async function runService(
   logger: RootLogger,
   start: (onFatal: OnFatal) => Promise<Service>,
 ): Promise<void> {
+  setV8Flags();
   const die = (error: unknown): void => {
     logFailure(logger, error);
     exitProcess(exitCodeOf(error));
@@ -93,7 +94,6 @@ export async function runService(
     logFailure(logger, error);
     throw error;
   }
-  tuneV8();
   tuneMemory();
   notifySystemd(logger, process.env);
 }

@@ -1,45 +1,48 @@
-// Settings of V8's compilers for the `etcd` command. They affect the whole process, so an embedded member does not set them.
-import { setFlagsFromString } from 'node:v8';
+// V8's flags for the `etcd` command. They affect the whole process, so an embedded member does not set them.
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-/** Each version has other compilers, heuristics and flags, so only those that were measured are tuned. */
+/** Each version has other compilers, heuristics and flags. V8 reports an unknown flag on standard error. */
 const V8_OF_NODE_20 = 11;
 const V8_OF_NODE_26 = 14;
 
-/** Bytecode that a function runs before V8 considers optimizing it. The default is 132 KiB. */
-const INTERRUPT_BUDGET_BYTES = 20_000;
-/** CPU time in which V8 has optimized the code that runs for every request. */
-const FIRST_WAVE_CPU_MICROSECONDS = 2_000_000;
-const CPU_CHECK_MS = 250;
 /** Bytecode inlined into one function. With the default of 920, compiling takes a third of a new member's CPU time. */
 const INLINING_BUDGET_BYTES = 200;
-
 /** Calls before Maglev compiles a function, and calls after its type feedback last changed. The defaults are 400 and 500. */
 const CALLS_BEFORE_MAGLEV = 100;
 
+/** How far the heap may grow between full collections before Node.js 26. V8 itself chooses up to 300. */
+const HEAP_GROWTH_PERCENT = 200;
+/** With a lower heap limit, as in a small container, the collector keeps its defaults. */
+const MIN_HEAP_LIMIT_BYTES = 2 ** 30;
+
+function compilerFlags(version: number): string[] {
+  if (version === V8_OF_NODE_20) return [`--max-inlined-bytecode-size-cumulative=${INLINING_BUDGET_BYTES}`];
+  if (version !== V8_OF_NODE_26) return [];
+  // V8 weighs a call by the share of the function that it ran, so code with many rare branches waits far longer than these counts.
+  return [
+    `--invocation-count-for-maglev=${CALLS_BEFORE_MAGLEV}`,
+    `--minimum-invocations-after-ic-update=${CALLS_BEFORE_MAGLEV}`,
+  ];
+}
+
 /**
- * With the default budget, code that runs once per batch stays unoptimized for long. With a low one from the start, the
- * compiler's threads take on everything at once and delay the first requests. So the hottest code goes first.
+ * By default, V8 counts new buffers against the growth that it allows the heap. The v3 store is outside the heap, so that
+ * allowance is a few megabytes, and large values cause constant full collections.
  */
-function optimizeInTwoWaves(): void {
-  const atStart = process.cpuUsage();
-  const timer = setInterval(() => {
-    if (process.cpuUsage(atStart).user < FIRST_WAVE_CPU_MICROSECONDS) return;
-    setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET_BYTES}`);
-    clearInterval(timer);
-  }, CPU_CHECK_MS).unref();
-  setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${INLINING_BUDGET_BYTES}`);
+function collectorFlags(version: number): string[] {
+  if (version > V8_OF_NODE_26 || getHeapStatistics().heap_size_limit < MIN_HEAP_LIMIT_BYTES) return [];
+  // The allowance then follows the size of the live buffers, so a light load also leaves fewer dead ones.
+  if (version === V8_OF_NODE_26) return ['--external-memory-accounted-in-global-limit'];
+  return [`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`];
 }
 
-/** V8 weighs a call by the share of the function that it ran, so code with many rare branches waits far longer than these counts. */
-function compileSooner(): void {
-  setFlagsFromString(`--invocation-count-for-maglev=${CALLS_BEFORE_MAGLEV}`);
-  setFlagsFromString(`--minimum-invocations-after-ic-update=${CALLS_BEFORE_MAGLEV}`);
-}
-
-/** Call after start-up: a changed flag invalidates the code cache of Node.js's own modules. */
-export function tuneV8(): void {
+/**
+ * Call once, before any data is opened or any worker thread starts: Node.js warns that changing a flag can crash a running
+ * program. Load modules first, because a changed flag invalidates the code cache of Node.js's own.
+ */
+export function setV8Flags(): void {
   if ('bun' in process.versions || 'deno' in process.versions) return;
   const version = Number.parseInt(process.versions.v8, 10);
-  if (version === V8_OF_NODE_20) optimizeInTwoWaves();
-  else if (version === V8_OF_NODE_26) compileSooner();
+  for (const flag of ['--expose-gc', ...compilerFlags(version), ...collectorFlags(version)])
+    setFlagsFromString(flag);
 }
