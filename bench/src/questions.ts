@@ -53,6 +53,7 @@ The memory is one sample at the end of the run. On this machine, 50000 nodes ove
   {
     title: 'CPU',
     text: `How much CPU does a member need? In the kube-apiserver row, 16 clients create, list, update and delete 3200 config maps without a pause.
+That favours Quorate, which spends more than Go etcd on starting and on compiling its code: in a shorter run, or one with a restart, it can need more CPU.
 The ceiling is the inverse of the time that the leader's main thread spends on a request, with 1000 clients.`,
     render: figureTable,
     figures: [

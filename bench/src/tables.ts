@@ -31,7 +31,8 @@ export function comparison({ quorate, go, unit }: Series): string {
   const ratios = quorate.map((own, round) => (own === go[round] ? 1 : own / (go[round] as number)));
   const text = `${formatRatio(median(ratios))}×${range(ratios, formatRatio)}`;
   if (ratios.every((ratio) => ratio === 1)) return 'equal';
-  if (Math.min(...ratios) <= 1 && Math.max(...ratios) >= 1) return `about equal: ${text}`;
+  // As printed, so that 1.00× is neither a win nor a loss.
+  if (Math.min(...ratios) < 1.005 && Math.max(...ratios) > 0.995) return `about equal: ${text}`;
   const isHigherBetter = unit.endsWith('/s') || unit === '% of anonymous';
   return median(ratios) > 1 === isHigherBetter ? text : `**${text}**`;
 }

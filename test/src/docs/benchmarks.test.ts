@@ -61,6 +61,7 @@ test('a lower rate or a higher cost in every round is a loss, and a range that i
   assert.equal(comparison(rate([2, 4], [1, 1])), '3.0× (2.0–4.0)');
   assert.equal(comparison(cost([2, 4], [1, 1])), '**3.0× (2.0–4.0)**');
   assert.equal(comparison(rate([9, 17, 18], [10, 10, 10])), 'about equal: 1.70× (0.90–1.80)');
+  assert.equal(comparison(cost([1001], [1000])), 'about equal: 1.00×');
   assert.equal(comparison(cost([0, 0], [0, 0])), 'equal');
   assert.equal(comparison(cost([1], [0])), '**∞×**');
 });
