@@ -29,7 +29,7 @@ export const indexPortionKeyBytes = 4 * 2 ** 20;
 /** and how many portions are asked for ahead. */
 export const indexPortionsAhead = 4;
 /** A defragmentation copies record by record, which is slower than page by page, if that saves this share of the store. */
-export const repackSlackShare = 0.03;
+export const repackSlackShare = 0.1;
 /** Records moved by one transaction when a defragmented copy catches up, */
 export const defragmentSliceRecords = 20_000;
 /** or bytes of them. */

@@ -5,7 +5,8 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, keyFromLatin1, latin1Key, nodeDisk, syncFile } from '@quorate/base';
 import { defragmentSliceBytes, defragmentSliceRecords, repackSlackShare } from './limits.ts';
-import { dataFileName, LmdbEnvironment } from './lmdb-environment.ts';
+import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
+import type { LmdbTransaction } from './lmdb-module.ts';
 import type { CommitRequest } from './lmdb-protocol.ts';
 import { encodeRevisionKey } from './revision-key.ts';
 import { type BucketName, bucketNames } from './types.ts';
@@ -135,29 +136,49 @@ export class LmdbCopy {
 
   /** Of one snapshot: what is appended meanwhile is for the next round, or this one might never end. */
   private async carryRecords(name: BucketName, first: Uint8Array | undefined): Promise<void> {
-    const to = this.environment;
     const transaction = this.from.root.useReadTransaction();
     try {
-      for (let start = first; ; ) {
-        const entries = this.from.read(
-          name,
-          start,
-          undefined,
-          defragmentSliceRecords,
-          defragmentSliceBytes,
-          transaction,
-        );
-        const last = entries[entries.length - 1];
+      for (let start = first ?? Buffer.alloc(1); ; ) {
+        const last = this.carrySlice(name, start, transaction);
         if (last === undefined) return;
-        to.write(defragmentSliceBytes, () => {
-          // Appending fills each page. It fails for a record that an earlier round has copied.
-          for (const { key, value } of entries) if (!to.append(name, key, value)) to.put(name, key, value);
-        });
-        start = Buffer.concat([last.key, Buffer.alloc(1)]);
+        start = Buffer.concat([last, Buffer.alloc(1)]);
         await new Promise((resolve) => setImmediate(resolve));
       }
     } finally {
       transaction.done();
     }
+  }
+
+  /** @returns the last key that it has copied, if any */
+  private carrySlice(
+    name: BucketName,
+    start: Uint8Array,
+    transaction: LmdbTransaction,
+  ): Uint8Array | undefined {
+    const { from, environment: to } = this;
+    let last: Uint8Array | undefined;
+    let bytes = 0;
+    const carry = (key: Uint8Array, value: Uint8Array): boolean => {
+      // Appending fills each page. It fails for a record that an earlier round has copied.
+      if (!to.append(name, key, value)) to.put(name, key, value);
+      last = key;
+      bytes += value.length;
+      return bytes < defragmentSliceBytes;
+    };
+    // Revisions are most of a store, and their scan allocates no buffer for each record.
+    const visit: ScanVisitor = (main, sub, tombstone, value, length) =>
+      carry(encodeRevisionKey(main, sub, tombstone), new Uint8Array(value.buffer, value.byteOffset, length));
+    to.write(defragmentSliceBytes, () => {
+      if (name === 'key') from.scanRevisions(start, defragmentSliceRecords, visit, transaction);
+      else {
+        for (const { key, value } of from.entries(name, {
+          start,
+          limit: defragmentSliceRecords,
+          transaction,
+        }))
+          if (!carry(key, value)) break;
+      }
+    });
+    return last;
   }
 }
