@@ -128,6 +128,7 @@ export class Replica {
       membership: {
         memberAdded: (member) => this.#roster.memberAdded(member),
         memberUpdated: (member) => this.#roster.memberUpdated(member),
+        memberPromoted: (id) => this.#roster.memberPromoted(id),
         memberRemoved: (id) => this.#roster.memberRemoved(id),
       },
     };

@@ -41,6 +41,7 @@ export interface StateMachineHooks {
 export interface MembershipListener {
   memberAdded(member: ClusterMember): void;
   memberUpdated(member: ClusterMember): void;
+  memberPromoted?(id: bigint): void;
   memberRemoved(id: bigint): void;
 }
 
@@ -275,7 +276,7 @@ export class StateMachine {
         expectSameId(id, member.id);
         if (isPromote) {
           this.#cluster.promoteMember(id, isNew);
-          this.#listener.memberUpdated(this.#cluster.member(id) as ClusterMember);
+          this.#listener.memberPromoted?.(id);
         } else {
           this.#cluster.addMember(member, isNew);
           this.#listener.memberAdded(member);

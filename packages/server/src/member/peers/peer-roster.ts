@@ -51,6 +51,10 @@ export class PeerRoster implements MembershipListener {
     if (member.id !== cluster.localId) transport?.updatePeer(member.id, member.peerURLs);
   }
 
+  memberPromoted(id: bigint): void {
+    this.#options.logger.info('promoted a learner to a voter', { 'promoted-member-id': hex64(id) });
+  }
+
   memberRemoved(id: bigint): void {
     const { cluster, transport, statistics, elections, shutdown, clock, logger, settings } = this.#options;
     logger.info('removed member', { 'removed-remote-peer-id': hex64(id) });
