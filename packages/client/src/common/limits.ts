@@ -57,9 +57,11 @@ export const STREAM_RESUME_MAX_MS = 1_000;
 
 /** How often a watch stream asks for the member's revision. */
 export const WATCH_PROGRESS_INTERVAL_MS = 1_000;
-/** A watch that would fail as compacted elsewhere stays on a leaderless member for this long, and checks at this interval. */
+/** A watch that would fail as compacted elsewhere stays on an unhealthy member for this long, and checks at this interval. */
 export const COMPACTED_WATCH_WAIT_MS = 30_000;
 export const COMPACTED_WATCH_POLL_MS = 250;
+/** It leaves earlier if the member ignores this many checks in a row. */
+export const COMPACTED_WATCH_SILENT_POLLS = 6;
 /** Reads in flight while the watches of one stream check for a rollback. */
 export const CONCURRENT_ROLLBACK_CHECKS = 64;
 /** How much of its last value a watch remembers for that check. */

@@ -15,6 +15,7 @@ import {
 import { type CallStatus, type ClientStream, callBack, GrpcError } from '@quorate/wire';
 import {
   COMPACTED_WATCH_POLL_MS,
+  COMPACTED_WATCH_SILENT_POLLS,
   COMPACTED_WATCH_WAIT_MS,
   CONCURRENT_ROLLBACK_CHECKS,
   FOLLOWING_PAUSE_MS,
@@ -48,6 +49,8 @@ export class WatchHub {
   #stream: ClientStream | undefined;
   #opening = false;
   #isLeaving = false;
+  /** Progress requests of `#leave` since the last response. */
+  #silentPolls = 0;
   #closed = false;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
   #followedMs = Number.NEGATIVE_INFINITY;
@@ -208,19 +211,17 @@ export class WatchHub {
   }
 
   /**
-   * Leaves an unhealthy member. One that only lacks a leader delivers every event when it recovers, so the stream waits there for a
+   * Leaves an unhealthy member. One that still responds delivers every event when it recovers, so the stream waits there for a
    * while if the other members have compacted past a watch. A new watch must not wait with it.
    */
   async #leave(stream: ClientStream, error: GrpcError): Promise<void> {
-    const mayWait =
-      !this.#options.requireLeader &&
-      this.#hasOrderedProgress === true &&
-      error.message.includes(errors.noLeader.message);
+    const mayWait = !this.#options.requireLeader && this.#hasOrderedProgress === true;
     const untilMs = mayWait ? performance.now() + COMPACTED_WATCH_WAIT_MS : 0;
     const waiting = new Set(this.#watches);
     this.#isLeaving = true;
     while (performance.now() < untilMs && [...this.#watches].every((watch) => waiting.has(watch))) {
       if (!(await isAnyCompacted(this.#caller, this.#watches)) || this.#stream !== stream) break;
+      if (++this.#silentPolls > COMPACTED_WATCH_SILENT_POLLS) break;
       await this.#trackProgress(stream);
       await new Promise<void>((resolve) => systemClock.setTimer(COMPACTED_WATCH_POLL_MS, resolve));
     }
@@ -293,6 +294,7 @@ export class WatchHub {
 
   #received(response: WatchResponse): void {
     this.#backoff.reset();
+    this.#silentPolls = 0;
     if (response.created && this.#creations.isAmbiguous(response)) {
       this.#dropStream();
       this.#open();
