@@ -16,8 +16,7 @@ const recordedAt: Readonly<Record<AuditLevel, readonly Category[]>> = {
   all: ['admin', 'write', 'read'],
 };
 
-/** With more than this waiting for a blocked file, audited requests are refused. `Refusals` bounds the records of that. */
-const MAX_WAITING_BYTES = 16 * 1024 * 1024;
+/** While the file is backlogged, audited requests are refused. `Refusals` bounds the records of that. */
 const auditBlocked = new EtcdError(GrpcCode.Unavailable, 'etcdserver: the audit log is blocked');
 
 export interface AuditCounters {
@@ -26,7 +25,11 @@ export interface AuditCounters {
 }
 
 export interface AuditLogOptions {
-  readonly file: { write(line: Buffer, options: LineOptions): unknown; close(): void };
+  readonly file: {
+    readonly isBacklogged?: boolean;
+    write(line: Buffer, options: LineOptions): unknown;
+    close(): void;
+  };
   readonly level: AuditLevel;
   readonly counters: AuditCounters;
   readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
@@ -54,7 +57,6 @@ export class AuditLog implements RequestObserver {
   readonly #options: AuditLogOptions;
   /** Records dropped since the last successful write. */
   #gap = 0;
-  #waitingBytes = 0;
   #isFailing = false;
   #isClosed = false;
   readonly #refusals = new Refusals();
@@ -72,8 +74,8 @@ export class AuditLog implements RequestObserver {
   }
 
   refusal(category: Category): EtcdError | undefined {
-    const isFull = this.#waitingBytes > MAX_WAITING_BYTES;
-    return isFull && recordedAt[this.#options.level].includes(category) ? auditBlocked : undefined;
+    const { file, level } = this.#options;
+    return file.isBacklogged && recordedAt[level].includes(category) ? auditBlocked : undefined;
   }
 
   close(): void {
@@ -113,18 +115,12 @@ export class AuditLog implements RequestObserver {
     const gapLine = gap === 0 ? '' : `${JSON.stringify({ time, dropped: gap })}\n`;
     this.#gap = 0;
     try {
-      const bytes = Buffer.from(gapLine + line);
-      const pending = this.#options.file.write(bytes, { inBackground: true });
+      const pending = this.#options.file.write(Buffer.from(gapLine + line), { inBackground: true });
       if (pending instanceof Promise) {
-        this.#waitingBytes += bytes.length;
-        return pending
-          .then(
-            () => this.#written(gap),
-            (error) => this.#dropped(gap, error),
-          )
-          .then(() => {
-            this.#waitingBytes -= bytes.length;
-          });
+        return pending.then(
+          () => this.#written(gap),
+          (error) => this.#dropped(gap, error),
+        );
       }
       this.#written(gap);
     } catch (error) {

@@ -8,7 +8,7 @@ const WRITE_WAIT_MS = 100;
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
 
 export interface LineOptions {
-  /** The caller awaits the result and limits its own backlog, so it never blocks, and no line is dropped for waiting. */
+  /** The caller awaits the result and heeds `isBacklogged`, so it never blocks, and no line is dropped for waiting. */
   readonly inBackground?: boolean;
 }
 
@@ -48,6 +48,11 @@ export class LineFile {
     this.#sizeBytes = rotation?.sizeBytes ?? 0;
   }
 
+  /** Whether so much is waiting that only background lines are accepted. */
+  get isBacklogged(): boolean {
+    return this.#waitingBytes > MAX_WAITING_BYTES;
+  }
+
   /** @returns undefined if the line is written, or else a promise that rejects if it is lost @throws if it is lost at once */
   write(bytes: Buffer, { inBackground = false }: LineOptions = {}): Promise<void> | undefined {
     if (this.#isClosed) throw new Error('the file is closed');
@@ -59,8 +64,7 @@ export class LineFile {
       return undefined;
     }
     if (isNext) return this.#writeBounded(bytes);
-    if (!inBackground && this.#waitingBytes > MAX_WAITING_BYTES)
-      throw new Error('writes to the file are blocked');
+    if (!inBackground && this.isBacklogged) throw new Error('writes to the file are blocked');
     return new Promise((resolve, reject) => {
       this.#waiting.push({ bytes, done: (error) => (error === undefined ? resolve() : reject(error)) });
       this.#waitingBytes += bytes.length;

@@ -80,6 +80,10 @@ export class RotatingFile {
     });
   }
 
+  get isBacklogged(): boolean {
+    return this.#file.isBacklogged;
+  }
+
   /** Appends a line, to a new file if it does not fit any more. See `LineFile.write`. */
   write(line: Buffer, options?: LineOptions): Promise<void> | undefined {
     return this.#file.write(line, options);
