@@ -51,7 +51,7 @@ async function startOnDisk(t: TestContext, diskMb: number, args: readonly string
       (error) =>
         void assert.match(
           `${error} ${member.running ? '' : member.log.slice(-600)}`,
-          /space exceeded|\d+ bytes are needed/,
+          /space exceeded|\d+ bytes are needed|a commit is waiting for space/,
         ),
     );
   const start = async (): Promise<void> => {
@@ -177,6 +177,21 @@ test('a store at its quota takes writes again after every other small key is del
   await subject.check();
 });
 
+test('a defragmentation needs room only for the merged pages', { skip }, async (t) => {
+  const subject = await startOnDisk(t, 96);
+  for (let txn = 0; txn < 48; txn++) assert.ok(await subject.put(128 * txn, 1500));
+  for (const group of [0, 2]) assert.ok(await subject.delete(group));
+  await subject.compact();
+  // The store uses 12 MiB of half-empty pages.
+  subject.leaveFree(8 * MIB);
+  assert.equal(await subject.defragment(), undefined);
+  subject.leaveFree(12 * MIB);
+  assert.ok(await subject.defragment());
+  // The second one starts from a store that has been renamed.
+  assert.ok(await subject.defragment());
+  await subject.check();
+});
+
 test('a commit that finds the disk full waits for space', { skip }, async (t) => {
   const subject = await startOnDisk(t, 64, ['--backend-batch-interval=1h']);
   for (let txn = 0; txn < 40; txn++) assert.ok(await subject.put(128 * txn, 1500));
@@ -189,6 +204,7 @@ test('a commit that finds the disk full waits for space', { skip }, async (t) =>
     async () => subject.member.log.includes('cannot commit') || !subject.member.running || undefined,
   );
   assert.equal(await subject.put(0, 10), false);
+  assert.equal(await subject.defragment(), undefined);
   await subject.check();
   subject.unfill();
   await hashed;

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { nodeDisk } from '@quorate/base';
+import { readNewestMeta } from '../pages/packer.ts';
+import { checkPinnedPages } from '../pages/scan.ts';
 import { LmdbCopy } from './lmdb-copy.ts';
-import { LmdbEnvironment } from './lmdb-environment.ts';
+import { dataFileName, LmdbEnvironment } from './lmdb-environment.ts';
 import { encodeRevisionKey } from './revision-key.ts';
 
 const MAP_BYTES = 2 ** 28;
@@ -23,12 +26,47 @@ for (const format of [1, 2] as const) {
     });
     from.refresh();
     const copy = new LmdbCopy(from, join(directory, 'to'), MAP_BYTES);
-    await copy.run(Number.POSITIVE_INFINITY);
+    await copy.run({ bytesInUse: from.pageBytes, slackPages: 1 });
     const [expected, copied] = [from, copy.environment].map((one) =>
       one.read('key', undefined, undefined, 0, MAP_BYTES),
     );
     await Promise.all([from.close(), copy.environment.close()]);
     assert.equal(copied?.length, 60);
     assert.deepEqual(copied, expected);
+  });
+}
+
+for (const [sizes, removesEvery] of [
+  [[1400, 1400, 1300], 2],
+  [[51, 1950, 1950, 5000, 700], 2],
+  [[1500], 14],
+] as const) {
+  test(`a copy fits the room that was computed for its merged pages, with values of ${sizes} bytes`, async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'quorate-copy-'));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const from = new LmdbEnvironment(join(directory, 'from'), MAP_BYTES);
+    from.write(0, () => {
+      for (let main = 1; main <= 2000; main++)
+        from.append(
+          'key',
+          encodeRevisionKey(main, 0, false),
+          Buffer.alloc(sizes[main % sizes.length] as number),
+        );
+      for (let main = 1; main <= 2000; main += removesEvery)
+        from.bucket('key').removeSync(encodeRevisionKey(main, 0, false));
+    });
+    from.refresh();
+    const path = join(directory, 'from', dataFileName);
+    const file = openSync(path, 'r');
+    const slackPages = [...checkPinnedPages(path, file, () => readNewestMeta(file))].at(-1) as number;
+    closeSync(file);
+    const usage = { bytesInUse: from.size().bytesInUse, slackPages };
+    const freeBytes = usage.bytesInUse - slackPages * from.pageBytes;
+    t.mock.method(nodeDisk, 'space', () => ({ freeBytes, totalBytes: MAP_BYTES }));
+    const copy = new LmdbCopy(from, join(directory, 'to'), MAP_BYTES);
+    await copy.run(usage, 0);
+    const share = copy.environment.size().bytesInUse / freeBytes;
+    await Promise.all([from.close(), copy.environment.close()]);
+    assert.ok(share > 0.98 && share <= 1, `${share}`);
   });
 }

@@ -9,6 +9,7 @@ import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environm
 import type { LmdbTransaction } from './lmdb-module.ts';
 import type { CommitRequest } from './lmdb-protocol.ts';
 import { encodeRevisionKey } from './revision-key.ts';
+import { roomForCopy } from './store-directory.ts';
 import { type BucketName, bucketNames } from './types.ts';
 
 /** Rounds of carrying over before the rest, whatever its size, is done with commits held. */
@@ -49,6 +50,12 @@ class Touched {
   }
 }
 
+/** Both are of the same commit: a compaction that runs meanwhile frees pages that were counted as slack. */
+interface PageUsage {
+  readonly bytesInUse: number;
+  readonly slackPages: number;
+}
+
 export class LmdbCopy {
   private readonly from: LmdbEnvironment;
   private readonly directory: string;
@@ -69,14 +76,15 @@ export class LmdbCopy {
   }
 
   /** Copies and catches up until little is left. On failure nothing of the copy remains. */
-  async run(slackPages: number): Promise<void> {
+  async run({ bytesInUse, slackPages }: PageUsage, spareBytes?: number): Promise<void> {
     try {
-      mkdirSync(this.directory, { recursive: true, mode: 0o700 });
       const { from } = this;
-      // The last leaf of each bucket stays partly empty.
-      const savedBytes = (slackPages - bucketNames.length) * from.pageBytes;
+      const savedBytes = slackPages * from.pageBytes;
+      mkdirSync(this.directory, { recursive: true, mode: 0o700 });
       // LMDB's own copy leaves out free pages, but keeps half-empty ones as they are.
-      const repacks = savedBytes > repackSlackShare * from.size().bytesInUse;
+      const repacks =
+        savedBytes > repackSlackShare * bytesInUse ||
+        roomForCopy(bytesInUse, spareBytes) > nodeDisk.space(this.directory).freeBytes;
       if (!repacks) await from.root.backup(this.directory, true);
       this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes, { format: from.format });
       if (repacks) for (const name of bucketNames) await this.carryRecords(name, undefined);

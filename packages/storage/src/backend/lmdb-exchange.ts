@@ -106,13 +106,13 @@ export class LmdbExchange {
     const copy = this.store.directory + COPY_SUFFIX;
     const old = this.store.directory + OLD_SUFFIX;
     await rm(copy, { recursive: true, force: true });
-    checkRoomForCopy(
-      'defragment',
-      this.store.directory,
-      this.store.size().bytesInUse,
-      this.store.defragmentSpareBytes,
-    );
-    await this.store.writer.ask({ kind: 'defragment', directory: copy });
+    const { writer, directory, defragmentSpareBytes: spareBytes } = this.store;
+    // The writer checks the room once it knows the merged size, but it holds all requests while a commit waits for space.
+    if (writer.postponedCommit !== undefined) {
+      checkRoomForCopy('defragment', directory, this.store.size().bytesInUse, spareBytes);
+      throw new Error('not enough disk space to defragment: a commit is waiting for space');
+    }
+    await writer.ask({ kind: 'defragment', directory: copy, spareBytes });
     // Views of the old file must be gone before it is.
     while (this.openSnapshots > 0) {
       await new Promise<void>((resolve) => this.store.clock.setTimer(defragmentPollMs, resolve));

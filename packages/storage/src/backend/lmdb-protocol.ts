@@ -30,7 +30,12 @@ export type WriterRequest =
   | { readonly kind: 'hashAll'; readonly id: number }
   /** The next revisions for the index, or the first ones. */
   | { readonly kind: 'indexPortion'; readonly id: number; readonly first: boolean }
-  | { readonly kind: 'defragment'; readonly id: number; readonly directory: string }
+  | {
+      readonly kind: 'defragment';
+      readonly id: number;
+      readonly directory: string;
+      readonly spareBytes?: number | undefined;
+    }
   /** Completes the copy. From here on requests wait in the writer until `adopt` or `reopen`. */
   | { readonly kind: 'finishDefragment'; readonly id: number }
   /** The copy has taken the place of the environment. */

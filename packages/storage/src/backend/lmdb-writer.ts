@@ -20,6 +20,7 @@ import { LmdbCopy } from './lmdb-copy.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { encodeRevisionKey, revisionKeyBytes, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
+import { checkRoomForCopy } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
 import {
   type BackendSize,
@@ -104,7 +105,7 @@ export class LmdbWriter {
           break;
         case 'defragment':
           this.copy = new LmdbCopy(this.environment, request.directory, this.settings.mapSizeBytes);
-          this.makeCopy(this.copy).then(
+          this.makeCopy(this.copy, request.spareBytes).then(
             () => done(),
             (error: unknown) => {
               this.copy = undefined;
@@ -334,11 +335,14 @@ export class LmdbWriter {
     return hash;
   }
 
-  private async makeCopy(copy: LmdbCopy): Promise<void> {
+  private async makeCopy(copy: LmdbCopy, spareBytes: number | undefined): Promise<void> {
     this.environment.refresh();
+    const { bytesInUse } = this.environment.size();
     const transaction = this.environment.root.useReadTransaction();
     const slackPages = await this.checkPages().finally(() => transaction.done());
-    await copy.run(slackPages);
+    const mergedBytes = bytesInUse - slackPages * this.environment.pageBytes;
+    checkRoomForCopy('defragment', this.settings.directory, mergedBytes, spareBytes);
+    await copy.run({ bytesInUse, slackPages }, spareBytes);
   }
 
   /** Of the last commit, which the caller must have pinned in this turn. @returns its slack in pages @throws StoreDamageError (rejects) */

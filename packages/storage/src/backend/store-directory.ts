@@ -32,14 +32,22 @@ export function storePlacement(directory: string): 'directory' | 'symbolic link'
   return own.dev === statSync(dirname(directory)).dev ? 'directory' : 'mount point';
 }
 
+/** The free disk space that a copy of the data needs. */
+export function roomForCopy(
+  bytesInUse: number,
+  spareBytes = defragmentSpareBytes + Math.ceil(bytesInUse * defragmentSpareShare),
+): number {
+  return bytesInUse + spareBytes;
+}
+
 /** @throws Error when a copy of the data would leave less than `spareBytes` of the disk */
 export function checkRoomForCopy(
   purpose: string,
   directory: string,
   bytesInUse: number,
-  spareBytes = defragmentSpareBytes + Math.ceil(bytesInUse * defragmentSpareShare),
+  spareBytes?: number,
 ): void {
-  const neededBytes = bytesInUse + spareBytes;
+  const neededBytes = roomForCopy(bytesInUse, spareBytes);
   const { freeBytes } = nodeDisk.space(directory);
   if (freeBytes >= neededBytes) return;
   throw new Error(

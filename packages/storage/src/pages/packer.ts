@@ -10,6 +10,7 @@ import {
   branchPage,
   headBytes,
   leafPage,
+  longReferenceBytes,
   longValue,
   longValuePages,
   type Meta,
@@ -21,6 +22,8 @@ import {
   readCount,
   readMeta,
   readTree,
+  readUint16,
+  readUint32,
   type Tree,
   treeBytes,
   treeRootOffset,
@@ -89,8 +92,10 @@ interface Bucket {
 export class PagePacker {
   /** Of the file that comes out. */
   readonly sizeBytes: number;
-  /** An estimate of the pages that filling the leaves read so far would save. */
+  /** The leaves that appending the records read so far to a new store would save. */
   slackPages = 0;
+  /** What would be free in the last leaf of that store. */
+  #mergedFreeBytes = 0;
   readonly #file: PageFile;
   readonly #pageBytes: number;
   readonly #buckets: readonly Bucket[];
@@ -174,6 +179,7 @@ export class PagePacker {
   }
 
   #beginBucket(): void {
+    this.#mergedFreeBytes = 0;
     let tree = this.#buckets[this.#bucket]?.tree;
     while (tree !== undefined && tree.depth === 0) tree = this.#buckets[++this.#bucket]?.tree;
     if (tree === undefined) this.#ended = true;
@@ -187,7 +193,7 @@ export class PagePacker {
     this.#visit = -1;
     const flags = page.readUInt16LE(18);
     if (flags === leafPage) {
-      this.slackPages += slackOf(page);
+      this.#noteSlack(page);
       this.#noteLong(page);
       this.#put(page);
       return;
@@ -236,6 +242,22 @@ export class PagePacker {
     return this.#piece.subarray(this.#filled, this.#filled + this.#pageBytes);
   }
 
+  #noteSlack(leaf: Buffer): void {
+    this.slackPages++;
+    for (let at = 0, nodes = readUint16(leaf, 20) >> 1; at < nodes; at++) {
+      const node = nodeOf(leaf, at);
+      const valueBytes = readUint16(leaf, node + 4) & longValue ? longReferenceBytes : readUint32(leaf, node);
+      const nodeBytes = nodeHeadBytes + readUint16(leaf, node + 6) + valueBytes;
+      // A node is padded to an even size, and its offset takes two bytes.
+      const bytes = nodeBytes + (nodeBytes & 1) + 2;
+      if (bytes > this.#mergedFreeBytes) {
+        this.slackPages--;
+        this.#mergedFreeBytes = this.#pageBytes - headBytes;
+      }
+      this.#mergedFreeBytes -= bytes;
+    }
+  }
+
   /** The long values of a leaf follow it. */
   #noteLong(leaf: Buffer): void {
     const nodes = leaf.readUInt16LE(20) >> 1;
@@ -271,15 +293,6 @@ export class PagePacker {
     this.#file.read(number, page);
     this.#onUsed?.(number, 1);
   }
-}
-
-/** The share of a leaf that more records of its average size could fill. */
-function slackOf(leaf: Buffer): number {
-  const lower = leaf.readUInt16LE(20);
-  const nodes = lower >> 1;
-  const freeBytes = leaf.readUInt16LE(22) - lower;
-  const more = Math.floor((nodes * freeBytes) / (leaf.length - headBytes - freeBytes));
-  return more > 0 ? more / (nodes + more) : 0;
 }
 
 function newPiece(): Buffer {
