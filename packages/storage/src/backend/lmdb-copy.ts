@@ -166,16 +166,17 @@ export class LmdbCopy {
     const { from, environment: to } = this;
     let last: Uint8Array | undefined;
     let bytes = 0;
-    const carry = (key: Uint8Array, value: Uint8Array): boolean => {
-      // Appending fills each page. It fails for a record that an earlier round has copied.
-      if (!to.append(name, key, value)) to.put(name, key, value);
+    const carried = (key: Uint8Array, length: number): boolean => {
       last = key;
-      bytes += value.length;
+      bytes += length;
       return bytes < defragmentSliceBytes;
     };
     // Revisions are most of a store, and their scan allocates no buffer for each record.
-    const visit: ScanVisitor = (main, sub, tombstone, value, length) =>
-      carry(encodeRevisionKey(main, sub, tombstone), new Uint8Array(value.buffer, value.byteOffset, length));
+    const visit: ScanVisitor = (main, sub, tombstone, value, length) => {
+      const key = encodeRevisionKey(main, sub, tombstone);
+      to.putScanned(key, value, length);
+      return carried(key, length);
+    };
     to.write(defragmentSliceBytes, () => {
       if (name === 'key') from.scanRevisions(start, defragmentSliceRecords, visit, transaction);
       else {
@@ -183,8 +184,11 @@ export class LmdbCopy {
           start,
           limit: defragmentSliceRecords,
           transaction,
-        }))
-          if (!carry(key, value)) break;
+        })) {
+          // Appending fills each page.
+          if (!to.append(name, key, value)) to.put(name, key, value);
+          if (!carried(key, value.length)) break;
+        }
       }
     });
     return last;

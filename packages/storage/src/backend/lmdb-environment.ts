@@ -307,6 +307,16 @@ export class LmdbEnvironment {
     this.databases[name].putSync(key, this.toStored(key, value));
   }
 
+  /** Inside a transaction: sets a revision from a scan of a store of the same format, with the verified checksum that follows it. */
+  putScanned(key: Uint8Array, value: Uint8Array, length: number): void {
+    const stored = new Uint8Array(
+      value.buffer,
+      value.byteOffset,
+      length + (this.format === 1 ? 0 : checksumBytes),
+    );
+    if (!this.databases.key.putSync(key, stored, { append: true })) this.databases.key.putSync(key, stored);
+  }
+
   private toStored(key: Uint8Array, value: Uint8Array): Uint8Array {
     return this.format === 1 ? value : withChecksum(key, value);
   }
