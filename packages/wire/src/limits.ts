@@ -174,6 +174,8 @@ export const PING_FLOOD_GAP_MS = 10;
 export const CLIENT_WAITING_CALLS = 100_000;
 /** Time between the two GOAWAY frames of a graceful shutdown when the peer does not answer our ping. */
 export const DRAIN_PING_TIMEOUT_MS = 1_000;
+/** How long a shutdown waits for a call from a client that reads only during calls. */
+export const IDLE_CLIENT_GRACE_MS = 100;
 /** Time a peer gets to close after it took our last GOAWAY before the socket is destroyed. */
 export const LINGER_TIMEOUT_MS = 1_000;
 

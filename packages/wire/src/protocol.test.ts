@@ -3,10 +3,12 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, test } from 'node:test';
+import { FakeClock } from '@quorate/base/testing';
 import { GrpcRouter } from './grpc/router.ts';
 import { PREFACE } from './h2/frame.ts';
 import { HpackDecoder } from './hpack/decoder.ts';
 import type { HeaderField } from './hpack/header-field.ts';
+import { IDLE_CLIENT_GRACE_MS } from './limits.ts';
 import { BANDWIDTH_PROBE } from './server/ping-acks.ts';
 import { createServer, type WireServer } from './server.ts';
 import { frame, grpcHeaders, headerBlock, message, RawPeer, uint32 } from './testing/raw-peer.ts';
@@ -440,6 +442,34 @@ test('GOAWAY drain, as seen on the wire: announced, then final, then closed', as
   peer.send(frame(RST, 0, 1, uint32(8)));
   await finished;
   await peer.untilClosed();
+});
+
+test('a shutdown does not wait for a gRPC C-core client without calls, which is not reading', async (t) => {
+  const clock = new FakeClock();
+  const draining = createServer({ grpc: router, clock });
+  t.after(() => draining.destroy());
+  const listener = await draining.listen({ host: '127.0.0.1', port: 0 });
+  const called = async (agent: string, path: string): Promise<RawPeer> => {
+    const peer = new RawPeer(listener.port).hello();
+    peer.socket.allowHalfOpen = true;
+    t.after(() => peer.destroy());
+    peer.send(frame(HEADERS, END_HEADERS, 1, grpcHeaders(path, [['user-agent', agent]])));
+    peer.send(frame(DATA, END_STREAM, 1, message(Buffer.from('x'))), ping(1));
+    await peer.find((f) => f.type === PING && f.flags === 1);
+    return peer;
+  };
+  const python = 'grpc-python/1.51.1 grpc-c/29.0.0 (linux; chttp2)';
+  const idle = await called(python, '/t.T/Echo');
+  const awaited = [await called(python, '/t.T/Hold'), await called('grpc-go/1.70.0', '/t.T/Echo')];
+  const finished = draining.closeGracefully(5_000);
+  clock.advance(IDLE_CLIENT_GRACE_MS);
+  assert.ok(await idle.find((f) => f.type === 7 && f.payload.readUInt32BE(0) === 1));
+  for (const peer of awaited) {
+    peer.send(open(3, '/t.T/Echo'), frame(DATA, END_STREAM, 3, message(Buffer.from('x'))));
+    assert.ok(await peer.find((f) => f.type === DATA && f.id === 3));
+    peer.destroy();
+  }
+  await finished;
 });
 
 test('errors of peers are reported', () => {

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
 import { ConnectionError } from '../h2/frame.ts';
 import { Http1Connection, type Http1Owner } from '../http1/http1-connection.ts';
-import type { WireLimits } from '../limits.ts';
+import { IDLE_CLIENT_GRACE_MS, type WireLimits } from '../limits.ts';
 import type { HttpHandler, RequestMemory } from '../types.ts';
 import type { ReportError, Served, ServerContext } from './context.ts';
 import { DelayedReconnects } from './delayed-reconnects.ts';
@@ -89,7 +89,13 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
   /** Closes each connection once its requests in flight have finished. */
   drain(): void {
     this.closing = true;
-    for (const connection of [...this.#http2]) connection.drain();
+    const draining = [...this.#http2];
+    for (const connection of draining) connection.drain();
+    // The listeners are closed, so any wait here lengthens the outage of every other client.
+    if (draining.length > 0)
+      this.clock.setTimer(IDLE_CLIENT_GRACE_MS, () => {
+        for (const connection of draining) connection.closeIfNotRead();
+      });
     this.#options.nodeHttp.drain();
     for (const connection of [...this.#http1]) connection.drain();
   }

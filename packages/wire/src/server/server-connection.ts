@@ -69,6 +69,8 @@ export class ServerConnection extends Http2Connection {
   #drainStage = 0;
   #drainStartedMs = 0;
   #peerLeaving = false;
+  /** True for gRPC's C core, on which Python, Ruby and PHP build. Undefined until the first request. */
+  #readsOnlyDuringCalls: boolean | undefined;
   #readingPaused = false;
   readonly #answerStall = new StallTimer();
 
@@ -154,6 +156,9 @@ export class ServerConnection extends Http2Connection {
     const before = decoder.generation;
     decoder.decode(bytes, start, end, fields);
     if (decoder.truncated) return TOO_LARGE;
+    this.#readsOnlyDuringCalls ??= fields.some(
+      ({ name, value }) => name === 'user-agent' && value.includes('grpc-c/'),
+    );
     const head = parseRequestHead(fields);
     if (typeof head !== 'string' && decoder.generation === before) {
       this.#heads.add(bytes, start, end, before, head);
@@ -343,6 +348,13 @@ export class ServerConnection extends Http2Connection {
     writeGoAway(this.sender, MAX_STREAM_ID, ErrorCode.noError, 'graceful_stop');
     writePing(this.sender, DRAIN_PING);
     for (const stream of [...this.streams.values()]) if (stream instanceof HttpExchange) stream.drain();
+  }
+
+  /** Closes the socket if the client will neither acknowledge the drain nor close its side before its next call. */
+  closeIfNotRead(): void {
+    if (this.#readsOnlyDuringCalls !== true || this.streams.size > 0) return;
+    this.#leave();
+    this.socket.destroySoon();
   }
 
   #finishDrain(): void {
