@@ -8,6 +8,7 @@ import { ConfChange, ConfChangeType, ConfState, EntryType } from '@quorate/proto
 import { type Entry, type Message, MessageType, newMessage, type Snapshot } from '@quorate/raft';
 import { Snapshotter, Wal } from '@quorate/storage';
 import { readLog } from '../../datadir/read-log.ts';
+import { COMMIT_SAVE_DELAY_MS } from '../limits.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { testCore } from '../testing/test-core.ts';
 import { LogDriver, type LogDriverOptions } from './log-driver.ts';
@@ -34,11 +35,12 @@ function follower(wal: object, given: object, transport?: object) {
     failed: assert.ifError,
     ...given,
   };
+  const clock = new TestClock();
   const driver = new LogDriver({
     node,
     wal,
     transport,
-    clock: new TestClock(),
+    clock,
     hooks,
   } as unknown as LogDriverOptions);
   const receive = (type: MessageType, fields: Partial<Message>): void => {
@@ -49,7 +51,7 @@ function follower(wal: object, given: object, transport?: object) {
     const { index, term } = node.log.end;
     receive(MessageType.MsgApp, { index, logTerm: term, entries: entries(index + 1, index + 1, 2) });
   };
-  return { node, driver, receive, append };
+  return { node, driver, clock, receive, append };
 }
 
 /** Its syncs end when the test says so. */
@@ -90,6 +92,20 @@ test('the end of a blocked write of the commit index is reported, so that the me
   assert.deepEqual([driver.isSyncing, reports], [true, 1]);
   endSync();
   assert.deepEqual([driver.isSyncing, reports], [false, 2]);
+});
+
+test('a commit index gets its own write only after it has waited in vain for a batch', () => {
+  const { wal, records, endSync } = slowWal();
+  const { clock, receive, append } = follower(wal, {});
+  for (const commit of [2, 3, 4]) {
+    append();
+    endSync();
+    receive(MessageType.MsgHeartbeat, { commit });
+    clock.advance(COMMIT_SAVE_DELAY_MS / 2);
+  }
+  assert.deepEqual(records.splice(0), ['[2] commit 1', '[3] commit 2', '[4] commit 3']);
+  clock.advance(COMMIT_SAVE_DELAY_MS / 2);
+  assert.deepEqual(records, ['[] commit 4']);
 });
 
 test('a snapshot of entries that were committed during a sync follows their commit index', () => {

@@ -63,7 +63,9 @@ export class LogDriver {
   #pumping = false;
   /** The core may have had input since its last turn. */
   #needsTurn = false;
-  #isCommitSaveScheduled = false;
+  /** When the commit index needs a write of its own. Undefined if a batch has carried it. */
+  #commitDueMs: number | undefined;
+  #commitTimer: Timer | undefined;
   #syncing = false;
   #isRecordingSnapshot = false;
   #stopped = false;
@@ -199,6 +201,7 @@ export class LogDriver {
     } else if (snapshot !== undefined) this.#install(snapshot, hardState);
     else {
       this.#savedCommit = hardState.commit;
+      if (hardState.commit >= this.#node.log.committed) this.#commitDueMs = undefined;
       this.#persist(() => this.#wal.save(hardState, entries), this.#written);
     }
   }
@@ -214,13 +217,20 @@ export class LogDriver {
    * WAL, and --force-new-cluster, trust entries only up to the commit index.
    */
   #saveCommitSoon(): void {
-    if (this.#isCommitSaveScheduled) return;
-    this.#isCommitSaveScheduled = true;
-    this.#clock.setTimer(COMMIT_SAVE_DELAY_MS, () => {
-      this.#isCommitSaveScheduled = false;
-      this.flushCommit();
-    });
+    this.#commitDueMs ??= this.#clock.nowMs() + COMMIT_SAVE_DELAY_MS;
+    this.#commitTimer ??= this.#clock.setTimer(COMMIT_SAVE_DELAY_MS, this.#saveCommitIfDue);
   }
+
+  readonly #saveCommitIfDue = (): void => {
+    this.#commitTimer = undefined;
+    if (this.#commitDueMs === undefined) return;
+    const remainingMs = Math.round(this.#commitDueMs - this.#clock.nowMs());
+    if (remainingMs > 0) this.#commitTimer = this.#clock.setTimer(remainingMs, this.#saveCommitIfDue);
+    else {
+      this.#commitDueMs = undefined;
+      this.flushCommit();
+    }
+  };
 
   /** `saveCommit` with a write of its own. If that blocks, it is watched like a sync, and delays the next batch like one. */
   flushCommit(): void {
