@@ -58,7 +58,10 @@ def run(number, name, command, key, value):
         elif command == "lease":
             hold_lease(name, key, int(value))
         elif command == "close":
-            del clients[name]
+            client = clients.pop(name)
+            # While its member is down, an open client's watcher thread reconnects in a busy loop.
+            if IS_GRPC:
+                client.close()
         say(f"{number} ok")
     except Exception as error:
         say(f"{number} error {error!r}")
