@@ -3,7 +3,7 @@ import { assert } from '@quorate/base';
 import type { LifecycleStateName, LifecycleView } from '../contracts/lifecycle.ts';
 import type { Logger } from '../contracts/logger.ts';
 
-/** Any state can also end in `halted` or `stopped`. DESIGN.md has the diagram. */
+/** Any state can also end in `halted` or `stopped`. */
 const TRANSITIONS: Readonly<Record<LifecycleStateName, readonly LifecycleStateName[]>> = {
   checking: ['waiting', 'joining', 'resyncing'],
   waiting: ['checking', 'founding', 'joining', 'resyncing', 'serving'],
