@@ -108,6 +108,8 @@ const shapes: Record<string, Tree> = {
   ]),
   'three levels': new Map([['key', filled(60_000, 17, (at) => at % 120)]]),
   'large values': new Map([['key', filled(40, 8, (at) => at * at * 400)]]),
+  'values just over a page': new Map([['key', filled(100, 17, () => 4_130)]]),
+  'tiny values after a large one': new Map([['key', filled(900, 8, (at) => (at % 300 === 130 ? 4_000 : 0))]]),
   'one huge value': new Map([['key', new Map([['k', Buffer.alloc(9_000_000, 3)]])]]),
   'keys longer than pages': new Map([['key', filled(50, 30_000, () => 1)]]),
   'keys that leave single children': new Map([['key', filled(9, 4_000, () => 1)]]),
@@ -151,6 +153,13 @@ for (const [name, tree] of Object.entries(shapes)) {
     );
   });
 }
+
+test('a file has little padding, whatever the size of its values', () => {
+  for (const valueBytes of [700, 1_400, 2_100, 4_130, 8_200]) {
+    const { totalBytes } = planBbolt(source(new Map([['key', filled(1_000, 17, () => valueBytes)]])));
+    assert.ok(totalBytes < 1.25 * 1_000 * valueBytes, `${totalBytes} bytes for values of ${valueBytes}`);
+  }
+});
 
 test('any tree of buckets is written and read again', () => {
   const key = fc.string({

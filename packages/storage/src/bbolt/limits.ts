@@ -13,6 +13,8 @@ export const MAX_VALUE_BYTES = 2 ** 31 - 2;
 export const MAX_PAGE_ELEMENTS = 0xfffe;
 /** A bucket is kept inside its parent's page up to this fraction of a page. */
 export const INLINE_FRACTION = 4;
+/** A leaf grows into overflow pages until at most this share of it is padding. */
+export const MAX_LEAF_PADDING = 1 / 8;
 /** A branch page must have so many children: bbolt's rebalancing takes it for granted. */
 export const MIN_BRANCH_CHILDREN = 2;
 /** A tree this deep is a damaged one: with two children a page it would hold more pages than a file can. */

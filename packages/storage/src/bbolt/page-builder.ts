@@ -15,12 +15,15 @@ import {
 import {
   INLINE_FRACTION,
   MAX_KEY_BYTES,
+  MAX_LEAF_PADDING,
   MAX_PAGE_ELEMENTS,
   MAX_VALUE_BYTES,
   MIN_BRANCH_CHILDREN,
   PAGE_BYTES,
 } from './limits.ts';
 import { uint64Bytes } from './uint64.ts';
+
+const MAX_LEAF_ELEMENTS = PAGE_BYTES / LEAF_ELEMENT_BYTES;
 
 /** Numbers pages and takes their bytes. */
 export interface PageSink {
@@ -39,7 +42,7 @@ class LeafPage {
   /** The first key names the page. */
   firstKey: Buffer = Buffer.alloc(0);
   /** As in the page: flags, position, key size and value size. Positions are set when the page is written. */
-  readonly #elementBytes = new Uint8Array(PAGE_BYTES);
+  readonly #elementBytes = new Uint8Array(MAX_LEAF_ELEMENTS * LEAF_ELEMENT_BYTES);
   readonly #elements = new DataView(this.#elementBytes.buffer);
   #data: Buffer = Buffer.allocUnsafe(2 * PAGE_BYTES);
   #dataLength = 0;
@@ -218,13 +221,13 @@ export class PageBuilder {
     );
   }
 
-  /** Whether another element goes into the leaf; into an empty one every element does. */
+  /** Whether another element goes into the leaf; into one with much padding every element does. */
   #fits(keySize: number, valueSize: number): boolean {
     const { count, size } = this.#leaf;
-    return (
-      count === 0 ||
-      (size + LEAF_ELEMENT_BYTES + keySize + valueSize <= PAGE_BYTES && count < MAX_PAGE_ELEMENTS)
-    );
+    if (count === MAX_LEAF_ELEMENTS) return false;
+    const capacity = Math.ceil(size / PAGE_BYTES) * PAGE_BYTES;
+    const padding = capacity - size;
+    return LEAF_ELEMENT_BYTES + keySize + valueSize <= padding || padding > capacity * MAX_LEAF_PADDING;
   }
 
   #finishLeaf(): void {
