@@ -5,22 +5,26 @@ import { withSmallArenas } from './address-space.ts';
 
 type NativeCrc = (bytes: Uint8Array, initial: number) => number;
 
+interface CrcAddon {
+  readonly crc32: NativeCrc;
+  readonly crc32c: NativeCrc;
+}
+
 /** Below this, calling the addon costs more than it saves. */
 const NATIVE_FROM_BYTES = 512;
 /** Loading the addon takes as long as the tables take for several MB, so it waits until this much has come. */
 const LOAD_AFTER_BYTES = 2 ** 20;
 
-let native: NativeCrc | undefined;
+let native: CrcAddon | undefined;
 let bytesUntilLoad = LOAD_AFTER_BYTES;
 
-function nativeFor(length: number): NativeCrc | undefined {
+/** The addon, to checksum `length` more bytes. Undefined until loading it pays, and where it has no build. */
+export function crcAddonFor(length: number): CrcAddon | undefined {
   if (bytesUntilLoad <= 0) return native;
   bytesUntilLoad -= length;
   if (bytesUntilLoad > 0) return undefined;
   try {
-    native = withSmallArenas(
-      () => createRequire(import.meta.url)('@node-rs/crc32') as { crc32c: NativeCrc },
-    ).crc32c;
+    native = withSmallArenas(() => createRequire(import.meta.url)('@node-rs/crc32') as CrcAddon);
   } catch {
     // There is no build for this platform; the tables give the same result.
   }
@@ -94,7 +98,7 @@ function overBlocks(register: number, view: DataView, start: number, end: number
  * @returns an unsigned 32-bit number
  */
 export function crc32c(bytes: Uint8Array, initial = 0, start = 0, end = bytes.length): number {
-  const fast = end - start >= NATIVE_FROM_BYTES ? nativeFor(end - start) : undefined;
+  const fast = end - start >= NATIVE_FROM_BYTES ? crcAddonFor(end - start)?.crc32c : undefined;
   if (fast !== undefined)
     return fast(new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start), initial >>> 0);
   let crc = ~initial;

@@ -2,11 +2,11 @@
 // of it, lays a file out and hands it over piece by piece.
 import { createHash } from 'node:crypto';
 import { parentPort, workerData } from 'node:worker_threads';
-import { crc32 } from 'node:zlib';
 import { assert } from '@quorate/base';
 import { type PagePacker, pieceBytes, planStoreFile, StoreDamageError, StoreView } from '@quorate/storage';
 import type { FileOrder, FileReply, FileWorkerData } from './file-protocol.ts';
 import { SUM_BYTES } from './limits.ts';
+import { transferChecksum } from './transfer-checksum.ts';
 
 assert(parentPort !== null, 'runs as a worker thread');
 const port = parentPort;
@@ -20,7 +20,7 @@ const spare: Buffer[] = [];
 function* pagesAndSum(packer: PagePacker): Generator<Uint8Array, void> {
   let sum = 0;
   for (let piece = packer.next(); piece !== undefined; piece = packer.next()) {
-    sum = crc32(piece, sum);
+    sum = transferChecksum(piece, sum);
     yield piece;
   }
   const trailer = Buffer.allocUnsafeSlow(SUM_BYTES);

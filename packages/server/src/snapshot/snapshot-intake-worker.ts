@@ -1,11 +1,11 @@
 // The thread that takes in a store page by page. When it reports success the store is complete and on stable storage.
 import { rmSync } from 'node:fs';
 import { parentPort } from 'node:worker_threads';
-import { crc32 } from 'node:zlib';
 import { assert } from '@quorate/base';
 import { memoryOfPortion, PagedStore } from '@quorate/storage';
 import type { IntakeOrder, IntakeReply } from './intake-protocol.ts';
 import { SUM_BYTES } from './limits.ts';
+import { transferChecksum } from './transfer-checksum.ts';
 
 assert(parentPort !== null, 'runs as a worker thread');
 const port = parentPort;
@@ -26,7 +26,7 @@ function open(directory: string): PagedStore {
 }
 
 function take(into: PagedStore, pages: Buffer): void {
-  sum = crc32(pages, sum);
+  sum = transferChecksum(pages, sum);
   into.take(pages);
 }
 
