@@ -104,7 +104,7 @@ export class PageChecker {
   #branches = 0;
   #leaves = 0;
   #waiting: WaitingLeaf | undefined;
-  /** Collects one long value after another. */
+  /** Collects a long value that spans pieces. */
   #longValue: Buffer = noKey;
   #lastKey: Buffer = noKey;
   /** Where the nodes of the leaf that came last begin; a page has no more of them than this. */
@@ -126,9 +126,11 @@ export class PageChecker {
     while (at < pages.length) {
       const pageBytes = this.#pageBytes(pages, at);
       if (at + pageBytes > pages.length) throw new PageError(`page ${this.#next} is truncated`);
-      this.#page(pages.subarray(at, at + pageBytes), pageBytes);
+      if (this.#waiting === undefined) {
+        this.#page(pages.subarray(at, at + pageBytes));
+        at += pageBytes;
+      } else at += pageBytes * this.#longPages(this.#waiting, pages, at, pageBytes);
       this.#next++;
-      at += pageBytes;
     }
   }
 
@@ -147,7 +149,7 @@ export class PageChecker {
     return meta.pageBytes;
   }
 
-  #page(page: Buffer, pageBytes: number): void {
+  #page(page: Buffer): void {
     const number = this.#next;
     if (number < 2) {
       this.#metaPage(page);
@@ -155,10 +157,6 @@ export class PageChecker {
     }
     const meta = this.#meta as Meta;
     if (number > meta.lastPage) throw new PageError('trailing data after the last page');
-    if (this.#waiting !== undefined) {
-      this.#longPage(this.#waiting, page, pageBytes, number);
-      return;
-    }
     if (readCount(page, 0) !== number || !(readCount(page, 8) <= meta.transaction)) {
       throw new PageError(`page ${number} has page ID ${readCount(page, 0)}`);
     }
@@ -350,7 +348,6 @@ export class PageChecker {
       if (begins !== this.#next + 1 || begins + pages > this.#endPage) {
         throw new PageError(`a value of page ${readCount(page, 0)} is at an unexpected position`);
       }
-      if (size > this.#longValue.length) this.#longValue = Buffer.allocUnsafeSlow(size);
       this.#waiting = {
         page: from === 0 ? Buffer.from(page) : page,
         nodes,
@@ -363,37 +360,41 @@ export class PageChecker {
     }
   }
 
-  /** A page of a long value. */
-  #longPage(waiting: WaitingLeaf, page: Buffer, pageBytes: number, number: number): void {
+  /** Takes the pages of a long value that `pages` has from `at` on. @returns how many they are */
+  #longPages(waiting: WaitingLeaf, pages: Buffer, at: number, pageBytes: number): number {
     const { valueBytes } = waiting;
-    const value = this.#longValue;
-    let from = 0;
-    if (waiting.filled === 0 && waiting.pages === longValuePages(valueBytes, pageBytes)) {
-      if (
-        readCount(page, 0) !== number ||
-        page.readUInt16LE(18) !== longPage ||
-        page.readUInt32LE(20) !== waiting.pages
-      ) {
-        throw new PageError(`page ${number} is not an overflow page`);
-      }
-      from = headBytes;
+    const count = Math.min(waiting.pages, Math.floor((pages.length - at) / pageBytes));
+    const isFirst = waiting.filled === 0;
+    if (
+      isFirst &&
+      (readCount(pages, at) !== this.#next ||
+        readUint16(pages, at + 18) !== longPage ||
+        readUint32(pages, at + 20) !== waiting.pages)
+    ) {
+      throw new PageError(`page ${this.#next} is not an overflow page`);
     }
-    waiting.filled += page.copy(
-      value,
-      waiting.filled,
-      from,
-      Math.min(pageBytes, from + valueBytes - waiting.filled),
-    );
-    waiting.pages--;
-    if (waiting.pages === 0) {
-      this.#waiting = undefined;
-      const { name } = this.#buckets[this.#bucket] as Bucket;
-      const node = this.#starts[waiting.at] as number;
-      const key = node + nodeHeadBytes;
-      this.#visit(name, waiting.page, key, key + waiting.page.readUInt16LE(node + 6), value, 0, valueBytes);
-      this.#visitNodes(waiting.page, waiting.nodes, waiting.at + 1);
+    const start = isFirst ? at + headBytes : at;
+    waiting.pages -= count;
+    this.#next += count - 1;
+    if (isFirst && waiting.pages === 0) this.#visitLong(waiting, pages, start);
+    else {
+      if (valueBytes > this.#longValue.length) this.#longValue = Buffer.allocUnsafeSlow(valueBytes);
+      const end = Math.min(at + count * pageBytes, start + valueBytes - waiting.filled);
+      waiting.filled += pages.copy(this.#longValue, waiting.filled, start, end);
+      if (waiting.pages === 0) this.#visitLong(waiting, this.#longValue, 0);
     }
-    this.#nextBucket(number + 1);
+    return count;
+  }
+
+  /** Hands over the record whose value is now complete, and continues with its leaf. */
+  #visitLong({ page, nodes, at, valueBytes }: WaitingLeaf, bytes: Buffer, start: number): void {
+    this.#waiting = undefined;
+    const { name } = this.#buckets[this.#bucket] as Bucket;
+    const node = this.#starts[at] as number;
+    const key = node + nodeHeadBytes;
+    this.#visit(name, page, key, key + readUint16(page, node + 6), bytes, start, start + valueBytes);
+    this.#visitNodes(page, nodes, at + 1);
+    this.#nextBucket(this.#next + 1);
   }
 
   /** Its children are the subtrees that came last. */

@@ -273,20 +273,30 @@ export class PagePacker {
     }
   }
 
-  /** Puts out as many pages of a long value as fit the piece. */
-  #putLong(long: Long): void {
+  /** Puts out as many pages of long values as are adjacent in the file and fit the piece, with one read. */
+  #putLong(first: Long): void {
     const pageBytes = this.#pageBytes;
-    const pages = Math.min(long.pages - long.at, (pieceBytes - this.#filled) / pageBytes);
-    const target = this.#piece.subarray(this.#filled, this.#filled + pages * pageBytes);
-    if (long.at === 0) {
-      this.#file.readLong(long.from, target);
-      writeCount(target, 0, this.#next);
-    } else this.#file.fill(long.from + long.at, target);
-    this.#onUsed?.(long.from + long.at, pages);
-    this.#next += pages;
-    this.#filled += target.length;
-    long.at += pages;
-    if (long.at === long.pages) this.#long.shift();
+    const from = first.from + first.at;
+    let adjacent = 0;
+    for (const long of this.#long) {
+      if (long !== first && long.from !== from + adjacent) break;
+      adjacent += long.pages - long.at;
+    }
+    const end = Math.min(this.#filled + adjacent * pageBytes, pieceBytes);
+    this.#file.fillReadingAhead(from, this.#piece.subarray(this.#filled, end));
+    while (this.#filled < end) {
+      const long = this.#long[0] as Long;
+      const pages = Math.min(long.pages - long.at, (end - this.#filled) / pageBytes);
+      if (long.at === 0) {
+        this.#file.checkLong(long.from, this.#piece, this.#filled);
+        writeCount(this.#piece, this.#filled, this.#next);
+      }
+      this.#onUsed?.(long.from + long.at, pages);
+      this.#next += pages;
+      this.#filled += pages * pageBytes;
+      long.at += pages;
+      if (long.at === long.pages) this.#long.shift();
+    }
   }
 
   #read(number: number, page: Buffer): void {

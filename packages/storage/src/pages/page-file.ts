@@ -21,7 +21,7 @@ export class PageFile {
 
   /** Reads a branch page or a leaf. @throws PageError */
   read(number: number, page: Buffer): void {
-    this.#fillReadingAhead(number, page);
+    this.fillReadingAhead(number, page);
     if (readCount(page, 0) !== number)
       throw new PageError(`page ${number} has page ID ${readCount(page, 0)}`);
     if (!(readCount(page, 8) <= this.#transaction)) {
@@ -31,15 +31,20 @@ export class PageFile {
 
   /** Reads the start of an overflow value, including its page header. @throws PageError */
   readLong(number: number, target: Buffer): void {
-    this.#fillReadingAhead(number, target);
-    const isCommitted = readCount(target, 8) <= this.#transaction;
-    if (readUint16(target, 18) !== longPage || readCount(target, 0) !== number || !isCommitted) {
+    this.fillReadingAhead(number, target);
+    this.checkLong(number, target, 0);
+  }
+
+  /** Checks the header of an overflow page that was read to `bytes[at]`. @throws PageError */
+  checkLong(number: number, bytes: Buffer, at: number): void {
+    const isCommitted = readCount(bytes, at + 8) <= this.#transaction;
+    if (readUint16(bytes, at + 18) !== longPage || readCount(bytes, at) !== number || !isCommitted) {
       throw new PageError(`page ${number} is not an overflow page`);
     }
   }
 
-  /** Consecutive small reads share one system call. */
-  #fillReadingAhead(number: number, target: Buffer): void {
+  /** Reads from the start of a page on, without checking the contents. Consecutive small reads share one system call. */
+  fillReadingAhead(number: number, target: Buffer): void {
     const pageBytes = this.#pageBytes;
     const ahead = this.#ahead;
     const end = number + Math.ceil(target.length / pageBytes);
@@ -53,11 +58,10 @@ export class PageFile {
     if (number >= ahead.from && end <= ahead.to) {
       const at = (number - ahead.from) * pageBytes;
       ahead.pages.copy(target, 0, at, at + target.length);
-    } else this.fill(number, target);
+    } else this.#fill(number, target);
   }
 
-  /** Reads from the start of a page on, without checking the contents. @throws PageError */
-  fill(number: number, target: Buffer): void {
+  #fill(number: number, target: Buffer): void {
     if (!Number.isSafeInteger(number * this.#pageBytes) || number < 2)
       throw new PageError(`there is no page ${number}`);
     let at = 0;
