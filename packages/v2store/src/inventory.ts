@@ -29,14 +29,15 @@ export class Inventory {
   }
 
   add(node: TreeNode): void {
-    this.#digest = (this.#digest + nodeDigest(node)) | 0;
+    node.digest = nodeDigest(node);
+    this.#digest = (this.#digest + node.digest) | 0;
     this.sizeBytes += node.sizeBytes;
     if (node.expiration !== undefined) this.#expiry.push(node);
   }
 
   /** Releases a node; those below it are left to `sweep`. */
   remove(node: TreeNode): void {
-    this.#digest = (this.#digest - nodeDigest(node)) | 0;
+    this.#digest = (this.#digest - node.digest) | 0;
     this.sizeBytes -= node.sizeBytes;
     this.releasedBytes += node.sizeBytes;
     this.#expiry.remove(node);
@@ -45,9 +46,10 @@ export class Inventory {
 
   retime(dir: TreeNode, expiration: ExpireTime | undefined): void {
     this.#expiry.remove(dir);
-    const before = nodeDigest(dir);
+    const before = dir.digest;
     dir.expiration = expiration;
-    this.#digest = (this.#digest + nodeDigest(dir) - before) | 0;
+    dir.digest = nodeDigest(dir);
+    this.#digest = (this.#digest + dir.digest - before) | 0;
     if (expiration !== undefined) this.#expiry.push(dir);
   }
 

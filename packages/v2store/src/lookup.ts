@@ -44,14 +44,17 @@ export function findExpected(root: TreeNode, index: number, path: string, expect
 
 /** See V2Store.growthOf. */
 export function growthOf(root: TreeNode, path: string, value: string): number {
-  const names = cleanPath(path).split('/');
+  const clean = cleanPath(path);
   let node: TreeNode | undefined = root;
   let bytes = node.sizeBytes;
   let growth = 0;
-  for (let at = 1; at < names.length; at++) {
-    const name = names[at] as string;
+  // `split` would take longer than the rest of the walk.
+  for (let slash = 0; slash !== -1; ) {
+    const start = slash + 1;
+    slash = clean.indexOf('/', start);
+    const name = slash === -1 ? clean.slice(start) : clean.slice(start, slash);
     node = node?.children?.get(name);
-    bytes = nodeBytes(bytes, name, at === names.length - 1 ? value : '');
+    bytes = nodeBytes(bytes, name, slash === -1 ? value : '');
     growth += bytes - (node?.sizeBytes ?? 0);
   }
   return growth;

@@ -26,6 +26,8 @@ export class TreeNode {
   expiration: ExpireTime | undefined;
   /** Place in the expiry heap, -1 when it is not in it. Owned by expiry-heap.ts. */
   heapIndex = -1;
+  /** Its share of the store's digest, kept so that removing it need not read its value. Owned by inventory.ts. */
+  digest = 0;
   /** What this node costs, without its children. */
   readonly sizeBytes: number;
   readonly pathDigest: number | undefined;

@@ -16,7 +16,8 @@ export function dropRequest(request: HttpRequest): void {
 /**
  * Collects a body of at most `maxBytes`. A body that is refused is read and dropped, so that a response can be sent. A client
  * that sends it in tiny pieces is disconnected.
- * @param done called once, unless the client has gone: with the body, or without if it is too large or was evicted
+ * @param done called once, unless the client has gone: with the body, or without if it is too large or was evicted. If the
+ *   body has already arrived, the call is synchronous.
  * @param admits asked as the body grows; false makes it too large
  */
 export function readBody(
@@ -25,6 +26,11 @@ export function readBody(
   done: (body: Buffer | undefined, wasEvicted: boolean) => void,
   admits?: (totalBytes: number) => boolean,
 ): void {
+  const whole = request.takeBody?.();
+  if (whole !== undefined) {
+    done(whole.length <= maxBytes && admits?.(whole.length) !== false ? whole : undefined, false);
+    return;
+  }
   const body = new ByteCollector();
   let isRefused = false;
   let wasEvicted = false;

@@ -142,6 +142,8 @@ export interface HttpRequest {
   on(event: 'error', listener: (error: Error) => void): unknown;
   pause(): unknown;
   resume(): unknown;
+  /** Returns the body if it came in one piece and nobody reads it yet. No `data` or `end` event then follows. */
+  takeBody?(): Buffer | undefined;
   /** Closes an HTTP/1.1 connection. */
   destroy?(): unknown;
   /** Resets an HTTP/2 stream. */

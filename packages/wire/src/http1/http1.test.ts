@@ -7,6 +7,7 @@ import { connect as connectTls } from 'node:tls';
 import { seededRandom } from '@quorate/base';
 import { FakeClock, until } from '@quorate/base/testing';
 import { DEFAULT_LIMITS } from '../limits.ts';
+import { readBody } from '../read-body.ts';
 import { createServer, type WireServer } from '../server.ts';
 import { TEST_CERTIFICATE, TEST_KEY } from '../testing/test-certificate.ts';
 import type { HttpHandler } from '../types.ts';
@@ -51,6 +52,15 @@ const handler: HttpHandler = (request, response) => {
   }
   if (url.startsWith('/held')) {
     release = () => response.end();
+    return;
+  }
+  if (url.startsWith('/limited')) {
+    readBody(
+      request,
+      4,
+      (body) => response.end(body ?? 'refused'),
+      (bytes) => bytes !== 2,
+    );
     return;
   }
   if (url.startsWith('/large')) {
@@ -174,6 +184,24 @@ test('differential: rows of requests in random cuts, answered alike by both', as
     }
     assert.deepEqual(seen[0], seen[1], bytes.slice(0, 500));
     assert.equal(seen[0]?.length, methods.length);
+  }
+});
+
+test('readBody applies the same limits to a body that arrives with its head, and to one that follows', async () => {
+  for (const which of [0, 1]) {
+    const peer = open(which);
+    const put = (body: string): string =>
+      `PUT /limited HTTP/1.1\r\nHost: h\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+    const before = served;
+    peer.socket.write(['four', 'five!', 'no', '', 'late'].map(put).join('').slice(0, -1));
+    await until(() => served === before + 5);
+    peer.socket.write('eGET /limited HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n');
+    await peer.closed;
+    const bodies = ['four', 'refused', 'refused', '', 'late', ''];
+    assert.deepEqual(
+      responses(peer.text(), []),
+      bodies.map((body) => `200 ${body}`),
+    );
   }
 });
 

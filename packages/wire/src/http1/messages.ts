@@ -77,6 +77,13 @@ export class Http1Request extends EventEmitter implements HttpRequest {
     return this;
   }
 
+  takeBody(): Buffer | undefined {
+    if (!this.#complete || this.#chunks.length !== 1 || this.#flowing !== undefined) return undefined;
+    this.#ended = true;
+    this.#heldBytes = 0;
+    return this.#chunks.pop();
+  }
+
   destroy(): void {
     this.socket.destroy();
   }
@@ -179,9 +186,10 @@ export class Http1Response extends EventEmitter implements HttpResponse {
   setHeader(name: string, value: string | number | readonly string[]): this {
     if (this.headersSent) throw new Error(`header ${name} set after the headers were sent`);
     const header = responseHeader(name, value);
-    const at = this.#headers.findIndex((other) => other.lower === header.lower);
-    if (at === -1) this.#headers.push(header);
-    else this.#headers[at] = header;
+    const headers = this.#headers;
+    let at = 0;
+    while (at < headers.length && (headers[at] as Header).lower !== header.lower) at++;
+    headers[at] = header;
     return this;
   }
 

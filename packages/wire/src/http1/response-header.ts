@@ -30,6 +30,14 @@ const recent = new Map<string, Header>();
 export function responseHeader(name: string, value: Header['value']): Header {
   const known = recent.get(name);
   if (known !== undefined && known.value === value) return known;
+  const lines = typeof value === 'number' ? `${name}: ${value}\r\n` : checkedLines(name, value);
+  const header = { lower: known?.lower ?? lower(name), value, lines };
+  if (typeof value !== 'object' && (known !== undefined || recent.size < REMEMBERED_NAMES))
+    recent.set(name, header);
+  return header;
+}
+
+function checkedLines(name: string, value: string | readonly string[]): string {
   let lines = '';
   for (const text of typeof value === 'object' ? value : [String(value)]) {
     if (!isValidValue(text) || /[^\t\x20-\x7e\x80-\xff]/.test(text)) {
@@ -37,8 +45,5 @@ export function responseHeader(name: string, value: Header['value']): Header {
     }
     lines += `${name}: ${text}\r\n`;
   }
-  const header = { lower: lower(name), value, lines };
-  if (typeof value !== 'object' && (known !== undefined || recent.size < REMEMBERED_NAMES))
-    recent.set(name, header);
-  return header;
+  return lines;
 }
