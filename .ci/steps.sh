@@ -223,6 +223,7 @@ jetcd() {
 # Every client through every incident, beside Go etcd.
 incidents() {
   npm ci --prefix test/peers/node --no-audit --no-fund
+  use_archive_runtime
   PATH=$tools/conda/bin:$PATH npm run --silent conformance -- incidents
 }
 
