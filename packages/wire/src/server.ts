@@ -134,11 +134,12 @@ class Server implements WireServer {
   closeGracefully(timeoutMs: number): Promise<void> {
     this.#closeListeners();
     this.#sockets.close();
-    this.#connections.drain();
+    const idleTimer = this.#connections.drain();
     return new Promise((resolve) => {
       const timer = this.#context.clock.setTimer(timeoutMs, () => this.destroy());
       this.#onAllClosed = () => {
         timer.cancel();
+        idleTimer.cancel();
         this.#sweepTimer?.cancel();
         this.#nodeHttp.close();
         this.#onAllClosed = undefined;

@@ -1,7 +1,7 @@
 // A server's connections after protocol detection: HTTP/2, HTTP/1.1 on the fast path, and HTTP/1.1 through node:http.
 
 import type { Socket } from 'node:net';
-import type { Clock } from '@quorate/base';
+import type { Clock, Timer } from '@quorate/base';
 import { ConnectionError } from '../h2/frame.ts';
 import { Http1Connection, type Http1Owner } from '../http1/http1-connection.ts';
 import { IDLE_CLIENT_GRACE_MS, type WireLimits } from '../limits.ts';
@@ -86,18 +86,17 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
     if (first !== undefined) connection.receive(first);
   }
 
-  /** Closes each connection once its requests in flight have finished. */
-  drain(): void {
+  /** Closes each connection once its requests in flight have finished. @returns a timer to cancel when all are closed */
+  drain(): Timer {
     this.closing = true;
     const draining = [...this.#http2];
     for (const connection of draining) connection.drain();
-    // The listeners are closed, so any wait here lengthens the outage of every other client.
-    if (draining.length > 0)
-      this.clock.setTimer(IDLE_CLIENT_GRACE_MS, () => {
-        for (const connection of draining) connection.closeIfNotRead();
-      });
     this.#options.nodeHttp.drain();
     for (const connection of [...this.#http1]) connection.drain();
+    // The listeners are closed, so any wait here lengthens the outage of every other client.
+    return this.clock.setTimer(IDLE_CLIENT_GRACE_MS, () => {
+      for (const connection of draining) connection.closeIfNotRead();
+    });
   }
 
   sweep(nowMs: number): void {
