@@ -94,17 +94,17 @@ test('the end of a blocked write of the commit index is reported, so that the me
   assert.deepEqual([driver.isSyncing, reports], [false, 2]);
 });
 
-test('a commit index gets its own write only after it has waited in vain for a batch', () => {
+test('a commit index gets its own write only after it has waited in vain for a batch', async () => {
   const { wal, records, endSync } = slowWal();
   const { clock, receive, append } = follower(wal, {});
   for (const commit of [2, 3, 4]) {
     append();
     endSync();
     receive(MessageType.MsgHeartbeat, { commit });
-    clock.advance(COMMIT_SAVE_DELAY_MS / 2);
+    await clock.advance(COMMIT_SAVE_DELAY_MS / 2);
   }
   assert.deepEqual(records.splice(0), ['[2] commit 1', '[3] commit 2', '[4] commit 3']);
-  clock.advance(COMMIT_SAVE_DELAY_MS / 2);
+  await clock.advance(COMMIT_SAVE_DELAY_MS / 2);
   assert.deepEqual(records, ['[] commit 4']);
 });
 
