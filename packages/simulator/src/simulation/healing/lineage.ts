@@ -18,6 +18,8 @@ export class Lineage {
   readonly promised = new Set<bigint>();
   readonly states: StateChecker;
   readonly #elections: ElectionChecker;
+  /** The log that began with the last founding or recovery. */
+  #history: Lineage = this;
 
   constructor(report: Report, parent?: Lineage, inherited: readonly string[] = []) {
     this.parent = parent;
@@ -26,8 +28,16 @@ export class Lineage {
     this.#elections = new ElectionChecker(report);
   }
 
+  /** The log that continues this one after disks have lost entries. Nobody recovered it, so it belongs to the same history. */
+  rewound(report: Report, inherited: readonly string[]): Lineage {
+    const lineage = new Lineage(report, this, inherited);
+    lineage.#history = this.#history;
+    return lineage;
+  }
+
+  /** A recovery succeeds a whole history, including what was written after its backup. */
   continues(other: Lineage): boolean {
-    return other === this || this.parent?.continues(other) === true;
+    return other.#history === this.#history || this.parent?.continues(other) === true;
   }
 
   sending(message: Message): void {

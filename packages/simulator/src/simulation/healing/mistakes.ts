@@ -100,11 +100,7 @@ export class Mistakes {
     node.mount({ ...node.image(), disk });
     // The lost entries' v2 writes are gone, so the states differ from here on. The v3 keys must all be there.
     const earlier = this.#incidents.lineage;
-    this.#incidents.lineage = machine.lineage = new Lineage(
-      this.#world.report,
-      earlier,
-      earlier.acknowledged,
-    );
+    this.#incidents.lineage = machine.lineage = earlier.rewound(this.#world.report, earlier.acknowledged);
     machine.enable();
   }
 
@@ -134,7 +130,7 @@ export class Mistakes {
     const [world, incidents] = [this.#world, this.#incidents];
     const { intact, reverted, keys } = await this.#revertMajority(flags);
     const earlier = incidents.lineage;
-    incidents.lineage = new Lineage(world.report, earlier, keys);
+    incidents.lineage = earlier.rewound(world.report, keys);
     for (const machine of reverted) {
       machine.lineage = incidents.lineage;
       machine.enable();
