@@ -27,6 +27,7 @@ export * from './random.ts';
 export * from './redact.ts';
 export * from './scratch-directory.ts';
 export type { WriteFailure } from './sync-thread.ts';
+export * from './thread-parking.ts';
 export * from './unix-process.ts';
 export * from './unix-url.ts';
 export * from './version.ts';

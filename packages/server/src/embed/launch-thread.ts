@@ -1,6 +1,6 @@
 // Starts the server of an embedded member in a worker thread.
 import { Worker } from 'node:worker_threads';
-import { addAbortListener, FatalError, removeAbortListener, workerUrl } from '@quorate/base';
+import { addAbortListener, FatalError, parkAtExit, removeAbortListener, workerUrl } from '@quorate/base';
 import type { LaunchedServer, LaunchOptions } from './launch.ts';
 import { type ThreadData, type ThreadMessage, unpackError } from './thread-messages.ts';
 
@@ -19,6 +19,7 @@ export async function launchThread({
     name: 'member',
     execArgv: [],
   });
+  parkAtExit(worker);
   const requestStop = (): void => worker.postMessage('stop');
 
   let hasEnded = false;

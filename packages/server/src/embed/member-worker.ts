@@ -1,6 +1,7 @@
 // The thread of a member that was started with `thread: true`.
 import { inspect } from 'node:util';
 import { parentPort, workerData } from 'node:worker_threads';
+import { parkIfAsked } from '@quorate/base';
 import type { Logger } from '../contracts/logger.ts';
 import { launch } from './launch.ts';
 import { packError, type ThreadData, type ThreadMessage } from './thread-messages.ts';
@@ -42,6 +43,7 @@ async function serve(): Promise<void> {
   await server.stop();
 }
 
+parentPort?.on('message', parkIfAsked);
 serve().then(
   () => post({ kind: 'ended' }),
   (error: unknown) => post({ kind: 'ended', error: packError(error) }),

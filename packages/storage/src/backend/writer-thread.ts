@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { WORKER_CODE_RANGE_MB, workerUrl } from '@quorate/base';
+import { parkAtExit, WORKER_CODE_RANGE_MB, workerUrl } from '@quorate/base';
 import type { WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { closedText } from './types.ts';
 
@@ -54,6 +54,7 @@ export class WriterThread {
       resourceLimits,
     });
     this.worker.unref();
+    parkAtExit(this.worker);
     this.worker.on('message', (reply: WriterReply) => this.answered(reply));
     this.worker.on('error', onEnd);
     this.worker.on('exit', (code) => {
