@@ -3,6 +3,7 @@ import { constants } from 'node:os';
 import { DiskError, nodeDisk } from '@quorate/base';
 import {
   fullDiskBytes,
+  maxFreePagesFactor,
   minPinnedRemovalSpaceBytes,
   minRemovalSpaceBytes,
   pagesPerRemoval,
@@ -28,8 +29,19 @@ export function isDiskFull(error: unknown, directory: string): boolean {
   return code === ENOSPC || code === EDQUOT || (code === EIO && freeDiskBytes(directory) < fullDiskBytes);
 }
 
+interface FreeSpace {
+  readonly diskBytes: number;
+  /** Of the free pages within the store's file. */
+  readonly storeBytes: number;
+}
+
 /** The number of removals that may be uncommitted at one time. */
-export function removalsThatFit(freeBytes: number, pageBytes: number, longReaders: number): number {
-  if (freeBytes < (longReaders > 0 ? minPinnedRemovalSpaceBytes : minRemovalSpaceBytes)) return 0;
-  return Math.ceil((removalSpaceShare * freeBytes) / (pagesPerRemoval * pageBytes));
+export function removalsThatFit(
+  { diskBytes, storeBytes }: FreeSpace,
+  pageBytes: number,
+  longReaders: number,
+): number {
+  if (diskBytes < (longReaders > 0 ? minPinnedRemovalSpaceBytes : minRemovalSpaceBytes)) return 0;
+  const reusableBytes = longReaders > 0 ? 0 : Math.min(storeBytes, maxFreePagesFactor * diskBytes);
+  return Math.ceil((removalSpaceShare * (diskBytes + reusableBytes)) / (pagesPerRemoval * pageBytes));
 }

@@ -44,6 +44,8 @@ export const checksumChainBytes = 32 * 1024;
 export const maxChainedRecordBytes = checksumChainBytes / 4;
 /** The pages that uncommitted removals copy may take this share of the free disk space. Three commits pass before any is reused. */
 export const removalSpaceShare = 1 / 16;
+/** The store's free pages count too, up to this multiple of the disk space, so that three commits fit even without them. */
+export const maxFreePagesFactor = 3;
 /** A removal copies its leaf page, and perhaps a neighbour or a branch. */
 export const pagesPerRemoval = 2;
 /** With less free disk space nothing is removed, */

@@ -247,11 +247,9 @@ export class LmdbBackend implements Backend {
     const { current, inFlight } = this.layers;
     const longReaders =
       this.exchange.openSnapshots + this.runningHashes + (this.exchange.defragmenting === undefined ? 0 : 1);
-    let allowance = removalsThatFit(
-      freeDiskBytes(this.directory) - this.pendingBytes,
-      this.pageBytes,
-      longReaders,
-    );
+    const diskBytes = freeDiskBytes(this.directory) - this.pendingBytes;
+    const storeBytes = this.lastSize.bytes - this.lastSize.bytesInUse;
+    let allowance = removalsThatFit({ diskBytes, storeBytes }, this.pageBytes, longReaders);
     for (const batch of [current, ...inFlight]) allowance -= batch.removed.size;
     // Small steps would be too slow if each waited for the commit interval.
     if (allowance <= 0 && current.removed.size > 0) this.cut('due');
