@@ -11,7 +11,7 @@
 // Life of a snapshot from the leader: `stageSnapshot` (the old store goes on working) → the member writes the .snap file
 // and its log record → closes the store → `switchStore` → opens the new one. What a start finds is settled by
 // `recoverStore`: once the log names the snapshot, the store that was made of it counts, before that the old one.
-import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { FatalError, nodeDisk, renameDurably, renameDurablyAsync, systemClock } from '@quorate/base';
@@ -113,12 +113,16 @@ export function switchStore(storeDirectory: string, hooks: SwitchOptions = {}): 
   }
   renameDurably(nodeDisk, storeDirectory + READY, storeDirectory);
   hooks.step?.('switched');
-  if (hooks.keepOldAs !== undefined && existsSync(replaced)) {
-    rmSync(storeDirectory + hooks.keepOldAs, { recursive: true, force: true });
-    renameSync(replaced, storeDirectory + hooks.keepOldAs);
-  }
+  if (hooks.keepOldAs !== undefined) keepReplacedStore(storeDirectory, hooks.keepOldAs);
   rmSync(replaced, { recursive: true, force: true });
   hooks.step?.('removed-old');
+}
+
+/** Keeps the store that a switch has replaced, if there is one, under an unused suffix. */
+export function keepReplacedStore(storeDirectory: string, suffix: string): void {
+  const replaced = storeDirectory + REPLACED;
+  if (existsSync(storeDirectory) && existsSync(replaced))
+    renameDurably(nodeDisk, replaced, storeDirectory + suffix);
 }
 
 /** Where the store in a directory stands; undefined when there is none. */

@@ -1,6 +1,6 @@
 // Resyncs, with a crash after every step.
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { afterEach, beforeEach, test } from 'node:test';
 import { DiskError, FatalError, nodeDisk, seededRandom, systemClock } from '@quorate/base';
 import { RaftMessage, WalMetadata } from '@quorate/proto';
@@ -223,6 +223,19 @@ for (const step of ['fetched', 'verified', 'recorded', 'switched'] as const) {
     });
   }
 }
+
+test('the old store is kept after a crash between the switch and its last rename', async () => {
+  const paths = await makeMember(15);
+  const kept = paths.backendDir + CORRUPT_SUFFIX;
+  const step = (done: string): void => {
+    if (done !== 'switched') return;
+    renameSync(kept, `${paths.backendDir}.replaced`);
+    throw new FatalError('the process ends');
+  };
+  await assert.rejects(resyncIfOrdered(optionsFor(paths, { index: 30, step })), /the process ends/);
+  assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 30 })), true);
+  assert.equal((await describeStore(kept)).value, 'old');
+});
 
 test('the process ends at any write to the log: nothing is named as committed that the member does not have', async () => {
   let isDone = false;

@@ -18,6 +18,7 @@ import { buildStore } from '../../snapshot/build.ts';
 import {
   CORRUPT_SUFFIX,
   fetchedPath,
+  keepReplacedStore,
   stagedPath,
   stageStore,
   storedPosition,
@@ -66,6 +67,8 @@ export async function resyncIfOrdered(options: ResyncOptions): Promise<boolean> 
   options.attempts.count++;
   const { logger } = options;
   logger.warn('quarantined: resyncing the key-value store', { 'local-member-id': hex64(order.memberId) });
+  // An earlier attempt may have crashed just after its switch.
+  keepReplacedStore(paths.backendDir, unusedSuffix(options.disk, paths));
   const isNew = (await isRecorded(options, paths)) || (await fetchInRounds(options, paths, order));
   if (isNew) {
     const keepOldAs = unusedSuffix(options.disk, paths);
