@@ -67,6 +67,9 @@ export class Replica {
       reportOf: (id) => this.historyWatch.reportOf(id),
       readBarrier: (sink) => this.queues.requests.readBarrier(sink),
     });
+    // Between two polls, writes that the others admit could use up the reserve.
+    context.room.filled.add(() => this.historyWatch.announce());
+    this.historyWatch.peerDiskFilled.add(() => this.fitness.findFullVoters());
     this.leading = assembleLeadership(context, this.log, this.fitness);
     const { leadership, elections } = this.leading;
     this.queues = assembleRequests(context, this.log, leadership, this.fitness, {

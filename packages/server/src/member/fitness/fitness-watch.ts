@@ -80,23 +80,27 @@ export class FitnessWatch implements Fitness {
     return this.#othersAreQuorum((id) => this.#hasRoom(id));
   }
 
-  /** Whether so many disks are full that a write which adds data would use up the reserve of a member that the quorum needs. */
+  /** Whether a write that adds data would use up the reserve of a member that the quorum needs. */
   get isQuorumFull(): boolean {
-    return (
-      this.fullVoters.length > 0 && 2 * this.fullVoters.length >= this.#context.cluster.votingMembers().length
-    );
+    if (this.fullVoters.length === 0) return false;
+    const voters = this.#context.cluster.votingMembers();
+    return 2 * voters.filter(({ id }) => this.#hasRoom(id)).length <= voters.length;
   }
 
   onChange(listener: () => void): () => void {
     return this.#changed.add(listener);
   }
 
-  tick(nowMs: number): void {
-    const { contact, room, cluster } = this.#context;
-    contact.tick();
-    this.fullVoters = cluster
+  findFullVoters(): void {
+    this.fullVoters = this.#context.cluster
       .votingMembers()
       .flatMap(({ id }) => (this.#reportOf(id)?.isDiskFull === true ? [id] : []));
+  }
+
+  tick(nowMs: number): void {
+    const { contact, room } = this.#context;
+    contact.tick();
+    this.findFullVoters();
     if (!this.#log.driver.isSyncing) room.check(nowMs);
     this.#probePeers();
     this.#watchSync(nowMs);

@@ -351,6 +351,34 @@ test('a leader with a full disk hands over, and the others go on writing while i
   assert.deepEqual(await states(300, full.put()), ['ok']);
 });
 
+for (const third of ['full', 'down']) {
+  test(`puts are refused at once, and deletes still work, if one follower's disk fills and the other is ${third}`, async (t) => {
+    const reporting = new Trio();
+    reporting.capabilities.push('history');
+    const { trio, leader, follower, other } = await startTrio(t, { reservesSpace: true }, reporting);
+    const { put, send, states } = apiOf(leader, trio.clock);
+    if (third === 'full') trio.at(other).space = space(0.9);
+    else {
+      trio.cutOff.add(other.memberId);
+      trio.receivers.get(leader.memberId)?.peerGone?.(other.memberId);
+    }
+    await states(2500);
+    // Twice, at different moments between two polls.
+    for (let round = 0; round < 2; round++) {
+      trio.at(follower).space = space(0.9);
+      await states(10);
+      await states(20, put());
+      assert.deepEqual(await states(50, put(), send(KV.DeleteRange, { key })), [
+        errors.noSpace.message,
+        'ok',
+      ]);
+      trio.at(follower).space = space(8);
+      await states(2500);
+      assert.deepEqual(await states(50, put()), ['ok']);
+    }
+  });
+}
+
 async function startAlone(t: TestContext, disk: Interference = {}) {
   const clock = new TestClock();
   const place = new TestPlace({ clock, disk: interferingDisk(disk) });

@@ -16,6 +16,7 @@ import {
   REPORT_POLL_MS,
   REPORT_RETRY_MS,
 } from '../limits.ts';
+import { Listeners } from '../listeners.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { CommittedLog } from './committed-log.ts';
@@ -49,6 +50,8 @@ interface Peer {
 
 export class HistoryWatch {
   readonly committed: CommittedLog;
+  /** Notified when a peer has responded that its disk is full. */
+  readonly peerDiskFilled = new Listeners<[]>();
   readonly #guard: VoteGuard;
   readonly #held: HeldMessages;
   readonly #context: MemberContext;
@@ -164,6 +167,13 @@ export class HistoryWatch {
     }
     if (rejection === undefined) {
       if (peer !== undefined) this.#vet(peer, sender);
+      // A request may be older than the last response, so it only prompts a new one.
+      if (
+        sender.isDiskFull === true &&
+        peer?.response !== undefined &&
+        peer.response.report.isDiskFull !== true
+      )
+        this.#askSoon(sender.memberId, peer);
       return undefined;
     }
     // A request may be older than what this member knows: a founder can start while its first dial is under way. Only its
@@ -191,6 +201,11 @@ export class HistoryWatch {
   leaderKnown(): void {
     if (this.#context.history.current?.id !== undefined) return;
     for (const peer of this.#peers.values()) peer.dueMs = 0;
+  }
+
+  /** Sends this member's report ahead of the next poll. */
+  announce(): void {
+    for (const [id, peer] of this.#peers) if (peer.response !== undefined) this.#askSoon(id, peer);
   }
 
   tick(nowMs: number): void {
@@ -237,6 +252,11 @@ export class HistoryWatch {
     return peer;
   }
 
+  #askSoon(id: bigint, peer: Peer): void {
+    if (peer.isAsking) peer.dueMs = 0;
+    else if (this.#context.lifecycle.isRunning) this.#ask(id, peer, this.#context.clock.nowMs());
+  }
+
   #ask(id: bigint, peer: Peer, nowMs: number): void {
     const { transport, lifecycle, cluster, digests } = this.#context;
     if (transport?.askReport === undefined) return;
@@ -275,6 +295,7 @@ export class HistoryWatch {
     peer.response = { report, rejection, askedMs: peer.askedMs };
     peer.isForeign = rejection !== undefined || report.rejection === 'forked';
     if (rejection !== undefined) this.#warn(own, report, rejection);
+    if (report.isDiskFull === true) this.peerDiskFilled.notify();
     if (!peer.isForeign && report.memberId === id) {
       this.#learnFrom(own, report);
       this.#learnTerms(own, asked, report);

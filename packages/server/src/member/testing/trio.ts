@@ -86,6 +86,8 @@ export class Trio {
     const askReport: PeerTransport['askReport'] = (id, _timeoutMs, done) =>
       void setImmediate(() => {
         const isCut = this.cutOff.has(from) || this.cutOff.has(id);
+        const sender = this.receivers.get(from)?.report();
+        if (!isCut && sender !== undefined) this.receivers.get(id)?.admit(sender);
         done(isCut ? undefined : this.receivers.get(id)?.report?.());
       });
     return {
