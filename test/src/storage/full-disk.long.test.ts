@@ -192,6 +192,16 @@ test('a defragmentation needs room only for the merged pages', { skip }, async (
   await subject.check();
 });
 
+test('a defragmentation that does not fit waits for a running compaction', { skip }, async (t) => {
+  const subject = await startOnDisk(t, 96, ['--compaction-batch-limit=100']);
+  for (let txn = 0; txn < 48; txn++) assert.ok(await subject.put(128 * txn, 1500));
+  for (const group of [0, 1, 2, 3]) assert.ok(await subject.delete(group));
+  subject.leaveFree(12 * MIB);
+  await subject.compact(false);
+  assert.ok(await subject.defragment());
+  await subject.check();
+});
+
 test('a commit that finds the disk full waits for space', { skip }, async (t) => {
   const subject = await startOnDisk(t, 64, ['--backend-batch-interval=1h']);
   for (let txn = 0; txn < 40; txn++) assert.ok(await subject.put(128 * txn, 1500));

@@ -36,6 +36,7 @@ import { BUSY_STORE_BYTES } from './limits.ts';
 import { Listeners } from './listeners.ts';
 import type { MemberParts } from './member-parts.ts';
 import { Replica } from './replica.ts';
+import { defragment } from './upkeep/defragment.ts';
 
 export class Member implements MemberApi {
   readonly name: string;
@@ -261,7 +262,7 @@ export class Member implements MemberApi {
 
   async defragment(): Promise<void> {
     this.#parts.logger.info('defragmenting the store');
-    await this.backend.defragment();
+    await defragment(this.#replica.context);
     this.#parts.logger.info('finished defragment');
   }
 

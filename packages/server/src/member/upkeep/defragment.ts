@@ -1,0 +1,29 @@
+// `compact --physical` waits for one member only, so a defragmentation often reaches another one that is still compacting.
+import type { MemberContext } from '../member-parts.ts';
+
+/** A compaction that removes nothing for this long may be waiting for disk space itself. */
+const STALLED_AFTER_MS = 3000;
+const POLL_MS = 100;
+
+type Parts = Pick<MemberContext, 'backend' | 'kv' | 'clock' | 'lifecycle'>;
+
+async function compactionEnds({ kv, clock, lifecycle }: Parts): Promise<boolean> {
+  let stalledMs = 0;
+  while (kv.compacting && lifecycle.isRunning && stalledMs < STALLED_AFTER_MS) {
+    const removed = kv.counters.compactedRevisions;
+    await new Promise<void>((resolve) => clock.setTimer(POLL_MS, resolve));
+    stalledMs = kv.counters.compactedRevisions === removed ? stalledMs + POLL_MS : 0;
+  }
+  return !kv.compacting;
+}
+
+/** If it fails during a compaction, it is repeated afterwards, when the copy needs less space. */
+export async function defragment(parts: Parts): Promise<void> {
+  const wasCompacting = parts.kv.compacting;
+  try {
+    await parts.backend.defragment();
+  } catch (error) {
+    if (!wasCompacting || !(await compactionEnds(parts)) || !parts.lifecycle.isRunning) throw error;
+    await parts.backend.defragment();
+  }
+}
