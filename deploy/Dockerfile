@@ -1,4 +1,4 @@
-# From the root of a checkout: docker build -f deploy/Dockerfile -t quorate:0.4.0 .
+# From the root of a checkout: docker build -f deploy/Dockerfile -t quorate:0.5.0 .
 # With --build-context archives=FOLDER, it takes the release archive from that folder instead of building it.
 ARG BASE=debian:bookworm-slim
 
@@ -11,7 +11,7 @@ FROM scratch AS archives
 COPY --from=build /usr/src/quorate/release/ /
 
 FROM $BASE AS unpack
-COPY --from=archives /quorate-v0.4.0-linux-*.tar.gz /archives/
+COPY --from=archives /quorate-v0.5.0-linux-*.tar.gz /archives/
 # /usr/local/bin is where etcd's image has the commands. The links are hard links, so that either path can be copied out.
 RUN mkdir -p /image/opt/quorate /image/usr/local/bin && cd /image/opt/quorate \
   && tar -xzf /archives/*-"$(dpkg --print-architecture)".tar.gz --strip-components=1 \
