@@ -41,7 +41,6 @@ With these, or with a workload's name in place of a section, results are printed
                             ${Object.keys(incidents).join(', ')}
   BENCH_INCIDENT_LOAD       Path of bench/loadgen/incident built with another Go client
   BENCH_QUORATE             Path of another Quorate's bin/etcd
-  BENCH_STEADY_ONLY         If set, kube-nodes does not search for the highest rate
   BENCH_NODE                Path of a Node.js for the members, in place of the release archives'
   BENCH_NODE_FLAGS          Node.js flags for the members, such as --cpu-prof
   BENCH_STALLS              A file to which the members append each stall of 10 ms, with its cause`;
@@ -71,7 +70,6 @@ const isExperiment =
     'BENCH_INCIDENT_SECONDS',
     'BENCH_INCIDENT_LOAD',
     'BENCH_QUORATE',
-    'BENCH_STEADY_ONLY',
     'BENCH_NODE',
     'BENCH_NODE_FLAGS',
     'BENCH_STALLS',

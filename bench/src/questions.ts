@@ -46,9 +46,9 @@ the requests of the row in flight on 8 connections. Both use the leader unless t
     title: 'The load of a large Kubernetes cluster',
     text: `Will it carry Kubernetes? A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes: updates of node leases and of
 pods of 1 to 8 KiB, events with a TTL, paged lists, watches and compactions. The watch delay runs from sending a write until its event arrives.
-The memory is one sample at the end of the run. On this machine, 50000 nodes overload Go etcd.`,
+Private memory is the median of four samples a second. On this machine, 50000 nodes overload Go etcd.`,
     render: workloadTable,
-    figures: [['kube-nodes', /: (CPU per request|p99\.9|watch delay p99|RSS without mapped files)$/]],
+    figures: [['kube-nodes', /: (CPU per request|p99\.9|watch delay p99|(peak )?private memory)$/]],
   },
   {
     title: 'CPU',

@@ -26,7 +26,11 @@ const SPEED_ROWS: readonly (readonly [string, string, RegExp])[] = [
 
 const COST_ROWS: typeof SPEED_ROWS = [
   ['CPU time while kube-apiserver writes without a pause', 'kubernetes', /^kube-apiserver: CPU$/],
-  ['Private memory under the load of 5000 Kubernetes nodes', 'kube-nodes', /^5000 nodes, 1 .*: RSS without/],
+  [
+    'Private memory under the load of 5000 Kubernetes nodes',
+    'kube-nodes',
+    /^5000 nodes, 1 .*: private memory/,
+  ],
   ['Size of the database, with 4 KiB values', 'large-store', /^2\.0 GB: database$/],
 ];
 

@@ -1,6 +1,7 @@
 // What kube-apiserver sends for a cluster of a given size, at a fixed rate. The requests are in bench/loadgen/kube.go.
-import { type KubeLoad, kubeLoad } from '../go-load.ts';
+import { kubeLoad } from '../go-load.ts';
 import type { RunningServer } from '../servers.ts';
+import { median } from '../statistics.ts';
 import type { ClusterWorkload, Figure, Workload } from '../workload.ts';
 
 /** A node renews its lease every 10 s, and renewals are four fifths of the requests. */
@@ -8,31 +9,13 @@ const REQUESTS_PER_NODE_AND_SECOND = 1 / 8;
 /** A p99.9 needs many more requests than a throughput does, and a run should include several compactions. */
 const STEADY_LENGTH_FACTOR = 10;
 const WARM_UP_SHARE = 0.5;
-const MAX_P99_MS = 100;
-/** The search for the highest rate climbs by this factor, and then halves the last step until it is under 10 %. */
-const RATE_STEP = 2;
-const BISECTIONS = 3;
-const FIRST_RATE = 500;
+/** Memory rises and falls with each garbage collection, so one sample says little. */
+const MEMORY_SAMPLE_MS = 250;
 
 const WHAT =
   'mutual TLS, and a lease of 512 B and a pod of 1 to 8 KiB for each node. Of the requests, 80 % are compare-and-swap ' +
   'updates of leases, 12 % of pods, and 8 % create events with a TTL of 10 s; one in 2000 lists a page of 500 pods. Three ' +
   'prefix watches have prev_kv, a compaction runs every 5 s, and at most 600 requests are in flight. CPU is the sum over the members, and RSS their mean';
-
-/** Each rate gets a second try, so that one stall does not end the search. */
-async function highestRate(load: KubeLoad, seconds: number): Promise<number> {
-  const meetsLimit = async (rate: number): Promise<boolean> =>
-    (await load.run(rate, seconds)).p99Ms < MAX_P99_MS;
-  const holds = async (rate: number): Promise<boolean> => (await meetsLimit(rate)) || meetsLimit(rate);
-  if (!(await holds(FIRST_RATE))) return 0;
-  let rate = FIRST_RATE;
-  while (await holds(rate * RATE_STEP)) rate *= RATE_STEP;
-  for (let bisection = 1; bisection <= BISECTIONS; bisection++) {
-    const between = rate * RATE_STEP ** (1 / 2 ** bisection);
-    if (await holds(between)) rate = between;
-  }
-  return rate;
-}
 
 async function measure(members: readonly RunningServer[], nodes: number, seconds: number): Promise<Figure[]> {
   const meanRss = (field: 'VmHWM' | 'RssAnon'): number =>
@@ -40,19 +23,22 @@ async function measure(members: readonly RunningServer[], nodes: number, seconds
   const rate = nodes * REQUESTS_PER_NODE_AND_SECOND;
   const steadySeconds = seconds * STEADY_LENGTH_FACTOR;
   const load = await kubeLoad({ members }, nodes);
+  const privateMb: number[] = [];
+  let sampling: NodeJS.Timeout | undefined;
   try {
     await load.run(rate, steadySeconds * WARM_UP_SHARE);
+    sampling = setInterval(() => privateMb.push(meanRss('RssAnon')), MEMORY_SAMPLE_MS);
     const { serverCpuUs, p999Ms, watchP99Ms } = await load.run(rate, steadySeconds);
-    const figures: Figure[] = [
+    return [
       { name: 'CPU per request', unit: 'µs', value: serverCpuUs },
       { name: 'p99.9', unit: 'ms', value: p999Ms },
       { name: 'watch delay p99', unit: 'ms', value: watchP99Ms },
       { name: 'peak RSS', unit: 'MiB', value: meanRss('VmHWM') },
-      { name: 'RSS without mapped files', unit: 'MiB', value: meanRss('RssAnon') },
+      { name: 'private memory', unit: 'MiB', value: median(privateMb) },
+      { name: 'peak private memory', unit: 'MiB', value: Math.max(...privateMb) },
     ];
-    if ('BENCH_STEADY_ONLY' in process.env) return figures;
-    return [...figures, { name: 'highest rate', unit: '/s', value: await highestRate(load, seconds) }];
   } finally {
+    clearInterval(sampling);
     await load.stop();
   }
 }
