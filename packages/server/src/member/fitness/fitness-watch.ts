@@ -80,11 +80,11 @@ export class FitnessWatch implements Fitness {
     return this.#othersAreQuorum((id) => this.#hasRoom(id));
   }
 
-  /** Whether a write that adds data would use up the reserve of a member that the quorum needs. */
+  /** Whether so many disks are full that a write which adds data would use up the reserve of a member that the quorum needs. */
   get isQuorumFull(): boolean {
-    if (this.fullVoters.length === 0) return false;
-    const voters = this.#context.cluster.votingMembers();
-    return 2 * voters.filter(({ id }) => this.#hasRoom(id)).length <= voters.length;
+    return (
+      this.fullVoters.length > 0 && 2 * this.fullVoters.length >= this.#context.cluster.votingMembers().length
+    );
   }
 
   onChange(listener: () => void): () => void {

@@ -351,33 +351,36 @@ test('a leader with a full disk hands over, and the others go on writing while i
   assert.deepEqual(await states(300, full.put()), ['ok']);
 });
 
-for (const third of ['full', 'down']) {
-  test(`puts are refused at once, and deletes still work, if one follower's disk fills and the other is ${third}`, async (t) => {
-    const reporting = new Trio();
-    reporting.capabilities.push('history');
-    const { trio, leader, follower, other } = await startTrio(t, { reservesSpace: true }, reporting);
-    const { put, send, states } = apiOf(leader, trio.clock);
-    if (third === 'full') trio.at(other).space = space(0.9);
-    else {
-      trio.cutOff.add(other.memberId);
-      trio.receivers.get(leader.memberId)?.peerGone?.(other.memberId);
-    }
-    await states(2500);
-    // Twice, at different moments between two polls.
-    for (let round = 0; round < 2; round++) {
-      trio.at(follower).space = space(0.9);
-      await states(10);
-      await states(20, put());
-      assert.deepEqual(await states(50, put(), send(KV.DeleteRange, { key })), [
-        errors.noSpace.message,
-        'ok',
-      ]);
-      trio.at(follower).space = space(8);
-      await states(2500);
-      assert.deepEqual(await states(50, put()), ['ok']);
-    }
-  });
+async function startWithFullFollower(t: TestContext) {
+  const reporting = new Trio();
+  reporting.capabilities.push('history');
+  const { trio, leader, follower, other } = await startTrio(t, { reservesSpace: true }, reporting);
+  trio.at(other).space = space(0.9);
+  await trio.clock.advance(2500);
+  return { trio, leader, follower, ...apiOf(leader, trio.clock) };
 }
+
+test("puts are refused at once, and deletes still work, when the second follower's disk fills", async (t) => {
+  const { trio, follower, put, send, states } = await startWithFullFollower(t);
+  // Twice, at different moments between two polls.
+  for (let round = 0; round < 2; round++) {
+    trio.at(follower).space = space(0.9);
+    await states(10);
+    await states(20, put());
+    assert.deepEqual(await states(50, put(), send(KV.DeleteRange, { key })), [errors.noSpace.message, 'ok']);
+    trio.at(follower).space = space(8);
+    await states(2500);
+    assert.deepEqual(await states(50, put()), ['ok']);
+  }
+});
+
+test("puts use a full follower's reserve while the other follower is down", async (t) => {
+  const { trio, leader, follower, put, states } = await startWithFullFollower(t);
+  trio.cutOff.add(follower.memberId);
+  await states(100);
+  trio.receivers.get(leader.memberId)?.peerGone(follower.memberId);
+  assert.deepEqual(await states(50, put()), ['ok']);
+});
 
 async function startAlone(t: TestContext, disk: Interference = {}) {
   const clock = new TestClock();
