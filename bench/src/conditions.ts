@@ -34,3 +34,18 @@ export function conditions(
     machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()}), ${memory}, Node.js ${nodeVersionOf(node)}`,
   };
 }
+
+/** Ticks of all cores since boot: user, nice, system, idle, I/O wait, interrupts, soft interrupts and steal. */
+function cpuTicks(): number[] {
+  return readFileSync('/proc/stat', 'utf8').split(/\s+/).slice(1, 9).map(Number);
+}
+
+/** @returns a function that gives the percentage of CPU time that a hypervisor has withheld from this machine since this call */
+export function measureSteal(readTicks: () => number[] = cpuTicks): () => number {
+  const before = readTicks();
+  return () => {
+    const ticks = readTicks().map((now, kind) => now - (before[kind] ?? 0));
+    const total = ticks.reduce((sum, count) => sum + count);
+    return total === 0 ? 0 : Math.round((100 * (ticks.at(-1) ?? 0)) / total);
+  };
+}

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { conditions } from './conditions.ts';
+import { conditions, measureSteal } from './conditions.ts';
 import { incidents } from './incidents.ts';
 import { renderPage } from './page.ts';
 import { type Contender, goVersionOf, memberNode, programOf, root } from './programs.ts';
@@ -183,13 +183,17 @@ async function runSection(section: Section): Promise<void> {
       `${id}: measuring without saving, because this code has stored rounds from another machine or other settings`,
     );
   let series = stored?.series ?? [];
+  const stealPercent = [...(stored?.stealPercent ?? [])];
   for (let round = 0; round < rounds; round++) {
+    const steal = measureSteal();
     series = joinSeries([...series, ...(await measureRound(section, sides, roundsOf(stored) + round))]);
+    stealPercent.push(steal());
     if (stored === undefined) continue;
-    saveResult(id, { ...stored, series });
+    saveResult(id, { ...stored, stealPercent, series });
     writePage();
   }
   console.log(`\n${id}\n${figureTable(series, opponent?.label)}\n`);
+  console.log(`Steal time in each round (%): ${stealPercent.join(', ')}\n`);
 }
 
 function showStored(): void {

@@ -36,15 +36,20 @@ function answer({ title, text, render, figures }: Question, results: Results): s
   return series.length === 0 ? [] : [`## ${title}`, text, render(series)];
 }
 
+function sectionLabel([id, result]: Measured): string {
+  const { stealPercent = [] } = result;
+  const highest = Math.max(0, ...stealPercent);
+  return `\`${id}\` (${roundsOf(result)}${highest > 0 ? `, up to ${highest} % steal time` : ''})`;
+}
+
 /** States each machine once, and under it each set of versions once. */
 function conditions(measured: readonly Measured[]): string[] {
   const distinct = (values: string[]): string[] => [...new Set(values)];
   const run = ([, { date, software }]: Measured): string => `${date}, ${software}`;
-  const name = ([id, result]: Measured): string => `\`${id}\` (${roundsOf(result)})`;
   return distinct(measured.map(([, { machine }]) => machine)).map((machine) => {
     const here = measured.filter(([, result]) => result.machine === machine);
     const items = distinct(here.map(run)).map((label) => {
-      const ids = here.filter((one) => run(one) === label).map(name);
+      const ids = here.filter((one) => run(one) === label).map(sectionLabel);
       return `- ${label}: ${ids.join(', ')}`;
     });
     return `Measured on ${machine}:\n\n${items.join('\n')}`;

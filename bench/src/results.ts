@@ -24,6 +24,8 @@ export interface SectionResult {
   readonly command: string;
   /** Descriptions of the workloads as they were run. */
   readonly workloads: readonly string[];
+  /** For each round, the share of CPU time that the hypervisor withheld. The oldest results have none. */
+  readonly stealPercent?: readonly number[];
   readonly series: readonly Series[];
 }
 
@@ -60,7 +62,12 @@ export function pool(stored: SectionResult | undefined, run: SectionResult): Sec
   const isComparable =
     (['software', 'machine', 'command'] as const).every((key) => stored[key] === run[key]) &&
     stored.workloads.every((workload) => run.workloads.includes(workload));
-  return isComparable ? { ...run, series: joinSeries([...stored.series, ...run.series]) } : undefined;
+  if (!isComparable) return undefined;
+  return {
+    ...run,
+    stealPercent: [...(stored.stealPercent ?? []), ...(run.stealPercent ?? [])],
+    series: joinSeries([...stored.series, ...run.series]),
+  };
 }
 
 /** Replaces one section and keeps the others. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { measureSteal } from '../../../bench/dist/conditions.js';
 import { renderPage } from '../../../bench/dist/page.js';
 import { renderReadme } from '../../../bench/dist/readme.js';
 import { pool, readResults, type SectionResult, type Series } from '../../../bench/dist/results.js';
@@ -80,4 +81,15 @@ test('rounds of the same code are pooled, and only those of other code replace t
   assert.deepEqual(pool(stored, { ...next, code: 'b' })?.series, next.series);
   for (const other of [{ machine: 'b' }, { software: 'b' }, { command: 'b' }, { workloads: ['larger puts'] }])
     assert.equal(pool(stored, { ...next, ...other }), undefined);
+});
+
+test('the page reports the highest steal time of the pooled rounds', () => {
+  let ticks = [500, 0, 100, 9000, 0, 0, 0, 70];
+  const steal = measureSteal(() => ticks);
+  assert.equal(steal(), 0);
+  ticks = [600, 0, 120, 9030, 0, 0, 0, 120];
+  const stored = { ...run(rate([1], [1])), stealPercent: [steal()] };
+  const pooled = pool(stored, { ...stored, stealPercent: [3] });
+  assert.ok(pooled);
+  assert.match(renderPage({ 'cold-start': pooled }), /`cold-start` \(2, up to 25 % steal time\)/);
 });
