@@ -16,8 +16,9 @@ In a round, the two systems run a workload one after the other, each on new memb
 A run has five rounds by default, and adds them to the rounds of the same product code in \`bench/results.json\`. Clients wait for each response,
 except at a steady rate, where a request is timed from its scheduled start.
 
-The rows with one client vary most. On this virtual machine, even the load generator's own CPU time for a request varies by half or more between
-rounds, in step with that of either system. Read the ranges of those rows, not their medians.
+The rows with one client vary most, so read their ranges and not their medians. Each of their requests wakes several sleeping threads in turn, and a
+virtual machine's idle core must first be scheduled by its host. A busy host has cut such a rate to a quarter, and it can be busy during one system's
+turn only. Each round therefore records the steal time, which is the share of CPU time that the host withheld.
 
 | Command, on Linux | Effect |
 |---|---|
@@ -25,7 +26,7 @@ rounds, in step with that of either system. Read the ranges of those rows, not t
 | \`npm run bench -- SECTION... --against PATH\` | Compares with another Quorate's \`bin/etcd\`, and saves nothing. |
 | \`npm run bench -- --show\` | Prints every stored figure, including those of proxies, authentication and Node.js 20. |
 
-The lists below give each section's number of rounds in parentheses.`;
+The lists below give each section's number of rounds in parentheses. Compare absolute figures only within a section, because the machines differ.`;
 
 type Measured = readonly [id: string, SectionResult];
 
