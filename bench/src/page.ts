@@ -16,9 +16,9 @@ In a round, the two systems run a workload one after the other, each on new memb
 A run has five rounds by default, and adds them to the rounds of the same product code in \`bench/results.json\`. Clients wait for each response,
 except at a steady rate, where a request is timed from its scheduled start.
 
-The rows with one client vary most, so read their ranges and not their medians. Each of their requests wakes several sleeping threads in turn, and a
-virtual machine's idle core must first be scheduled by its host. A busy host has cut such a rate to a quarter, and it can be busy during one system's
-turn only. Each round therefore records the steal time, which is the share of CPU time that the host withheld.
+The rows with one client vary most, because a virtual machine's speed can change between the two turns of a round. The load generator's own CPU time
+for a request then changes by a third or more, in step with that of the members, which is enough to reverse these rows. A busy host also wakes idle
+cores late, which has cut one client's rate to a quarter. Each round records that as steal time: the share of CPU time that the host withheld.
 
 | Command, on Linux | Effect |
 |---|---|
