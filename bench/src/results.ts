@@ -1,4 +1,5 @@
 // bench/results.json: every round of each section, for the product code that it last measured.
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './programs.ts';
@@ -70,14 +71,10 @@ export function pool(stored: SectionResult | undefined, run: SectionResult): Sec
   };
 }
 
-/** Replaces one section and keeps the others. */
+/** Replaces one section and keeps the others, in the format that `npm run check` requires. */
 export function saveResult(id: string, result: SectionResult): void {
-  const json = JSON.stringify({ ...readResults(), [id]: result }, undefined, 2);
-  const compact = json.replace(
-    /\[\n([-\d\s.,]+)\]/g,
-    (_, numbers: string) => `[${numbers.trim().replace(/\s+/g, ' ')}]`,
-  );
-  writeFileSync(FILE, `${compact}\n`);
+  writeFileSync(FILE, JSON.stringify({ ...readResults(), [id]: result }, undefined, 2));
+  execFileSync(join(root, 'node_modules', '.bin', 'biome'), ['format', '--write', FILE], { cwd: root });
 }
 
 /** The figures of a section whose `row: name` matches. */
