@@ -31,7 +31,8 @@ connections × clients, and "first" means new members. A slow disk delays every 
     title: 'Incidents',
     text: `What do clients notice when a member is sick? Nine Go clients with all three endpoints and default settings send 100 requests a second,
 half puts and half linearizable gets, with a 5 s deadline. Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is
-aborted if a read is stale, or a put is lost or applied twice. [Availability](../AVAILABILITY.md) describes what the members do.`,
+aborted if a read is stale, or a put is lost or applied twice. A frozen process costs the leases whose keepalive streams happen to use it.
+[Availability](../AVAILABILITY.md) describes what the members do.`,
     render: workloadTable,
     figures: [['incidents', /: (failed|p99|longest watch silence|leases lost)$/]],
   },
