@@ -25,7 +25,7 @@ Those marked * run only when named. New rounds are added to the stored rounds of
   --show                    Print every stored figure of the sections without measuring
   --render                  Regenerate docs/reference/BENCHMARKS.md and the README's tables without measuring
   BENCH_GIGABYTES           Store size of huge-store (20), which needs 2.5 times that on disk, and of archive (2)
-  BENCH_MILLIONS            Store sizes of scale (1,2,5,10)
+  BENCH_MILLIONS            Store sizes of scale, separated by commas (5)
   BENCH_PORT                First port (27100)
   QUORATE_NEWER_GO_ETCD     Path of Go etcd (built from test/peers/go)
   GO_ETCD                   Path of a Go etcd with the v2 API (/usr/bin/etcd)

@@ -1,10 +1,10 @@
-// How memory, disk and restart grow with the number of keys. Not part of the default run: ten million keys take minutes.
+// How memory, disk and restart grow with the number of keys. Not part of the default run: five million keys take minutes.
 import { PutRequest, RequestOp, StatusResponse, TxnRequest } from '@quorate/proto';
 import { openChannels } from '../load.ts';
 import type { RunningServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
 
-const MILLIONS = (process.env['BENCH_MILLIONS'] ?? '1,2,5,10').split(',').map(Number);
+const MILLIONS = (process.env['BENCH_MILLIONS'] ?? '5').split(',').map(Number);
 const VALUE = Buffer.alloc(32, 'v');
 const MILLION = 1_000_000;
 const PUTS_PER_TXN = 100;
