@@ -1,6 +1,6 @@
 // `npm run bench`: measures Quorate and Go etcd in alternation.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { conditions, measureSteal } from './conditions.ts';
@@ -8,7 +8,15 @@ import { incidents } from './incidents.ts';
 import { renderPage } from './page.ts';
 import { type Contender, goVersionOf, memberNode, programOf, root } from './programs.ts';
 import { renderReadme } from './readme.ts';
-import { joinSeries, pool, readResults, roundsOf, type Series, saveResult } from './results.ts';
+import {
+  joinSeries,
+  pool,
+  readResults,
+  roundsOf,
+  type SectionResult,
+  type Series,
+  saveResult,
+} from './results.ts';
 import { type Section, sections } from './sections.ts';
 import { startCluster, startServer } from './servers.ts';
 import { figureTable, MIN_ROUNDS } from './tables.ts';
@@ -45,19 +53,27 @@ With these, or with a workload's name in place of a section, results are printed
   BENCH_NODE_FLAGS          Node.js flags for the members, such as --cpu-prof
   BENCH_STALLS              A file to which the members append each stall of 10 ms, with its cause`;
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    seconds: { type: 'string', default: '2' },
-    rounds: { type: 'string', default: String(MIN_ROUNDS) },
-    against: { type: 'string' },
-    show: { type: 'boolean', default: false },
-    only: { type: 'string' },
-    'no-write': { type: 'boolean', default: false },
-    help: { type: 'boolean', default: false },
-    render: { type: 'boolean', default: false },
-  },
-});
+function parseCommandLine() {
+  try {
+    return parseArgs({
+      allowPositionals: true,
+      options: {
+        seconds: { type: 'string', default: '2' },
+        rounds: { type: 'string', default: String(MIN_ROUNDS) },
+        against: { type: 'string' },
+        show: { type: 'boolean', default: false },
+        only: { type: 'string' },
+        'no-write': { type: 'boolean', default: false },
+        help: { type: 'boolean', default: false },
+        render: { type: 'boolean', default: false },
+      },
+    });
+  } catch (error) {
+    return usageError((error as Error).message);
+  }
+}
+
+const { values, positionals } = parseCommandLine();
 const seconds = Number(values.seconds);
 const rounds = Number(values.rounds);
 const isExperiment =
@@ -124,6 +140,9 @@ function opponentOf({ id, baseline }: Section): (Side & { readonly goVersion?: s
   const goVersion = goVersionOf(baseline);
   if (goVersion !== undefined)
     return { ...own, label: 'Go etcd', column: 'go', contender: baseline, goVersion };
+  const variable = baseline === 'go-etcd' ? 'QUORATE_NEWER_GO_ETCD' : 'GO_ETCD';
+  if (variable in process.env)
+    usageError(`${variable} is not the path of a Go etcd: ${process.env[variable]}`);
   console.error(`${id}: Go etcd is not installed; measuring Quorate without saving`);
   return undefined;
 }
@@ -154,14 +173,20 @@ function writePage(): void {
   writeFileSync(readme, renderReadme(readFileSync(readme, 'utf8'), results));
 }
 
+/** A section that was asked for by name must not be missing from a successful run. */
+function skipSection(id: string, reason: string): void {
+  console.error(`${id}: skipped, because ${reason}`);
+  if (positionals.length > 0) process.exitCode = 1;
+}
+
 async function runSection(section: Section): Promise<void> {
   const { id, baseline, needs, workloads } = section;
   if (needs !== undefined && spawnSync(needs, ['--help']).error !== undefined) {
-    console.error(`${id}: skipped, because ${needs} is not on the PATH`);
+    skipSection(id, `${needs} is not on the PATH`);
     return;
   }
   if (section.nodeMajor !== undefined && section.nodeMajor !== Number.parseInt(process.versions.node, 10)) {
-    console.error(`${id}: skipped, because this is not Node.js ${section.nodeMajor}`);
+    skipSection(id, `this is not Node.js ${section.nodeMajor}`);
     return;
   }
   const opponent = opponentOf(section);
@@ -182,18 +207,22 @@ async function runSection(section: Section): Promise<void> {
     console.error(
       `${id}: measuring without saving, because this code has stored rounds from another machine or other settings`,
     );
-  let series = stored?.series ?? [];
-  const stealPercent = [...(stored?.stealPercent ?? [])];
+  let series: Series[] = [];
+  const stealPercent: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const steal = measureSteal();
     series = joinSeries([...series, ...(await measureRound(section, sides, roundsOf(stored) + round))]);
     stealPercent.push(steal());
     if (stored === undefined) continue;
-    saveResult(id, { ...stored, stealPercent, series });
+    saveResult(id, pool(stored, { ...stored, stealPercent, series }) as SectionResult);
     writePage();
   }
   console.log(`\n${id}\n${figureTable(series, opponent?.label)}\n`);
   console.log(`Steal time in each round (%): ${stealPercent.join(', ')}\n`);
+  if (stored !== undefined)
+    console.log(
+      `Saved with ${roundsOf(stored)} earlier rounds. To see them all: npm run bench -- ${id} --show\n`,
+    );
 }
 
 function showStored(): void {
@@ -204,10 +233,13 @@ function showStored(): void {
 if (!(seconds > 0 && Number.isInteger(rounds) && rounds > 0))
   usageError('--seconds must be a positive number and --rounds a positive integer');
 if (![undefined, 'quorate', 'go-etcd'].includes(values.only)) usageError('--only must be quorate or go-etcd');
-if (values.against !== undefined && (!existsSync(values.against) || values.only !== undefined))
+if (
+  values.against !== undefined &&
+  (!statSync(values.against, { throwIfNoEntry: false })?.isFile() || values.only !== undefined)
+)
   usageError("--against must be the path of a Quorate's bin/etcd, and excludes --only");
 // Exit handlers stop the servers and remove their data.
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1));
 
 const selected =
   positionals.length > 0 ? positionals.map(sectionNamed) : sections.filter(({ onDemand }) => !onDemand);
