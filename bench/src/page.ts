@@ -1,4 +1,5 @@
 // Generates docs/reference/BENCHMARKS.md. Every measured figure on the page comes from the results.
+import { QUORATE_VERSION } from '@quorate/base';
 import { type Question, questions } from './questions.ts';
 import { findSeries, type Results, roundsOf, type SectionResult } from './results.ts';
 
@@ -8,7 +9,8 @@ const SUMMARY = `# Benchmarks
 share one machine, so throughput mostly reflects CPU cost. With many cores, Go etcd's keeps growing after Quorate's has stopped.
 
 Figures are medians of the rounds, with their range in parentheses. A ratio is Quorate ÷ Go etcd within one round. It is **bold** if
-Go etcd was better in every round, and "about equal" if its range includes 1.`;
+Go etcd was better in every round, and "about equal" if its range includes 1. That says only that the rounds disagree, so read the median too.
+Even under the same conditions, one round in three falls outside the range of five others.`;
 
 const METHOD = `## Method
 
@@ -20,9 +22,13 @@ The rows with one client vary most, because a virtual machine's speed can change
 for a request then changes by a third or more, in step with that of the members, which is enough to reverse these rows. A busy host also wakes idle
 cores late, which has cut one client's rate to a quarter. Each round records that as steal time: the share of CPU time that the host withheld.
 
+The benchmarks need \`go\` on the \`PATH\`. The section \`kubernetes\` also needs \`kube-apiserver\`, and \`v2\` needs etcd 3.4. The first run downloads the Node.js
+of the release archives. Most sections take 3 to 30 minutes, \`incidents\` takes 50, and \`huge-store\` longer.
+
 | Command, on Linux | Effect |
 |---|---|
-| \`npm run bench -- SECTION...\` | Measures and regenerates this page. The first run downloads the Node.js of the release archives. |
+| \`npm run bench -- SECTION...\` | Measures, prints its own rounds, and regenerates this page and the README's tables. On another machine than the one below, it saves only the rounds of changed code. |
+| \`npm run bench -- SECTION... --no-write\` | Measures, and saves nothing. |
 | \`npm run bench -- SECTION... --against PATH\` | Compares with another Quorate's \`bin/etcd\`, and saves nothing. |
 | \`npm run bench -- --show\` | Prints every stored figure, including those of proxies, authentication and Node.js 20. |
 
@@ -34,7 +40,13 @@ function answer({ title, text, render, figures }: Question, results: Results): s
   const series = figures.flatMap(([id, pattern, label = '$']) =>
     findSeries(results, id, pattern).map((one) => ({ ...one, row: label.replace('$', one.row) })),
   );
-  return series.length === 0 ? [] : [`## ${title}`, text, render(series)];
+  const sources = figures.map(([id]) => {
+    const version = /^Quorate ([^,]+)/.exec(results[id]?.software ?? '')?.[1] ?? QUORATE_VERSION;
+    return `\`${id}\`${version === QUORATE_VERSION ? '' : ` (measured on Quorate ${version})`}`;
+  });
+  const origin = sources.length === 1 ? 'the section' : 'these sections, in order:';
+  if (series.length === 0) return [];
+  return [`## ${title}`, text, render(series), `The rows come from ${origin} ${sources.join(', ')}.`];
 }
 
 function sectionLabel([id, result]: Measured): string {

@@ -47,14 +47,16 @@ the requests of the row in flight on 8 connections. Both use the leader unless t
     title: 'The load of a large Kubernetes cluster',
     text: `Will it carry Kubernetes? A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes: updates of node leases and of
 pods of 1 to 8 KiB, events with a TTL, paged lists, watches and compactions. The watch delay runs from sending a write until its event arrives.
-Private memory is the median of four samples a second. On this machine, 50000 nodes overload Go etcd.`,
+Private memory is the median of four samples a second. On this machine, 50000 nodes overload Go etcd, and three Quorate members
+spend most of their pauses waiting for one of the two cores.`,
     render: workloadTable,
     figures: [['kube-nodes', /: (CPU per request|p99\.9|watch delay p99|(peak )?private memory)$/]],
   },
   {
     title: 'CPU',
     text: `How much CPU does a member need? In the kube-apiserver row, 16 clients create, list, update and delete 3200 config maps without a pause.
-That favours Quorate, which spends more than Go etcd on starting and on compiling its code: in a shorter run, or one with a restart, it can need more CPU.
+That favours Quorate, which spends more than Go etcd on starting and on compiling its code. With 2000 config maps, a crash and a restart,
+it needed 1.1 to 1.3 times Go etcd's CPU time in three pairs of runs.
 The ceiling is the inverse of the time that the leader's main thread spends on a request, with 1000 clients.`,
     render: figureTable,
     figures: [
@@ -67,6 +69,7 @@ The ceiling is the inverse of the time that the leader's main thread spends on a
   {
     title: 'What the memory consists of',
     text: `How much memory does a member need? This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
+Each figure is one sample. Under load it is often higher than any sample of the Kubernetes table above, so plan with this one.
 RSS includes mapped files, which the kernel can drop, so the private memory is what a container's limit must hold. It consists of V8's heaps and of
 the last row: the Raft log, the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.`,
     render: workloadTable,

@@ -31,6 +31,7 @@ const COST_ROWS: typeof SPEED_ROWS = [
     'kube-nodes',
     /^5000 nodes, 1 .*: private memory/,
   ],
+  ['Delay of a watch event under that load, p99', 'kube-nodes', /^5000 nodes, 1 .*: watch delay/],
   ['Size of the database, with 4 KiB values', 'large-store', /^2\.0 GB: database$/],
 ];
 
