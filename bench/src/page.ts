@@ -1,4 +1,4 @@
-// Generates docs/reference/BENCHMARKS.md. Every measured figure on the page comes from the results.
+// Generates docs/reference/BENCHMARKS.md. Every figure in its tables comes from the results.
 import { QUORATE_VERSION } from '@quorate/base';
 import { type Question, questions } from './questions.ts';
 import { findSeries, type Results, roundsOf, type SectionResult } from './results.ts';
@@ -40,12 +40,12 @@ function answer({ title, text, render, figures }: Question, results: Results): s
   const series = figures.flatMap(([id, pattern, label = '$']) =>
     findSeries(results, id, pattern).map((one) => ({ ...one, row: label.replace('$', one.row) })),
   );
+  if (series.length === 0) return [];
   const sources = figures.map(([id]) => {
     const version = /^Quorate ([^,]+)/.exec(results[id]?.software ?? '')?.[1] ?? QUORATE_VERSION;
     return `\`${id}\`${version === QUORATE_VERSION ? '' : ` (measured on Quorate ${version})`}`;
   });
   const origin = sources.length === 1 ? 'the section' : 'these sections, in order:';
-  if (series.length === 0) return [];
   return [`## ${title}`, text, render(series), `The rows come from ${origin} ${sources.join(', ')}.`];
 }
 

@@ -69,7 +69,7 @@ The ceiling is the inverse of the time that the leader's main thread spends on a
   {
     title: 'What the memory consists of',
     text: `How much memory does a member need? This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
-Each figure is one sample. Under load it is often higher than any sample of the Kubernetes table above, so plan with this one.
+Each figure is one sample. Under load it is often higher than the peak for 5000 nodes in the Kubernetes table, so plan with the higher figure.
 RSS includes mapped files, which the kernel can drop, so the private memory is what a container's limit must hold. It consists of V8's heaps and of
 the last row: the Raft log, the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.`,
     render: workloadTable,
