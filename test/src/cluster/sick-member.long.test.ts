@@ -7,6 +7,7 @@ import { until } from '@quorate/base/testing';
 import { EtcdClient } from '@quorate/client';
 import { Child } from '../harness/child.ts';
 import { eventually, programOf, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { leaveBehind } from '../harness/compaction.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
 import { canTraceSyncs, SyncTracer } from '../robustness/sync-trouble.ts';
 
@@ -137,17 +138,10 @@ test('nor does it write when it names its history, ends a join or a catch-up, or
 
   const leader = await cluster.leader();
   const follower = leader === third ? second : third;
-  leader.log = follower.log = '';
-  follower.signal('SIGSTOP');
-  await logs(leader, 'peer became inactive');
-  // More than the sockets can hold for it.
+  // The snapshot then arrives in many chunks.
   for (let put = 0; put < 12; put++) await leader.put('large', 'v'.repeat(1024 * 1024), 60_000);
-  leader.log = '';
-  await eventually('the log to be compacted', 120_000, async () => {
-    await leader.put('small', '1');
-    return leader.log.includes('compacted Raft logs') || undefined;
-  });
-  follower.signal('SIGCONT');
+  follower.log = '';
+  await leaveBehind(leader, follower);
   await logs(follower, 'restarting with a store from another member');
 
   // The trace includes the log lines, which tell when the member was serving.

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
-import { compactLogBeyond } from '../harness/compaction.ts';
+import { leaveBehind } from '../harness/compaction.ts';
 
 /** What a stop of the whole server gives open calls. */
 const GRACE_MS = 5000;
@@ -13,9 +13,6 @@ function loggedAt(log: string, message: string): number {
   return line === undefined ? Number.NaN : Date.parse((JSON.parse(line) as { ts: string }).ts);
 }
 
-/** A leader sends at most 512 appends to a member that does not respond. */
-const MORE_THAN_IN_FLIGHT = 600;
-
 const FEW_ENTRIES = ['--snapshot-count', '20', '--snapshot-catchup-entries', '5'];
 
 /** Holds a member up until the leader has to send it a snapshot, and waits until that makes it say `message`. */
@@ -25,14 +22,7 @@ async function sendSnapshot(
   message = 'restarting local member',
 ): Promise<void> {
   const before = late.log.length;
-  // The leader must be replicating to it. Otherwise it could send an early snapshot, and stop compacting until that arrives.
-  await leader.put('key/0', 'before');
-  assert.equal(await late.get('key/0'), 'before');
-  late.signal('SIGSTOP');
-  // The member will still receive the appends in flight, each with one entry. Only later entries can be missing.
-  for (let at = 0; at < MORE_THAN_IN_FLIGHT; at++) await leader.put(`key/${at % 3}`, String(at));
-  await compactLogBeyond(leader, (await leader.status()).raftIndex);
-  late.signal('SIGCONT');
+  await leaveBehind(leader, late);
   await eventually('the snapshot to be installed', 60_000, async () =>
     Number.isNaN(loggedAt(late.log.slice(before), message)) ? undefined : true,
   );
