@@ -24,6 +24,8 @@ function missing(): string | undefined {
 
 /** The tests mostly wait, for elections and commands. */
 const JOBS = 3;
+/** It starts etcdctl 400 times within a fixed minute, which needs both cores of a small machine. */
+const RUNS_ALONE = 'TestCtlV3AuthCertCNWithWithConcurrentOperation';
 
 /** Tests that do not apply, by name, with the reason. */
 const waiting: readonly (readonly [pattern: RegExp, reason: string])[] = [
@@ -83,7 +85,11 @@ export async function etcdE2e(server: 'go' | 'quorate', only: RegExp): Promise<S
       if (left.length > 0) console.log(`left out, ${reason}: ${left.join(' ')}`);
     }
     const selected = names.filter((name) => leftOut(name) === undefined);
-    return suiteResult(suite, selected, await mapConcurrently(selected, JOBS, runTest));
+    const shared = selected.filter((name) => name !== RUNS_ALONE);
+    const results = await mapConcurrently(shared, JOBS, runTest);
+    if (selected.includes(RUNS_ALONE))
+      results.splice(selected.indexOf(RUNS_ALONE), 0, await runTest(RUNS_ALONE));
+    return suiteResult(suite, selected, results);
   } finally {
     directory.dispose();
   }
