@@ -15,7 +15,7 @@ export class NotYet extends Error {}
 /** Changes the membership through the client API or a peer port. @returns the members afterwards */
 export type ChangeRoster = (change: RosterChange) => Promise<readonly ClusterMember[]>;
 
-/** An identity comes only from the response to this process's own addition, never from a list that may be stale. */
+/** Takes the new identity from the response to the addition, because a member list may be stale. */
 export async function addLearner(
   change: ChangeRoster,
   peerURLs: readonly string[],
