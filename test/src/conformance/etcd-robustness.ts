@@ -25,6 +25,12 @@ const SCENARIOS = [
   ...REGRESSIONS.map((name) => `TestRobustnessRegression/${name}`),
 ];
 
+/**
+ * These wait for a member to fall behind, but block only the streams that its peers have opened. Once those time out, it responds
+ * by POST and keeps up. Unless the machine sends 512 appends before then, the fault would never take effect.
+ */
+const NEEDS_LASTING_PARTITION = /Issue(15271|20221)$/;
+
 /** The suite panics on a lease checkpoint in the WAL, and cannot pass on a variable whose value contains `=`. */
 const LAUNCHER = `#!/bin/sh
 export ETCD_FEATURE_GATES=LeaseCheckpoint=false
@@ -36,7 +42,10 @@ async function runScenario(root: string, name: string): Promise<CheckResult> {
   const flags = ['-test.v', `-test.run=${pattern.join('/')}`, `-test.timeout=${TIMEOUT_SECONDS}s`];
   const { code, stdout, stderr } = await runCommand(...isolated(join(BINARIES, 'robustness'), flags), {
     cwd: join(root, 'tests', 'robustness'),
-    env: { RESULTS_DIR: join(LOGS, 'robustness-results') },
+    env: {
+      RESULTS_DIR: join(LOGS, 'robustness-results'),
+      ...(NEEDS_LASTING_PARTITION.test(name) && { ETCD_RAFT_READ_TIMEOUT: '60s' }),
+    },
     timeoutMs: (TIMEOUT_SECONDS + 10) * 1000,
   });
   const log = join(LOGS, `${name.replaceAll('/', '-')}.log`);
