@@ -73,6 +73,8 @@ export const progressRetryMs = 100;
 export const maxPendingKeepAlives = 1_024;
 /** Renewals of one stream that run together, so that those which need a log write share it. */
 export const maxConcurrentKeepAlives = 32;
+/** How long after a grant a stopping member still serves keep-alive streams. */
+export const firstRenewalMs = 750;
 
 /** Bytes of one snapshot message, as etcd sends them. */
 export const snapshotChunkBytes = 32 * 1024;

@@ -1,7 +1,7 @@
 // The Lease service. Grants and revocations go through the log. Only the leader can serve keep-alives and TTL requests,
 // so the member forwards them.
 
-import { type EtcdError, errors } from '@quorate/base';
+import { type EtcdError, errors, type Timer } from '@quorate/base';
 import {
   LeaseGrantResponse,
   LeaseKeepAliveRequest,
@@ -10,6 +10,7 @@ import {
   LeaseTimeToLiveResponse,
 } from '@quorate/proto';
 import type { ServerStream, UnaryCall } from '@quorate/wire';
+import { clientKindOf } from '../../../admission/shed-policy.ts';
 import type {
   KeepAliveSink,
   LeaseGrantResult,
@@ -24,22 +25,31 @@ import { undecodable } from '../../../dispatch/status.ts';
 import type { StreamAccess } from '../../../dispatch/stream-access.ts';
 import { leaseOwnerOf } from '../activity/leases.ts';
 import { replyWith, type V3Context } from '../context.ts';
-import { maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
+import { firstRenewalMs, maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
 import type { CarryStream } from '../long-running-calls.ts';
 import { CallSink } from '../result-sinks.ts';
 
-type LeaseContext = V3Context<'lease' | 'propose' | 'revision'>;
+type LeaseContext = V3Context<'lease' | 'propose' | 'revision' | 'isStopping'>;
+
+/** When this member last received or completed a grant. */
+interface LastGrant {
+  atMs: number;
+}
 
 /** Registers the Lease service. */
 export function registerLease(dispatcher: Dispatcher, context: LeaseContext): void {
   const { member } = context;
+  const { clock } = context.options;
+  const lastGrant: LastGrant = { atMs: Number.NEGATIVE_INFINITY };
 
   const respondToGrant = (call: UnaryCall, result: LeaseGrantResult, owner: string): void => {
+    lastGrant.atMs = clock.nowMs();
     member.lease.setOwner(result.id, owner);
     const body = LeaseGrantResponse.create({ ID: result.id, TTL: result.ttl });
     replyWith(context, call, result.revision, LeaseGrantResponse.encode(body));
   };
   dispatcher.unary(methods.Lease.LeaseGrant, (call, request, caller, bytes) => {
+    lastGrant.atMs = clock.nowMs();
     context.queues.writes.propose(
       caller,
       { kind: 'leaseGrant', request, raw: bytes, requester: caller.identity },
@@ -72,7 +82,7 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
   dispatcher.unary(methods.Lease.LeaseLeases, respondWithLeases);
 
   dispatcher.duplex(methods.Lease.LeaseKeepAlive, (stream, access) => {
-    new KeepAliveStream(context, stream, access);
+    new KeepAliveStream(context, stream, access, lastGrant);
   });
 }
 
@@ -163,9 +173,10 @@ class KeepAliveStream implements LeaderBound {
   readonly #context: LeaseContext;
   readonly #stream: ServerStream;
   readonly #access: StreamAccess<LeaseKeepAliveRequest>;
+  readonly #lastGrant: LastGrant;
   readonly #unbind: (() => void) | undefined;
   readonly #stop = (carry?: CarryStream): void =>
-    carry === undefined ? this.abort(errors.stopped) : this.#handOver(carry);
+    carry === undefined ? this.#endAfterFirstRenewals() : this.#handOver(carry);
   readonly #waiting: WaitingRenewal[] = [];
   readonly #started: StartedRenewal[] = [];
   /** 'resuming' means that reading restarts in a later turn. */
@@ -174,11 +185,18 @@ class KeepAliveStream implements LeaderBound {
   #deferRenewals = false;
   /** When the stream was opened, until its first request arrives. */
   #unreadSinceMs: number | undefined;
+  #stopTimer: Timer | undefined;
   #halfClosed = false;
   #blocked = false;
   #ended = false;
 
-  constructor(context: LeaseContext, stream: ServerStream, access: StreamAccess<LeaseKeepAliveRequest>) {
+  constructor(
+    context: LeaseContext,
+    stream: ServerStream,
+    access: StreamAccess<LeaseKeepAliveRequest>,
+    lastGrant: LastGrant,
+  ) {
+    this.#lastGrant = lastGrant;
     this.#access = access;
     this.#context = context;
     this.#stream = stream;
@@ -218,6 +236,19 @@ class KeepAliveStream implements LeaderBound {
     this.#close();
     if (this.#unreadSinceMs === undefined) this.#stream.end(error.code, error.message);
     else this.#context.admission.shedding.endUnread(this.#stream, error, this.#unreadSinceMs);
+  }
+
+  /**
+   * The Go client and jetcd send a lease's first renewal up to 500 ms after the grant. Without a response, they give the
+   * lease up after 5 or 10 s, whatever its TTL, so it would not survive the restart of their only endpoint.
+   */
+  #endAfterFirstRenewals(): void {
+    const { member, options } = this.#context;
+    const waitMs = this.#lastGrant.atMs + firstRenewalMs - options.clock.nowMs();
+    const client = clientKindOf(this.#stream);
+    if (waitMs >= 1 && (client === 'go' || client === 'grpc-java') && !member.isStopping())
+      this.#stopTimer = options.clock.setTimer(waitMs, () => this.#endAfterFirstRenewals());
+    else this.abort(errors.stopped);
   }
 
   #handOver(carry: CarryStream): void {
@@ -300,6 +331,7 @@ class KeepAliveStream implements LeaderBound {
   #close(): void {
     this.#ended = true;
     this.#waiting.length = 0;
+    this.#stopTimer?.cancel();
     this.#unbind?.();
     this.#context.waits.delete(this.#stop);
   }
