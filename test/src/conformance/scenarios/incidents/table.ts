@@ -1,8 +1,11 @@
 // The incidents of the comparison, and what is recorded of each.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { connect } from 'node:http2';
 import { hangDisk, partition } from '../../../../../bench/dist/incidents.js';
 import type { RunningServer } from '../../../../../bench/dist/servers.js';
+import { sleep } from '../../../harness/cluster.ts';
 import { retry } from '../scenario.ts';
 import type { Library } from './clients.ts';
 
@@ -10,17 +13,40 @@ export const REQUEST_GAP_MS = 400;
 
 type Repair = () => unknown;
 
+/**
+ * The outage begins when the member drops its gRPC clients. Go etcd does so up to 7 s after the signal, and exits over a
+ * second later. The pause before the next start counts from the exit, as under a supervisor.
+ */
+async function restart(victim: RunningServer): Promise<Repair> {
+  const session = connect(victim.url).on('error', () => {});
+  const headers = {
+    ':method': 'POST',
+    ':path': '/grpc.health.v1.Health/Watch',
+    'content-type': 'application/grpc',
+  };
+  const stream = session.request(headers).on('error', () => {});
+  const emptyMessage = Buffer.alloc(5);
+  await once(stream.end(emptyMessage), 'data');
+  victim.signal('SIGTERM');
+  await new Promise((dropped) => session.once('goaway', dropped).once('close', dropped));
+  session.destroy();
+  const droppedMs = performance.now();
+  const exitDelayMs = retry(() => {
+    assert.ok(!existsSync(`/proc/${victim.pid()}`), 'the member exits');
+    return performance.now() - droppedMs;
+  });
+  return async () => {
+    await sleep(await exitDelayMs);
+    await victim.restart();
+  };
+}
+
 /** Each begins its fault and returns the function that ends it. */
 export const FAULTS = {
   'stalled disk': hangDisk,
   'partition of one': (victim) => partition(victim),
   'partition of all': (_victim, members) => partition(...members),
-  // The outage begins with the exit: Go etcd goes on serving gRPC for up to 7 s while an HTTP watch is open.
-  async restart(victim) {
-    victim.signal('SIGTERM');
-    await retry(() => assert.ok(!existsSync(`/proc/${victim.pid()}`), 'the member exits'));
-    return victim.restart;
-  },
+  restart,
 } satisfies Record<
   string,
   (victim: RunningServer, members: readonly RunningServer[]) => Repair | Promise<Repair>
