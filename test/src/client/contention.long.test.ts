@@ -19,20 +19,6 @@ async function quiet(): Promise<void> {
   for (let seen = -1; seen !== started || ended < started; await delay(300)) seen = started;
 }
 
-/**
- * When hundreds of clients start at once, slow grants are sent twice. The surplus leases have no keys, and their expiry
- * would be counted as the cost of whatever is being measured at that time.
- */
-async function revokeSurplusLeases({ lease }: EtcdClient): Promise<number> {
-  await quiet();
-  const { leases } = await lease.list();
-  const states = await Promise.all(leases.map(({ ID }) => lease.timeToLive(ID, true)));
-  const surplus = states.filter(({ keys }) => keys.length === 0);
-  // One may have expired meanwhile.
-  await Promise.allSettled(surplus.map(({ ID }) => lease.revoke(ID)));
-  return surplus.length;
-}
-
 /** The requests of all clients in this process, and the Raft entries, for each of `units`. */
 async function assertCost(
   etcd: EtcdClient,
@@ -82,7 +68,6 @@ onEveryServer(QUICK_MEMBER, ({ connect, isQuorate }) => {
       let handled = 0;
       const consumers = clients.map((client) => client.queue('jobs').consume(() => handled++));
       await until('idle consumers', async () => (await space.count('jobs/idle/')) === waiters);
-      t.diagnostic(`surplus leases: ${await revokeSurplusLeases(etcd)}`);
       t.diagnostic(
         `job: ${await assertCost(etcd, 3, { requests: 40, entries: 20 }, async () => {
           for (let count = 1; count <= 3; count++) {

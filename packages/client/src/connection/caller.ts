@@ -1,8 +1,14 @@
 /** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
 import { GrpcCode, systemClock } from '@quorate/base';
-import type { AnyMethodInfo, MethodInfo } from '@quorate/proto';
+import { type AnyMethodInfo, type MethodInfo, services } from '@quorate/proto';
 import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
-import { MAX_ATTEMPTS, MAX_LOGINS, RESEND_AFTER_MS, RETRY_PAUSE_MS } from '../common/limits.ts';
+import {
+  MAX_ATTEMPTS,
+  MAX_LOGINS,
+  RELEASE_TIMEOUT_MS,
+  RESEND_AFTER_MS,
+  RETRY_PAUSE_MS,
+} from '../common/limits.ts';
 import { readPassword, type Secret } from '../common/secrets.ts';
 import { logIn } from './channel.ts';
 import { type Connection, sleep } from './connection.ts';
@@ -274,6 +280,8 @@ export class Caller {
             ? this.#firstResponse(route.channel, sent, overdue, resendAfterMs)
             : sent);
           if (attempt > 1) this.hasRecovered = true;
+          if (overdue.length > 0 && method.path === services.Lease.LeaseGrant.path)
+            this.#revokeSurplusLeases(response, [...overdue, sent], settings);
           return method.response.decode(response);
         } catch (error) {
           if (!(error instanceof GrpcError)) throw error;
@@ -323,6 +331,21 @@ export class Caller {
       for (const earlier of overdue) earlier.then(succeed, () => {});
       sent.then(succeed, fail);
     });
+  }
+
+  /** Each attempt at a grant can create a lease, but only one is returned. One that cannot be revoked has no keys, and expires. */
+  #revokeSurplusLeases(
+    returned: Uint8Array,
+    attempts: readonly Promise<Uint8Array>[],
+    { metadata }: CallSettings,
+  ): void {
+    const { LeaseGrant, LeaseRevoke } = services.Lease;
+    const inUse = LeaseGrant.response.decode(returned).ID;
+    const revoke = async (response: Uint8Array): Promise<void> => {
+      const { ID } = LeaseGrant.response.decode(response);
+      if (ID !== inUse) await this.unary(LeaseRevoke, { ID }, { metadata, timeoutMs: RELEASE_TIMEOUT_MS });
+    };
+    for (const attempt of attempts) attempt.then(revoke).catch(() => {});
   }
 
   #mayRetry(

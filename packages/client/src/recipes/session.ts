@@ -39,7 +39,7 @@ export class Session<Client extends Services = Services> {
     settings?: CallSettings,
   ): Promise<Session<Client>> {
     let askedMs = performance.now();
-    // A repeated grant leaves a lease without keys, which expires.
+    // A grant whose response is lost leaves a lease without keys, which expires.
     let { ID, TTL } = await client.lease.grant(ttlSeconds, 0n, { ...settings, idempotent: true });
     if (performance.now() - askedMs >= TTL * 1000) {
       // How much of this went by before there was a connection nobody knows: the lease may be new, or nearly over.
