@@ -74,7 +74,8 @@ export async function etcdE2e(server: 'go' | 'quorate', only: RegExp): Promise<S
       const cwd = mkdtempSync(join(directory.path, 'tests', 'e2e-'));
       const startedMs = performance.now();
       // The suite's final check takes a running finalizer for a leaked goroutine. Without collections, none runs.
-      const env = { GOGC: 'off' };
+      // It does the same with the test's own goroutine, if that is still returning on another processor.
+      const env = { GOGC: 'off', GOMAXPROCS: '1' };
       const result = await runCommand(...isolated(binary, args), { cwd, env, timeoutMs: 100_000 });
       return judgeGoTest(`e2e34/${name}`, result, startedMs);
     };
