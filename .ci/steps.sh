@@ -1,5 +1,7 @@
-# The steps of .ci/run. Tools are built into .cache/tools, where later runs of single steps find them.
-tools=$PWD/.cache/tools
+# The steps of .ci/run. Tools are built into QUORATE_TOOLS, where later runs of single steps find them.
+tools=${QUORATE_TOOLS:-.cache/tools}
+[[ $tools = /* ]] || tools=$PWD/$tools
+export QUORATE_TOOLS=$tools
 export H2SPEC=$tools/h2spec
 export QUORATE_NEWER_GO_ETCD=${QUORATE_NEWER_GO_ETCD:-$tools/etcd-newest}
 export E2E_TEST=$tools/etcd-3.4-e2e
@@ -84,7 +86,7 @@ api_report() { node scripts/api-report.mjs --check; }
 # Builds each release from this repository's history, for the tests of upgrades and of old archives.
 previous_release() {
   local release commit directory
-  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52 0.4=49c99874; do
+  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52 0.4=49c99874 0.5=07e4b2b2; do
     commit=${release#*=} directory=$QUORATE_RELEASES/quorate-${release%=*}
     [ "$(cat "$directory/.built" 2>/dev/null)" != "$commit" ] || continue
     git cat-file -e "$commit" || skip "this clone lacks the history of ${release%=*}"

@@ -8,13 +8,13 @@ import { HashKVRequest, HashKVResponse, services } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
 import { Child } from './child.ts';
 import { addressFlags, command, freePort, temporaryDirectory } from './process.ts';
+import { find, GO_ETCD, tool } from './tools.ts';
 
-export { eventually, sleep };
+export { eventually, GO_ETCD, sleep };
 
-export const GO_ETCD = '/usr/bin/etcd';
 export const hasGoEtcd = existsSync(GO_ETCD);
 /** A Go etcd of 3.6 or later, which has no API 2 any more; undefined where there is none. */
-export const NEWER_GO_ETCD = process.env['QUORATE_NEWER_GO_ETCD'];
+export const NEWER_GO_ETCD = find(tool('etcd-newest'));
 
 export type MemberKind = 'ours' | 'go' | 'newer-go';
 

@@ -3,13 +3,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Child } from './child.ts';
+import { projectRoot } from './tools.ts';
 
 export { freePort } from '@quorate/base/testing';
-
-/** The project's folder. */
-export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url));
+export { projectRoot };
 
 /** Path of one of our commands. */
 export function command(name: 'etcd' | 'etcdctl' | 'etcdutl'): string {

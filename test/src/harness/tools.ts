@@ -1,0 +1,45 @@
+// Finds outside programs and earlier releases. `.ci/run` builds them into QUORATE_TOOLS, or installs Debian's packages.
+import { existsSync } from 'node:fs';
+import { basename, delimiter, join, relative, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url));
+
+const TOOLS = resolve(projectRoot, process.env['QUORATE_TOOLS'] || '.cache/tools');
+
+/** A path in the tools folder, which need not exist. */
+export const tool = (...path: string[]): string => join(TOOLS, ...path);
+
+/** Debian's etcd 3.4, which has the v2 API. */
+export const GO_ETCD = '/usr/bin/etcd';
+export const GO_ETCDCTL = '/usr/bin/etcdctl';
+/** The release that test/peers/go pins, which has no v2 API. */
+export const NEWER_GO_ETCD = tool('etcd-newest');
+export const NEWER_GO_ETCDCTL = tool('etcdctl');
+
+/** Oldest first. The step `previous_release` names their commits. */
+export const RELEASES = ['0.1', '0.2', '0.3', '0.4', '0.5'] as const;
+export type Release = (typeof RELEASES)[number];
+export const LAST_RELEASE = RELEASES.at(-1) as Release;
+
+export const releasesSince = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));
+
+/** A path in the built checkout of a release, such as `released('0.5', 'bin/etcd')`. */
+export const released = (version: Release, ...path: string[]): string => tool(`quorate-${version}`, ...path);
+
+/** The path of an installed program or file. A bare name is looked up on the PATH. */
+export function find(program: string): string | undefined {
+  const folders = program === basename(program) ? (process.env['PATH'] ?? '').split(delimiter) : [''];
+  return folders.map((folder) => join(folder, program)).find((path) => existsSync(path));
+}
+
+/** A reason to skip a test, which names the first program that is not installed; or false. */
+export function missing(...programs: string[]): string | false {
+  const program = programs.find((one) => find(one) === undefined);
+  if (program === undefined) return false;
+  if (!program.startsWith(TOOLS)) return `needs ${program}`;
+  return `needs ${relative(TOOLS, program).split(sep)[0]} in ${TOOLS}`;
+}
+
+/** The options of a test that runs these programs. */
+export const needs = (...programs: string[]): { skip: string | false } => ({ skip: missing(...programs) });
