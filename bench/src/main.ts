@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { find } from '../../test/dist/harness/tools.js';
 import { conditions, measureSteal } from './conditions.ts';
 import { incidents } from './incidents.ts';
 import { renderPage } from './page.ts';
@@ -35,19 +36,17 @@ Those marked * run only when named. New rounds are added to the stored rounds of
   BENCH_GIGABYTES           Store size of huge-store (20), which needs 2.5 times that on disk, and of archive (2)
   BENCH_MILLIONS            Store sizes of scale, separated by commas (5)
   BENCH_PORT                First port (27100)
-  QUORATE_NEWER_GO_ETCD     Path of Go etcd (built from test/peers/go)
-  GO_ETCD                   Path of a Go etcd with the v2 API (/usr/bin/etcd)
+  QUORATE_TOOLS             Folder (.cache/tools) with Go etcd as etcd-newest, or else it is built from test/peers/go,
+                            and with one that has the v2 API as etcd-v2, or else /usr/bin/etcd is used
 
 With these, or with a workload's name in place of a section, results are printed but not saved:
 
   --no-write
   --against PATH            Compare with another Quorate's bin/etcd, such as the last release's, in place of Go etcd
   --only quorate|go-etcd    Measure one system
-  BENCH_ROWS                Regular expression that selects rows of production
-  BENCH_PHASES              Phases of stalls, separated by commas
+  TEST_ONLY                 Regular expression that selects rows of production, or phases of stalls
   BENCH_INCIDENT_SECONDS    Length of a fault in incidents (20), whose workloads are
                             ${Object.keys(incidents).join(', ')}
-  BENCH_INCIDENT_LOAD       Path of bench/loadgen/incident built with another Go client
   BENCH_QUORATE             Path of another Quorate's bin/etcd
   BENCH_NODE                Path of a Node.js for the members, in place of the release archives'
   BENCH_NODE_FLAGS          Node.js flags for the members, such as --cpu-prof
@@ -81,10 +80,8 @@ const isExperiment =
   values.only !== undefined ||
   values.against !== undefined ||
   [
-    'BENCH_ROWS',
-    'BENCH_PHASES',
+    'TEST_ONLY',
     'BENCH_INCIDENT_SECONDS',
-    'BENCH_INCIDENT_LOAD',
     'BENCH_QUORATE',
     'BENCH_NODE',
     'BENCH_NODE_FLAGS',
@@ -140,9 +137,7 @@ function opponentOf({ id, baseline }: Section): (Side & { readonly goVersion?: s
   const goVersion = goVersionOf(baseline);
   if (goVersion !== undefined)
     return { ...own, label: 'Go etcd', column: 'go', contender: baseline, goVersion };
-  const variable = baseline === 'go-etcd' ? 'QUORATE_NEWER_GO_ETCD' : 'GO_ETCD';
-  if (variable in process.env)
-    usageError(`${variable} is not the path of a Go etcd: ${process.env[variable]}`);
+  if (find(programOf(baseline)) !== undefined) usageError(`${programOf(baseline)} is not a Go etcd`);
   console.error(`${id}: Go etcd is not installed; measuring Quorate without saving`);
   return undefined;
 }

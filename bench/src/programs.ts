@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { find, GO_ETCD, NEWER_GO_ETCD, tool } from '../../test/dist/harness/tools.js';
 
 export const root: string = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -21,7 +22,7 @@ const built = new Map<string, string>();
 /** Builds a Go module of this repository. Returns undefined if Go is not installed. */
 export function buildGo(directory: string, name: string): string | undefined {
   if (built.has(name)) return built.get(name);
-  const path = join(root, '.cache', 'bench', name);
+  const path = tool(name);
   const { error, status } = spawnSync('go', ['build', '-buildvcs=false', '-o', path, '.'], {
     cwd: join(root, directory),
     stdio: 'inherit',
@@ -33,10 +34,9 @@ export function buildGo(directory: string, name: string): string | undefined {
 }
 
 export function programOf(contender: Contender): string {
-  const { BENCH_QUORATE, GO_ETCD, QUORATE_NEWER_GO_ETCD } = process.env;
-  if (contender === 'quorate') return BENCH_QUORATE ?? join(root, 'bin', 'etcd');
-  if (contender === 'go-etcd-v2') return GO_ETCD ?? '/usr/bin/etcd';
-  return QUORATE_NEWER_GO_ETCD ?? buildGo('test/peers/go', 'etcd') ?? programOf('go-etcd-v2');
+  if (contender === 'quorate') return process.env['BENCH_QUORATE'] ?? join(root, 'bin', 'etcd');
+  if (contender === 'go-etcd-v2') return find(tool('etcd-v2')) ?? GO_ETCD;
+  return find(NEWER_GO_ETCD) ?? buildGo('test/peers/go', 'etcd-newest') ?? programOf('go-etcd-v2');
 }
 
 /** The version of a Go etcd, or undefined if it is not installed. */

@@ -1,5 +1,4 @@
-// Starts the members under measurement, each a process on loopback.
-import { type ChildProcess, spawn } from 'node:child_process';
+// Sets up the members under measurement, which the tests' harness runs, and reads their CPU time and memory.
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import http from 'node:http';
@@ -8,7 +7,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { initialCluster, TestMember } from '../../test/dist/harness/member.js';
 import { mutualTlsFlags, tlsPem } from './certificates.ts';
 import { LoopVolume } from './loop-volume.ts';
 import { buildGo, type Contender, memberNode, programOf } from './programs.ts';
@@ -62,15 +61,13 @@ export interface RunningCluster {
 
 const CLOCK_TICKS_PER_SECOND = 100;
 const START_TIMEOUT_MS = 1_800_000;
-const POLL_MS = 10;
-const LOG_TAIL_CHARACTERS = 4000;
+const KINDS = { quorate: 'ours', 'go-etcd': 'newer-go', 'go-etcd-v2': 'go' } as const;
 
-/** Node.js would spend longer on reading extra certificates than on starting the member. */
-const { NODE_EXTRA_CA_CERTS: _, BENCH_NODE_FLAGS, ...environment } = process.env;
+const { BENCH_NODE_FLAGS } = process.env;
 const STALL_PROBE = ['--import', new URL('./probes/stall-probe.js', import.meta.url).href];
 const diagnosticFlags = [
   ...(BENCH_NODE_FLAGS?.match(/\S+/g) ?? []),
-  ...('BENCH_STALLS' in environment ? STALL_PROBE : []),
+  ...('BENCH_STALLS' in process.env ? STALL_PROBE : []),
 ];
 
 /** User and system time of all threads. */
@@ -112,22 +109,12 @@ export function peerHostOf(port: number): string {
   return `10.9.${port >> 8}.${port & 0xff}`;
 }
 
-function memberFlags(port: number, ports: readonly number[], scheme: string, setup: Setup): string[] {
-  const url = (at: number): string => `${scheme}://127.0.0.1:${at}`;
-  const peerUrl = (at: number): string =>
-    setup.ownPeerHosts === true ? `${scheme}://${peerHostOf(at)}:${at + 1}` : url(at + 1);
-  return [
-    `--name=m${port}`,
-    `--listen-client-urls=${url(port)}`,
-    `--advertise-client-urls=${url(port)}`,
-    `--listen-peer-urls=${peerUrl(port)}`,
-    `--initial-advertise-peer-urls=${peerUrl(port)}`,
-    `--initial-cluster=${ports.map((at) => `m${at}=${peerUrl(at)}`).join()}`,
-    '--log-level=error',
-    `--quota-backend-bytes=${8 * 2 ** 30}`,
-    ...(scheme === 'https' ? mutualTlsFlags : []),
-    ...(setup.ownPeerHosts === true ? ['--feature-gates=SetMemberLocalAddr=true'] : []),
-  ];
+function memberAt(contender: Contender, port: number, dataDir: string, setup: Setup): TestMember {
+  const member = new TestMember(`m${port}`, KINDS[contender], port, port + 1, join(dataDir, 'data'));
+  if (setup.ownPeerHosts === true) member.peerHost = peerHostOf(port);
+  member.clientScheme = setup.mutualTls === true ? 'https' : 'http';
+  member.peerScheme = member.clientScheme;
+  return member;
 }
 
 function slowDiskCommand(delayOrGate: string): string[] {
@@ -145,46 +132,42 @@ export async function startServer(
   const dataDir = mkdtempSync(join(tmpdir(), `bench-${contender}-`));
   const syncGate = join(dataDir, 'sync-gate');
   const volume = setup.ownVolumes === true ? new LoopVolume(join(dataDir, 'data')) : undefined;
-  const scheme = setup.mutualTls === true ? 'https' : 'http';
-  const url = `${scheme}://127.0.0.1:${port}`;
+  const member = memberAt(contender, port, dataDir, setup);
   const node = [setup.node ?? memberNode, ...diagnosticFlags, ...(setup.nodeFlags ?? [])];
   const [command = '', ...args] = [
     ...(setup.syncDelayMs === undefined ? [] : slowDiskCommand(`${setup.syncDelayMs}ms`)),
     ...(setup.hangsSyncs === true ? slowDiskCommand(syncGate) : []),
     ...(contender === 'quorate' ? node : []),
     programOf(contender),
-    `--data-dir=${join(dataDir, 'data')}`,
-    ...memberFlags(port, ports, scheme, setup),
-    ...(contender === 'go-etcd' ? [] : ['--enable-v2', '--logger=zap']),
+  ];
+  member.program = [command, ...args];
+  const flags = [
+    ...initialCluster(ports.map((at) => memberAt(contender, at, dataDir, setup))),
+    '--log-level=error',
+    `--quota-backend-bytes=${8 * 2 ** 30}`,
+    ...(setup.mutualTls === true ? mutualTlsFlags : []),
+    ...(setup.ownPeerHosts === true ? ['--feature-gates=SetMemberLocalAddr=true'] : []),
+    ...(contender === 'quorate' ? ['--enable-v2', '--logger=zap'] : []),
     ...(setup.flags ?? []),
   ];
-  let child: ChildProcess;
-  const hasExited = (): boolean => child.exitCode !== null || child.signalCode !== null;
-
+  const isReady = async (): Promise<boolean> =>
+    (await canConnect(port)) && (await page(member.clientURL + (setup.readyPath ?? '/health'))) !== undefined;
   const launch = async (): Promise<number> => {
     const startMs = performance.now();
-    let log = '';
-    child = spawn(command, args, {
-      stdio: ['ignore', 'ignore', 'pipe'],
-      env: { ...environment, BENCH_PROBE_FILE: join(dataDir, 'probe') },
+    // Node.js would spend longer on reading extra certificates than on starting the member.
+    member.start(flags, {
+      env: { NODE_EXTRA_CA_CERTS: undefined, BENCH_PROBE_FILE: join(dataDir, 'probe') },
     });
-    child.stderr?.on('data', (chunk: Buffer) => {
-      log = (log + chunk).slice(-LOG_TAIL_CHARACTERS);
-    });
-    child.once('exit', () => child.killed || console.error(`${contender} exited:\n${log}`));
-    while (!(await canConnect(port)) || (await page(url + (setup.readyPath ?? '/health'))) === undefined) {
-      if (hasExited() || performance.now() - startMs > START_TIMEOUT_MS)
-        throw new Error(`${contender} did not start`);
-      await sleep(POLL_MS);
-    }
+    const { child } = member;
+    void child.exited.then(
+      (log) => child.wasSignaled || console.error(`${contender} exited:\n${log.slice(-4000)}`),
+    );
+    await child.waitFor(`${contender} to start`, isReady, START_TIMEOUT_MS);
     return (performance.now() - startMs) / 1000;
-  };
-  const stop = async (signal: NodeJS.Signals): Promise<void> => {
-    if (!hasExited() && child.kill(signal)) await once(child, 'exit');
   };
   const cleanUp = (): void => {
     process.off('exit', cleanUp);
-    child.kill('SIGKILL');
+    member.signal('SIGKILL');
     volume?.unmount();
     rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
   };
@@ -194,20 +177,20 @@ export async function startServer(
   return {
     contender,
     port,
-    url,
+    url: member.clientURL,
     dataDir,
-    peerHost: setup.ownPeerHosts === true ? peerHostOf(port) : '127.0.0.1',
+    peerHost: member.peerHost,
     syncGate,
     volume,
-    pid: () => child.pid as number,
+    pid: () => member.pid,
     rssMb: (field = 'VmRSS') =>
-      Number(readFileSync(`/proc/${child.pid}/status`, 'utf8').match(`${field}:\\s+(\\d+)`)?.[1]) / 1024,
-    cpuSeconds: () => cpuSecondsOf(child.pid),
-    kill: () => stop('SIGKILL'),
-    signal: (name) => child.kill(name),
-    restart: () => stop('SIGTERM').then(launch),
+      Number(readFileSync(`/proc/${member.pid}/status`, 'utf8').match(`${field}:\\s+(\\d+)`)?.[1]) / 1024,
+    cpuSeconds: () => cpuSecondsOf(member.pid),
+    kill: () => member.end('SIGKILL'),
+    signal: (name) => member.signal(name),
+    restart: () => member.end('SIGTERM').then(launch),
     // Node.js writes a profile only on a graceful exit.
-    dispose: () => stop(BENCH_NODE_FLAGS === undefined ? 'SIGKILL' : 'SIGTERM').then(cleanUp),
+    dispose: () => member.end(BENCH_NODE_FLAGS === undefined ? 'SIGKILL' : 'SIGTERM').then(cleanUp),
   };
 }
 

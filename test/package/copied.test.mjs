@@ -4,14 +4,15 @@ import { cpSync, existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFil
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makePortable } from '../../scripts/release/portable.mjs';
-import { filesUnder, root } from '../../scripts/setup.mjs';
+import { filesUnder } from '../../scripts/setup.mjs';
 import { EXERCISE, extractCommands, newFolder, run, runInRoot, scratch } from './release-tools.mjs';
 
 const { eventually, TestCluster } = await import('../dist/harness/cluster.js');
+const { missing, tool } = await import('../dist/harness/tools.js');
 
 const WAIT_TIMEOUT_MS = 120_000;
-const OLD_LIBRARIES = join(root, '.cache/tools/glibc-2.28');
-const skip = !existsSync(OLD_LIBRARIES) && 'needs `.ci/run old_glibc`';
+const OLD_LIBRARIES = tool('glibc-2.28');
+const skip = missing(OLD_LIBRARIES);
 const copies = await extractCommands('amd64');
 
 /** A root with nothing but Enterprise Linux 8's versions of the C and C++ libraries. */

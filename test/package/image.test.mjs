@@ -1,6 +1,6 @@
 // Builds deploy/Dockerfile from the release's archive with buildah, and runs it. No registry of images is contacted: the
 // base is a stand-in that mmdebstrap makes from this machine's apt sources. Needs root, on Debian.
-// If QUORATE_IMAGE names a new folder, the image's files and configuration are left there, for the chart's pods.
+// If an argument names a new folder, the image's files and configuration are left there, for the chart's pods.
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -63,7 +63,7 @@ before(async () => {
   config = JSON.parse(await buildah('inspect', '--type=image', 'localhost/quorate')).OCIv1.config;
   container = await buildah('from', '--pull-never', 'localhost/quorate');
   imageRoot = await buildah('mount', container);
-  const kept = process.env.QUORATE_IMAGE;
+  const kept = process.argv[2];
   if (kept === undefined) return;
   mkdirSync(kept);
   await run('cp', ['-a', imageRoot, join(kept, 'root')]);

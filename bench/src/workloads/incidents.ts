@@ -19,8 +19,7 @@ export const incidentWorkloads = Object.entries(incidents).map(
         return [];
       }
       // Built here, because the namespace has no network.
-      const load =
-        process.env['BENCH_INCIDENT_LOAD'] ?? (buildGo('bench/loadgen/incident', 'incident') as string);
+      const load = buildGo('bench/loadgen/incident', 'incident') as string;
       buildGo('bench/loadgen/slowdisk', 'slowdisk');
       programOf(contender);
       const { status, stdout } = spawnSync(

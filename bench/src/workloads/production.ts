@@ -1,4 +1,6 @@
 // The headline: three members, mutual TLS and the official Go client.
+
+import { isSelected } from '../../../test/dist/harness/settings.js';
 import { goLoad, type Job } from '../go-load.ts';
 import { findLeader, type RunningCluster } from '../servers.ts';
 import type { ClusterWorkload, Figure } from '../workload.ts';
@@ -41,7 +43,7 @@ export const production: ClusterWorkload = {
     const figures: Figure[] = [];
     const measure = async (name: string, job: Job, length: Parameters<typeof goLoad>[2]): Promise<void> => {
       const row = `${name} (${job.connections} × ${job.clients})`;
-      if (!row.match(process.env['BENCH_ROWS'] ?? '')) return;
+      if (!isSelected(row)) return;
       const result = await goLoad(cluster, job, length);
       figures.push(
         { row, name: 'throughput', unit: '/s', value: result.perSecond },

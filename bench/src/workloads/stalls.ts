@@ -10,6 +10,7 @@ import {
   TxnRequest,
 } from '@quorate/proto';
 import type { GrpcChannel } from '@quorate/wire';
+import { isSelected } from '../../../test/dist/harness/settings.js';
 import { HeavyClients } from '../heavy-clients.ts';
 import { openChannels } from '../load.ts';
 import { GetProbe } from '../probes/get-probe.ts';
@@ -19,7 +20,9 @@ import type { Figure, Workload } from '../workload.ts';
 import { fill, keyOf } from './key-value.ts';
 
 const KEYS = 100_000;
-const REVISIONS = Number(process.env['BENCH_REVISIONS'] ?? 1_000_000);
+const REVISIONS = 1_000_000;
+
+const isWanted = (phase: string): boolean => phase === 'quiet' || isSelected(phase);
 const RANGE_CLIENTS = 4;
 const SORTED_RANGE_CLIENTS = 2;
 const WATCHERS = 1000;
@@ -73,12 +76,6 @@ async function loopReport(server: RunningServer): Promise<LoopReport | undefined
 
 /** These repeat their request for a given time. */
 const FIXED_LENGTH_PHASES = ['quiet', 'ranges', 'sorted ranges', 'HashKV', 'Hash', 'HashKV when compacted'];
-
-/** Whether a phase was asked for: all are, unless BENCH_PHASES names some. */
-function isWanted(phase: string): boolean {
-  const names = process.env['BENCH_PHASES'];
-  return names === undefined || phase === 'quiet' || names.split(',').includes(phase);
-}
 
 async function run(server: RunningServer, seconds: number): Promise<Figure[]> {
   const { port } = server;

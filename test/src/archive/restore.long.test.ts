@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
 import { archiveHoldsData } from '@quorate/server/internal';
-import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
 import { goCtl } from '../snapshot/tools.ts';
 import { archived, identityOf, restored, run, scratch } from './tools.ts';
@@ -163,7 +164,7 @@ test('encrypted objects open with age, and only with their key', {
 });
 
 test('a learner archives a Go cluster, and Go etcd restores the result', {
-  skip: !hasGoEtcd && 'needs Go etcd',
+  skip: missing(GO_ETCD),
 }, async (t) => {
   const directory = scratch(t);
   const url = `file://${directory}/archive`;

@@ -1,5 +1,5 @@
 // SeaweedFS or MinIO as an S3 server on loopback, behind a proxy that injects faults.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
@@ -7,11 +7,10 @@ import { openObjectStore } from '@quorate/server/internal';
 import { Child } from '../harness/child.ts';
 import { eventually, sleep } from '../harness/cluster.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
+import { tool } from '../harness/tools.ts';
 
-const WEED = process.env['QUORATE_WEED'] ?? 'weed';
-export const hasWeed = spawnSync(WEED, ['server', '-h']).error === undefined;
-const MINIO = process.env['QUORATE_MINIO'] ?? 'minio';
-export const hasMinio = spawnSync(MINIO, ['--version']).error === undefined;
+export const WEED = tool('seaweedfs/bin/weed');
+export const MINIO = tool('minio/bin/minio');
 export const CREDENTIALS = {
   AWS_ACCESS_KEY_ID: 'test',
   AWS_SECRET_ACCESS_KEY: 'test-secret',

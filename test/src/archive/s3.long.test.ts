@@ -5,19 +5,20 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { ArchiveReader, archiveHoldsData, openObjectStore } from '@quorate/server/internal';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
+import { missing } from '../harness/tools.ts';
 import {
   CREDENTIALS,
   type Fault,
-  hasMinio,
-  hasWeed,
+  MINIO,
   MINIO_MAX_VERSIONS,
   type S3Server,
   startS3,
+  WEED,
 } from './s3-server.ts';
 import { checkStore } from './store-suite.ts';
 import { archived, metric, restored, run, scratch } from './tools.ts';
 
-describe('SeaweedFS', { skip: !hasWeed && 'needs SeaweedFS: weed on the PATH, or QUORATE_WEED' }, () => {
+describe('SeaweedFS', { skip: missing(WEED) }, () => {
   let s3: S3Server;
   before(async () => {
     Object.assign(process.env, CREDENTIALS);
@@ -101,7 +102,7 @@ describe('SeaweedFS', { skip: !hasWeed && 'needs SeaweedFS: weed on the PATH, or
 });
 
 describe('MinIO, with Object Lock and a limit on versions', {
-  skip: !hasMinio && 'needs MinIO: minio on the PATH, or QUORATE_MINIO',
+  skip: missing(MINIO),
 }, () => {
   let s3: S3Server;
   before(async () => {

@@ -8,8 +8,9 @@ import { text } from 'node:stream/consumers';
 import { after, type TestContext, test } from 'node:test';
 import { services } from '@quorate/proto';
 import { CertificateAuthority } from '../harness/certificates.ts';
-import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, freePort, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { ANONYMOUS, CHEAP_BCRYPT, DENIED, INVALID_TOKEN, passwordOf, prefix, Session } from './session.ts';
 
 const { Auth, KV } = services;
@@ -99,7 +100,7 @@ test('the gateway ignores the common name of a certificate and accepts a token b
 });
 
 test('a snapshot carries users to Go etcd and back', {
-  skip: !hasGoEtcd && 'Go etcd is not installed',
+  skip: missing(GO_ETCD),
 }, async (t) => {
   const name = 'n'.repeat(3000);
   const cluster = newCluster(t);

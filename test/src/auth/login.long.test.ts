@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { services } from '@quorate/proto';
 import { eventually, programOf, TestCluster, type TestMember } from '../harness/cluster.ts';
-import { isHealthy, temporaryDirectory } from '../harness/process.ts';
+import { temporaryDirectory } from '../harness/process.ts';
 import { CHEAP_BCRYPT, INVALID_TOKEN, prefix, Session } from './session.ts';
 
 const { Auth, KV, Maintenance } = services;
@@ -85,7 +85,7 @@ test('a JWT from before a restore ends with its password, at every later auth re
     await member.end('SIGTERM');
     whileStopped();
     cluster.startMember(member, 'new');
-    await eventually('the restart', 60_000, async () => (await isHealthy(member.clientPort)) || undefined);
+    await eventually('the restart', 60_000, async () => (await member.isHealthy()) || undefined);
     return connect(t, member);
   };
   const { token } = await connect(t, member).enableAuth();
@@ -133,5 +133,5 @@ test('without the bcrypt addon, requests with a password fail and the member ser
   await session.call(Auth.UserGrantRole, { user: 'root', role: 'root' });
   await session.call(Auth.AuthEnable);
   await assert.rejects(session.login('root'), /cannot load the addon/);
-  assert.ok(await isHealthy(member.clientPort));
+  assert.ok(await member.isHealthy());
 });

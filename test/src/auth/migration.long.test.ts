@@ -4,15 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { utf8Bytes } from '@quorate/base';
 import { PutRequest, RequestOp, services, TxnRequest } from '@quorate/proto';
-import {
-  eventually,
-  hasGoEtcd,
-  type MemberKind,
-  NEWER_GO_ETCD,
-  programOf,
-  TestCluster,
-  TestMember,
-} from '../harness/cluster.ts';
+import { eventually, type MemberKind, programOf, TestCluster, TestMember } from '../harness/cluster.ts';
+import { GO_ETCD, missing, NEWER_GO_ETCD } from '../harness/tools.ts';
 import { CHEAP_BCRYPT, DENIED, passwordOf, Session } from './session.ts';
 
 const { Auth, Cluster, KV, Maintenance } = services;
@@ -121,12 +114,8 @@ async function swap(cluster: TestCluster, old: TestMember, kind: MemberKind): Pr
 }
 
 for (const [go, skip, smallLog] of [
-  ['go', !hasGoEtcd && 'Go etcd 3.4 is not installed', []],
-  [
-    'newer-go',
-    NEWER_GO_ETCD === undefined && 'QUORATE_NEWER_GO_ETCD is not set',
-    ['--snapshot-catchup-entries', '5'],
-  ],
+  ['go', missing(GO_ETCD), []],
+  ['newer-go', missing(NEWER_GO_ETCD), ['--snapshot-catchup-entries', '5']],
 ] as const) {
   test(`rolling migration from ${go} and back keeps users and the auth revision`, { skip }, async (t) => {
     const version =
@@ -158,7 +147,7 @@ for (const [go, skip, smallLog] of [
 }
 
 test('a follower forwards the token of a promotion to a Go leader', {
-  skip: NEWER_GO_ETCD === undefined && 'QUORATE_NEWER_GO_ETCD is not set',
+  skip: missing(NEWER_GO_ETCD),
 }, async (t) => {
   const cluster = await TestCluster.start({
     kinds: ['newer-go', 'ours'],

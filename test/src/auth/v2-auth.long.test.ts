@@ -1,9 +1,10 @@
 // v2 auth against Go etcd 3.4: the same responses, and the same stored users and roles.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 
-const options = { skip: !hasGoEtcd && 'Go etcd is not installed', timeout: 180_000 };
+const options = { skip: missing(GO_ETCD), timeout: 180_000 };
 
 /** `METHOD /path [user:password]`, and a body. */
 type Step = readonly [line: string, body?: unknown];

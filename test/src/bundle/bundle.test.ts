@@ -5,18 +5,16 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { QUORATE_VERSION } from '@quorate/base';
-import { freePort, isHealthy, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
+import { projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
 
 test('the bundle reads non-ASCII flag values', async (t) => {
   const directory = temporaryDirectory();
   const member = await startMember({
     dataDir: directory.path,
-    clientPort: await freePort(),
-    peerPort: await freePort(),
     args: ['--warning-apply-duration=500µs'],
   });
   t.after(() => member.end('SIGKILL').then(directory.dispose));
-  assert.ok(await isHealthy(member.clientPort));
+  assert.ok(await member.isHealthy());
 });
 
 test("the package declares its version and exactly the workspaces' libraries", () => {

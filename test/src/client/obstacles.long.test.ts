@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClientOptions, EtcdClient, PermissionType, prefixRange } from '@quorate/client';
-import { hasGoEtcd, TestCluster } from '../harness/cluster.ts';
+import { TestCluster } from '../harness/cluster.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { enableAuth, Network, QUICK_MEMBER, ROOT, until } from './servers.ts';
 
 interface Task {
@@ -271,7 +272,7 @@ test('a task works or says why not', { concurrency: true }, async (t) => {
   };
   await Promise.all([
     t.test('on Quorate', (t) => crossAll(t, 'ours', quorate)),
-    t.test('on Go etcd', { skip: !hasGoEtcd && 'Go etcd is not installed' }, async (t) =>
+    t.test('on Go etcd', { skip: missing(GO_ETCD) }, async (t) =>
       crossAll(t, 'go', await sharedCluster(t, 'go')),
     ),
   ]);

@@ -1,18 +1,16 @@
 // Runs the client's tests against Quorate and each Go etcd that is installed.
 
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, before, describe, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { type ClientOptions, EtcdClient, GrpcCode, GrpcError } from '@quorate/client';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
-import { eventually, hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
-import { projectRoot } from '../harness/process.ts';
+import { eventually, TestCluster } from '../harness/cluster.ts';
+import { GO_ETCD, missing, NEWER_GO_ETCD, needs, released } from '../harness/tools.ts';
 
 const SERVERS = [
   { name: 'Quorate', kind: 'ours', skip: false },
-  { name: 'Go etcd 3.4', kind: 'go', skip: !hasGoEtcd && 'Go etcd is not installed' },
-  { name: 'newer Go etcd', kind: 'newer-go', skip: !NEWER_GO_ETCD && 'QUORATE_NEWER_GO_ETCD is not set' },
+  { name: 'Go etcd 3.4', kind: 'go', skip: missing(GO_ETCD) },
+  { name: 'newer Go etcd', kind: 'newer-go', skip: missing(NEWER_GO_ETCD) },
 ] as const;
 
 export interface Server {
@@ -95,15 +93,10 @@ export const losingResponses: ClientOptions['dial'] = (target, options) => {
 };
 const answered = new WeakSet<object>();
 
-const previousBuild = join(
-  process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache', 'tools'),
-  'quorate-0.3/dist/client.js',
-);
+const previousBuild = released('0.3', 'dist/client.js');
 
 /** Test options for the tests that use `connectPrevious`. */
-export const withPrevious = {
-  skip: !existsSync(previousBuild) && 'Quorate 0.3 is not built; run .ci/run previous_release',
-};
+export const withPrevious = needs(previousBuild);
 
 /** A client of release 0.3 that is closed with the test. */
 export async function connectPrevious(t: TestContext, { endpoints }: EtcdClient): Promise<EtcdClient> {

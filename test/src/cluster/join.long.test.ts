@@ -6,8 +6,9 @@ import { describe, type TestContext, test } from 'node:test';
 import { services } from '@quorate/proto';
 import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
 import { CertificateAuthority } from '../harness/certificates.ts';
-import { eventually, hasGoEtcd, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 
 const JOINED = 'joined the cluster as a voting member';
 const ROOT = `--join-user=root:${passwordOf('root')}`;
@@ -134,7 +135,7 @@ describe('etcd --join', { concurrency: 2 }, () => {
   });
 
   test('through a follower of Go etcd with authentication', {
-    skip: !hasGoEtcd && 'needs Go etcd',
+    skip: missing(GO_ETCD),
   }, async (t) => {
     const [, joiner, cluster] = await setUp(t, ['go', 'go']);
     const leader = await cluster.leader();

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 
 /** The aim is 3 s from a quorum being back to the first write; a busy machine gets more. */
-const RECOVERY_LIMIT_MS = Number(process.env['QUORATE_RECOVERY_LIMIT_MS'] ?? 15_000);
+const RECOVERY_LIMIT_MS = 15_000;
 
 async function start(size: number): Promise<TestCluster> {
   return TestCluster.start({ kinds: Array.from({ length: size }, () => 'ours' as const) });

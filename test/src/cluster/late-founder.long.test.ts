@@ -1,13 +1,13 @@
 // Two Quorate members found a cluster before they know what the third runs.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { eventually, hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
+import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
+import { missing } from '../harness/tools.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 for (const kind of ['go', 'newer-go'] as const) {
-  const isInstalled = kind === 'go' ? hasGoEtcd : NEWER_GO_ETCD !== undefined;
-  const skip = isInstalled ? false : 'this version of Go etcd is not installed';
+  const skip = missing(...programOf(kind));
   test(`a founder that starts last (${kind}) applies the whole log, large deletes included`, {
     skip,
   }, async (t) => {

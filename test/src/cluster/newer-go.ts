@@ -1,11 +1,12 @@
 // What the tests with a Go etcd that has no v2 API (3.6 and later) share.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { eventually, NEWER_GO_ETCD, type TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, type TestCluster, type TestMember } from '../harness/cluster.ts';
+import { find, missing, NEWER_GO_ETCD } from '../harness/tools.ts';
 
-export const skip = NEWER_GO_ETCD === undefined ? 'QUORATE_NEWER_GO_ETCD does not name a Go etcd' : false;
+export const skip = missing(NEWER_GO_ETCD);
 /** Go etcd does not join a cluster whose version is above its own. */
-export const ourArgs = ['--cluster-version-limit', versionOf(NEWER_GO_ETCD)];
+export const ourArgs = ['--cluster-version-limit', versionOf(find(NEWER_GO_ETCD))];
 
 function versionOf(program: string | undefined): string {
   const text = program === undefined ? '' : execFileSync(program, ['--version']).toString();

@@ -7,8 +7,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
 import { CertificateAuthority, type CertificatePaths } from '../harness/certificates.ts';
-import { eventually, hasGoEtcd, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { temporaryDirectory } from '../harness/process.ts';
+import { hasGoEtcd } from '../harness/tools.ts';
 
 const LOOPBACK = ['IP:127.0.0.1', 'DNS:localhost'];
 

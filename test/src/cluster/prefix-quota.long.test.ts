@@ -4,8 +4,9 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
-import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { clientOf, startGrpcProxy } from '../proxy/fixtures.ts';
 
 const QUOTAS = '--prefix-quota=/jobs/=50keys,/jobs/=1MiB,/lé\\x2c/=1keys';
@@ -203,7 +204,7 @@ test('a user without permission learns neither a prefix nor its usage', async ()
 });
 
 test('writes through a Go member are counted and not checked', {
-  skip: !hasGoEtcd && 'Go etcd is not installed',
+  skip: missing(GO_ETCD),
 }, async () => {
   const mixed = await TestCluster.start({ kinds: ['ours', 'go'], ourArgs: [QUOTAS] });
   const [quorate, go] = mixed.members as [TestMember, TestMember];

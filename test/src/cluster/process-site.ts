@@ -12,8 +12,9 @@ import {
   type View,
 } from '@quorate/simulator';
 import { runCommand } from '../conformance/run-command.ts';
-import { GO_ETCD, sleep, TestMember } from '../harness/cluster.ts';
+import { sleep, TestMember } from '../harness/cluster.ts';
 import { command, freePort, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCDCTL } from '../harness/tools.ts';
 
 const RESTART_MS = 5000;
 const POLL_MS = 500;
@@ -39,7 +40,7 @@ export class ProcessSite implements Site {
   static async create(kind: 'ours' | 'go'): Promise<ProcessSite> {
     const site = new ProcessSite(kind);
     for (let host = 0; host < HOSTS; host++) {
-      const member = new TestMember(`m${host}`, kind, await freePort(), await freePort(), site.#newPath());
+      const member = await TestMember.create(`m${host}`, kind, site.#newPath());
       site.#hosts.push({ member, sparePort: await freePort() });
     }
     return site;
@@ -192,7 +193,7 @@ export class ProcessSite implements Site {
 
   async #tool(name: 'etcdctl' | 'etcdutl', args: readonly string[]): Promise<void> {
     const { code, stderr } = await (this.#kind === 'go'
-      ? runCommand(`${GO_ETCD}ctl`, args)
+      ? runCommand(GO_ETCDCTL, args)
       : runCommand(process.execPath, [command(name), ...args]));
     assert.equal(code, 0, stderr);
   }

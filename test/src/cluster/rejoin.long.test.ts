@@ -6,7 +6,8 @@ import { test } from 'node:test';
 import { nodeDisk, systemClock } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import { Wal } from '@quorate/storage';
-import { eventually, hasGoEtcd, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, type MemberKind, programOf, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { missing } from '../harness/tools.ts';
 
 /** Adds a member, of which there is only the log that its first process had just made. */
 async function addInterrupted(cluster: TestCluster): Promise<TestMember> {
@@ -29,7 +30,7 @@ async function addInterrupted(cluster: TestCluster): Promise<TestMember> {
 }
 
 for (const kind of ['ours', 'go'] as const satisfies readonly MemberKind[]) {
-  const skip = kind === 'ours' || hasGoEtcd ? false : 'Go etcd is not installed';
+  const skip = missing(...programOf(kind));
   test(`a member with an empty log comes back to a leader of kind ${kind}`, { skip }, async (t) => {
     const cluster = await TestCluster.start({ kinds: [kind] });
     t.after(() => cluster.dispose());

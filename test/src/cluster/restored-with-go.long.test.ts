@@ -4,11 +4,12 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { run, scratch } from '../archive/tools.ts';
-import { hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
+import { TestCluster } from '../harness/cluster.ts';
+import { GO_ETCD, missing, NEWER_GO_ETCD } from '../harness/tools.ts';
 import { goCtl } from '../snapshot/tools.ts';
 
 test('a restored member becomes ready under a Go leader that was restored with it', {
-  skip: !(hasGoEtcd && NEWER_GO_ETCD !== undefined) && 'needs Go etcd 3.4 and a newer one',
+  skip: missing(GO_ETCD, NEWER_GO_ETCD),
 }, async (t) => {
   const cluster = await TestCluster.start({
     kinds: ['newer-go', 'ours'],

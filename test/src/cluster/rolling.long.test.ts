@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   eventually,
-  hasGoEtcd,
   type MemberKind,
   sleep,
   TestCluster,
   type TestMember,
   Writer,
 } from '../harness/cluster.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { WatchClient } from '../harness/watch-client.ts';
 
-const skip = hasGoEtcd ? false : 'Go etcd is not installed';
+const skip = missing(GO_ETCD);
 
 /** Writes v2 keys through whoever answers; keeps what was acknowledged. */
 class V2Writer {

@@ -1,9 +1,9 @@
 // Runbooks of the simulator's operator on real processes: once on Go etcd, and once on Quorate with --self-heal.
-// Only the first one runs unless RUNBOOKS is `all`, as in `.ci/run release`, or is the text of a runbook.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { judgeRunbook, performRunbook } from '@quorate/simulator';
-import { hasGoEtcd } from '../harness/cluster.ts';
+import { isExhaustive, isSelected } from '../harness/settings.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { ProcessSite } from './process-site.ts';
 
 const RUNBOOKS = [
@@ -18,13 +18,12 @@ const RUNBOOKS = [
   'found 0,1,2; wipe 1; add 1 voter; mount-late 2',
   'found 0,1,2; neighbour 0 force',
 ];
-const { RUNBOOKS: chosen = RUNBOOKS[0]! } = process.env;
 
 describe('--self-heal is never worse than Go etcd', {
   concurrency: 3,
-  skip: !hasGoEtcd && 'needs Go etcd',
+  skip: missing(GO_ETCD),
 }, () => {
-  for (const runbook of chosen === 'all' ? RUNBOOKS : [chosen]) {
+  for (const runbook of isExhaustive ? RUNBOOKS.filter(isSelected) : RUNBOOKS.slice(0, 1)) {
     test(runbook, async (t) => {
       const perform = async (kind: 'go' | 'ours') => {
         const site = await ProcessSite.create(kind);

@@ -7,12 +7,13 @@ import { pathToFileURL } from 'node:url';
 import { EtcdClient } from '@quorate/client';
 import { services } from '@quorate/proto';
 import { passwordOf, prefix } from '../auth/session.ts';
-import { eventually, hasGoEtcd, sleep, type TestMember } from '../harness/cluster.ts';
+import { eventually, sleep, type TestMember } from '../harness/cluster.ts';
 import { freePort } from '../harness/process.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 
 import { enableAuth, JOINED, logs, READY, setUp } from './healing-cluster.ts';
 
-const NEEDS_GO = { skip: !hasGoEtcd && 'needs Go etcd' };
+const NEEDS_GO = { skip: missing(GO_ETCD) };
 
 type Five = [TestMember, TestMember, TestMember, TestMember, TestMember];
 

@@ -5,7 +5,7 @@ import { eventually, TestCluster, type TestMember, Writer } from '../harness/clu
 import { compactLogBeyond } from '../harness/compaction.ts';
 
 /** Longest pause of writes that the loss of a leader may cause: 1.5 election timeouts, and room for a busy machine. */
-const FAILOVER_LIMIT_MS = Number(process.env['QUORATE_FAILOVER_LIMIT_MS'] ?? 4000);
+const FAILOVER_LIMIT_MS = 4000;
 
 async function allPresent(
   member: TestMember,

@@ -1,10 +1,11 @@
 // Clusters of Go etcd 3.4 members and ours: each side leads, joins and leaves, and all have the same data.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { eventually, hasGoEtcd, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { compactLogBeyond } from '../harness/compaction.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 
-const skip = hasGoEtcd ? false : 'Go etcd is not installed';
+const skip = missing(GO_ETCD);
 
 async function exercise(cluster: TestCluster, round: string): Promise<void> {
   for (const member of cluster.live()) {

@@ -139,7 +139,7 @@ test("Go's data directory opens without .snap files, as etcd 3.8 leaves it", { s
     t.after(() => ours.end('SIGKILL'));
     assert.equal(await go.get('log/99'), '3');
     assert.deepEqual(await go.members(), members);
-    assert.doesNotMatch(ours.output(), /"snapshot-index":0/, 'the WAL is not replayed from its start');
+    assert.doesNotMatch(ours.log, /"snapshot-index":0/, 'the WAL is not replayed from its start');
     await go.put(round, 'written');
     await ours.end('SIGKILL');
   }

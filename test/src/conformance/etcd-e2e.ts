@@ -2,9 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { GO_ETCD } from '../harness/cluster.ts';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, GO_ETCDCTL, tool } from '../harness/tools.ts';
 import { mapConcurrently } from '../harness/worker-pool.ts';
 import { judgeGoTest, suiteResult } from './etcd-suites.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
@@ -19,7 +19,7 @@ function missing(): string | undefined {
   if (!existsSync(join(GOCODE, 'src', SUITE))) return 'golang-etcd-server-dev is not installed';
   if (!existsSync(GO)) return 'golang-go is not installed';
   if (noIsolation !== false) return noIsolation;
-  return isInstalled('/usr/bin/etcdctl') ? undefined : 'etcd-client is not installed';
+  return isInstalled(GO_ETCDCTL) ? undefined : 'etcd-client is not installed';
 }
 
 /** The tests mostly wait, for elections and commands. */
@@ -48,7 +48,7 @@ export async function etcdE2e(server: 'go' | 'quorate', only: RegExp): Promise<S
   if (reason !== undefined) return { suite, checks: [], skipped: reason };
   const directory = temporaryDirectory();
   try {
-    const binary = process.env['E2E_TEST'] ?? join(directory.path, 'e2e.test');
+    const binary = tool('etcd-3.4-e2e');
     if (!existsSync(binary)) {
       const built = spawnSync(GO, ['test', '-c', '-vet=off', '-o', binary, SUITE], {
         env: {
@@ -65,7 +65,7 @@ export async function etcdE2e(server: 'go' | 'quorate', only: RegExp): Promise<S
     const bin = join(directory.path, 'bin');
     mkdirSync(bin);
     symlinkSync(server === 'go' ? GO_ETCD : command('etcd'), join(bin, 'etcd'));
-    symlinkSync('/usr/bin/etcdctl', join(bin, 'etcdctl'));
+    symlinkSync(GO_ETCDCTL, join(bin, 'etcdctl'));
     // The tests find their certificates under ../../integration, and create sockets in their working directory.
     symlinkSync(join(GOCODE, 'src', SUITE, '../../integration'), join(directory.path, 'integration'));
     mkdirSync(join(directory.path, 'tests'));

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { command, projectRoot, temporaryDirectory } from '../harness/process.ts';
+import { tool } from '../harness/tools.ts';
 import { mapConcurrently } from '../harness/worker-pool.ts';
 import { exclusionOf } from './etcd-suites-excluded.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
@@ -13,7 +14,7 @@ import { type CommandResult, isInstalled, runCommand } from './run-command.ts';
 const MODULE = 'go.etcd.io/etcd/tests/v3';
 const SUITES = ['e2e', 'common'] as const;
 const TOOLS = ['etcdctl', 'etcdutl'] as const;
-export const BINARIES = process.env['QUORATE_ETCD_SUITES'] ?? join(projectRoot, '.cache', 'etcd-suites');
+export const BINARIES = tool('etcd-suites');
 export const LOGS = join(projectRoot, '.cache', 'etcd-suites-logs');
 const TEST_TIMEOUT_SECONDS = 900;
 const PREVIOUS_RELEASE = join(BINARIES, 'etcd-previous');
@@ -63,7 +64,7 @@ export function buildMissing(suites: readonly string[], tools: readonly string[]
       go('go-suites', ...verb, flags, '-o', join(BINARIES, name), target);
   };
   for (const suite of suites) build(suite, ['test', '-c', '-vet=off', '-tags=e2e'], `${MODULE}/${suite}`);
-  for (const tool of tools) build(tool, ['build'], `go.etcd.io/etcd/${tool}/v3`);
+  for (const name of tools) build(name, ['build'], `go.etcd.io/etcd/${name}/v3`);
 }
 
 function buildPreviousRelease(): void {
@@ -78,8 +79,8 @@ export function layOut(root: string, tools: EtcdSuiteOptions['tools']): void {
   symlinkSync(join(Dir, 'fixtures'), join(root, 'tests', 'fixtures'));
   symlinkSync(join(projectRoot, 'deploy', 'etcd.conf.yml'), join(root, 'etcd.conf.yml.sample'));
   symlinkSync(command('etcd'), join(root, 'bin', 'etcd'));
-  for (const tool of TOOLS) {
-    symlinkSync(tools === 'go' ? join(BINARIES, tool) : command(tool), join(root, 'bin', tool));
+  for (const name of TOOLS) {
+    symlinkSync(tools === 'go' ? join(BINARIES, name) : command(name), join(root, 'bin', name));
   }
 }
 

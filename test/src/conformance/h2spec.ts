@@ -1,14 +1,12 @@
-// h2spec, the conformance suite of RFC 9113 and RFC 7541, against a running member.
-import { existsSync } from 'node:fs';
+import { missing, tool } from '../harness/tools.ts';
 import type { SuiteResult } from './report.ts';
 import { runCommand } from './run-command.ts';
 
-/** Runs h2spec; `H2SPEC` names its binary. */
 export async function h2spec(port: number): Promise<SuiteResult> {
   const suite = 'h2spec';
-  const binary = process.env['H2SPEC'];
-  if (binary === undefined || !existsSync(binary))
-    return { suite, checks: [], skipped: 'H2SPEC does not name its binary' };
+  const binary = tool('h2spec');
+  const reason = missing(binary);
+  if (reason) return { suite, checks: [], skipped: reason };
   const args = ['-h', '127.0.0.1', '-p', String(port), '--timeout', '4', '-P', '/v3/kv/range'];
   const { stdout, stderr } = await runCommand(binary, args, { timeoutMs: 300_000 });
   const [, passed = '0', skipped = '0', failed = '0'] =

@@ -1,15 +1,7 @@
-// The conformance run: our member under the tools and clients of strangers, beside Go etcd where there is one.
-// `node test/dist/conformance/main.js [SUITE …]` with suites out of: etcdctl random clients http h2spec e2e shedding.
-// The random requests are the same in every run, but for `random --seed S --requests N --rounds R`: N for each API, in R
-// rounds with a seed each, S being the first.
-// `e2e [--only REGEXP] [--server go]` runs etcd 3.4's suite; with `--server go` on Go etcd, to see whether a test is flaky there.
-// `etcd37 [--only REGEXP] [--tools go|quorate] [--jobs N]` runs etcd 3.7's suites; it is long and runs only when named.
-// So do `robustness [--only REGEXP]`, which is etcd's robustness suite, and `deploy`, `incidents`, `kubernetes`, `patroni` and `etcd33`: see scenarios/suites.ts.
-// For those, `--only REGEXP` selects scenarios by title.
-import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { startGoMember } from '../harness/go-member.ts';
-import { freePort, type MemberProcess, startMember, temporaryDirectory } from '../harness/process.ts';
+import type { TestMember } from '../harness/cluster.ts';
+import { startMember, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, GO_ETCDCTL, missing } from '../harness/tools.ts';
 import { etcdE2e } from './etcd-e2e.ts';
 import { etcdRobustness } from './etcd-robustness.ts';
 import { etcdSuites } from './etcd-suites.ts';
@@ -59,22 +51,22 @@ function record(...suites: readonly SuiteResult[]): void {
   }
 }
 
-/** Runs something against a fresh member of ours. */
+/** Runs something against a fresh member. */
 async function withMember<T>(
-  use: (member: MemberProcess) => Promise<T>,
+  use: (member: TestMember) => Promise<T>,
   args: readonly string[] = [],
+  kind: 'ours' | 'go' = 'ours',
 ): Promise<T> {
   const directory = temporaryDirectory();
   const member = await startMember({
     dataDir: `${directory.path}/data`,
-    clientPort: await freePort(),
-    peerPort: await freePort(),
     args: ['--log-level', 'warn', ...args],
+    kind,
     quiet: true,
   });
   try {
     const result = await use(member);
-    if (!member.running) throw new Error(`the member ended on its own:\n${member.output().slice(-2000)}`);
+    if (!member.running) throw new Error(`the member ended on its own:\n${member.log.slice(-2000)}`);
     return result;
   } finally {
     await member.end('SIGTERM');
@@ -83,21 +75,16 @@ async function withMember<T>(
 }
 
 if (wants('etcdctl')) {
-  if (!existsSync('/usr/bin/etcd') || !existsSync('/usr/bin/etcdctl')) {
+  if (missing(GO_ETCD, GO_ETCDCTL)) {
     record({
       suite: "Debian's etcdctl",
       checks: [],
       skipped: 'etcd-server and etcd-client are not installed',
     });
   } else {
-    await withMember(async (member) => {
-      const go = await startGoMember();
-      try {
-        record(...(await etcdctlOnBoth(member, go)));
-      } finally {
-        await go.dispose();
-      }
-    });
+    await withMember((member) =>
+      withMember(async (go) => record(...(await etcdctlOnBoth(member, go))), [], 'go'),
+    );
     await withMember((one) => withMember(async (other) => record(...(await bothEtcdctls(one, other)))));
   }
 }

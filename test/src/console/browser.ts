@@ -1,17 +1,12 @@
-import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
 import { Child } from '../harness/child.ts';
 import { command } from '../harness/process.ts';
+import { find, tool } from '../harness/tools.ts';
 
-const executablePath =
-  process.env['QUORATE_CHROMIUM'] ??
-  (process.env['PATH'] ?? '')
-    .split(delimiter)
-    .flatMap((directory) => ['chromium', 'google-chrome'].map((name) => join(directory, name)))
-    .find(existsSync);
+const executablePath = find(tool('chromium')) ?? find('chromium') ?? find('google-chrome');
 
-export const withoutBrowser = executablePath === undefined && 'needs chromium on PATH or in QUORATE_CHROMIUM';
+export const withoutBrowser = executablePath === undefined && 'needs chromium';
 
 export function launchBrowser(): Promise<Browser> {
   const args = [

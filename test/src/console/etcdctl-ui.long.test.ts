@@ -6,8 +6,9 @@ import { after, test } from 'node:test';
 import type { Browser } from 'playwright-core';
 import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
 import { CertificateAuthority } from '../harness/certificates.ts';
-import { hasGoEtcd, NEWER_GO_ETCD, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { programOf, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { freePort, startMember, temporaryDirectory } from '../harness/process.ts';
+import { missing, NEWER_GO_ETCD } from '../harness/tools.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
 import { ConsolePage, launchBrowser, startEtcdctlUi, withoutBrowser } from './browser.ts';
 
@@ -103,12 +104,9 @@ test('a member with client certificates and no console of its own', async (t) =>
   });
 });
 
-for (const [kind, isInstalled] of [
-  ['go', hasGoEtcd],
-  ['newer-go', NEWER_GO_ETCD !== undefined],
-] as const) {
+for (const kind of ['go', 'newer-go'] as const) {
   test(`${kind} etcd with --user`, {
-    skip: withoutBrowser || (!isInstalled && 'needs that Go etcd'),
+    skip: withoutBrowser || missing(...programOf(kind)),
   }, async (t) => {
     const cluster = await TestCluster.start({ kinds: [kind, kind], args: CHEAP_BCRYPT });
     t.after(() => cluster.dispose());
@@ -187,7 +185,7 @@ test('the charts fill at once, and v2 is offered only if it is on', { skip: with
 });
 
 test('a mixed cluster, through a Go member and through a proxy with a namespace', {
-  skip: withoutBrowser || (NEWER_GO_ETCD === undefined && 'needs a newer Go etcd'),
+  skip: withoutBrowser || missing(NEWER_GO_ETCD),
 }, async (t) => {
   const cluster = await TestCluster.start({
     kinds: ['ours', 'newer-go', 'newer-go'],

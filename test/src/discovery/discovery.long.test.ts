@@ -4,57 +4,52 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { Resolver } from 'node:dns/promises';
-import { existsSync, writeFileSync } from 'node:fs';
-import { test } from 'node:test';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { after, test } from 'node:test';
 import { Child } from '../harness/child.ts';
-import { eventually } from '../harness/cluster.ts';
-import { type GoMember, startGoMember } from '../harness/go-member.ts';
-import { freePort, type MemberProcess, startMember, temporaryDirectory } from '../harness/process.ts';
+import { eventually, programOf, TestMember } from '../harness/cluster.ts';
+import { freePort, startMember, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { cluster, enableAuth, get, put, setV2 } from './calls.ts';
-import { type DiscoveredMember, type DiscoveredMemberOptions, startDiscovered } from './discovered-member.ts';
 
-const hasGo = existsSync('/usr/bin/etcd');
 const discoveryService = '/usr/bin/discovery.etcd.io';
+const dataDirs = temporaryDirectory();
+after(dataDirs.dispose);
+const newDataDir = (): string => mkdtempSync(`${dataDirs.path}/`);
 
-/** A registry of ours, whose member is ended and removed afterwards. */
-async function withOurs(run: (member: MemberProcess) => Promise<void>): Promise<void> {
-  const directory = temporaryDirectory();
-  const [clientPort, peerPort] = [await freePort(), await freePort()];
-  const member = await startMember({ dataDir: directory.path, clientPort, peerPort });
-  try {
-    await run(member);
-  } finally {
-    await member.end('SIGKILL');
-    directory.dispose();
-  }
+async function withRegistry(kind: 'ours' | 'go', run: (member: TestMember) => Promise<void>): Promise<void> {
+  const member = await startMember({ kind, dataDir: newDataDir() });
+  await run(member).finally(() => member.end('SIGKILL'));
 }
 
-async function withGo(run: (member: GoMember) => Promise<void>): Promise<void> {
-  const member = await startGoMember();
-  try {
-    await run(member);
-  } finally {
-    await member.dispose();
-  }
+interface DiscoveredMemberOptions {
+  readonly name: string;
+  readonly kind?: 'ours' | 'go';
+  readonly args: readonly string[];
+  readonly peerPort?: number;
+  readonly program?: TestMember['program'];
 }
 
-/** Starts members together, and disposes of them whatever happens. */
+/** Starts a member without --initial-cluster. Whether it becomes healthy depends on the others. */
+async function startDiscovered(options: DiscoveredMemberOptions): Promise<TestMember> {
+  const { name, kind = 'ours', peerPort = await freePort() } = options;
+  const member = new TestMember(name, kind, await freePort(), peerPort, newDataDir());
+  member.program = options.program;
+  member.start(options.args);
+  return member;
+}
+
 async function withMembers(
   options: readonly DiscoveredMemberOptions[],
-  run: (members: readonly DiscoveredMember[]) => Promise<void>,
+  run: (members: readonly TestMember[]) => Promise<void>,
 ): Promise<void> {
-  const members: DiscoveredMember[] = [];
-  try {
-    for (const one of options) members.push(await startDiscovered(one));
-    await run(members);
-  } finally {
-    await Promise.all(members.map((member) => member.dispose()));
-  }
+  const members = await Promise.all(options.map(startDiscovered));
+  await run(members).finally(() => Promise.all(members.map((member) => member.end('SIGKILL'))));
 }
 
 /** All are one cluster: the same id and members everywhere, and what one writes the others read. */
-async function checkCluster(members: readonly DiscoveredMember[]): Promise<void> {
-  await Promise.all(members.map((member) => member.ready()));
+async function checkCluster(members: readonly TestMember[]): Promise<void> {
+  await Promise.all(members.map((member) => member.healthy()));
   const names = members.map(({ name }) => name).sort();
   const ids = new Set<string>();
   for (const { clientPort } of members) {
@@ -78,28 +73,28 @@ const three = (args: readonly string[], kinds: readonly ('ours' | 'go')[] = []):
   ['a', 'b', 'c'].map((name, at) => ({ name, args, kind: kinds[at] ?? 'ours' }));
 
 test('three members bootstrap through our own v2 API, serve, and restart without it', async () => {
-  await withOurs(async (registry) => {
+  await withRegistry('ours', async (registry) => {
     await setV2(registry.clientPort, '/_etcd/registry/t1/_config/size', '3');
     const url = `http://127.0.0.1:${registry.clientPort}/v2/keys/_etcd/registry/t1`;
     await withMembers(three(['--discovery', url]), async (members) => {
       await checkCluster(members);
 
       const fourth = await startDiscovered({ name: 'd', args: ['--discovery', url] });
-      assert.equal(await fourth.ended, 1);
-      assert.match(fourth.output(), /failed to join discovery cluster \(discovery: cluster is full\)/);
-      await fourth.dispose();
+      assert.equal(await fourth.child.ended, 1);
+      assert.match(fourth.log, /failed to join discovery cluster \(discovery: cluster is full\)/);
 
       await registry.end('SIGKILL');
-      const [first] = members as [DiscoveredMember];
-      await first.restart('SIGKILL');
+      const [first] = members as [TestMember];
+      await first.end('SIGKILL');
+      first.start(['--discovery', url]);
       await checkCluster(members);
-      assert.match(first.output(), /discovery is ignored since cluster already initialized/);
+      assert.match(first.log, /discovery is ignored since cluster already initialized/);
     });
   });
 });
 
 test('three members bootstrap through the v3 API, ours', async () => {
-  await withOurs(async ({ clientPort }) => {
+  await withRegistry('ours', async ({ clientPort }) => {
     await put(clientPort, '/_etcd/registry/t3/_config/size', '3');
     await withMembers(
       three(['--discovery-token', 't3', '--discovery-endpoints', `http://127.0.0.1:${clientPort}`]),
@@ -109,9 +104,9 @@ test('three members bootstrap through the v3 API, ours', async () => {
 });
 
 test('three members bootstrap through the v3 API, Go etcd’s', {
-  skip: hasGo ? false : 'no Go etcd',
+  skip: missing(GO_ETCD),
 }, async () => {
-  await withGo(async ({ clientPort }) => {
+  await withRegistry('go', async ({ clientPort }) => {
     await put(clientPort, '/_etcd/registry/t3/_config/size', '3');
     await withMembers(
       three(['--discovery-token', 't3', '--discovery-endpoints', `127.0.0.1:1,127.0.0.1:${clientPort}`]),
@@ -121,9 +116,9 @@ test('three members bootstrap through the v3 API, Go etcd’s', {
 });
 
 test('a v3 service with users wants a name and the right password', {
-  skip: hasGo ? false : 'no Go etcd',
+  skip: missing(GO_ETCD),
 }, async () => {
-  await withGo(async ({ clientPort }) => {
+  await withRegistry('go', async ({ clientPort }) => {
     await put(clientPort, '/_etcd/registry/t4/_config/size', '1');
     await enableAuth(clientPort, 'secret');
     const args = ['--discovery-token', 't4', '--discovery-endpoints', `127.0.0.1:${clientPort}`];
@@ -133,31 +128,24 @@ test('a v3 service with users wants a name and the right password', {
       [[], /user name is empty/],
     ] as const) {
       const refused = await startDiscovered({ name: 'b', args: [...args, ...more] });
-      assert.equal(await refused.ended, 1);
-      assert.match(refused.output(), reason);
-      await refused.dispose();
+      assert.equal(await refused.child.ended, 1);
+      assert.match(refused.log, reason);
     }
   });
 });
 
 test('a Go member and two of ours find each other through our v2 API', {
-  skip: hasGo ? false : 'no Go etcd',
+  skip: missing(GO_ETCD),
 }, async () => {
-  await withOurs(async ({ clientPort }) => {
+  await withRegistry('ours', async ({ clientPort }) => {
     await setV2(clientPort, '/mixed/_config/size', '3');
     const url = `http://127.0.0.1:${clientPort}/v2/keys/mixed`;
     await withMembers(three(['--discovery', url], ['ours', 'go', 'ours']), checkCluster);
   });
 });
 
-const skipService = !hasGo
-  ? 'no Go etcd'
-  : existsSync(discoveryService)
-    ? false
-    : 'etcd-discovery is not installed';
-
 test('Debian’s etcd-discovery, on Go etcd and on ours, brings Go and our members together', {
-  skip: skipService,
+  skip: missing(GO_ETCD, discoveryService),
 }, async () => {
   const behind = async (etcdPort: number, kinds: readonly ('ours' | 'go')[]): Promise<void> => {
     const port = await freePort();
@@ -186,20 +174,19 @@ test('Debian’s etcd-discovery, on Go etcd and on ours, brings Go and our membe
           const read = await fetch(`http://127.0.0.1:${members[0]?.clientPort}/v2/members`);
           assert.equal(((await read.json()) as { members: unknown[] }).members.length, 3);
         } finally {
-          await late.dispose();
+          await late.end('SIGKILL');
         }
       });
       const unknown = `${address}/${randomBytes(16).toString('hex')}`;
       const lost = await startDiscovered({ name: 'x', args: ['--discovery', unknown] });
-      assert.equal(await lost.ended, 1);
-      assert.match(lost.output(), /discovery: size key not found/);
-      await lost.dispose();
+      assert.equal(await lost.child.ended, 1);
+      assert.match(lost.log, /discovery: size key not found/);
     } finally {
       await service.kill();
     }
   };
-  await withGo(({ clientPort }) => behind(clientPort, ['ours', 'ours', 'go']));
-  await withOurs(({ clientPort }) => behind(clientPort, ['go', 'ours', 'ours']));
+  await withRegistry('go', ({ clientPort }) => behind(clientPort, ['ours', 'ours', 'go']));
+  await withRegistry('ours', ({ clientPort }) => behind(clientPort, ['go', 'ours', 'ours']));
 });
 
 /** Asks the discovery service for a cluster, as soon as it is there. */
@@ -249,13 +236,14 @@ test('three members find each other by SRV records', { skip: skipDns() }, async 
     ...[`--listen-address=${nameServer}`, '--bind-interfaces', '--local=/test/'],
     ...ports.map((port) => `--srv-host=_etcd-server-blue._tcp.cluster.test,localhost,${port}`),
   ]);
-  const wrapper = [
+  const program: TestMember['program'] = [
     'unshare',
     '--mount',
     'sh',
     '-c',
     `mount --bind ${resolvConf} /etc/resolv.conf && exec "$@"`,
     'sh',
+    ...programOf('ours'),
   ];
   const args = ['--discovery-srv', 'cluster.test', '--discovery-srv-name', 'blue'];
   try {
@@ -263,7 +251,7 @@ test('three members find each other by SRV records', { skip: skipDns() }, async 
     const options = ['a', 'b', 'c'].map((name, at) => ({
       name,
       args,
-      wrapper,
+      program,
       peerPort: ports[at] as number,
     }));
     await withMembers(options, checkCluster);
@@ -271,10 +259,9 @@ test('three members find each other by SRV records', { skip: skipDns() }, async 
       options.map((one) => ({ ...one, args: [...args, '--self-heal'] })),
       checkCluster,
     );
-    const stranger = await startDiscovered({ name: 'x', args, wrapper });
-    assert.equal(await stranger.ended, 1);
-    assert.match(stranger.output(), /cannot find local etcd member \\?"x\\?" in SRV records/);
-    await stranger.dispose();
+    const stranger = await startDiscovered({ name: 'x', args, program });
+    assert.equal(await stranger.child.ended, 1);
+    assert.match(stranger.log, /cannot find local etcd member \\?"x\\?" in SRV records/);
   } finally {
     await dns.kill();
     directory.dispose();

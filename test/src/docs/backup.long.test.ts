@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { GO_ETCD, hasGoEtcd } from '../harness/cluster.ts';
 import { freePort, projectRoot, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, hasGoEtcd } from '../harness/tools.ts';
 import { consoleExamples } from './console-blocks.ts';
 import { quote, Shell } from './shell.ts';
 

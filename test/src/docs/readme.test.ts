@@ -14,8 +14,6 @@ test('the commands of the README print what it shows', async () => {
   const directory = temporaryDirectory();
   const member = await startMember({
     dataDir: join(directory.path, 'data'),
-    clientPort: await freePort(),
-    peerPort: await freePort(),
   });
   try {
     for (const { command, output } of found) {

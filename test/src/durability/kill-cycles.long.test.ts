@@ -1,17 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { roundsOr } from '../harness/settings.ts';
 import { runKillCycles } from './kill-cycles.ts';
 
-// 100 in CI, thousands on demand: KILL_CYCLES=1000 KILL_JOBS=2 npm test -- kill-cycles
-const cycles = Number(process.env['KILL_CYCLES'] ?? 8);
-const jobs = Number(process.env['KILL_JOBS'] ?? 1);
-const maxLoadMs = Number(process.env['KILL_LOAD_MS'] ?? 300);
+const cycles = roundsOr(8);
 
 test(`no acknowledged write is lost over ${cycles} SIGKILLs under mixed v2 and v3 load`, async (t) => {
   const report = await runKillCycles({
     cycles,
-    jobs,
-    maxLoadMs,
+    maxLoadMs: 300,
     args: ['--snapshot-count', '2000'],
     onCycle: (cycle, text) => t.diagnostic(`cycle ${cycle}: ${text}`),
   });

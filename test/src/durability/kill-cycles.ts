@@ -2,13 +2,8 @@
 // each start that nothing acknowledged was lost.
 
 import assert from 'node:assert/strict';
-import {
-  freePort,
-  type MemberProcess,
-  READY_MESSAGE,
-  startMember,
-  temporaryDirectory,
-} from '../harness/process.ts';
+import { initialCluster, TestMember } from '../harness/member.ts';
+import { READY_MESSAGE, START_TIMEOUT_MS, temporaryDirectory } from '../harness/process.ts';
 import { random } from '../harness/random.ts';
 import { Ledger } from './ledger.ts';
 import { startLoad } from './load.ts';
@@ -19,8 +14,6 @@ export interface KillOptions {
   readonly cycles: number;
   /** Longest time under load before the kill, in ms. */
   readonly maxLoadMs: number;
-  /** Data directories that are worked on at the same time. Default 1. */
-  readonly jobs?: number;
   readonly args?: readonly string[];
   onCycle?(cycle: number, report: string): void;
 }
@@ -45,20 +38,13 @@ const START_KILL_MS = 400;
 /** Runs the cycles. @throws Error at the first violation, with the member's log; its data are kept */
 export async function runKillCycles(options: KillOptions): Promise<KillReport> {
   const report = { cycles: 0, duringStart: 0, duringDefragmentation: 0, writes: 0, acknowledged: 0 };
-  let begun = 0;
-  const work = async (): Promise<void> => {
-    while (begun < options.cycles) {
-      const cycles = Math.min(CYCLES_PER_DATA, options.cycles - begun);
-      begun += cycles;
-      await runOnOneDirectory(options, cycles, report);
-    }
-  };
-  await Promise.all(Array.from({ length: options.jobs ?? 1 }, work));
+  for (let left = options.cycles; left > 0; left -= CYCLES_PER_DATA)
+    await runOnOneDirectory(options, Math.min(CYCLES_PER_DATA, left), report);
   return report;
 }
 
-async function kill(member: MemberProcess): Promise<void> {
-  assert.equal(await member.end('SIGKILL'), 'SIGKILL', 'the member ended by itself');
+async function kill(member: TestMember): Promise<void> {
+  assert.equal(await member.child.end('SIGKILL'), 'SIGKILL', 'the member ended by itself');
 }
 
 async function runOnOneDirectory(
@@ -68,32 +54,33 @@ async function runOnOneDirectory(
 ): Promise<void> {
   const directory = temporaryDirectory();
   const ledger = new Ledger();
-  // The same ones for each start, as a member has them; thousands of starts would use all that there are up, too.
-  const [clientPort, peerPort] = [await freePort(), await freePort()];
-  const start = async (killAfterMs?: number): Promise<MemberProcess> =>
-    startMember({
-      dataDir: `${directory.path}/data`,
-      clientPort,
-      peerPort,
-      ...(options.args === undefined ? {} : { args: options.args }),
-      ...(killAfterMs === undefined ? {} : { killAfterMs }),
-    });
-  let member: MemberProcess | undefined;
+  const member = await TestMember.create('m', 'ours', `${directory.path}/data`);
+  const isReady = (): boolean => member.log.includes(READY_MESSAGE);
+  const start = (giveUpAfterMs = Number.POSITIVE_INFINITY): Promise<void> => {
+    member.log = '';
+    member.start([...initialCluster([member]), ...(options.args ?? [])]);
+    const giveUpAtMs = performance.now() + giveUpAfterMs;
+    return member.child.waitFor(
+      'its start',
+      () => isReady() || performance.now() > giveUpAtMs,
+      START_TIMEOUT_MS,
+    );
+  };
   let verified = 0;
   try {
+    await start();
     for (let kills = 0; kills < cycles; ) {
-      member ??= await start();
       const load = await startLoad(member.clientPort, ledger);
       await new Promise((resolve) => setTimeout(resolve, random() * options.maxLoadMs));
       await kill(member);
       await load.finished;
       kills++;
       for (; kills < cycles && random() < START_KILLS; kills++) {
-        member = await start(random() * START_KILL_MS);
+        await start(random() * START_KILL_MS);
         await kill(member);
-        if (!member.output().includes(READY_MESSAGE)) report.duringStart++;
+        if (!isReady()) report.duringStart++;
       }
-      member = await start();
+      await start();
       const found = await verify(member.clientPort, ledger);
       report.cycles += kills - verified;
       verified = kills;
@@ -106,11 +93,11 @@ async function runOnOneDirectory(
     report.acknowledged += ledger.acknowledged;
     report.duringDefragmentation += ledger.defragmentations.begun - ledger.defragmentations.ended;
   } catch (cause) {
-    await member?.end('SIGKILL');
-    throw new Error(`${String(cause)}\nIts data are in ${directory.path}, its log:\n${member?.output()}`, {
+    await member.end('SIGKILL');
+    throw new Error(`${String(cause)}\nIts data are in ${directory.path}, its log:\n${member.log}`, {
       cause,
     });
   }
-  await member?.end('SIGKILL');
+  await member.end('SIGKILL');
   directory.dispose();
 }

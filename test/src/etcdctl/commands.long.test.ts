@@ -6,18 +6,12 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type CommandResult, runCommand } from '../conformance/run-command.ts';
 import { Child } from '../harness/child.ts';
-import {
-  command,
-  freePort,
-  type MemberProcess,
-  projectRoot,
-  startMember,
-  temporaryDirectory,
-} from '../harness/process.ts';
+import type { TestMember } from '../harness/cluster.ts';
+import { command, freePort, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
 
 const directory = temporaryDirectory();
-let member: MemberProcess;
+let member: TestMember;
 before(async () => {
   const [clientPort, peerPort] = [await freePort(), await freePort()];
   member = await startMember({ dataDir: directory.path, clientPort, peerPort });

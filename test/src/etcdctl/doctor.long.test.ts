@@ -8,14 +8,9 @@ import { EtcdClient } from '@quorate/client';
 import { runCommand } from '../conformance/run-command.ts';
 import { falsifyHistory } from '../faults/falsify.ts';
 import { FaultyCluster } from '../faults/faulty-cluster.ts';
-import {
-  type ClusterOptions,
-  eventually,
-  hasGoEtcd,
-  TestCluster,
-  type TestMember,
-} from '../harness/cluster.ts';
+import { type ClusterOptions, eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
 import { run as runProgram } from '../robustness/commands.ts';
 
@@ -139,7 +134,7 @@ test('a member is named if its backups fail, or if it is cut off or differs', as
 });
 
 for (const kind of ['ours', 'go'] as const) {
-  const skip = kind === 'go' && !hasGoEtcd && 'needs Go etcd';
+  const skip = kind === 'go' && missing(GO_ETCD);
   test(`a full store is reported, and the suggested command frees it (${kind})`, { skip }, async (t) => {
     const { client, members } = await start(t, {
       kinds: [kind],
@@ -164,7 +159,7 @@ for (const kind of ['ours', 'go'] as const) {
 }
 
 test('different versions, clocks and clusters are reported', {
-  skip: !hasGoEtcd && 'needs Go etcd',
+  skip: missing(GO_ETCD),
 }, async (t) => {
   const { cluster, members } = await start(t, { kinds: ['ours', 'ours', 'go'], args: FAST });
   const [m1, m2] = members;

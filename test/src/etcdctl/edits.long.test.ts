@@ -5,13 +5,12 @@ import { commitTxns, planApply, readPrefix, splitIntoTxns } from '@quorate/admin
 import { EtcdClient } from '@quorate/client';
 import { GrpcKeySpace } from '@quorate/ctl';
 import { runCommand } from '../conformance/run-command.ts';
-import { hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
+import { programOf, TestCluster } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
-
-const kinds = { ours: true, go: hasGoEtcd, 'newer-go': NEWER_GO_ETCD !== undefined } as const;
+import { missing } from '../harness/tools.ts';
 
 for (const kind of ['ours', 'go', 'newer-go'] as const) {
-  describe(kind, { skip: !kinds[kind] && 'needs Go etcd' }, () => {
+  describe(kind, { skip: missing(...programOf(kind)) }, () => {
     let cluster: TestCluster;
     let client: EtcdClient;
     before(async () => {

@@ -9,15 +9,13 @@ import { createServer } from '@quorate/wire';
 import { issue } from '../../../packages/tls/dist/testing/pki.js';
 import { type CommandResult, runCommand } from '../conformance/run-command.ts';
 import { launch } from '../harness/launch.ts';
-import { command, freePort, startMember, temporaryDirectory } from '../harness/process.ts';
+import { command, startMember, temporaryDirectory } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
 
 const directory = temporaryDirectory();
 const dataDir = join(directory.path, 'data');
 const member = await startMember({
   dataDir,
-  clientPort: await freePort(),
-  peerPort: await freePort(),
   quiet: true,
 });
 const endpoint = `--endpoints=http://127.0.0.1:${member.clientPort}`;

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { hasGoEtcd } from '../harness/cluster.ts';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { launch } from '../harness/launch.ts';
 import { temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, missing } from '../harness/tools.ts';
 import { hasCommands } from '../robustness/commands.ts';
 
 const RUNNER = fileURLToPath(new URL('incidents/run.js', import.meta.url));
 const noTools = !hasCommands('strace', 'nft', 'prlimit') && 'needs strace, nft and prlimit';
 
 for (const kind of ['ours', 'go'] as const) {
-  const skip = noIsolation || noTools || (kind === 'go' && !hasGoEtcd && 'needs Go etcd');
+  const skip = noIsolation || noTools || (kind === 'go' && missing(GO_ETCD));
   test(`doctor names each incident, and its command acts on that cluster only (${kind})`, {
     skip,
   }, async (t) => {

@@ -1,12 +1,12 @@
 // What scripts and dashboards read, beside the newest Go etcd and its etcdctl.
 import assert from 'node:assert/strict';
-import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { QUORATE_VERSION } from '@quorate/base';
 import { skip } from '../cluster/newer-go.ts';
 import { runCommand } from '../conformance/run-command.ts';
-import { eventually, NEWER_GO_ETCD, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
+import { NEWER_GO_ETCDCTL } from '../harness/tools.ts';
 
 const run = async (name: 'etcdctl' | 'etcdutl', ...args: string[]): Promise<string> =>
   (await runCommand(process.execPath, [command(name), ...args])).stdout;
@@ -68,7 +68,7 @@ test('beside the newest Go etcd', { skip }, async (t) => {
   await t.test('endpoint status has the same cells, and the older columns keep their places', async () => {
     const args = [at, 'endpoint', 'status', '-w', 'table'];
     const cells = await eventually('two equal reports of an idle member', 20_000, async () => {
-      const theirs = await runCommand(join(dirname(NEWER_GO_ETCD!), 'etcdctl'), args);
+      const theirs = await runCommand(NEWER_GO_ETCDCTL, args);
       const found = cellsOf(await run('etcdctl', ...args));
       assert.deepEqual(found, cellsOf(theirs.stdout));
       return found;

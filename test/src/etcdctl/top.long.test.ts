@@ -7,9 +7,10 @@ import { services, WatchCreateRequest, WatchRequest } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
 import { runCommand } from '../conformance/run-command.ts';
 import { Child } from '../harness/child.ts';
-import { eventually, hasGoEtcd, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
+import { hasGoEtcd } from '../harness/tools.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
 
 const cluster = await TestCluster.start({

@@ -16,7 +16,6 @@ interface PeerConnection {
 
 export class FaultyCluster {
   readonly cluster: TestCluster;
-  readonly #listenPorts = new Map<TestMember, number>();
   readonly #relays: Relay[] = [];
   readonly #connections = new Set<PeerConnection>();
   #isolated: { readonly member: TestMember; readonly id: string } | undefined;
@@ -32,10 +31,9 @@ export class FaultyCluster {
   async create(): Promise<void> {
     while (this.members.length < 3) {
       const member = await this.cluster.make('ours');
-      const port = await freePort();
+      member.peerListenPort = await freePort();
       const onConnection = (socket: Socket): void => this.#track(socket, member);
-      this.#listenPorts.set(member, port);
-      this.#relays.push(await Relay.start(port, { port: member.peerPort, onConnection }));
+      this.#relays.push(await Relay.start(member.peerListenPort, { port: member.peerPort, onConnection }));
     }
     await this.start(this.members, 'new');
   }
@@ -46,10 +44,7 @@ export class FaultyCluster {
     state: 'new' | 'existing' = 'existing',
     args: readonly string[] = [],
   ): Promise<void> {
-    for (const member of members) {
-      const listen = `--listen-peer-urls=http://127.0.0.1:${this.#listenPorts.get(member)}`;
-      this.cluster.startMember(member, state, this.members, [listen, ...args]);
-    }
+    for (const member of members) this.cluster.startMember(member, state, this.members, args);
     await this.serving(members);
   }
 

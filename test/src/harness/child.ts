@@ -11,8 +11,8 @@ const POLL_INTERVAL_MS = 10;
 const LOGS = fileURLToPath(new URL('../../../.cache/test-logs', import.meta.url));
 
 export interface ChildOptions {
-  /** Added to this process's environment. */
-  readonly env?: Readonly<Record<string, string>>;
+  /** Added to this process's environment. Undefined removes a variable. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
   readonly cwd?: string;
   readonly onOutput?: (text: string) => void;
   /** Keeps standard input open for `type`, and gives the program a process group of its own, as a terminal would. */
@@ -81,6 +81,10 @@ export class Child {
 
   get running(): boolean {
     return this.#process.exitCode === null && this.#process.signalCode === null;
+  }
+
+  get wasSignaled(): boolean {
+    return this.#process.killed;
   }
 
   type(text: string): void {

@@ -1,181 +1,13 @@
-// Clusters of real processes, ours and Go's, driven through the JSON gateway that both have.
-
-import { existsSync, rmSync } from 'node:fs';
+// Clusters of real processes, of Quorate and of Go etcd.
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@quorate/base/testing';
-import { HashKVRequest, HashKVResponse, services } from '@quorate/proto';
-import { connectGrpc } from '@quorate/wire';
-import { Child } from './child.ts';
-import { addressFlags, command, freePort, temporaryDirectory } from './process.ts';
-import { find, GO_ETCD, tool } from './tools.ts';
+import { initialCluster, type MemberKind, TestMember } from './member.ts';
+import { temporaryDirectory } from './process.ts';
 
-export { eventually, GO_ETCD, sleep };
-
-export const hasGoEtcd = existsSync(GO_ETCD);
-/** A Go etcd of 3.6 or later, which has no API 2 any more; undefined where there is none. */
-export const NEWER_GO_ETCD = find(tool('etcd-newest'));
-
-export type MemberKind = 'ours' | 'go' | 'newer-go';
-
-/** The command of a member, without its flags. */
-export function programOf(kind: MemberKind): [string, ...string[]] {
-  if (kind === 'ours') return [process.execPath, command('etcd')];
-  return [kind === 'go' ? GO_ETCD : (NEWER_GO_ETCD as string)];
-}
-
-/** A gateway answer that is not 200. */
-export class GatewayError extends Error {
-  readonly status: number;
-  constructor(status: number, message: string) {
-    super(message);
-    this.status = status;
-  }
-}
-
-export interface MemberInfo {
-  readonly ID: string;
-  readonly name: string;
-  readonly isLearner: boolean;
-  readonly peerURLs: readonly string[];
-}
-
-const base64 = (text: string): string => Buffer.from(text).toString('base64');
-
-export class TestMember {
-  readonly name: string;
-  readonly kind: MemberKind;
-  readonly clientPort: number;
-  readonly peerPort: number;
-  readonly dataDir: string;
-  peerScheme: 'http' | 'https' = 'http';
-  log = '';
-  /** Replaces the command of its kind. */
-  program: [string, ...string[]] | undefined;
-  #child: Child | undefined;
-
-  constructor(name: string, kind: MemberKind, clientPort: number, peerPort: number, dataDir: string) {
-    this.name = name;
-    this.kind = kind;
-    this.clientPort = clientPort;
-    this.peerPort = peerPort;
-    this.dataDir = dataDir;
-  }
-
-  get clientURL(): string {
-    return `http://127.0.0.1:${this.clientPort}`;
-  }
-
-  get peerURL(): string {
-    return `${this.peerScheme}://127.0.0.1:${this.peerPort}`;
-  }
-
-  /** Of the running process. */
-  get pid(): number {
-    return this.#child?.pid as number;
-  }
-
-  get running(): boolean {
-    return this.#child?.running === true;
-  }
-
-  start(args: readonly string[]): void {
-    const all = [
-      ...['--name', this.name, '--data-dir', this.dataDir],
-      ...addressFlags(this.clientPort, this.peerPort, this.peerScheme),
-      ...(this.kind === 'go' ? ['--logger', 'zap', '--log-outputs', 'stderr', '--enable-v2'] : []),
-      ...args,
-    ];
-    const onOutput = (text: string): void => {
-      this.log += text;
-    };
-    this.#child = new Child([...(this.program ?? programOf(this.kind)), ...all], { onOutput });
-  }
-
-  async end(signal: NodeJS.Signals): Promise<void> {
-    await this.#child?.end(signal);
-  }
-
-  /** Waits until the process ends by itself. */
-  async ended(): Promise<void> {
-    await this.#child?.ended;
-  }
-
-  signal(signal: NodeJS.Signals): void {
-    this.#child?.signal(signal);
-  }
-
-  /** Asks the JSON gateway. @throws GatewayError, or another when there is no answer */
-  async call(path: string, body: unknown, timeoutMs = 5000): Promise<Record<string, unknown>> {
-    const response = await fetch(`${this.clientURL}/v3/${path}`, {
-      method: 'POST',
-      body: JSON.stringify(body),
-      signal: AbortSignal.timeout(timeoutMs),
-    });
-    const text = await response.text();
-    if (response.status !== 200) throw new GatewayError(response.status, text);
-    return JSON.parse(text) as Record<string, unknown>;
-  }
-
-  async put(key: string, value: string, timeoutMs?: number): Promise<void> {
-    await this.call('kv/put', { key: base64(key), value: base64(value) }, timeoutMs);
-  }
-
-  async get(key: string, options: { readonly serializable?: boolean } = {}): Promise<string | undefined> {
-    const answer = await this.call('kv/range', { key: base64(key), ...options });
-    const kvs = (answer['kvs'] ?? []) as readonly { readonly value?: string }[];
-    return kvs[0] === undefined ? undefined : Buffer.from(kvs[0].value ?? '', 'base64').toString();
-  }
-
-  /** Number of keys with a prefix. */
-  async count(prefix: string): Promise<number> {
-    const end = prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
-    const body = { key: base64(prefix), range_end: base64(end), count_only: true };
-    return Number((await this.call('kv/range', body))['count'] ?? 0);
-  }
-
-  async status(): Promise<{ id: string; leader: string; revision: number; raftIndex: number }> {
-    const answer = await this.call('maintenance/status', {});
-    const header = answer['header'] as Record<string, string>;
-    return {
-      id: header['member_id'] as string,
-      leader: (answer['leader'] as string | undefined) ?? '0',
-      revision: Number(header['revision'] ?? 0),
-      raftIndex: Number(answer['raftIndex'] ?? 0),
-    };
-  }
-
-  async members(): Promise<MemberInfo[]> {
-    const answer = await this.call('cluster/member/list', {});
-    return (answer['members'] as Record<string, unknown>[]).map((member) => ({
-      ID: member['ID'] as string,
-      name: (member['name'] as string | undefined) ?? '',
-      isLearner: member['isLearner'] === true,
-      peerURLs: member['peerURLs'] as string[],
-    }));
-  }
-
-  /** Over gRPC: the gateway of Go etcd 3.4 answers another question at this path. */
-  async hashKv(revision: number): Promise<string> {
-    const channel = await connectGrpc({ host: '127.0.0.1', port: this.clientPort });
-    try {
-      const request = HashKVRequest.encode(HashKVRequest.create({ revision }));
-      const { HashKV } = services.Maintenance;
-      const answer = HashKVResponse.decode(await channel.unary(HashKV.path, request, { timeoutMs: 5000 }));
-      return `${answer.hash}@${answer.compactRevision}`;
-    } finally {
-      channel.close();
-    }
-  }
-
-  async v2(method: string, path: string): Promise<string> {
-    const response = await fetch(`${this.clientURL}/v2/keys${path}`, {
-      method,
-      signal: AbortSignal.timeout(5000),
-    });
-    return response.text();
-  }
-}
+export { GatewayError, programOf } from './member.ts';
+export { eventually, type MemberKind, sleep, TestMember };
 
 export interface ClusterOptions {
   readonly kinds: readonly MemberKind[];
@@ -211,8 +43,7 @@ export class TestCluster {
 
   async make(kind: MemberKind): Promise<TestMember> {
     const name = `m${this.members.length + 1}`;
-    const [clientPort, peerPort] = [await freePort(), await freePort()];
-    const member = new TestMember(name, kind, clientPort, peerPort, join(this.#directory.path, name));
+    const member = await TestMember.create(name, kind, join(this.#directory.path, name));
     this.members.push(member);
     return member;
   }
@@ -223,10 +54,8 @@ export class TestCluster {
     list: readonly TestMember[] = this.members,
     more: readonly string[] = [],
   ): void {
-    const initial = list.map(({ name, peerURL }) => `${name}=${peerURL}`).join(',');
-    const place = ['--initial-cluster', initial, '--initial-cluster-state', state];
     const ours = member.kind === 'ours' ? this.#ourArgs : [];
-    member.start([...place, ...this.#args, ...ours, ...more]);
+    member.start([...initialCluster(list, state), ...this.#args, ...ours, ...more]);
   }
 
   /** Adds a member to the running cluster and starts it. */

@@ -5,6 +5,11 @@ import { fileURLToPath } from 'node:url';
 
 export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url));
 
+/** The path of one of this build's commands. */
+export function command(name: 'etcd' | 'etcdctl' | 'etcdutl'): string {
+  return join(projectRoot, 'bin', name);
+}
+
 const TOOLS = resolve(projectRoot, process.env['QUORATE_TOOLS'] || '.cache/tools');
 
 /** A path in the tools folder, which need not exist. */
@@ -13,9 +18,13 @@ export const tool = (...path: string[]): string => join(TOOLS, ...path);
 /** Debian's etcd 3.4, which has the v2 API. */
 export const GO_ETCD = '/usr/bin/etcd';
 export const GO_ETCDCTL = '/usr/bin/etcdctl';
+export const hasGoEtcd = existsSync(GO_ETCD);
 /** The release that test/peers/go pins, which has no v2 API. */
 export const NEWER_GO_ETCD = tool('etcd-newest');
 export const NEWER_GO_ETCDCTL = tool('etcdctl');
+/** What the step `go_releases` builds. */
+export const GO_RELEASES = ['3.5.5', '3.5.37', '3.6.0', '3.6.18'];
+export const goRelease = (version: string): string => tool('go-releases', version, 'etcd');
 
 /** Oldest first. The step `previous_release` names their commits. */
 export const RELEASES = ['0.1', '0.2', '0.3', '0.4', '0.5'] as const;

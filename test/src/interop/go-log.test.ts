@@ -2,7 +2,7 @@
 // key-value stores differ in format, so each side rebuilds its own by replaying the log from the beginning.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { nodeDisk, systemClock, systemRandom } from '@quorate/base';
@@ -18,14 +18,13 @@ import {
 } from '@quorate/proto';
 import { type ApplyResult, createMember, type Member, type RaftOp, silentLogger } from '@quorate/server';
 import { MemoryBackend } from '@quorate/storage';
-import { startGoMember } from '../harness/go-member.ts';
-import { temporaryDirectory } from '../harness/process.ts';
+import { startMember, temporaryDirectory } from '../harness/process.ts';
+import { GO_ETCD, GO_ETCDCTL, missing } from '../harness/tools.ts';
 
 const keepAlive = setInterval(() => {}, 1000);
 after(() => clearInterval(keepAlive));
 
-const GO_ETCD = '/usr/bin/etcd';
-const skip = existsSync(GO_ETCD) ? false : 'Go etcd is not installed';
+const skip = missing(GO_ETCD);
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 
 function op<K extends RaftOp['kind']>(kind: K, request: Extract<RaftOp, { kind: K }>['request']): RaftOp {
@@ -79,11 +78,15 @@ interface Go {
 
 /** Runs Go etcd on a data directory while `work` is going on. */
 async function withGo<T>(dataDir: string, work: (go: Go) => Promise<T> | T): Promise<T> {
-  const { clientPort: client, dispose } = await startGoMember(dataDir, GO_IDENTITY);
+  const { clientPort: client, child } = await startMember({
+    kind: 'go',
+    dataDir,
+    args: [...GO_IDENTITY, '--log-level=error'],
+  });
   try {
     return await work({
       ctl: (...args) =>
-        execFileSync('/usr/bin/etcdctl', ['--endpoints', `127.0.0.1:${client}`, ...args], {
+        execFileSync(GO_ETCDCTL, ['--endpoints', `127.0.0.1:${client}`, ...args], {
           env: { ETCDCTL_API: '3' },
           stdio: ['ignore', 'pipe', 'ignore'],
         }).toString(),
@@ -91,7 +94,7 @@ async function withGo<T>(dataDir: string, work: (go: Go) => Promise<T> | T): Pro
         execFileSync('curl', ['-s', ...curl, `http://127.0.0.1:${client}/v2/keys${path}`]).toString(),
     });
   } finally {
-    await dispose();
+    await child.end('SIGTERM');
   }
 }
 

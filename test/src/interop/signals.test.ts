@@ -2,25 +2,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '@quorate/base/testing';
 import { runCommand } from '../conformance/run-command.ts';
-import { command, freePort, isHealthy, startMember, temporaryDirectory } from '../harness/process.ts';
+import { command, freePort, startMember, temporaryDirectory } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
 
 test('a member goes on after signals that mean nothing to etcd, and opens no debugger', async () => {
   const directory = temporaryDirectory();
   const member = await startMember({
     dataDir: directory.path,
-    clientPort: await freePort(),
-    peerPort: await freePort(),
   });
   try {
     for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) {
       process.kill(member.pid, signal);
-      await until(() => member.output().includes(signal), 10_000);
-      assert.ok(await isHealthy(member.clientPort), signal);
+      await until(() => member.log.includes(signal), 10_000);
+      assert.ok(await member.isHealthy(), signal);
     }
-    assert.doesNotMatch(member.output(), /Debugger listening/);
+    assert.doesNotMatch(member.log, /Debugger listening/);
   } finally {
-    assert.equal(await member.end('SIGTERM'), 'SIGTERM');
+    assert.equal(await member.child.end('SIGTERM'), 'SIGTERM');
     directory.dispose();
   }
 });
@@ -29,15 +27,13 @@ test('a member that was started under nohup survives a hangup', async () => {
   const directory = temporaryDirectory();
   const member = await startMember({
     dataDir: directory.path,
-    clientPort: await freePort(),
-    peerPort: await freePort(),
     launcher: ['nohup'],
   });
   try {
     process.kill(member.pid, 'SIGHUP');
-    assert.ok(await isHealthy(member.clientPort));
+    assert.ok(await member.isHealthy());
   } finally {
-    const end = await member.end('SIGTERM');
+    const end = await member.child.end('SIGTERM');
     directory.dispose();
     assert.equal(end, 'SIGTERM');
   }

@@ -27,8 +27,6 @@ describe('on Linux', { skip: process.platform !== 'linux' }, async () => {
   const directory = temporaryDirectory();
   const member = await startMember({
     dataDir: join(directory.path, 'data'),
-    clientPort: await freePort(),
-    peerPort: await freePort(),
     launcher: ['env', `NOTIFY_SOCKET=${directory.path}/missing`],
   });
   after(async () => {
@@ -56,7 +54,7 @@ describe('on Linux', { skip: process.platform !== 'linux' }, async () => {
       const service = launch(t, command('etcd'), await gateway(), { NOTIFY_SOCKET: socket });
       await manager.prints(`READY=1 ${service.pid}\n`);
     }
-    assert.match(member.output(), /failed to notify systemd.*ENOENT/);
+    assert.match(member.log, /failed to notify systemd.*ENOENT/);
   });
 
   test('the reason for an exit is logged once as fatal, also before the log is open', async () => {

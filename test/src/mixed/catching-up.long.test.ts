@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '@quorate/base/testing';
 import { AlarmAction, AlarmType, services } from '@quorate/proto';
-import { GO_ETCD, NEWER_GO_ETCD, programOf, type TestMember } from '../harness/cluster.ts';
-import { MixedCluster, needs, QUORATE_0_4 } from './mixed-cluster.ts';
+import { programOf, type TestMember } from '../harness/cluster.ts';
+import { GO_ETCD, NEWER_GO_ETCD, needs, released } from '../harness/tools.ts';
+import { MixedCluster } from './mixed-cluster.ts';
 
 const { KV, Maintenance } = services;
-const NEWEST = NEWER_GO_ETCD ?? 'QUORATE_NEWER_GO_ETCD';
+const QUORATE_0_4 = released('0.4', 'bin/etcd');
 
 /** Deletes one of three keys through 0.4 with an explicit empty `range_end`, and then upgrades that member. */
 async function deleteAndUpgrade(cluster: MixedCluster, member: TestMember): Promise<void> {
@@ -76,9 +77,9 @@ test(
 
 test(
   "a member that joins replays the log by the rules of the Go members' release",
-  needs(NEWEST),
+  needs(NEWER_GO_ETCD),
   async (t) => {
-    const cluster = new MixedCluster(NEWEST);
+    const cluster = new MixedCluster(NEWER_GO_ETCD);
     t.after(() => cluster.dispose());
     const [go] = await cluster.found('go');
     const alarm = { alarm: AlarmType.NOSPACE, memberID: BigInt((await go.status()).id) };

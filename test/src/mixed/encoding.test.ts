@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
 import { type AnyMessageType, isCanonical, services } from '@quorate/proto';
+import { roundsOr } from '../harness/settings.ts';
 import { draw, toProtobuf } from './requests.ts';
 
 const { KV, Lease, Maintenance } = services;
@@ -29,7 +30,7 @@ for (const { path, request: type } of METHODS) {
   test(`${path}: a request is canonical exactly if encoding it again changes nothing`, () => {
     const random = seededRandom(1);
     const seen = new Set<boolean>();
-    for (let round = 0; round < Number(process.env['ENCODING_ROUNDS'] ?? 2000); round++) {
+    for (let round = 0; round < roundsOr(2000); round++) {
       const bytes = toProtobuf(draw(type, { random, revision: 2 ** 40, ttls: [0, -1, 5] }), random);
       const canonical = reencoded(type, bytes) as Buffer;
       seen.add(canonical.equals(bytes));

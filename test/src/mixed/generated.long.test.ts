@@ -14,13 +14,15 @@ import {
   toJson,
 } from '@quorate/proto';
 import { eventually, type TestMember } from '../harness/cluster.ts';
-import { GO_PROGRAMS, MixedCluster, needs } from './mixed-cluster.ts';
+import { isSelected, roundsOr, seedOr } from '../harness/settings.ts';
+import { needs } from '../harness/tools.ts';
+import { GO_PROGRAMS, MixedCluster } from './mixed-cluster.ts';
 import { draw, pick, toJsonValue, toProtobuf } from './requests.ts';
 
 const { KV, Lease, Auth, Maintenance } = services;
 const { NOSPACE, CORRUPT } = AlarmType;
-const SEED = Number(process.env['TEST_SEED'] ?? 1);
-const REQUESTS = Number(process.env['MIXED_REQUESTS'] ?? 100);
+const SEED = seedOr(1);
+const REQUESTS = roundsOr(100);
 
 const AUTH_CHANGES = Object.values(Auth).filter(({ path }) => /Add|Delete|Grant|Revoke|Change/.test(path));
 const WRITES = [
@@ -49,7 +51,7 @@ const ALL_STATES: readonly State[] = [
   { name: 'auth and NOSPACE', alarms: [NOSPACE], auth: true },
   { name: 'expiring leases', alarms: [], auth: true, expires: true },
 ];
-const STATES = ALL_STATES.filter(({ name }) => name === (process.env['MIXED_STATE'] ?? name));
+const STATES = ALL_STATES.filter(({ name }) => isSelected(name));
 
 const operations = ({ success, failure }: TxnRequest): RequestOp[] =>
   [...success, ...failure].flatMap((op) => (op.requestTxn ? operations(op.requestTxn) : [op]));

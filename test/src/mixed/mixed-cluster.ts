@@ -1,37 +1,17 @@
 // A cluster of Quorate and one release of Go etcd, whose members can be compared from outside.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { type MessageInit, type MethodInfo, services } from '@quorate/proto';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
-import {
-  eventually,
-  GO_ETCD,
-  NEWER_GO_ETCD,
-  sleep,
-  TestCluster,
-  type TestMember,
-} from '../harness/cluster.ts';
-import { projectRoot } from '../harness/process.ts';
+import { eventually, sleep, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { isExhaustive } from '../harness/settings.ts';
+import { GO_ETCD, GO_RELEASES, goRelease, NEWER_GO_ETCD } from '../harness/tools.ts';
 
 const { KV, Lease, Auth, Maintenance } = services;
 const TIMEOUT_MS = 30_000;
 
 /** The paths of the Go releases to run beside. */
-export const GO_PROGRAMS = process.env['MIXED_GO_ETCD']?.split(' ') ?? [
-  GO_ETCD,
-  NEWER_GO_ETCD ?? 'QUORATE_NEWER_GO_ETCD',
-];
-export const QUORATE_0_4 = join(
-  process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache/tools'),
-  'quorate-0.4/bin/etcd',
-);
-
-export function needs(...programs: string[]): { skip: string | false } {
-  const missing = programs.find((program) => !existsSync(program));
-  return { skip: missing !== undefined && `${missing} is not installed` };
-}
+export const GO_PROGRAMS = [GO_ETCD, ...(isExhaustive ? GO_RELEASES.map(goRelease) : []), NEWER_GO_ETCD];
 
 export class MixedCluster extends TestCluster {
   /** Of the Go members. */
@@ -39,7 +19,7 @@ export class MixedCluster extends TestCluster {
   /** The root user's, while auth is enabled. */
   token: string | undefined;
   /** Another release of Quorate, for the members that are made next. */
-  quorate = process.env['MIXED_QUORATE'];
+  quorate: string | undefined;
   readonly #go: string;
   readonly #channels = new Map<TestMember, GrpcChannel>();
 

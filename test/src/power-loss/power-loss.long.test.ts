@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { seededRandom } from '@quorate/base';
+import { roundsOr, seedOr } from '../harness/settings.ts';
 import { checkPowerLosses } from './check.ts';
 import type { Operation } from './journal.ts';
 import { Recorder, whyNot } from './recording.ts';
 
-// More of them on demand: POWER_LOSS_SEEDS=100 npm test -- power-loss
-const seeds = Number(process.env['POWER_LOSS_SEEDS'] ?? 2);
-const firstSeed = Number(process.env['POWER_LOSS_SEED'] ?? 1);
+const seeds = roundsOr(2);
+const firstSeed = seedOr(1);
 const COMMITS = 250;
 
 const skip = whyNot();

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { prefixRange } from '@quorate/client';
-import { hasGoEtcd, NEWER_GO_ETCD, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { TestCluster, type TestMember } from '../harness/cluster.ts';
+import { GO_ETCD, missing, NEWER_GO_ETCD } from '../harness/tools.ts';
 import { clientOf, RawWatch, startEtcd, text, until } from './fixtures.ts';
 
 const cluster = await TestCluster.start({ kinds: ['ours'] });
@@ -10,8 +11,8 @@ after(() => cluster.dispose());
 const member = cluster.members[0] as TestMember;
 
 const releases = [
-  { kind: 'go', name: '3.4', skip: !hasGoEtcd && 'Go etcd is not installed' },
-  { kind: 'newer-go', name: '3.7', skip: NEWER_GO_ETCD === undefined && 'QUORATE_NEWER_GO_ETCD is not set' },
+  { kind: 'go', name: '3.4', skip: missing(GO_ETCD) },
+  { kind: 'newer-go', name: '3.7', skip: missing(NEWER_GO_ETCD) },
 ] as const;
 const proxies = { 'grpc-proxy': 'started gRPC proxy', gateway: 'ready to proxy' };
 

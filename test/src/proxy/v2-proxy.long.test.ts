@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { hasGoEtcd, TestCluster } from '../harness/cluster.ts';
+import { TestCluster } from '../harness/cluster.ts';
 import { freePort, READY_MESSAGE, temporaryDirectory } from '../harness/process.ts';
+import { hasGoEtcd } from '../harness/tools.ts';
 import { metric, putV2, startEtcd, startV2Proxy } from './fixtures.ts';
 
 const directory = temporaryDirectory();

@@ -1,9 +1,8 @@
 // Nodes of go.etcd.io/raft, which run in the program test/peers/go/raftnode.
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { ConfChange, Entry, HardState, RaftMessage, SnapshotMetadata } from '@quorate/proto';
+import { missing, tool } from '../harness/tools.ts';
 import {
   ELECTION_TICKS,
   type Implementation,
@@ -13,10 +12,9 @@ import {
   type Start,
 } from './node.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../../.cache/tools/raftnode', import.meta.url));
+const PROGRAM = tool('raftnode');
 
-export const skip =
-  !existsSync(PROGRAM) && 'needs Go: go build -C test/peers/go -o ../../../.cache/tools/ ./raftnode';
+export const skip = missing(PROGRAM);
 
 interface Response {
   readonly writes?: { hardState?: string; snapshot?: string; entries?: string[] }[];

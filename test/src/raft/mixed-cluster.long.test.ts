@@ -2,26 +2,22 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
+import { roundsOr, seedOr } from '../harness/settings.ts';
 import { FAULTS } from './faults.ts';
 import { skip, withGo } from './go-node.ts';
 import { quorate } from './quorate-node.ts';
 import { runSeed } from './scenario.ts';
 
-const { RAFT_SEED, RAFT_SEEDS, RAFT_TRACE } = process.env;
 const DEFAULT_SEEDS = 20;
-const FIRST_SEED = Number(RAFT_SEED ?? 1);
-const SEEDS = Number(RAFT_SEEDS ?? (RAFT_SEED === undefined ? DEFAULT_SEEDS : 1));
+const FIRST_SEED = seedOr(1);
+const SEEDS = roundsOr(DEFAULT_SEEDS);
 const MESSAGES =
   'Prop App AppResp Vote VoteResp PreVote PreVoteResp Snap Heartbeat HeartbeatResp TransferLeader TimeoutNow ReadIndex ReadIndexResp';
 
 test('a mixed cluster is safe under faults, and makes progress after them', { skip }, (t) =>
   withGo(async (go) => {
-    assert.ok(
-      Number.isInteger(FIRST_SEED) && SEEDS >= 1,
-      'RAFT_SEED and RAFT_SEEDS must be positive integers',
-    );
     const seen = new Set<string>();
-    const trace = RAFT_TRACE === undefined ? undefined : console.log;
+    const trace = SEEDS === 1 ? console.log : undefined;
     const total = { entries: 0, terms: 0, removals: 0 };
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       const implementations = seed % 2 === 0 ? [go, quorate] : [go, quorate, quorate];
@@ -44,7 +40,7 @@ test('a mixed cluster is safe under faults, and makes progress after them', { sk
   }),
 );
 
-if (RAFT_SEED === undefined) {
+if (SEEDS > 1) {
   test('a seed replays exactly', { skip }, async () => {
     const digest = (): Promise<string> =>
       withGo(async (go) => {

@@ -24,7 +24,9 @@ export async function runSeed(seed: number, options: ClusterOptions): Promise<Cl
       await requireService(cluster);
     }
   } catch (cause) {
-    throw new Error(`RAFT_SEED=${seed}, round ${cluster.round}: ${(cause as Error).message}`, { cause });
+    throw new Error(`TEST_SEED=${seed} TEST_ROUNDS=1, round ${cluster.round}: ${(cause as Error).message}`, {
+      cause,
+    });
   }
   return cluster;
 }

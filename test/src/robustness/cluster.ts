@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { EtcdClient } from '@quorate/client';
 import type { StatusResponse } from '@quorate/proto';
 import { eventually, type MemberKind, sleep } from '../harness/cluster.ts';
+import { initialCluster } from '../harness/member.ts';
 import { Availability } from './availability.ts';
 import { clockEnvironment, clockFile } from './clock-trouble.ts';
 import { RobustMember } from './member.ts';
@@ -86,9 +87,8 @@ export class RobustCluster {
   }
 
   startMember(member: RobustMember, state: 'new' | 'existing' = 'new'): void {
-    const list = this.members.map(({ name, place }) => `${name}=${place.peerURL}`).join();
     member.start([
-      ...['--initial-cluster', list, '--initial-cluster-state', state],
+      ...initialCluster(this.members, state),
       ...['--snapshot-count', String(this.#snapshotCount)],
       ...(member.kind === 'ours' ? this.#ourSettings() : []),
     ]);
@@ -105,9 +105,8 @@ export class RobustCluster {
 
   /** A member counts as up when it listens for its peers. */
   #awaitListening(member: RobustMember, life: number): void {
-    if (this.#isOver || member.life !== life || !member.isRunning) return;
-    const { hostname, port } = new URL(member.place.peerListenURL);
-    const socket = connect(Number(port), hostname);
+    if (this.#isOver || member.life !== life || !member.running) return;
+    const socket = connect(member.peerListenPort, member.peerHost);
     socket.once('connect', () => {
       socket.destroy();
       if (member.life !== life) return;
@@ -124,7 +123,7 @@ export class RobustCluster {
     if (!member.mayEnd && !this.#isOver)
       this.#world.report(
         'unexpected-end',
-        `${member.name} ended with ${reason}:\n${member.logTail.slice(-3000)}`,
+        `${member.name} ended with ${reason}:\n${member.log.slice(-3000)}`,
       );
   }
 
@@ -178,7 +177,7 @@ export class RobustCluster {
   changed(): void {
     const troubles = [...this.#troubles];
     const isUp = (member: RobustMember): boolean =>
-      member.isRunning &&
+      member.running &&
       !member.isPaused &&
       this.#listening.get(member) === member.life &&
       !troubles.some(({ ill }) => ill.has(member));
@@ -190,7 +189,7 @@ export class RobustCluster {
   async restartAll(): Promise<void> {
     for (const member of this.members) {
       if (member.isPaused) this.resume(member);
-      if (!member.isRunning) this.startMember(member);
+      if (!member.running) this.startMember(member);
     }
   }
 
@@ -199,7 +198,7 @@ export class RobustCluster {
     ask: (client: EtcdClient, timeoutMs: number) => Promise<T>,
   ): Promise<T> {
     const client = new EtcdClient({
-      endpoints: members.map(({ url }) => url),
+      endpoints: members.map(({ clientURL }) => clientURL),
       dialTimeoutMs: CALL_TIMEOUT_MS,
     });
     try {
@@ -210,12 +209,14 @@ export class RobustCluster {
   }
 
   status(member: RobustMember): Promise<StatusResponse> {
-    return this.call([member], (client, timeoutMs) => client.maintenance.status(member.url, { timeoutMs }));
+    return this.call([member], (client, timeoutMs) =>
+      client.maintenance.status(member.clientURL, { timeoutMs }),
+    );
   }
 
   /** The member that leads in the newest term that anybody tells of. */
   async leader(): Promise<RobustMember | undefined> {
-    const asked = this.members.filter((member) => member.isRunning && !member.isPaused);
+    const asked = this.members.filter((member) => member.running && !member.isPaused);
     const answers = await Promise.allSettled(
       asked.map(async (member) => ({ member, status: await this.status(member) })),
     );
@@ -240,7 +241,7 @@ export class RobustCluster {
 
   /** Removes a member from the cluster and adds it again without its data. */
   async replace(member: RobustMember): Promise<void> {
-    const others = this.members.filter((one) => one !== member && one.isRunning && !one.isPaused);
+    const others = this.members.filter((one) => one !== member && one.running && !one.isPaused);
     const id = await eventually(`${member.name} to tell its ID`, 120_000, async () => {
       const { header } = await this.status(member);
       return header?.memberId;
@@ -262,9 +263,9 @@ export class RobustCluster {
       const { members } = await this.call(others, (client, timeoutMs) =>
         client.cluster.memberList({}, { timeoutMs }),
       );
-      if (members.some(({ peerURLs }) => peerURLs.includes(member.place.peerURL))) return true;
+      if (members.some(({ peerURLs }) => peerURLs.includes(member.peerURL))) return true;
       await this.call(others, (client, timeoutMs) =>
-        client.cluster.memberAdd({ peerURLs: [member.place.peerURL] }, { timeoutMs }),
+        client.cluster.memberAdd({ peerURLs: [member.peerURL] }, { timeoutMs }),
       );
       return true;
     });

@@ -68,7 +68,7 @@ function others(cluster: RobustCluster, victim: RobustMember): RobustMember[] {
 async function killAll(cluster: RobustCluster, victims: readonly RobustMember[]): Promise<Heal> {
   await Promise.all(victims.map((victim) => cluster.kill(victim)));
   return async () => {
-    for (const victim of victims) if (!victim.isRunning) cluster.startMember(victim);
+    for (const victim of victims) if (!victim.running) cluster.startMember(victim);
   };
 }
 
@@ -84,7 +84,7 @@ async function diskTrouble(
   victim.mayEnd = true;
   await begin();
   return async () => {
-    world.count(victim.isRunning ? 'lived through a disk fault' : 'ended by a disk fault');
+    world.count(victim.running ? 'lived through a disk fault' : 'ended by a disk fault');
     await cluster.kill(victim);
     await end();
     cluster.startMember(victim);
@@ -304,7 +304,7 @@ export const FAULTS = {
         world,
       );
       return async () => {
-        const hasLived = victim.isRunning && victim.life === life;
+        const hasLived = victim.running && victim.life === life;
         const failed = (await tracer?.stop()) ?? 0;
         world.count('failed syncs', failed);
         if (hasLived && failed > FORGIVEN_SYNCS && victim.kind === 'ours')

@@ -1,38 +1,30 @@
 // Members on 127.0.0.1, each behind a proxy of ours: needs no privileges. Who dials is told by the process that holds the
 // socket, so that one advertised URL serves all.
+
+import { freePort } from '../harness/process.ts';
 import { FaultProxy, type Link } from './fault-proxy.ts';
 import { type Conditions, FAIR, linkName, type Network, type Place, UNIMPAIRED } from './network.ts';
-import type { Ports } from './ports.ts';
 import { SocketOwners } from './socket-owners.ts';
 
 export class LoopbackNetwork implements Network {
   readonly name = 'loopback';
   readonly can = new Set(['cut', 'delay', 'loss', 'bandwidth'] as const);
-  readonly #ports: Ports;
   readonly #random: () => number;
   readonly #proxies: FaultProxy[] = [];
   readonly #pids = new Map<string, number>();
   readonly #owners = new SocketOwners(this.#pids);
   #conditions: Conditions = FAIR;
 
-  constructor(ports: Ports, random: () => number) {
-    this.#ports = ports;
+  constructor(random: () => number) {
     this.#random = random;
   }
 
   async addMember(name: string): Promise<Place> {
-    const client = await this.#ports.next();
-    const peer = await this.#ports.next();
-    const proxyPort = await this.#ports.next();
-    const proxy = new FaultProxy(peer, ({ port }) => this.#links(port, name), this.#random);
-    await proxy.listen(proxyPort);
+    const [clientPort, peerListenPort, peerPort] = [await freePort(), await freePort(), await freePort()];
+    const proxy = new FaultProxy(peerListenPort, ({ port }) => this.#links(port, name), this.#random);
+    await proxy.listen(peerPort);
     this.#proxies.push(proxy);
-    return {
-      clientURL: `http://127.0.0.1:${client}`,
-      peerListenURL: `http://127.0.0.1:${peer}`,
-      peerURL: `http://127.0.0.1:${proxyPort}`,
-      inside: [],
-    };
+    return { host: '127.0.0.1', clientPort, peerListenPort, peerPort };
   }
 
   async #links(port: number, target: string): Promise<{ to: Link; from: Link } | undefined> {

@@ -1,7 +1,8 @@
 // Runs of the robustness suite by hand and in CI: `npm run robustness`.
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { hasGoEtcd, type MemberKind, NEWER_GO_ETCD } from '../harness/cluster.ts';
+import { type MemberKind, programOf } from '../harness/cluster.ts';
+import { missing } from '../harness/tools.ts';
 import { FAULT_KINDS, type FaultKind } from './faults.ts';
 import { type RunResult, runRobustness } from './run.ts';
 
@@ -13,10 +14,9 @@ const HELP = `npm run robustness -- [options]
   --seed S        seed of the faults and operations
   --go N          run N of the members with Go etcd
   --mixed         run one member in three with Go etcd
-  --newer-go      use the Go etcd named by QUORATE_NEWER_GO_ETCD, and skip the v2 API
+  --newer-go      use etcd-newest from the tools folder, and skip the v2 API
   --faults a,b    inject only these: ${FAULT_KINDS.join(' ')}
   --network W     namespaces or loopback (default: namespaces where the machine allows them)
-  --first-port P  first member port on loopback
   --trace         print the timeline as it runs
   --keep          keep the timeline, logs and data of a passed run too
 `;
@@ -31,7 +31,6 @@ const { values } = parseArgs({
     'newer-go': { type: 'boolean', default: false },
     faults: { type: 'string' },
     network: { type: 'string', default: 'auto' },
-    'first-port': { type: 'string' },
     keep: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -63,7 +62,7 @@ if (!faults.every(isFault)) fail(`unknown fault in ${faults.join()}`);
 if (network !== 'auto' && network !== 'namespaces' && network !== 'loopback')
   fail(`unknown network ${network}`);
 const goKind: MemberKind = values['newer-go'] ? 'newer-go' : 'go';
-if (goCount > 0 && !(goKind === 'go' ? hasGoEtcd : NEWER_GO_ETCD)) fail('Go etcd is not installed');
+if (goCount > 0 && missing(...programOf(goKind))) fail('Go etcd is not installed');
 
 const kinds: MemberKind[] = Array.from({ length: count }, (_, at) => (at < goCount ? goKind : 'ours'));
 // What was mounted and made must be taken back: the run ends early, and in order.
@@ -79,7 +78,6 @@ const result = await runRobustness({
   network,
   keep: values.keep,
   signal: interrupted.signal,
-  ...(values['first-port'] === undefined ? {} : { firstPort: Number(values['first-port']) }),
   ...(values.trace ? { onTrace: (line: string) => process.stdout.write(`${line}\n`) } : {}),
 });
 tell(result);

@@ -182,9 +182,9 @@ export class Maintainer {
         return this.#snapshot(member, kind);
       default:
         return this.#cluster.call([member], async ({ maintenance }, timeoutMs) => {
-          if (kind === 'hash') await maintenance.hash(member.url, { timeoutMs });
+          if (kind === 'hash') await maintenance.hash(member.clientURL, { timeoutMs });
           else if (kind === 'alarms') await maintenance.alarmList({ timeoutMs });
-          else await maintenance.status(member.url, { timeoutMs });
+          else await maintenance.status(member.clientURL, { timeoutMs });
         });
     }
   }
@@ -225,7 +225,7 @@ export class Maintainer {
     const defragmented = members.map(async (one) => {
       await sleep(30);
       await this.#cluster.call([one], ({ maintenance }) =>
-        maintenance.defragment(one.url, { timeoutMs: LONG_TIMEOUT_MS }),
+        maintenance.defragment(one.clientURL, { timeoutMs: LONG_TIMEOUT_MS }),
       );
     });
     const compacted = draw.chance(0.7) ? sleep(delayMs).then(() => this.#compact()) : undefined;
@@ -236,7 +236,7 @@ export class Maintainer {
     const world = this.#world;
     const asked = this.#draw.chance(0.3) ? 0 : Math.max(1, world.log.last - this.#draw.whole(0, 100));
     const answer = await this.#cluster.call([member], ({ maintenance }, timeoutMs) =>
-      maintenance.hashKv(member.url, asked, { timeoutMs }),
+      maintenance.hashKv(member.clientURL, asked, { timeoutMs }),
     );
     const revision = asked > 0 ? asked : (answer.header?.revision ?? 0);
     world.later(() => judgeHash(world, member.name, revision, answer));

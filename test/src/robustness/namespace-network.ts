@@ -94,11 +94,11 @@ export class NamespaceNetwork implements Network {
     await run('ip', ['-n', host.namespace, 'link', 'set', 'lo', 'up']);
     await run('ip', ['-n', host.namespace, 'addr', 'add', `${host.address}/24`, 'dev', 'eth0']);
     await run('ip', ['-n', host.namespace, 'link', 'set', 'eth0', 'up']);
-    const peerURL = `http://${host.address}:${PEER_PORT}`;
     return {
-      clientURL: `http://${host.address}:${CLIENT_PORT}`,
-      peerListenURL: peerURL,
-      peerURL,
+      host: host.address,
+      clientPort: CLIENT_PORT,
+      peerListenPort: PEER_PORT,
+      peerPort: PEER_PORT,
       inside: ['nsenter', `--net=/run/netns/${host.namespace}`],
     };
   }

@@ -30,12 +30,13 @@ export function linkName(from: string, to: string): string {
 
 /** Where a member lives. */
 export interface Place {
-  readonly clientURL: string;
-  readonly peerListenURL: string;
-  /** What the others dial. */
-  readonly peerURL: string;
+  readonly host: string;
+  readonly clientPort: number;
+  readonly peerListenPort: number;
+  /** The port that its peers dial. */
+  readonly peerPort: number;
   /** A command that runs the member there; its arguments follow. */
-  readonly inside: readonly string[];
+  readonly inside?: readonly [string, ...string[]];
 }
 
 export interface Network {

@@ -30,7 +30,7 @@ export class Probe {
   }
 
   async run(): Promise<void> {
-    const { name, url } = this.#member;
+    const { name, clientURL: url } = this.#member;
     const access = new GrpcAccess([url]);
     while (!this.#stopped) {
       const number = this.#world.nextNumber();

@@ -12,7 +12,6 @@ import { LoopbackNetwork } from './loopback-network.ts';
 import { Maintainer, Snapshots } from './maintenance.ts';
 import { NamespaceNetwork } from './namespace-network.ts';
 import type { Network } from './network.ts';
-import { Ports } from './ports.ts';
 import { Probe } from './probes.ts';
 import { V2Load } from './v2-clients.ts';
 import { V2Log } from './v2-log.ts';
@@ -29,7 +28,6 @@ const RECOVERY_MS = 180_000;
 const BUSY_MS = 300;
 const TEND_MS = 300;
 const TICK_MS = 50;
-const FIRST_PORT = 24_001;
 const MAINTAINERS = 2;
 
 export interface RunOptions {
@@ -39,7 +37,6 @@ export interface RunOptions {
   readonly faults?: readonly FaultKind[];
   readonly times?: FaultTimes;
   readonly network?: 'auto' | 'namespaces' | 'loopback';
-  readonly firstPort?: number;
   readonly v3Clients?: number;
   readonly v2Clients?: number;
   /** Keeps timeline, logs and data of a run that passes, too. */
@@ -74,7 +71,7 @@ async function chooseNetwork(options: RunOptions): Promise<Network> {
     if (options.network === 'namespaces') throw new Error('this machine allows no network namespaces');
   }
   const draw = new Draw(options.seed, 'packets');
-  return new LoopbackNetwork(new Ports(options.firstPort ?? FIRST_PORT), () => draw.random.nextFloat());
+  return new LoopbackNetwork(() => draw.random.nextFloat());
 }
 
 export async function runRobustness(options: RunOptions): Promise<RunResult> {
@@ -263,7 +260,7 @@ class Run {
       const hashes = await Promise.all(
         members.map((member) =>
           this.#cluster.call([member], async (client, timeoutMs) => {
-            const { hash, compactRevision } = await client.maintenance.hashKv(member.url, 0, {
+            const { hash, compactRevision } = await client.maintenance.hashKv(member.clientURL, 0, {
               timeoutMs,
             });
             return `${hash}@${compactRevision}`;
@@ -283,7 +280,7 @@ class Run {
   async #v2Tree(): Promise<string> {
     if (!this.#hasV2) return '';
     const trees = await Promise.all(
-      this.#cluster.members.map(async ({ url }) => {
+      this.#cluster.members.map(async ({ clientURL: url }) => {
         const response = await fetch(`${url}/v2/keys/?recursive=true&sorted=true`, {
           signal: AbortSignal.timeout(5000),
         });

@@ -43,12 +43,12 @@ export class V2Load {
 
   async run(): Promise<void> {
     let member = this.#draw.pick(this.#members);
-    let client = new Http({ endpoints: [member.url] });
+    let client = new Http({ endpoints: [member.clientURL] });
     while (!this.#stopped) {
       await sleep(this.#draw.exponential(THINK_MEAN_MS));
       if (this.#draw.chance(0.05)) {
         member = this.#draw.pick(this.#members);
-        client = new Http({ endpoints: [member.url] });
+        client = new Http({ endpoints: [member.clientURL] });
       }
       await this.#next(client, member.name);
     }

@@ -43,7 +43,7 @@ export class V2Waiter {
 
   async run(): Promise<void> {
     const { signal } = this.#abort;
-    const { keys } = new V2Client({ endpoints: [this.#member.url], headerTimeoutMs: 60_000 });
+    const { keys } = new V2Client({ endpoints: [this.#member.clientURL], headerTimeoutMs: 60_000 });
     while (!signal.aborted) {
       try {
         // With 0 the waiting would begin at the present.

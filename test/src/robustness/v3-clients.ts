@@ -65,13 +65,13 @@ export class V3Client {
     const member = this.#draw.pick(this.#members);
     if (this.#isGateway) {
       this.#home = member.name;
-      this.#access = new GatewayAccess(member.url);
+      this.#access = new GatewayAccess(member.clientURL);
     } else if (this.#draw.chance(0.3)) {
       this.#home = 'any';
-      this.#access = new GrpcAccess(this.#members.map(({ url }) => url));
+      this.#access = new GrpcAccess(this.#members.map(({ clientURL }) => clientURL));
     } else {
       this.#home = member.name;
-      this.#access = new GrpcAccess([member.url]);
+      this.#access = new GrpcAccess([member.clientURL]);
     }
   }
 

@@ -76,7 +76,10 @@ export class Follower {
     const member = this.#home ?? this.#draw.pick(this.#members);
     const members = isAnywhere ? this.#members : [member];
     this.#mayBeGo = members.some(({ kind }) => kind !== 'ours');
-    const client = new EtcdClient({ endpoints: members.map(({ url }) => url), dialTimeoutMs: 1000 });
+    const client = new EtcdClient({
+      endpoints: members.map(({ clientURL }) => clientURL),
+      dialTimeoutMs: 1000,
+    });
     this.#client = client;
     const { start, end } = this.judge;
     this.#world.count('watch begun');

@@ -5,16 +5,11 @@ import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
-import {
-  command,
-  freePort,
-  type MemberProcess,
-  startMember,
-  temporaryDirectory,
-} from '../harness/process.ts';
+import type { TestMember } from '../harness/cluster.ts';
+import { command, startMember, temporaryDirectory } from '../harness/process.ts';
 
 const directory = temporaryDirectory();
-const members: MemberProcess[] = [];
+const members: TestMember[] = [];
 after(async () => {
   await Promise.all(members.map((member) => member.end('SIGKILL')));
   directory.dispose();
@@ -22,18 +17,16 @@ after(async () => {
 const at = (name: string): string => join(directory.path, name);
 const run = promisify(execFile);
 
-async function start(dataDir: string, args: readonly string[] = []): Promise<MemberProcess> {
+async function start(dataDir: string, args: readonly string[] = []): Promise<TestMember> {
   const member = await startMember({
     dataDir,
-    clientPort: await freePort(),
-    peerPort: await freePort(),
     args,
   });
   members.push(member);
   return member;
 }
 
-async function ctl(api: '2' | '3', member: MemberProcess | undefined, ...args: string[]): Promise<string> {
+async function ctl(api: '2' | '3', member: TestMember | undefined, ...args: string[]): Promise<string> {
   const endpoints = member === undefined ? [] : ['--endpoints', `http://127.0.0.1:${member.clientPort}`];
   const env = { ...process.env, ETCDCTL_API: api };
   const { stdout } = await run(process.execPath, [command('etcdctl'), ...endpoints, ...args], { env });

@@ -7,13 +7,8 @@ import { after, before, test } from 'node:test';
 import { nodeDisk, systemClock } from '@quorate/base';
 import { EntryType, InternalRaftRequest, PutRequest } from '@quorate/proto';
 import { Wal } from '@quorate/storage';
-import {
-  command,
-  freePort,
-  type MemberProcess,
-  startMember,
-  temporaryDirectory,
-} from '../harness/process.ts';
+import type { TestMember } from '../harness/cluster.ts';
+import { command, startMember, temporaryDirectory } from '../harness/process.ts';
 import { describe, fill, goCtl, needsGo, PEER_URL, startGo, startOurs, utl } from './tools.ts';
 
 const directory = temporaryDirectory();
@@ -102,17 +97,15 @@ test('after a crash nothing is exported, copied or founded anew without what the
   const crashed = at('crashed');
   const put = (text: string): PutRequest =>
     PutRequest.create({ key: Buffer.from(text), value: Buffer.from(text) });
-  const start = async (dataDir: string, ...args: string[]): Promise<MemberProcess> => {
+  const start = async (dataDir: string, ...args: string[]): Promise<TestMember> => {
     const member = await startMember({
       dataDir,
-      clientPort: await freePort(),
-      peerPort: await freePort(),
       args,
     });
     t.after(() => member.end('SIGKILL'));
     return member;
   };
-  const keys = async ({ clientPort }: MemberProcess): Promise<unknown> => {
+  const keys = async ({ clientPort }: TestMember): Promise<unknown> => {
     const body = JSON.stringify({ key: 'AA==', range_end: 'AA==', keys_only: true });
     const answer = await fetch(`http://127.0.0.1:${clientPort}/v3/kv/range`, { method: 'POST', body });
     return ((await answer.json()) as { kvs?: { key: string }[] }).kvs?.map(({ key }) => atob(key));

@@ -74,9 +74,9 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     const expected = await describe(go);
     await go.end(signal);
     const ours = await startOurs(dataDir);
-    assert.match(ours.output(), /imported the Go etcd database/);
+    assert.match(ours.log, /imported the Go etcd database/);
     assert.deepEqual(await describe(ours), expected);
-    const answer = await fetch(`${ours.endpoint}/v2/keys/two`);
+    const answer = await fetch(`${ours.clientURL}/v2/keys/two`);
     assert.equal(((await answer.json()) as { node: { value: string } }).node.value, 'tree');
     await ours.ctl('put', 'afterwards', 'here');
     const later = await describe(ours);
@@ -85,7 +85,7 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
     assert.ok(names.includes('db.go-etcd-backup') && names.includes('db.lmdb') && !names.includes('db'));
 
     const again = await startOurs(dataDir);
-    assert.doesNotMatch(again.output(), /importing/);
+    assert.doesNotMatch(again.log, /importing/);
     assert.deepEqual(await describe(again), later);
     await again.end('SIGTERM');
 

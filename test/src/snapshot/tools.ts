@@ -1,32 +1,22 @@
 // Members and tools for the tests in this folder: a Go etcd or one of ours on a given data directory, and the commands
 // of both.
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { startGoMember } from '../harness/go-member.ts';
-import { freePort, projectRoot, startMember } from '../harness/process.ts';
+import type { TestMember } from '../harness/cluster.ts';
+import { projectRoot, startMember } from '../harness/process.ts';
+import { GO_ETCD, GO_ETCDCTL, needs } from '../harness/tools.ts';
 
-const GO_ETCD = '/usr/bin/etcd';
-const GO_ETCDCTL = '/usr/bin/etcdctl';
-
-/** For `test`: skipped where Go's etcd is not installed. */
-export const needsGo = {
-  skip: existsSync(GO_ETCD) && existsSync(GO_ETCDCTL) ? false : 'Go etcd is not installed',
-};
+export const needsGo = needs(GO_ETCD, GO_ETCDCTL);
 
 const run = promisify(execFile);
 
 /** The peer URL that all members here advertise, so that one's directory suits the other. */
 export const PEER_URL = 'http://127.0.0.1:29990';
 
-/** A running member, Go's or ours. */
-export interface RunningMember {
-  readonly endpoint: string;
-  readonly output: () => string;
-  /** Go's etcdctl against it; standard output. */
+export interface RunningMember extends TestMember {
+  /** Runs Go's etcdctl against it. @returns the standard output */
   ctl(...args: string[]): Promise<string>;
-  end(signal: NodeJS.Signals): Promise<void>;
 }
 
 /** Go's etcdctl. */
@@ -41,40 +31,17 @@ export async function utl(...args: string[]): Promise<string> {
   return stdout;
 }
 
-export async function startGo(dataDir: string): Promise<RunningMember> {
+async function start(kind: 'ours' | 'go', dataDir: string, ...flags: string[]): Promise<RunningMember> {
   const identity = ['--initial-advertise-peer-urls', PEER_URL, '--initial-cluster', `m=${PEER_URL}`];
-  const { clientPort, child, dispose } = await startGoMember(dataDir, [
-    '--snapshot-count',
-    '50',
-    ...identity,
-  ]);
-  const endpoint = `http://127.0.0.1:${clientPort}`;
-  return {
-    endpoint,
-    output: () => child.output,
-    ctl: (...args) => goCtl('--endpoints', endpoint, ...args),
-    end: (signal) => child.end(signal).then(dispose),
-  };
+  const member = await startMember({ kind, dataDir, args: [...identity, ...flags] });
+  return Object.assign(member, {
+    ctl: (...args: string[]) => goCtl('--endpoints', member.clientURL, ...args),
+  });
 }
 
-export async function startOurs(dataDir: string): Promise<RunningMember> {
-  const clientPort = await freePort();
-  const member = await startMember({
-    dataDir,
-    clientPort,
-    peerPort: await freePort(),
-    args: ['--initial-advertise-peer-urls', PEER_URL, '--initial-cluster', `m=${PEER_URL}`],
-  });
-  const endpoint = `http://127.0.0.1:${clientPort}`;
-  return {
-    endpoint,
-    output: member.output,
-    ctl: (...args) => goCtl('--endpoints', endpoint, ...args),
-    end: async (signal) => {
-      await member.end(signal);
-    },
-  };
-}
+export const startGo = (dataDir: string): Promise<RunningMember> =>
+  start('go', dataDir, '--snapshot-count=50');
+export const startOurs = (dataDir: string): Promise<RunningMember> => start('ours', dataDir);
 
 /** What a client can see of a store: all keys with their revisions, the leases with their keys, and the hash. */
 export async function describe(
@@ -106,7 +73,7 @@ export async function fill(member: RunningMember): Promise<void> {
   await ctl('del', 'key-3');
   await ctl('compact', '12');
   await ctl('put', 'last', 'value');
-  await fetch(`${member.endpoint}/v2/keys/two`, {
+  await fetch(`${member.clientURL}/v2/keys/two`, {
     method: 'PUT',
     body: new URLSearchParams({ value: 'tree' }),
   });

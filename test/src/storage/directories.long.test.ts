@@ -4,8 +4,9 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, statSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { GO_ETCD, hasGoEtcd, NEWER_GO_ETCD, programOf, TestCluster } from '../harness/cluster.ts';
+import { programOf, TestCluster } from '../harness/cluster.ts';
 import { freePort, startMember } from '../harness/process.ts';
+import { needs } from '../harness/tools.ts';
 import { utl } from '../snapshot/tools.ts';
 import { overwrite, storeFile } from './store-file.ts';
 
@@ -36,7 +37,7 @@ test('one member, from its first start to a restore from its damaged store file'
     assert.match(await member.hashKv(0), /@7$/);
   });
 
-  await t.test('a live directory is private, can be copied, and admits no second process', async () => {
+  await t.test('a live directory is private, can be copied, and admits no second process', async (t) => {
     for (const name of readdirSync(dataDir, { recursive: true, encoding: 'utf8' })) {
       assert.equal(statSync(join(dataDir, name)).mode & 0o077, 0, name);
     }
@@ -44,19 +45,15 @@ test('one member, from its first start to a restore from its damaged store file'
     const second = { dataDir, clientPort: await freePort(), peerPort: await freePort() };
     const refused = (options: object, reason: RegExp) =>
       assert.rejects(
-        startMember({ ...second, ...options }).then(({ end }) => end('SIGKILL')),
+        startMember({ ...second, ...options }).then((started) => started.end('SIGKILL')),
         reason,
       );
     await refused({}, /the data directory is in use/);
     await assert.rejects(utl('defrag', '--data-dir', dataDir, '--wal-dir', `${dataDir}-copy`), /in use/);
-    for (const go of [hasGoEtcd && GO_ETCD, NEWER_GO_ETCD]) {
-      // The launcher drops the path of Quorate's command.
-      if (go)
-        await refused(
-          { launcher: ['sh', '-c', 'shift; exec "$0" "$@"', go], args: wal },
-          /file already locked/,
-        );
-    }
+    for (const kind of ['go', 'newer-go'] as const)
+      await t.test(`nor ${kind}`, needs(...programOf(kind)), () =>
+        refused({ kind, args: wal }, /file already locked/),
+      );
   });
 
   await t.test('a start defragments above the threshold', async () => {

@@ -1,5 +1,4 @@
-// A member on a small tmpfs, in a mount namespace of its own. FULL_DISK_STORE_MB sets the size of the store that fills its disk,
-// FULL_DISK_ROUNDS the number of drawn sequences, and TEST_SEED the first of them.
+// A member on a small tmpfs, in a mount namespace of its own.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, statSync, truncateSync } from 'node:fs';
@@ -10,10 +9,10 @@ import { PutRequest, RequestOp, services, TxnRequest, TxnResponse } from '@quora
 import { connectGrpc } from '@quorate/wire';
 import { Child } from '../harness/child.ts';
 import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
+import { isExhaustive, roundsOr, seedOr } from '../harness/settings.ts';
 
 const MIB = 2 ** 20;
 const PATIENCE_MS = 120_000;
-const { FULL_DISK_STORE_MB = 32, FULL_DISK_ROUNDS = 1, TEST_SEED = 1 } = process.env;
 const skip =
   spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'none', tmpdir()]).status !== 0 &&
   'needs user namespaces';
@@ -121,7 +120,7 @@ async function startOnDisk(t: TestContext, diskMb: number, args: readonly string
 test('a store that has filled its disk takes writes again after keys are deleted and compacted', {
   skip,
 }, async (t) => {
-  const storeMb = Number(FULL_DISK_STORE_MB);
+  const storeMb = isExhaustive ? 1000 : 32;
   const subject = await startOnDisk(t, storeMb + Math.min(storeMb, 450));
   let txns = 0;
   // Large values fill a large store sooner.
@@ -223,7 +222,7 @@ test('a commit that finds the disk full waits for space', { skip }, async (t) =>
   await subject.check();
 });
 
-for (let seed = Number(TEST_SEED); seed < Number(TEST_SEED) + Number(FULL_DISK_ROUNDS); seed++) {
+for (let seed = seedOr(1); seed < seedOr(1) + roundsOr(1); seed++) {
   test(`a member survives any sequence of requests on a nearly full disk: seed ${seed}`, {
     skip,
   }, async (t) => {

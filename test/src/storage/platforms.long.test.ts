@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
 import { command, freePort, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
+import { isExhaustive } from '../harness/settings.ts';
+import { tool } from '../harness/tools.ts';
 
 type Launcher = readonly [string, ...string[]];
 
@@ -62,9 +64,9 @@ test(
     exercise(t, [process.execPath, `--require=${join(projectRoot, 'scripts', 'emulate', 'windows.cjs')}`]),
 );
 
-const arm64Modules = process.env['QUORATE_ARM64_MODULES'];
+const arm64Modules = tool('arm64/node_modules');
 
-test('on linux-arm64', { skip: arm64Modules === undefined && 'run `.ci/run arm64`' }, (t) =>
+test('on linux-arm64', { skip: !isExhaustive && 'run `.ci/run arm64`' }, (t) =>
   exercise(t, [
     'env',
     `NODE_PATH=${arm64Modules}`,

@@ -1,26 +1,18 @@
-// Data and clusters of earlier releases. `.ci/run previous_release` builds them into QUORATE_RELEASES (.cache/tools).
+// Data and clusters of earlier releases. `.ci/run previous_release` builds them.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { brotliDecompressSync } from 'node:zlib';
 import { archived, restored, scratch } from '../archive/tools.ts';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 import { projectRoot } from '../harness/process.ts';
+import { needs, type Release, released } from '../harness/tools.ts';
 import { utl } from '../snapshot/tools.ts';
 import { storeFile } from './store-file.ts';
 
-type Release = '0.1' | '0.2' | '0.3' | '0.4';
-
-const RELEASES = process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache', 'tools');
-
-const checkoutOf = (release: Release): string => join(RELEASES, `quorate-${release}`);
-
-function needs(release: Release): { skip: string | false } {
-  const isBuilt = existsSync(join(checkoutOf(release), 'dist', 'etcd.js'));
-  return { skip: !isBuilt && `Quorate ${release} is not built; run .ci/run previous_release` };
-}
+const needsRelease = (release: Release) => needs(released(release, 'dist/etcd.js'));
 
 async function stateOf(member: TestMember) {
   return {
@@ -79,8 +71,7 @@ async function rollingUpgrade(
   t.after(() => writer.stop().then(() => cluster.dispose()));
   const [a, b, c] = [await cluster.make('ours'), await cluster.make('ours'), await cluster.make('ours')];
   const start = (member: TestMember, version: 'old' | 'new'): void => {
-    member.program =
-      version === 'old' ? [process.execPath, join(checkoutOf(release), 'bin', 'etcd')] : undefined;
+    member.program = version === 'old' ? [process.execPath, released(release, 'bin/etcd')] : undefined;
     cluster.startMember(member, 'new');
   };
   /** Restarts a member so far behind that the leader has to send a snapshot. */
@@ -127,7 +118,7 @@ async function rollingUpgrade(
 
 test(
   'a rolling upgrade from 0.1 under writes, with snapshots both ways and a rollback',
-  needs('0.1'),
+  needsRelease('0.1'),
   async (t) => {
     const { cluster, a, start, expectAllData } = await rollingUpgrade(t, '0.1', ({ dataDir }) =>
       assert.rejects(utl('defrag', '--data-dir', dataDir), /in use by another process \(Quorate 0\.1\)/),
@@ -152,7 +143,7 @@ for (const [release, kind] of [
 ] as const) {
   test(
     `a rolling upgrade from ${release} under writes, with snapshots both ways and a rollback`,
-    needs(release),
+    needsRelease(release),
     async (t) => {
       const { cluster, a, start, expectAllData } = await rollingUpgrade(t, release);
       const history = await agreedHistory(cluster, kind);
@@ -172,13 +163,13 @@ for (const [release, kind] of [
 for (const release of ['0.3', '0.4'] as const) {
   test(
     `an archive that ${release} wrote restores whole, also after an upgraded member has continued it`,
-    needs(release),
+    needsRelease(release),
     async (t) => {
       const url = `file://${scratch(t)}/archive`;
       const cluster = new TestCluster([`--archive-url=${url}`]);
       t.after(() => cluster.dispose());
       const member = await cluster.make('ours');
-      member.program = [process.execPath, join(checkoutOf(release), 'bin', 'etcd')];
+      member.program = [process.execPath, released(release, 'bin/etcd')];
       cluster.startMember(member, 'new');
       await cluster.healthy();
       await archived(url, member);

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keyParameters } from '../../../packages/server/dist/api/v2/key-request.js';
 import { type V2Route, v2Routes } from '../../../packages/server/dist/dispatch/v2-routes.js';
-import { hasGoEtcd, type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { GO_ETCD, hasGoEtcd, missing } from '../harness/tools.ts';
 import { metric } from '../proxy/fixtures.ts';
 import { type Exception, V2_EXCEPTIONS } from './exceptions.ts';
 import { HttpTransport } from './transports.ts';
@@ -215,7 +216,7 @@ test('no extreme parameter of a v2 route crashes or stalls a member', async (t) 
   t.diagnostic(`${total} requests`);
   for (const { clientURL, log } of ours.members)
     assert.equal(await metric(`${clientURL}/metrics`, 'quorate_request_internal_errors_total'), 0, log);
-  const skip = go === undefined && 'needs Go etcd 3.4';
+  const skip = missing(GO_ETCD);
   await t.test('the statuses were compared with Go etcd, and every exception is needed', { skip }, () => {
     assert.deepEqual(
       V2_EXCEPTIONS.filter((exception) => !used.has(exception)),

@@ -1,10 +1,11 @@
 // Sends every variant of every RPC, as every caller and by every route, to Quorate and in lockstep to Go etcd.
-// SWEEP_ONLY=REGEXP selects methods.
+// TEST_ONLY=REGEXP selects methods.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { GrpcCode } from '@quorate/base';
 import { type AnyMethodInfo, services } from '@quorate/proto';
-import { type MemberKind, NEWER_GO_ETCD, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { missing, NEWER_GO_ETCD } from '../harness/tools.ts';
 import { metric, startGrpcProxy } from '../proxy/fixtures.ts';
 import { type Exception, V3_EXCEPTIONS } from './exceptions.ts';
 import { CALLERS, type Caller, Fixture, plausibleRequests } from './fixture.ts';
@@ -25,7 +26,7 @@ const FLAGS = [
   '--election-timeout=10000',
 ];
 const FAULTS: readonly number[] = [GrpcCode.Internal, GrpcCode.DeadlineExceeded, GrpcCode.Unavailable];
-const ONLY = process.env['SWEEP_ONLY'];
+const ONLY = process.env['TEST_ONLY'];
 
 const nameOf = ({ code }: Status): string =>
   Object.entries(GrpcCode).find(([, value]) => value === code)?.[0] ?? '';
@@ -136,9 +137,9 @@ async function sweep(
 test('no extreme value of any field crashes or stalls a member', async (t) => {
   const targets = await Promise.all([
     Target.start(t, ['ours', 'ours']),
-    NEWER_GO_ETCD === undefined ? undefined : Target.start(t, ['newer-go']),
+    missing(NEWER_GO_ETCD) ? undefined : Target.start(t, ['newer-go']),
   ]);
-  const [ours, go] = targets;
+  const [ours] = targets;
   const used = new Set<Exception>();
   let total = 0;
   for (const [service, methods] of Object.entries(services)) {
@@ -157,7 +158,7 @@ test('no extreme value of any field crashes or stalls a member', async (t) => {
   ours.assertRunning();
   for (const { clientURL, log } of ours.members)
     assert.equal(await metric(`${clientURL}/metrics`, 'quorate_request_internal_errors_total'), 0, log);
-  const skip = go === undefined && 'needs QUORATE_NEWER_GO_ETCD';
+  const skip = missing(NEWER_GO_ETCD);
   await t.test('the statuses were compared with Go etcd, and every exception is needed', { skip }, () => {
     if (ONLY === undefined)
       assert.deepEqual(

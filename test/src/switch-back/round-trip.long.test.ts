@@ -1,9 +1,10 @@
-// Go etcd, Quorate, Go etcd and Quorate again on the same data directories, with every installed release.
+// Go etcd, Quorate, Go etcd and Quorate again on the same data directories.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
+import { isExhaustive } from '../harness/settings.ts';
 import { goCtl } from '../snapshot/tools.ts';
-import { hasV2, needsGo, releases, startAs, switchBack, untilVersion } from './tools.ts';
+import { hasV2, intermediate, needsGo, releases, startAs, switchBack, untilVersion } from './tools.ts';
 
 for (const go of releases) {
   const minor = go.version.split('.', 2).join('.');
@@ -96,35 +97,37 @@ for (const go of releases) {
   );
 }
 
-for (const go of releases.filter(({ version }) => /^3\.[56]\./.test(version))) {
-  test(`a cluster at 3.7 that has used v2 is downgraded and goes to ${go.version}`, needsGo, async (t) => {
-    const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
-    t.after(() => cluster.dispose());
-    const { members } = cluster;
-    const first = members[0] as TestMember;
-    const lowerTo = async (version: string): Promise<void> => {
-      await eventually('the downgrade to begin', 30_000, () =>
-        first.call('maintenance/downgrade', { action: 'ENABLE', version }),
-      );
-      for (const member of members) await untilVersion(member, version);
-    };
-    await first.v2('PUT', '/old?value=v');
-    await first.v2('DELETE', '/old');
-    await lowerTo('3.6');
-    if (hasV2(go.version)) {
-      for (const member of members) {
-        await member.end('SIGTERM');
-        await startAs(cluster, member, 'quorate', ['--cluster-version-limit=3.6']);
+describe('after a downgrade', { skip: !isExhaustive && 'run `.ci/run go_releases mixed_releases`' }, () => {
+  for (const go of intermediate) {
+    test(`a cluster at 3.7 that has used v2 is downgraded and goes to ${go.version}`, needsGo, async (t) => {
+      const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
+      t.after(() => cluster.dispose());
+      const { members } = cluster;
+      const first = members[0] as TestMember;
+      const lowerTo = async (version: string): Promise<void> => {
+        await eventually('the downgrade to begin', 30_000, () =>
+          first.call('maintenance/downgrade', { action: 'ENABLE', version }),
+        );
+        for (const member of members) await untilVersion(member, version);
+      };
+      await first.v2('PUT', '/old?value=v');
+      await first.v2('DELETE', '/old');
+      await lowerTo('3.6');
+      if (hasV2(go.version)) {
+        for (const member of members) {
+          await member.end('SIGTERM');
+          await startAs(cluster, member, 'quorate', ['--cluster-version-limit=3.6']);
+        }
+        await lowerTo('3.5');
       }
-      await lowerTo('3.5');
-    }
-    for (const member of members) {
-      await member.put(`by/${member.name}`, '');
-      await member.end('SIGTERM');
-      await switchBack(member, go.version);
-      await startAs(cluster, member, go);
-    }
-    await cluster.equalHashes(members);
-    assert.equal(await first.count('by/'), members.length);
-  });
-}
+      for (const member of members) {
+        await member.put(`by/${member.name}`, '');
+        await member.end('SIGTERM');
+        await switchBack(member, go.version);
+        await startAs(cluster, member, go);
+      }
+      await cluster.equalHashes(members);
+      assert.equal(await first.count('by/'), members.length);
+    });
+  }
+});

@@ -1,15 +1,7 @@
-// Moves a test member between Quorate and the installed releases of Go etcd.
-import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { ourArgs } from '../cluster/newer-go.ts';
-import {
-  eventually,
-  GO_ETCD,
-  hasGoEtcd,
-  NEWER_GO_ETCD,
-  type TestCluster,
-  type TestMember,
-} from '../harness/cluster.ts';
+import { eventually, type TestCluster, type TestMember } from '../harness/cluster.ts';
+import { isExhaustive } from '../harness/settings.ts';
+import { GO_ETCD, GO_RELEASES, goRelease, NEWER_GO_ETCD, needs } from '../harness/tools.ts';
 import { utl } from '../snapshot/tools.ts';
 
 export interface GoRelease {
@@ -17,25 +9,18 @@ export interface GoRelease {
   readonly program: [string, ...string[]];
 }
 
-export const needsGo = {
-  skip: hasGoEtcd && NEWER_GO_ETCD !== undefined ? false : 'needs Go etcd 3.4 and a newer one',
-};
+export const needsGo = needs(GO_ETCD, NEWER_GO_ETCD);
 export const oldest: GoRelease = { version: '3.4', program: [GO_ETCD, '--enable-v2'] };
-export const newest: GoRelease = { version: ourArgs[1] ?? '', program: [NEWER_GO_ETCD ?? ''] };
+export const newest: GoRelease = { version: ourArgs[1] ?? '', program: [NEWER_GO_ETCD] };
 export const hasV2 = (version: string): boolean => /^3\.[45]\b/.test(version);
 
-/** A directory with VERSION/etcd for further releases. */
-const more = process.env['QUORATE_GO_RELEASES'] ?? '';
-export const releases: readonly GoRelease[] = [
-  oldest,
-  newest,
-  ...(existsSync(more) ? readdirSync(more) : []).map(
-    (version): GoRelease => ({
-      version,
-      program: [join(more, version, 'etcd'), ...(hasV2(version) ? ['--enable-v2'] : [])],
-    }),
-  ),
-];
+export const intermediate = GO_RELEASES.map(
+  (version): GoRelease => ({
+    version,
+    program: [goRelease(version), ...(hasV2(version) ? ['--enable-v2'] : [])],
+  }),
+);
+export const releases: readonly GoRelease[] = [oldest, newest, ...(isExhaustive ? intermediate : [])];
 
 export function switchBack({ dataDir }: TestMember, version: string, ...flags: string[]): Promise<string> {
   return utl('switch-back', '--data-dir', dataDir, '--target-version', version, ...flags);
@@ -50,12 +35,7 @@ export async function startAs(
 ): Promise<void> {
   member.program = software === 'quorate' ? undefined : software.program;
   cluster.startMember(member, 'new', cluster.members, flags);
-  const isHealthy = await eventually(`${member.name} to serve`, 60_000, async () => {
-    if (!member.running) return 'no';
-    const { ok } = await fetch(`${member.clientURL}/health`, { signal: AbortSignal.timeout(5000) });
-    return ok ? 'yes' : undefined;
-  });
-  if (isHealthy === 'no') throw new Error(`${member.name} has exited:\n${member.log.slice(-3000)}`);
+  await member.healthy();
 }
 
 export function untilVersion(member: TestMember, version: string): Promise<true> {

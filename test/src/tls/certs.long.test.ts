@@ -7,18 +7,16 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import { eventually, hasGoEtcd, NEWER_GO_ETCD, TestCluster } from '../harness/cluster.ts';
+import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
+import { missing } from '../harness/tools.ts';
 
 const run = async (name: 'etcdctl' | 'etcdutl', ...args: string[]) =>
   (await promisify(execFile)(process.execPath, [command(name), ...args])).stdout;
 
-for (const [kind, isPresent] of [
-  ['go', hasGoEtcd],
-  ['newer-go', NEWER_GO_ETCD !== undefined],
-] as const) {
+for (const kind of ['go', 'newer-go'] as const) {
   test(`the certificates serve a cluster with a ${kind} member`, {
-    skip: !isPresent && 'needs Go etcd',
+    skip: missing(...programOf(kind)),
   }, async (t) => {
     const [directory, cluster] = [temporaryDirectory(), new TestCluster([])];
     t.after(() => cluster.dispose().then(directory.dispose));

@@ -1,12 +1,11 @@
 // The table of certificate setups against real processes, Quorate's and Go etcd's: presented to the client port and the
 // peer port, and by a server that a member or etcdctl dials.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
-import { NEWER_GO_ETCD } from '../harness/cluster.ts';
 import { launch } from '../harness/launch.ts';
 import { command, freePort, temporaryDirectory } from '../harness/process.ts';
+import { missing, NEWER_GO_ETCD, NEWER_GO_ETCDCTL } from '../harness/tools.ts';
 import { isServed, type ServerProbe, serverProbe } from './probes.ts';
 import { disagreements, type Setup, type SetupGroup, setupGroups } from './setups.ts';
 
@@ -15,11 +14,9 @@ const groups = await setupGroups(directory.path);
 const chains = groups[0] as SetupGroup;
 after(directory.dispose);
 
-const goEtcd = NEWER_GO_ETCD ?? '';
-const goEtcdctl = process.env['QUORATE_NEWER_GO_ETCDCTL'] ?? join(dirname(goEtcd), 'etcdctl');
 const implementations = [
   { name: 'Quorate', etcd: command('etcd'), etcdctl: command('etcdctl') },
-  { name: 'Go etcd', etcd: goEtcd, etcdctl: goEtcdctl },
+  { name: 'Go etcd', etcd: NEWER_GO_ETCD, etcdctl: NEWER_GO_ETCDCTL },
 ];
 
 /** The flags of a member `m`, with free ports. */
@@ -46,7 +43,7 @@ async function plan({ settings }: SetupGroup, otherPeers: readonly ServerProbe[]
 }
 
 for (const { name, etcd, etcdctl } of implementations) {
-  const skip = etcd === '' && 'QUORATE_NEWER_GO_ETCD does not name a Go etcd';
+  const skip = missing(etcd);
   for (const group of groups) {
     test(`${name}, ${group.name}: incoming connections`, { skip }, async (t) => {
       const { clientPort, peerPort, flags } = await plan(group);
@@ -77,7 +74,7 @@ for (const { name, etcd, etcdctl } of implementations) {
   }
 
   test(`${name}: etcdctl`, {
-    skip: !existsSync(etcdctl) && 'QUORATE_NEWER_GO_ETCDCTL does not name a Go etcdctl',
+    skip: missing(etcdctl),
   }, async (t) => {
     const trusts = async (
       setup: Setup,

@@ -96,7 +96,7 @@ for (const [seed, zone] of ZONES.entries()) {
       });
       fc.assert(property, {
         seed: day,
-        numRuns: Number(process.env['CRON_RUNS'] ?? 15),
+        numRuns: Number(process.env['TEST_ROUNDS'] ?? 15),
         endOnFailure: true,
         includeErrorInReport: true,
       });

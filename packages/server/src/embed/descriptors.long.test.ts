@@ -9,7 +9,7 @@ import { freePort, until } from '@quorate/base/testing';
 import type { StartOptions } from './member-settings.ts';
 import { startMember } from './start-member.ts';
 
-const ROUNDS = Number(process.env['DESCRIPTOR_ROUNDS'] ?? 1);
+const ROUNDS = Number(process.env['TEST_ROUNDS'] ?? 1);
 const skip = process.platform !== 'linux' && 'needs /proc';
 const descriptors = (): number => readdirSync('/proc/self/fd').length;
 

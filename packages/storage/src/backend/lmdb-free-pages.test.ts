@@ -42,16 +42,15 @@ async function compactAfterDefragment(directory: string, moment: string): Promis
 }
 
 const [, , directory, moment] = process.argv;
-if (process.env['QUORATE_FREE_PAGES_CHILD'] === '1') {
-  await compactAfterDefragment(directory as string, moment as string);
+if (directory !== undefined && moment !== undefined) {
+  await compactAfterDefragment(directory, moment);
 } else {
   for (const when of ['meanwhile', 'afterwards', 'after a restart']) {
     test(`a commit may free many pages of a store that is defragmented: ${when}`, async (t) => {
       const root = mkdtempSync(join(tmpdir(), 'quorate-free-pages-'));
       t.after(() => rmSync(root, { recursive: true, force: true }));
-      const env = { ...process.env, QUORATE_FREE_PAGES_CHILD: '1' };
       const args = [fileURLToPath(import.meta.url), join(root, 'db.lmdb'), when];
-      await promisify(execFile)(process.execPath, args, { env });
+      await promisify(execFile)(process.execPath, args);
     });
   }
 }

@@ -89,7 +89,7 @@ function expected(index: number): { state: Map<string, string>; revision: number
 }
 
 const child = process.argv[2];
-if (child !== undefined && process.send === undefined && process.env['QUORATE_CRASH_CHILD'] === '1') {
+if (child !== undefined) {
   await writeForever(child);
 } else {
   test('a killed process leaves exactly what its consistent index says', async (t) => {
@@ -98,11 +98,10 @@ if (child !== undefined && process.send === undefined && process.env['QUORATE_CR
     const seed = Number(process.env['TEST_SEED'] ?? Date.now());
     t.diagnostic(`TEST_SEED=${seed}`);
     const random = seededRandom(seed);
-    const rounds = Number(process.env['QUORATE_CRASH_ROUNDS'] ?? 6);
+    const rounds = Number(process.env['TEST_ROUNDS'] ?? 6);
     let last = 0;
     for (let round = 0; round < rounds; round++) {
       const running = spawn(process.execPath, [fileURLToPath(import.meta.url), path], {
-        env: { ...process.env, QUORATE_CRASH_CHILD: '1' },
         stdio: ['ignore', 'pipe', 'inherit'],
       });
       const ended = new Promise<string | null>((resolve) =>

@@ -239,7 +239,7 @@ function runModel(ops: readonly Op[]): void {
 test('the index equals a naive one under puts, deletions and compactions', () => {
   fc.assert(
     fc.property(fc.array(op, { maxLength: 150, size: 'max' }), (ops) => runModel(ops)),
-    { numRuns: Number(process.env['QUORATE_FUZZ_RUNS'] ?? 150) },
+    { numRuns: Number(process.env['TEST_ROUNDS'] ?? 150) },
   );
 });
 

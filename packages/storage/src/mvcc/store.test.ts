@@ -334,7 +334,7 @@ function replayNaive(
 }
 
 test('the store equals a naive one under any operations, compactions, restarts and crashes', async () => {
-  const numRuns = Number(process.env['QUORATE_FUZZ_RUNS'] ?? 300);
+  const numRuns = Number(process.env['TEST_ROUNDS'] ?? 300);
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => run(steps)),
     { numRuns, includeErrorInReport: true },

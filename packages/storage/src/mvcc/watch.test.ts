@@ -609,7 +609,7 @@ test('every watcher sees every event it asked for once and in order, whatever th
         }
       }
     }),
-    { numRuns: Number(process.env['QUORATE_FUZZ_RUNS'] ?? 300), includeErrorInReport: true },
+    { numRuns: Number(process.env['TEST_ROUNDS'] ?? 300), includeErrorInReport: true },
   );
 });
 

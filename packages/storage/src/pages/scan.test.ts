@@ -77,7 +77,7 @@ function overwrite(file: string, text: string, replacement: string): void {
 
 function* damagedCopies(sound: Buffer): Generator<Buffer> {
   const random = seededRandom(1);
-  const flips = Number(process.env['QUORATE_FLIPS_PER_PAGE'] ?? 4);
+  const flips = Number(process.env['TEST_ROUNDS'] ?? 4);
   for (let page = 0; page < sound.length; page += pageBytes) {
     yield sound.subarray(0, page + 100);
     yield Buffer.from(sound).fill(0, page, page + pageBytes);

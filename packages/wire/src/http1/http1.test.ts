@@ -363,7 +363,7 @@ test('fuzz: mutated requests never throw and always end', async () => {
     'PUT /v2/keys/a HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\nX-A: b\r\n\r\nvalueGET / HTTP/1.1\r\nHost: h\r\n\r\n',
   );
   const peers: Promise<void>[] = [];
-  for (let i = 0; i < Number(process.env['FUZZ_INPUTS'] ?? 4_000) / 10; i++) {
+  for (let i = 0; i < Number(process.env['TEST_ROUNDS'] ?? 4_000) / 10; i++) {
     const bytes = Buffer.from(base);
     for (let n = below(4); n > 0; n--) bytes[below(bytes.length)] = below(256);
     const peer = open(0);

@@ -1,7 +1,8 @@
 // The same random requests to a member of ours and to Go etcd: all that both answer must be equal, but for ids, terms and
 // times. A seed makes the same requests again.
 import { Draw } from '@quorate/simulator';
-import { hasGoEtcd, TestCluster, type TestMember } from '../../harness/cluster.ts';
+import { TestCluster, type TestMember } from '../../harness/cluster.ts';
+import { hasGoEtcd } from '../../harness/tools.ts';
 import type { SuiteResult } from '../report.ts';
 import { Differences } from './differences.ts';
 import { compareV2 } from './v2-comparison.ts';

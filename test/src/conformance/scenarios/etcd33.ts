@@ -1,13 +1,13 @@
-// A live migration from etcd 3.3, driven by that release's etcdctl. QUORATE_ETCD33_DIR holds both programs.
+// A live migration from etcd 3.3, driven by that release's etcdctl.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { EtcdClient } from '@quorate/client';
 import { TestCluster, type TestMember } from '../../harness/cluster.ts';
-import { projectRoot } from '../../harness/process.ts';
+import { tool } from '../../harness/tools.ts';
 import { check, retry, run, type Scenario, start, stop, whenOk } from './scenario.ts';
 
-const DIRECTORY = resolve(projectRoot, process.env['QUORATE_ETCD33_DIR'] ?? '.cache/tools/conda/bin');
+const DIRECTORY = tool('conda/bin');
 const [ETCD, ETCDCTL] = [resolve(DIRECTORY, 'etcd'), resolve(DIRECTORY, 'etcdctl')];
 /** More than the 5000 entries that etcd keeps after a snapshot, so that a new member needs the snapshot. */
 const KEYS = 6500;

@@ -8,7 +8,7 @@ import { registerV3 } from './register.ts';
 import { call, FakeStream, startRaw } from './testing/fake-calls.ts';
 import { createMemoryMember, type MemoryMember, testWorld } from './testing/memory-member.ts';
 
-const rounds = Number(process.env['QUORATE_FUZZ_ROUNDS'] ?? 60);
+const rounds = Number(process.env['TEST_ROUNDS'] ?? 60);
 let member: MemoryMember;
 let router: GrpcRouter;
 

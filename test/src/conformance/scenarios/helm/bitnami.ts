@@ -4,6 +4,7 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EtcdClient } from '@quorate/client';
 import { projectRoot } from '../../../harness/process.ts';
+import { NEWER_GO_ETCD } from '../../../harness/tools.ts';
 import { check, run, type Scenario, start, stop, whenOk } from '../scenario.ts';
 import { api } from './api.ts';
 import { DEPLOYMENT_PROGRAMS, Deployment, podNames } from './deployment.ts';
@@ -11,7 +12,6 @@ import { IMAGE_BIN } from './image.ts';
 import { ROOT } from './release.ts';
 import { documented, follow } from './runbook.ts';
 
-const GO_ETCD = process.env['QUORATE_NEWER_GO_ETCD'] ?? '/usr/bin/etcd';
 const FORWARDED_URL = 'http://127.0.0.1:12379';
 const APP = { username: 'app', password: 'secret' };
 const APP_KEYS = { key: Buffer.from('/app/'), rangeEnd: Buffer.from('/app0') };
@@ -25,13 +25,13 @@ const block = (text: string): string[] => documented(text, 'BITNAMI.md');
 
 export const bitnami: Scenario = {
   title: "deploy/helm: leaving Bitnami's chart",
-  programs: [...DEPLOYMENT_PROGRAMS, 'helm', GO_ETCD],
+  programs: [...DEPLOYMENT_PROGRAMS, 'helm', NEWER_GO_ETCD],
   async run() {
     const deployment = new Deployment(ROOT);
     const { kubelet } = deployment;
     await deployment.start();
     const old = start('bitnami', [
-      GO_ETCD,
+      NEWER_GO_ETCD,
       `--listen-client-urls=${FORWARDED_URL}`,
       `--advertise-client-urls=${FORWARDED_URL}`,
       '--listen-peer-urls=http://127.0.0.1:12380',

@@ -2,14 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { projectRoot } from '../../../harness/process.ts';
+import { type Release, released } from '../../../harness/tools.ts';
 import type { Pod } from './api.ts';
 
-const IMAGE = process.env['QUORATE_IMAGE'] ?? join(projectRoot, '.cache/image');
+const IMAGE = join(projectRoot, '.cache/image');
 export const IMAGE_BIN = join(IMAGE, 'root/usr/local/bin');
-
-/** The build of an earlier release, such as 0.3. The tag `released-0.3` runs it in place of the image's commands. */
-export const released = (version: string): string =>
-  join(process.env['QUORATE_RELEASES'] ?? join(projectRoot, '.cache/tools'), `quorate-${version}`);
 
 /** Arguments: the root, pairs of a directory and its mount point, `--`, and the command. */
 const MOUNT_AND_RUN = `set -e; umask 022; root=$1; shift
@@ -30,9 +27,10 @@ export function enterImage({ spec }: Pod, volumes: readonly string[]): string[] 
   const root = join(IMAGE, 'root');
   // /var/run is an absolute link, which would lead out of the root.
   const mounts = volumes.map((path) => path.replace(/^\/var\/run\//, '/run/'));
+  // A tag such as `released-0.3` runs that release in place of the image's commands.
   const [, version] = spec.containers[0].image.split(':released-');
   if (version !== undefined) {
-    mounts.push(released(version), '/run/released', dirname(process.execPath), '/run/node');
+    mounts.push(released(version as Release), '/run/released', dirname(process.execPath), '/run/node');
     config.Env.push('PATH=/run/released/bin:/run/node:/usr/bin');
   }
   const [user, group] = config.User.split(':');

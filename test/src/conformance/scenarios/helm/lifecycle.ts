@@ -4,10 +4,10 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { command, projectRoot } from '../../../harness/process.ts';
+import { released } from '../../../harness/tools.ts';
 import { check, retry, run, type Scenario, whenOk } from '../scenario.ts';
 import { api, listPods, NAMESPACE } from './api.ts';
 import { DEPLOYMENT_PROGRAMS, Deployment, helm, inNamespace, podNames } from './deployment.ts';
-import { released } from './image.ts';
 import {
   allFeatures,
   createPassword,

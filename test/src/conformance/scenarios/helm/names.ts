@@ -1,11 +1,11 @@
 // A release must keep its name, because another name means other volumes and so an empty cluster. No pod runs here.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { released } from '../../../harness/tools.ts';
 import { kubectl, startControlPlane } from '../control-plane.ts';
 import { check, retry, type Scenario, start } from '../scenario.ts';
 import { api, listNames, NAMESPACE } from './api.ts';
 import { CHART, DEPLOYMENT_PROGRAMS, helm } from './deployment.ts';
-import { released } from './image.ts';
 import { writeParent } from './release.ts';
 
 const RELEASED_CHART = join(released('0.3'), 'deploy/helm');
@@ -18,7 +18,7 @@ async function deploy(release: string, chart: string, ...flags: string[]): Promi
 
 export const names: Scenario = {
   title: 'deploy/helm: names across upgrades',
-  programs: [...DEPLOYMENT_PROGRAMS, 'helm', ...['0.3', '0.4'].map((one) => join(released(one), 'bin/etcd'))],
+  programs: [...DEPLOYMENT_PROGRAMS, 'helm', released('0.3', 'bin/etcd'), released('0.4', 'bin/etcd')],
   async run() {
     await startControlPlane();
     const flags = ['--kubeconfig=super-admin.conf', '--leader-elect=false', '--secure-port=0'];

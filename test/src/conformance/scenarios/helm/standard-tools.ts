@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
+import { released } from '../../../harness/tools.ts';
 import { check, retry, type Scenario, writeDocuments } from '../scenario.ts';
 import { api, listPods } from './api.ts';
 import { CHART, DEPLOYMENT_PROGRAMS, Deployment, helm, inNamespace, podNames } from './deployment.ts';
-import { released } from './image.ts';
 import { createPassword, install, ROOT, startWithTls, upgrade } from './release.ts';
 
 const programs = [...DEPLOYMENT_PROGRAMS, 'helm'];

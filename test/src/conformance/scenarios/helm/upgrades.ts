@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { released } from '../../../harness/tools.ts';
 import { check, type Scenario, writeDocuments } from '../scenario.ts';
 import { CHART, DEPLOYMENT_PROGRAMS, Deployment, helm, inNamespace } from './deployment.ts';
-import { released } from './image.ts';
 import { allFeatures, createPassword, ROOT, startWithTls, writeParent } from './release.ts';
 
 const KINDS = 'statefulsets,services,pvc,pdb,networkpolicies,serviceaccounts,roles,rolebindings';

@@ -4,12 +4,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildGo } from '../../../../../bench/dist/programs.js';
 import { projectRoot } from '../../../harness/process.ts';
+import { tool } from '../../../harness/tools.ts';
 import { API_URL, startApiServerOn } from '../control-plane.ts';
 import { start, whenOk } from '../scenario.ts';
 import { apiServerDriver, type Driver, programDriver, quorateDriver } from './driver.ts';
 
 /** Installed by `.ci/run jetcd`. */
-export const JETCD = join(projectRoot, '.cache/tools/jetcd');
+export const JETCD = tool('jetcd');
 export const BALANCER_URL = 'http://127.0.0.1:2379';
 const PEERS = join(projectRoot, 'test/peers');
 

@@ -1,5 +1,5 @@
 // Clients × incidents, on Quorate and on Go etcd at the same time. Nothing that survives on Go etcd may be lost on Quorate.
-// INCIDENTS=REGEXP selects incidents, and BENCH_QUORATE another build's bin/etcd. The tables are written to .cache/incidents.
+// TEST_ONLY selects incidents, and BENCH_QUORATE another build's bin/etcd. The tables are written to .cache/incidents.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { buildGo, type Contender, programOf } from '../../../../../bench/dist/programs.js';
 import { isolated } from '../../../harness/isolation.ts';
 import { projectRoot } from '../../../harness/process.ts';
+import { isSelected } from '../../../harness/settings.ts';
 import { KUBERNETES_PROGRAMS } from '../control-plane.ts';
 import { patroni } from '../patroni.ts';
 import { check, type Scenario } from '../scenario.ts';
@@ -69,9 +70,8 @@ function comparison(title: string, plan: Plan, programs: readonly string[] = [])
     title,
     programs: ['go', 'nft', 'haproxy', '/usr/lib/python3/dist-packages/etcd3gw', GRPC_JS, ...programs],
     async run() {
-      const selection = new RegExp(process.env['INCIDENTS'] ?? '');
-      const incidents = plan.incidents.filter((incident) => selection.test(titleOf(incident)));
-      assert.ok(incidents.length > 0, 'INCIDENTS selects no incident');
+      const incidents = plan.incidents.filter((incident) => isSelected(titleOf(incident)));
+      assert.ok(incidents.length > 0, 'TEST_ONLY selects no incident');
       // Built here, so that the two runs do not write the same files.
       buildGoDriver();
       buildGo('bench/loadgen/slowdisk', 'slowdisk');
