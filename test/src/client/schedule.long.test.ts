@@ -147,6 +147,34 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     );
   });
 
+  it('runs no tick from before it existed, and says why it waits', async (t) => {
+    const etcd = connect(t);
+    const createdMs = Math.floor(Date.now() / 1000) * 1000 + 123;
+    const created = new Date(createdMs).toISOString();
+    // 0.5 recorded the time before the creation as a gap, and a slow clock moved its start.
+    await etcd.put('by 0.5/last', `${created} 1 0-${createdMs}`);
+    await etcd.put('by 0.5 on the second/last', `${created} 1 0-${createdMs - 123}`);
+    await etcd.put('entered by 0.5/last', `${created} 1 ${createdMs - 123 - 9 * HOUR_MS}-${createdMs}`);
+    const first = etcd.schedule('created', EVERY_SECOND, () => {}, { onError });
+    await until('the record', async () => (await etcd.get('created/last')) !== undefined);
+    await first.stop();
+
+    const { now } = Date;
+    for (const name of ['created', 'by 0.5', 'by 0.5 on the second', 'entered by 0.5']) {
+      const { mock } = t.mock.method(Date, 'now', () => now() - 8 * HOUR_MS);
+      const ticks: Date[] = [];
+      const errors: unknown[] = [];
+      await using _ = etcd.schedule(name, EVERY_SECOND, ({ scheduledAt }) => ticks.push(scheduledAt), {
+        onError: (error) => errors.push(error),
+      });
+      await until('a report', () => errors.length > 0);
+      assert.match(String(errors), /no tick runs before .* check the clocks/, name);
+      mock.restore();
+      await until('a tick', () => ticks.length > 0);
+      assert.ok(Number(ticks[0]) > createdMs, name);
+    }
+  });
+
   it('goes on after a leader whose clock was ahead, and repeats no tick whatever the clock says', async (t) => {
     const { now } = Date;
     let offsetMs = 0;

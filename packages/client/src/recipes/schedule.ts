@@ -169,9 +169,7 @@ class Runner {
       );
       if (behindSinceMs !== undefined && (gap === undefined || behindSinceMs === nowMs))
         this.#reportClock(last, gap);
-      // The gap before a schedule's creation starts at 0, and has no missed ticks.
-      const afterMs = gap === undefined ? last.timeMs : gap.fromMs || (behindSinceMs ?? nowMs);
-      const tickMs = this.#due(afterMs, nowMs, NO_REPLICA);
+      const tickMs = this.#due(gap?.fromMs ?? last.timeMs, nowMs, NO_REPLICA);
       if (tickMs !== undefined) {
         last = this.#advanced(last, gap, tickMs);
         this.#running = record.write(last, signal).then(() => this.#run(tickMs, claim, signal));

@@ -23,6 +23,11 @@ export interface Position {
   readonly gaps: readonly Gap[];
 }
 
+/** Clients of 0.5 record a gap from 0 to the schedule's creation, and may advance its start. Every other gap ends at a tick. */
+function precedesCreation({ fromMs, toMs }: Gap): boolean {
+  return fromMs === 0 || toMs % 1000 !== 0;
+}
+
 /** One leader's access to the record. */
 export class TickRecord {
   readonly #client: Services;
@@ -43,8 +48,7 @@ export class TickRecord {
     this.#modRevision = stored?.modRevision ?? 0;
     if (stored === undefined) {
       // A new schedule starts now. Recording that lets a successor catch up on the first tick.
-      const timeMs = Date.now();
-      return this.write({ timeMs, gaps: [{ fromMs: 0, toMs: timeMs }] }, signal);
+      return this.write({ timeMs: Date.now(), gaps: [] }, signal);
     }
     const text = Buffer.from(stored.value).toString();
     const timeMs = Date.parse(text.split(' ')[0] ?? '');
@@ -53,7 +57,7 @@ export class TickRecord {
       fromMs: Number(from),
       toMs: Number(to),
     }));
-    return { timeMs, gaps };
+    return { timeMs, gaps: gaps.filter((gap) => !precedesCreation(gap)) };
   }
 
   /** Throws ClaimLostError unless this leader has recorded the position. */
