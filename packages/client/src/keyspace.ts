@@ -147,8 +147,8 @@ export class Keyspace<T, Input = T> {
     const { client, codec } = this.#scope;
     const stored = this.#scope.key(key);
     const bytes = await codec.encode(value, stored);
-    const leases = new WriteLeases(client, options);
-    const lease = await leases.leaseFor(stored, checkedExpiry(options));
+    const leases = new WriteLeases(client.lease, options);
+    const lease = await leases.leaseFor(checkedExpiry(options));
     try {
       return revisionOf(await client.kv.put(stored, bytes, { lease }, options));
     } catch (error) {

@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { type EtcdClient, OutcomeUnknownError, ValidationError } from '@quorate/client';
+import { needs, released, releasesSince } from '../harness/tools.ts';
 import { losingResponses, onEveryServer, QUICK_MEMBER, until } from './servers.ts';
 
 const expiry = { ttlSeconds: 600 };
 const leaseOf = async (etcd: EtcdClient, key: string): Promise<bigint> =>
   (await etcd.entry(key))?.lease ?? assert.fail(`${key} is gone`);
 
-/** Writes a key until it reuses its leases, and returns the current one. */
+/** Writes a key several times, and returns its last lease. */
 async function rewritten(etcd: EtcdClient, key: string): Promise<bigint> {
   for (let write = 0; write < 4; write++) await etcd.put(key, '1', expiry);
   return leaseOf(etcd, key);
@@ -60,34 +62,56 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.equal(await ttlOf('h'), 600);
   });
 
-  it('keeps three leases for a key that any client rewrites in any way', async (t) => {
-    const [etcd, other] = [connect(t), connect(t)];
-    const leases = async (): Promise<number> => (await etcd.lease.list()).leases.length;
-    const before = await leases();
-    await rewritten(etcd, 'slides');
-    await Promise.all(
-      [etcd, other, etcd].map(async (client) => {
-        for (let round = 0; round < 10; round++) {
-          await client.put('slides', '1', expiry);
-          await client.update('slides', (value) => value ?? assert.fail('expired early'), expiry);
-          await client.txn().ifAbsent('slides').else().put('slides', '1', expiry).commit();
-        }
-      }),
-    );
-    assert.equal(await leases(), before + 3);
+  it('attaches a new lease with every kind of write, so that a former owner has no hold on the key', async (t) => {
+    const [former, successor] = [connect(t), connect(t)];
+    const earlier = [await rewritten(former, 'primary')];
+    const writes = [
+      () => successor.put('primary', 'new', expiry),
+      () => successor.update('primary', () => 'new', expiry),
+      () => successor.stm((tx) => tx.put('primary', 'new', expiry)),
+      () => successor.txn().put('primary', 'new', expiry).commit(),
+      () => successor.txn().ifAbsent('primary').else().put('primary', 'new', expiry).commit(),
+    ];
+    for (const write of [...writes, ...writes]) {
+      await write();
+      const lease = await leaseOf(successor, 'primary');
+      assert.ok(!earlier.includes(lease), `${write} reused a lease`);
+      earlier.push(lease);
+    }
+    for (const lease of earlier.slice(0, -1)) await former.lease.revoke(lease);
+    assert.equal(await successor.get('primary'), 'new');
+  });
 
+  it('gives each write its own TTL, and leaves the other keys of the replaced lease alone', async (t) => {
+    const etcd = connect(t);
+    await etcd.txn().put('slides', '1', expiry).put('sibling', '1', expiry).commit();
     for (const ttlSeconds of [700, 600, 700, 600, 600 + 2 ** 15]) {
       await etcd.put('slides', '1', { ttlSeconds });
       assert.equal((await etcd.lease.timeToLive(await leaseOf(etcd, 'slides'))).grantedTTL, ttlSeconds);
     }
-    assert.equal(await leases(), before + 5);
-
-    await other.txn().put('slides', '1', expiry).put('sibling', '1', expiry).commit();
-    await rewritten(etcd, 'slides');
     assert.equal(await etcd.get('sibling'), '1');
   });
 
-  it('leaves a replaced lease usable, and does not reuse it while it has other keys', async (t) => {
+  const builds = releasesSince('0.4').map((version) => released(version, 'dist/client.js'));
+  it('shares a key with the clients of earlier releases', needs(...builds), async (t) => {
+    const etcd = connect(t);
+    for (const build of builds) {
+      const release: { EtcdClient: typeof EtcdClient } = await import(pathToFileURL(build).href);
+      await using older = new release.EtcdClient({ endpoints: etcd.endpoints });
+      for (const [former, successor] of [
+        [older, etcd],
+        [etcd, older],
+      ] as const) {
+        const replaced = await rewritten(former, 'shared');
+        const lease = await rewritten(successor, 'shared');
+        await former.lease.revoke(replaced);
+        assert.equal(await leaseOf(former, 'shared'), lease);
+        assert.equal((await etcd.lease.timeToLive(lease)).grantedTTL, expiry.ttlSeconds);
+      }
+    }
+  });
+
+  it('leaves a replaced lease usable', async (t) => {
     const [etcd, other] = [connect(t), connect(t)];
     const lease = await rewritten(etcd, 'parent');
     await etcd.put('parent', '2', expiry);
@@ -98,7 +122,7 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.equal(await leaseOf(etcd, 'child'), lease);
   });
 
-  it('restarts the time on a reused lease, but not for a write that is not applied', async (t) => {
+  it('restarts the time only for a write that is applied', async (t) => {
     const etcd = connect(t);
     const left = async (key: string): Promise<number> =>
       (await etcd.lease.timeToLive(await leaseOf(etcd, key))).TTL;
@@ -112,7 +136,7 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.ok((await left('renewed')) >= 599 - (performance.now() - startMs) / 1000);
   });
 
-  it('reuses no lease for an application that revokes the replaced ones itself', async (t) => {
+  it('lets an application revoke the replaced leases itself', async (t) => {
     const etcd = connect(t);
     const first = await rewritten(etcd, 'tidy');
     await etcd.put('tidy', '2', expiry);

@@ -183,11 +183,5 @@ export const MAX_TICK_GAPS = 4;
 
 /** How long a function may take to return a password or TLS material. */
 export const SECRET_TIMEOUT_MS = 10_000;
-/** How long a write with `ttlSeconds` tries to reuse a lease. Without a quorum, its read would be retried for minutes. */
-export const LEASE_REUSE_TIMEOUT_MS = 5_000;
-/** A lease with less time left is not reused, because its renewal could race with its expiry. */
-export const LEASE_REUSE_MIN_SECONDS = 1;
-/** Replaced leases that a client remembers. */
-export const REMEMBERED_LEASES = 10_000;
 /** Different warnings about unknown options in one process. */
 export const MAX_OPTION_WARNINGS = 100;

@@ -17,7 +17,6 @@ import {
 import { GrpcError } from '@quorate/wire';
 import type { Caller, CallSettings } from './caller.ts';
 import { type KeepAliveOptions, LeaseKeeper } from './lease-keeper.ts';
-import { ReplacedLeases } from './replaced-leases.ts';
 import { NotAppliedError } from './request-error.ts';
 
 const { Lease: Service } = services;
@@ -37,7 +36,6 @@ export class Leases {
 
   /** Ends a lease and deletes its keys. */
   revoke(ID: bigint, settings?: CallSettings): Promise<LeaseRevokeResponse> {
-    ReplacedLeases.of(this).noteRevocation(ID);
     return this.#caller.unary(Service.LeaseRevoke, LeaseRevokeRequest.create({ ID }), settings);
   }
 

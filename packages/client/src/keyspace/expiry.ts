@@ -1,11 +1,9 @@
-/** The leases behind `ttlSeconds`. Each is granted or renewed just before its write. */
-
+/** The leases behind `ttlSeconds`. Each is granted just before its write, and revoked if that write is not applied. */
 import { waitBriefly } from '../common/abort.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
 import { RELEASE_TIMEOUT_MS } from '../common/limits.ts';
+import type { Leases } from '../connection/lease.ts';
 import { OutcomeUnknownError } from '../connection/request-error.ts';
-import type { Services } from '../connection/services.ts';
-import { leaseForWrite, type WriteLease } from './lease-pairs.ts';
 import { positiveInteger, type RequestOptions } from './scope.ts';
 
 export interface ExpiryOptions {
@@ -17,8 +15,6 @@ export interface ExpiryOptions {
 
 export const EXPIRY_OPTIONS: OptionNames<ExpiryOptions> = { ttlSeconds: true, lease: true };
 
-const CLEANUP = { timeoutMs: RELEASE_TIMEOUT_MS, idempotent: true };
-
 /** Throws TypeError or RangeError. Returns a copy. */
 export function checkedExpiry({ lease, ttlSeconds }: ExpiryOptions = {}): ExpiryOptions {
   if (ttlSeconds === undefined) return { lease };
@@ -28,29 +24,30 @@ export function checkedExpiry({ lease, ttlSeconds }: ExpiryOptions = {}): Expiry
 
 /** The leases of one request, or of one branch of a transaction. Keys with the same TTL share a lease. */
 export class WriteLeases {
-  readonly #client: Services;
+  readonly #leases: Leases;
   readonly #options: RequestOptions | undefined;
-  readonly #byTtl = new Map<number, WriteLease>();
+  readonly #byTtl = new Map<number, bigint>();
 
-  constructor(client: Services, options: RequestOptions | undefined) {
-    this.#client = client;
+  constructor(leases: Leases, options: RequestOptions | undefined) {
+    this.#leases = leases;
     this.#options = options;
   }
 
   /** The lease to put a key with. Call it for one key at a time. */
-  async leaseFor(key: Uint8Array, { lease, ttlSeconds }: ExpiryOptions): Promise<bigint | undefined> {
+  async leaseFor({ lease, ttlSeconds }: ExpiryOptions): Promise<bigint | undefined> {
     if (ttlSeconds === undefined) return lease;
-    const chosen =
-      this.#byTtl.get(ttlSeconds) ?? (await leaseForWrite(this.#client, key, ttlSeconds, this.#options));
-    this.#byTtl.set(ttlSeconds, chosen);
-    return chosen.id;
+    const id = this.#byTtl.get(ttlSeconds) ?? (await this.#leases.grant(ttlSeconds, 0n, this.#options)).ID;
+    this.#byTtl.set(ttlSeconds, id);
+    return id;
   }
 
-  /** For a write that was not applied. Never rejects: a lease that cannot be revoked expires. */
+  /** Never rejects: a lease that cannot be revoked expires. */
   async revoke(): Promise<void> {
-    const unused = [...this.#byTtl.values()].filter(({ isPrivate }) => isPrivate);
-    if (unused.length === 0) return;
-    await waitBriefly(Promise.allSettled(unused.map(({ id }) => this.#client.lease.revoke(id, CLEANUP))));
+    if (this.#byTtl.size === 0) return;
+    const settings = { timeoutMs: RELEASE_TIMEOUT_MS, idempotent: true };
+    await waitBriefly(
+      Promise.allSettled([...this.#byTtl.values()].map((id) => this.#leases.revoke(id, settings))),
+    );
   }
 
   /** Keeps the leases if the write may have been applied, because revoking them would delete its keys. */

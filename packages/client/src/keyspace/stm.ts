@@ -134,14 +134,14 @@ class Attempt {
         modRevision: (await read)?.modRevision ?? 0,
       })),
     );
-    const leases = new WriteLeases(this.#client, this.#options);
+    const leases = new WriteLeases(this.#client.lease, this.#options);
     try {
       const success: MessageInit<RequestOp>[] = [];
       for (const [id, { key, value, expiry = {} }] of this.#writes) {
         if (value === undefined) success.push({ requestDeleteRange: { key } });
         else {
           const bytes = await value;
-          const lease = (await leases.leaseFor(key, expiry)) ?? (await this.#reads.get(id))?.lease;
+          const lease = (await leases.leaseFor(expiry)) ?? (await this.#reads.get(id))?.lease;
           success.push({ requestPut: { key, value: bytes, lease } });
         }
       }

@@ -137,7 +137,7 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
       requestPut: {
         key: stored,
         value: await this.#scope.codec.encode(value, stored),
-        lease: await leases.leaseFor(stored, expiry),
+        lease: await leases.leaseFor(expiry),
       },
     }));
   }
@@ -186,7 +186,7 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     const newBranch = (): Branch => ({
       operations: [],
       codecs: [],
-      leases: new WriteLeases(this.#scope.client, options),
+      leases: new WriteLeases(this.#scope.client.lease, options),
     });
     const [success, failure] = [newBranch(), newBranch()];
     const response = await this.#send(success, failure, options).catch(async (error: unknown) => {
