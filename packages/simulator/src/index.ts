@@ -1,3 +1,12 @@
+export { fromPlain, mergeChunks, methodNamed, toPlain } from './drawn/messages.ts';
+export { KEYS, PASSWORD, type Scope, USERS } from './drawn/scope.ts';
+export { drawV2, isExpirationOf, parseV2Body, toHttp } from './drawn/v2-requests.ts';
+export { V3Requests } from './drawn/v3-requests.ts';
+export { difference, type Expected, type Plain, show } from './model/expected.ts';
+export { type Call, execute, type V3Method } from './model/model.ts';
+export { EMPTY_STATE, type State } from './model/state.ts';
+export { type V2Call, v2Events } from './model/v2.ts';
+export { WatchStreamModel } from './model/watch-stream.ts';
 export * from './sim-disk.ts';
 export { SIM_SECTOR_BYTES, type SimLoss } from './sim-disk-content.ts';
 export { AnswerJudge, type RangeAnswer, type RangeQuestion } from './simulation/checkers/answers.ts';

@@ -1,0 +1,51 @@
+// Leases without time. A lease exists until it is revoked, and its expiry reaches the model as a revocation.
+import { between, inAnyOrder, refuse } from './expected.ts';
+import { Transaction } from './kv.ts';
+import type { Handlers } from './model.ts';
+import { without } from './state.ts';
+
+const MAX_TTL = 9_000_000_000;
+/** A member raises a short TTL to a minimum that depends on its election timeout, and a new leader extends leases by as much. */
+const ELECTION_SECONDS = 5;
+/** No test keeps a lease for longer without renewing it. */
+const MAX_AGE_SECONDS = 600;
+
+const granted = (ttl: number) => between(Math.max(ttl, 1), Math.max(ttl, ELECTION_SECONDS));
+
+export const LEASES: Handlers<'Lease'> = {
+  /** If the member chose the ID, the request must have its choice. */
+  LeaseGrant(state, { ID, TTL }) {
+    if (TTL > MAX_TTL) refuse('OutOfRange', 'too large lease TTL');
+    if (state.isFull) refuse('ResourceExhausted', 'mvcc: database space exceeded');
+    if (state.leases.has(ID)) refuse('FailedPrecondition', 'lease already exists');
+    return {
+      state: { ...state, leases: new Map(state.leases).set(ID, TTL) },
+      response: { ID: ID || Boolean, TTL: granted(TTL) },
+    };
+  },
+  LeaseRevoke(state, { ID }, caller) {
+    caller.requireLease('write', ID);
+    if (!state.leases.has(ID)) refuse('NotFound', 'requested lease not found');
+    const transaction = new Transaction(state);
+    transaction.deleteWhere(({ lease }) => lease === ID);
+    return { state: { ...transaction.state, leases: without(state.leases, ID) }, response: {} };
+  },
+  LeaseKeepAlive(state, { ID }, caller) {
+    caller.requireLease('write', ID);
+    const ttl = state.leases.get(ID);
+    return { state, response: { ID, TTL: ttl === undefined ? 0 : granted(ttl) } };
+  },
+  LeaseTimeToLive(state, { ID, keys }, caller) {
+    if (keys) caller.requireLease('read', ID);
+    const ttl = state.leases.get(ID);
+    if (ttl === undefined) return { state, response: { ID, TTL: -1 } };
+    const attached = state.keys.kvs.filter(({ lease }) => keys && lease === ID).map(({ key }) => key);
+    const TTL = between(ttl - MAX_AGE_SECONDS, Math.max(ttl, ELECTION_SECONDS) + ELECTION_SECONDS);
+    return { state, response: { ID, TTL, grantedTTL: granted(ttl), keys: inAnyOrder(attached) } };
+  },
+  LeaseLeases(state, _, caller) {
+    const ids = [...state.leases.keys()];
+    for (const id of ids) caller.requireLease('read', id);
+    return { state, response: { leases: inAnyOrder(ids.map((ID) => ({ ID }))) } };
+  },
+};

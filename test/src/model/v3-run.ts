@@ -1,0 +1,74 @@
+// Rounds of drawn v3 requests, each with a watch stream of its own. Auth is enabled for the second half.
+import assert from 'node:assert/strict';
+import { services, WatchCreateRequest } from '@quorate/proto';
+import { Draw, KEYS, PASSWORD, type Scope, toPlain, USERS, V3Requests } from '@quorate/simulator';
+import { V3Session } from './v3-session.ts';
+
+/** No lease expires during a test. */
+const SCOPE: Scope = { isShared: false, ttls: [1000, 5000, 9_000_000_000], maxValueBytes: 5000 };
+const ROUND_REQUESTS = 50;
+
+export async function compareV3(port: number, seed: number, requests: number): Promise<void> {
+  const session = new V3Session(port);
+  const draw = new Draw(seed, 'v3');
+  try {
+    for (let sent = 0; sent < requests / 2; sent += ROUND_REQUESTS) await round(session, draw);
+    await session.asRoot('AuthEnable');
+    await session.asRoot('UserAdd', { name: 'root', password: PASSWORD });
+    await session.asRoot('AuthEnable');
+    await session.asRoot('UserGrantRole', { user: 'root', role: 'root' });
+    await session.asRoot('AuthEnable');
+    for (let sent = 0; sent < requests / 2; sent += ROUND_REQUESTS) await round(session, draw);
+    await session.asRoot('AuthDisable');
+    await session.asRoot('AuthStatus');
+    await largeValues(session, draw);
+  } finally {
+    session.close();
+  }
+  const wanted = [
+    ...Object.keys({ ...services.KV, ...services.Lease }),
+    'etcdserver: permission denied',
+    'fragment',
+  ];
+  assert.deepEqual(
+    wanted.filter((name) => !session.seen.has(name)),
+    [],
+    'the run reaches every method, a denial and a fragment',
+  );
+}
+
+async function round(session: V3Session, draw: Draw): Promise<void> {
+  const drawUser = (): string => {
+    const { enabled, users } = session.state.auth;
+    return draw.pick(['root', ...USERS.filter((user) => enabled && users.has(user))]);
+  };
+  const as = (user: string): V3Requests => new V3Requests(draw, session.state, SCOPE, user);
+  // These come before the stream is opened, because they may invalidate its token.
+  for (let sent = 0; sent < 6; sent++) await session.call(as(sent === 0 ? drawUser() : 'root').auth());
+  const watcher = drawUser();
+  const watches = await session.watch(watcher);
+  for (let sent = 6; sent < ROUND_REQUESTS; sent++) {
+    if (sent < 10 || draw.chance(0.08)) await watches.send(as(watcher).watch());
+    else await session.call(as(drawUser()).data());
+  }
+  await watches.finish();
+}
+
+/** Responses that are large enough to be sent in chunks and fragments. */
+async function largeValues(session: V3Session, draw: Draw): Promise<void> {
+  const all = { key: '\0', rangeEnd: '\0' };
+  const watches = await session.watch('root');
+  for (const fragment of [false, true])
+    await watches.send({
+      createRequest: { ...toPlain(WatchCreateRequest.create()), ...all, prevKv: true, fragment },
+    });
+  for (const key of KEYS)
+    await session.asRoot('Put', {
+      key,
+      value: ''.padEnd(draw.whole(200_000, 300_000), String(draw.between(0, 1))),
+    });
+  await session.asRoot('Range', all);
+  await session.asRoot('RangeStream', all);
+  await session.asRoot('DeleteRange', { ...all, prevKv: true });
+  await watches.finish();
+}
