@@ -60,6 +60,8 @@ export interface MemberStanding {
   readonly recovery?: SurvivorPosition | undefined;
   /** The IDs of the removed members. Quorate 0.4 and earlier do not report them. */
   readonly removed?: readonly bigint[] | undefined;
+  /** Differs between processes, even if they run on copies of one member's data. Quorate 0.5 and earlier report none. */
+  readonly processToken?: string | undefined;
 }
 
 export type RosterChange =

@@ -1,5 +1,6 @@
 // The peer side of a server: its port, which is open before there is a member, and the connections to the others.
 
+import { randomUUID } from 'node:crypto';
 import { API_LEVEL, type Clock, nodeDisk, systemRandom } from '@quorate/base';
 import type { Message } from '@quorate/raft';
 import { readHistory } from '@quorate/storage';
@@ -140,7 +141,13 @@ export class PeerNetwork {
     this.#isOpen = true;
     this.#port.open({
       member,
-      healing: { member, acceptsChanges, foundedWith: origin?.foundedWith ?? [], recovery: this.#recovery() },
+      healing: {
+        member,
+        acceptsChanges,
+        foundedWith: origin?.foundedWith ?? [],
+        recovery: this.#recovery(),
+        processToken: randomUUID(),
+      },
       transport: this.#transport,
       snapshots: new SnapshotReceiver({
         directory: paths.snapDir,

@@ -6,6 +6,7 @@ import { type MemberStanding, RelocatedData, type Standing, UnusableData } from 
 import { decide } from './decide.ts';
 import { judgeStart } from './judge-start.ts';
 import type { Observation, Peer } from './observation.ts';
+import { Trust } from './trust.ts';
 
 const url = (name: string): string[] => [`http://${name}:2380`];
 const plan = foundCluster(new Map(['a', 'b', 'c'].map((name) => [name, url(name)])), 'token', 'a');
@@ -276,4 +277,30 @@ test('a member that does not become ready learns from a quorum that it never wil
   assert.equal(verdict(member({ history: next, members: named('c') })), 'superseded');
   assert.equal(verdict(member({ history: old, removed: [] }), 7n), undefined);
   assert.equal(verdict(member({ history: old, removed: [7n] }), 7n), 'removed');
+});
+
+test('joins through an unlisted address only if the listed one leads to the same process', () => {
+  const [b] = named('b');
+  const at = (processToken: string | undefined) =>
+    member({ members: [{ ...b!, peerURLs: url('listed') }], memberId: b!.id, processToken });
+  const finding = (listed: Standing, configured = at('one')) =>
+    outcome(seeing(configured, silent, {}, [{ role: 'hearsay', urls: url('listed'), standing: listed }]));
+  assert.equal(finding(at('one')), 'join, replacing []');
+  assert.equal(finding(at(undefined), at(undefined)), 'join, replacing []');
+  for (const listed of [at('another'), at(undefined), silent])
+    assert.match(finding(listed), /^wait.*may run on a copy.*member update \w+ --peer-urls=http:\/\/b:2380/);
+});
+
+test('joins an address that it has learned only if the member there lists a configured one', () => {
+  const d = { ...started[0]!, id: 4n, name: 'd', peerURLs: url('d') };
+  const finding = (members: MemberStanding['members']) => {
+    const trust = new Trust([], []);
+    trust.review(seeing(member({ members: [...named('b'), d], hasQuorum: false }), silent).peers);
+    const seen = seeing(silent, silent, {}, [
+      { role: 'hearsay', urls: url('d'), standing: member({ members }) },
+    ]);
+    return outcome({ ...seen, peers: trust.review(seen.peers) });
+  };
+  assert.equal(finding([...named('b'), d]), 'join, replacing []');
+  assert.match(finding([d]), /^wait.*d:2380 is, but its address may come from a copy/);
 });

@@ -22,6 +22,7 @@ import {
   type Removal,
   type RunningPeer,
 } from './observation.ts';
+import { misplacement } from './trust.ts';
 import { vacancyIn, vacancyWithoutQuorum } from './vacancy.ts';
 
 /** The name of members that were given none. It identifies nobody. */
@@ -72,7 +73,8 @@ export function decide(seen: Observation): Decision {
   if (stray !== undefined)
     return wait(`${restoredMinorityAdvice(stray.urls)}. If they are gone for good, restart this member`);
   const established = running.find(({ standing }) => !isFounding(seen, standing));
-  if (established !== undefined) return wait(noQuorum(established));
+  if (established !== undefined)
+    return wait(established.role === 'hearsay' ? notConfigured(established) : noQuorum(established));
   if (unusable !== undefined) return wait(`no peer has a cluster to join; ${describeAll(others)}`);
   return found(seen, others);
 }
@@ -217,6 +219,10 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
       ? { action: 'take place', via: quorate[0]!, place, setAside }
       : wait('the peers do not agree yet on whether this member was just added');
   }
+  const doubts = quorate.map((peer) => misplacement(peer, seen.peers));
+  const via = quorate.filter((_, at) => doubts[at] === undefined);
+  // The listed address is asked from the second survey on.
+  if (via.length === 0) return seen.hasListened ? wait(doubts[0]!) : AGAIN;
   const replaces: Removal[] = [];
   for (const { id, peerURLs } of formerIdentities(seen, members)) {
     const asked = seen.peers.filter(({ urls }) => sharesUrl(urls, peerURLs));
@@ -230,7 +236,7 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
       return removal.claim.by === 'name' || seen.hasListened ? wait(objection) : AGAIN;
     replaces.push(removal);
   }
-  return { action: 'join', via: quorate, replaces, setAside };
+  return { action: 'join', via, replaces, setAside };
 }
 
 /** @param asked what was found at that member's peer URLs */
@@ -291,6 +297,13 @@ function noQuorum({ urls, standing }: RunningPeer): string {
   return (
     `cluster ${hex64(standing.clusterId)} at ${urls} has no quorum. Start its other members; ` +
     'if their data is lost, run "etcdutl recover" on a survivor'
+  );
+}
+
+function notConfigured({ urls }: RunningPeer): string {
+  return (
+    `no configured peer is running. ${urls} is, but its address may come from a copy of another cluster's data. ` +
+    'Start the configured peers or, if this member is to join that cluster, add the address to --initial-cluster'
   );
 }
 

@@ -7,7 +7,7 @@ import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
 import { diagnosisOf, RelocatedData } from '../../contracts/healing.ts';
 import { sidePath } from '../../datadir/side-files.ts';
-import { lists, sharesUrl } from '../../evidence/authority.ts';
+import { sharesUrl } from '../../evidence/authority.ts';
 import { permit } from '../../evidence/gate.ts';
 import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
 import { checkRoomBeside, hasData, setAside } from '../local-data.ts';
@@ -19,6 +19,7 @@ import { addLearner } from './engine.ts';
 import { isCopy } from './home.ts';
 import { isJoining, knownPeers, rememberPeers } from './known-peers.ts';
 import type { Decision, Observation, Peer } from './observation.ts';
+import { Trust } from './trust.ts';
 
 export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
 
@@ -71,8 +72,7 @@ class Search {
   /** The peer URLs of the members that peers have listed most recently. They are asked even when those peers fall silent. */
   #known: readonly (readonly string[])[];
   readonly #dialledBy = new Set<bigint>();
-  /** The peer URLs that the settings lead to, beyond those that they name. */
-  readonly #trusted: Set<string>;
+  readonly #trust: Trust;
   #seeds: Seeds | undefined;
   #peers: readonly Peer[] = [];
   #archive: Observation['archive'];
@@ -85,8 +85,9 @@ class Search {
     this.#unusable = unusable;
     this.#stored = unusable && readHistory(parts.disk, parts.paths.memberDir);
     const source = unusable instanceof RelocatedData ? [unusable.member.peerURLs] : [];
-    this.#known = [...knownPeers(parts), ...source];
-    this.#trusted = new Set(knownPeers(parts).flat());
+    const { confirmed, candidates } = knownPeers(parts);
+    this.#known = [...confirmed, ...candidates, ...source];
+    this.#trust = new Trust(confirmed.flat(), candidates.flat());
     this.#token = Buffer.from(parts.random.fill(new Uint8Array(16))).toString('hex');
     this.#pacer = new RetryPacer(parts);
     this.#archive = parts.archiveHoldsData === undefined ? 'empty' : 'unknown';
@@ -153,11 +154,10 @@ class Search {
       if (clock.nowMs() - atMs > CALLER_MEMORY_MS) this.#callers.delete(key);
     const limit = targets.length + MAX_LEARNED_PEERS;
     for (const urls of [...this.#known, ...[...this.#callers.keys()].map((key) => key.split(','))]) {
-      const isTrusted = this.#callers.has(String(urls)) || this.#isTrusted(urls);
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
-        targets.push({ role: isTrusted ? 'learned' : 'hearsay', urls });
+        targets.push({ role: this.#callers.has(String(urls)) ? 'learned' : 'hearsay', urls });
     }
-    const peers = await Promise.all(
+    const surveyed = await Promise.all(
       targets.map(async (target): Promise<Peer> => {
         const standing = await network.ask(target.urls);
         if (standing.kind !== 'silent') return { ...target, standing };
@@ -166,12 +166,8 @@ class Search {
         return { ...target, standing, lastResponse };
       }),
     );
+    const peers = this.#trust.review(surveyed);
     this.#peers = peers;
-    for (const { role, urls, standing } of peers) {
-      // A member that does not list the address at which it responds may run on a copy, with the list of its source.
-      if (role === 'hearsay' || standing.kind !== 'member' || !lists(standing, urls)) continue;
-      for (const url of standing.members.flatMap((one) => one.peerURLs)) this.#trusted.add(url);
-    }
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
     if (listed.length > 0)
       this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
@@ -192,16 +188,13 @@ class Search {
     return { ...own, peers, previous, hasListened, archive: this.#archive };
   }
 
-  #isTrusted(urls: readonly string[]): boolean {
-    return urls.some((url) => this.#trusted.has(url));
-  }
-
   /** Makes the member promote itself. A learner that an operator has added and started in etcd's way is left to that operator. */
   #recordJoin(place: ClusterMember | undefined): void {
     if (place?.isLearner === true && !this.#parts.mayFound) return;
     rememberPeers(
       this.#parts,
-      this.#known.filter((urls) => this.#isTrusted(urls)),
+      this.#known.filter((urls) => this.#trust.isConfirmed(urls)),
+      this.#known.filter((urls) => this.#trust.isCandidate(urls)),
     );
   }
 

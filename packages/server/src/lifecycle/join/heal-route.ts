@@ -65,7 +65,7 @@ export class HealRoute implements Route {
         if (!learner.member.isLearner()) return forgetPeers(parts);
         if (!isJoining(parts)) {
           const command = `etcdctl member promote ${hex64(learner.member.memberId)}`;
-          return parts.logger.info(
+          return parts.logger.warn(
             `self-heal: this member was added as a learner, and stays one until "${command}"`,
           );
         }
@@ -134,7 +134,11 @@ export class HealRoute implements Route {
         standing: await network.ask(urls),
       })),
     );
-    const via = withQuorum(peers).filter(({ standing }) => standing.clusterId === clusterId);
+    // The source of a copied cluster has the same cluster ID, but does not list this member.
+    const via = withQuorum(peers).filter(
+      ({ standing }) =>
+        standing.clusterId === clusterId && standing.members.some(({ id }) => id === memberId),
+    );
     if (via.length === 0) throw new NotYet('cannot promote this member: the cluster has no quorum');
     await network.change(via[turn % via.length]!, { kind: 'promote', id: memberId }).catch((error: Error) => {
       throw new NotYet(`cannot promote this member: ${error.message}`);

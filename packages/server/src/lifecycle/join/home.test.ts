@@ -7,7 +7,7 @@ import { FatalError, nodeDisk } from '@quorate/base';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
 import { homeUrls, identifyDirectory, isCopy, recordHome } from './home.ts';
-import { knownPeers } from './known-peers.ts';
+import { knownPeers, rememberPeers } from './known-peers.ts';
 
 function setUp(t: TestContext) {
   const paths = dataPaths(mkdtempSync(join(tmpdir(), 'quorate-home-')), undefined);
@@ -42,8 +42,20 @@ test('the files of 0.4 still count', (t) => {
   writeFileSync(join(paths.memberDir, 'home'), '7 100\n');
   assert.deepEqual([seen(100n, 300n), seen(300n, 300n), seen(200n, 300n)].map(isCopy), [false, false, true]);
   writeFileSync(join(paths.dataDir, 'self-heal-peers'), 'a\nb,c\n');
-  assert.deepEqual(knownPeers({ disk: nodeDisk, paths, peerURLs: ['a'] }), [['a'], ['b', 'c']]);
-  assert.deepEqual(knownPeers({ disk: nodeDisk, paths, peerURLs: ['elsewhere'] }), []);
+  assert.deepEqual(knownPeers({ disk: nodeDisk, paths, peerURLs: ['a'] }), {
+    confirmed: [['a'], ['b', 'c']],
+    candidates: [],
+  });
+  assert.deepEqual(knownPeers({ disk: nodeDisk, paths, peerURLs: ['elsewhere'] }), {
+    confirmed: [],
+    candidates: [],
+  });
+});
+
+test('a restart does not confirm a peer that was only listed', (t) => {
+  const parts = { disk: nodeDisk, paths: setUp(t).paths, peerURLs: ['own'] };
+  rememberPeers(parts, [['staging']], [['production']]);
+  assert.deepEqual(knownPeers(parts), { confirmed: [['own'], ['staging']], candidates: [['production']] });
 });
 
 test('a record that cannot be read stops the start with a plain error', (t) => {

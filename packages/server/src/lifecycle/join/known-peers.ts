@@ -1,6 +1,7 @@
 // The file `self-heal-peers`, which exists from the first step of an automatic join until the promotion. It has a line of peer URLs
 // for this process and for each member. Once the former identity is removed, nobody dials this member, and after a crash its
-// --initial-cluster alone might let it found a cluster. Every function throws DiskError.
+// --initial-cluster alone might let it found a cluster. Lines before that of this process are the candidates of trust.ts.
+// Every function throws DiskError.
 import { sideFile } from '../../datadir/side-files.ts';
 import { sharesUrl } from '../../evidence/authority.ts';
 import type { HealParts } from '../parts.ts';
@@ -9,17 +10,22 @@ type Parts = Pick<HealParts, 'disk' | 'paths' | 'peerURLs'>;
 
 const fileOf = ({ disk, paths }: Parts) => sideFile(disk, paths, 'self-heal-peers');
 
-export function rememberPeers(parts: Parts, peers: readonly (readonly string[])[]): void {
-  const text = [parts.peerURLs, ...peers].map((urls) => `${urls}\n`).join('');
+type UrlLists = readonly (readonly string[])[];
+
+export function rememberPeers(parts: Parts, peers: UrlLists, candidates: UrlLists = []): void {
+  const text = [...candidates, parts.peerURLs, ...peers].map((urls) => `${urls}\n`).join('');
   if (text !== fileOf(parts).read()) fileOf(parts).write(text);
 }
 
 /** None if the file does not name this process, because it may then have been copied from another cluster. */
-export function knownPeers(parts: Parts): string[][] {
+export function knownPeers(parts: Parts): { readonly confirmed: UrlLists; readonly candidates: UrlLists } {
   const peers = fileOf(parts)
     .lines()
     .map((line) => line.split(','));
-  return sharesUrl(peers.flat(), parts.peerURLs) ? peers : [];
+  const own = peers.findIndex((urls) => sharesUrl(urls, parts.peerURLs));
+  return own < 0
+    ? { confirmed: [], candidates: [] }
+    : { confirmed: peers.slice(own), candidates: peers.slice(0, own) };
 }
 
 /** Whether a learner at this member's peer URL is its own addition, and not an operator's. */

@@ -12,7 +12,8 @@ import type { MemberApi, MembershipResult, RaftOp, ReadSink } from '../../contra
 import { contentsOf } from '../../evidence/sibling-rules.ts';
 import { QUORUM_WAIT_MS } from '../limits.ts';
 
-export interface HealingService extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges'> {
+export interface HealingService
+  extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'processToken'> {
   /** With what `contentsOf` gave at the end of the recovery. */
   readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
   readonly member: MemberApi & HasAgreement & { isPristine(): boolean };

@@ -137,7 +137,7 @@ function jsonOf({ status, body }: PeerAnswer): unknown {
 }
 
 function parseStanding(value: Fields): Standing {
-  const { kind, token, founds, memberId, removed } = value;
+  const { kind, token, founds, memberId, removed, processToken } = value;
   const recovery = parseSurvivorPosition(value['recovery']);
   if (kind === 'waiting' && typeof token === 'string')
     return {
@@ -160,6 +160,7 @@ function parseStanding(value: Fields): Standing {
     committed: parsePosition(value['committed']),
     recovery,
     removed: removed === undefined ? undefined : stringsOf(removed).map(idOf),
+    ...(typeof processToken === 'string' && { processToken }),
   };
 }
 

@@ -55,7 +55,11 @@ export class SimHealNetwork implements HealNetwork {
         if (node.member === undefined && recovery !== undefined)
           return { kind: 'waiting', token: '', founds: undefined, recovery };
         if (node.member === undefined) throw new Error('connection refused');
-        return standingOf({ member: node.member, foundedWith, recovery, acceptsChanges: true }, node.clock);
+        const processToken = `${node.index}/${node.clock.life}`;
+        return standingOf(
+          { member: node.member, foundedWith, recovery, processToken, acceptsChanges: true },
+          node.clock,
+        );
       },
     ).catch((error: Error) => ({ kind: 'silent', reason: error.message }));
   }

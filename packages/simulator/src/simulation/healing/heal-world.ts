@@ -245,17 +245,16 @@ export class HealWorld implements NodeWorld, TransportWorld {
     return new SimTransport(view, node, receiver, others);
   }
 
-  /** In a runbook, several machines may have one ID. A message goes to the listed URL, or over a stream that the peer has opened. */
+  /** In a runbook, several machines may have one ID. A message goes over a stream that the peer has opened, or else to the listed URL. */
   #route(from: SimNode, id: bigint, remotes: TransportCluster['remotes']): SimNode | undefined {
     const urls = (from.member?.membership.member(id) ?? remotes.find((one) => one.id === id))?.peerURLs;
     const listed = this.machines.find(({ url }) => urls?.includes(url))?.node;
-    if (listed?.member?.memberId === id) return listed;
     const ownUrl = this.machines[from.index]!.url;
-    const caller = this.machines.find(
+    const callers = this.machines.filter(
       ({ node: { member } }) =>
         member?.memberId === id && member.membership.member(from.memberId)?.peerURLs.includes(ownUrl),
     );
-    return caller?.node ?? listed;
+    return callers.some(({ node }) => node === listed) ? listed : (callers[0]?.node ?? listed);
   }
 
   /** The machine at that member's peer URL, whatever runs there now. */

@@ -16,7 +16,8 @@ export interface Outcome {
   readonly emptied: ReadonlySet<number>;
   /** The commands whose result changed without another command. */
   readonly undone: readonly string[];
-  readonly neighbourUrls: readonly string[];
+  /** The second cluster's peer URLs that the first one has listed at any time. */
+  readonly intruders: readonly string[];
 }
 
 /** What a member says when going on would make two clusters of one. */
@@ -54,13 +55,11 @@ export function judgeRunbook(plain: Outcome, healing: Outcome, report: Report): 
   }
   for (const command of healing.undone)
     report('runbook-undone', `--self-heal has changed the result of ${command}`);
-  for (const { members, keys } of viewsAt(healing, OWN_HOSTS)) {
-    const foreign =
-      members.find(({ url }) => healing.neighbourUrls.includes(url))?.url ??
-      keys.find((key) => NEIGHBOURS.includes(healing.acknowledged.get(key) ?? -1));
-    if (foreign !== undefined)
-      report('runbook-crosses-clusters', `the cluster has ${foreign} of its neighbour`);
-  }
+  const foreignKeys = keysAt(healing, OWN_HOSTS).filter((key) =>
+    NEIGHBOURS.includes(healing.acknowledged.get(key) ?? -1),
+  );
+  for (const foreign of [...healing.intruders, ...foreignKeys])
+    report('runbook-crosses-clusters', `the cluster has had ${foreign} of its neighbour`);
   for (const host of NEIGHBOURS) {
     if (/another survivor/.test(healing.lastWords.get(host) ?? ''))
       report('runbook-crosses-clusters', `host ${host} has stopped for a recovery of the other cluster`);

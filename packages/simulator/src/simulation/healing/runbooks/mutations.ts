@@ -59,9 +59,23 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   mutation(
     'an empty member joins the cluster that a copy names',
     'lifecycle/join/find-place',
-    "isTrusted ? 'learned' : 'hearsay'",
+    "this.#callers.has(String(urls)) ? 'learned' : 'hearsay'",
     "'learned'",
     'found 0,1,2; neighbour 1 clone',
+  ),
+  mutation(
+    'an empty member joins through a clone',
+    'lifecycle/join/trust',
+    'if (isThere)',
+    'if (true)',
+    'found 0,1,2; neighbour 1 clone-early',
+  ),
+  mutation(
+    "an empty member joins the cluster that a copy's peer names",
+    'lifecycle/join/trust',
+    '&& lists(standing, [...this.#confirmed])',
+    '',
+    'found 0; neighbour 0 force-added',
   ),
   mutation(
     'a reverted founder makes the others set their data aside',

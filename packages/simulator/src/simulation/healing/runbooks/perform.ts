@@ -36,6 +36,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   readonly #sacrificed = new Set<string>();
   readonly #emptied = new Set<number>();
   readonly #undone: string[] = [];
+  readonly #everListed = new Set<string>();
   #backup: { readonly restore: Backup; readonly keys: readonly string[] } | undefined;
 
   constructor(site: Site) {
@@ -186,9 +187,11 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     await this.#stagger(others);
   }
 
-  /** The second cluster's settings name only its own hosts. Its second host is empty, and starts while the first one reboots. */
-  async neighbour({ hosts: [source], variant }: Step): Promise<void> {
-    const [site, [first, second]] = [this.#site, NEIGHBOURS];
+  /** The second cluster's settings name only its own hosts. All but the first are empty, and run while the first one reboots. */
+  async neighbour(step: Step): Promise<void> {
+    const [site, [source], [first, second, third]] = [this.#site, step.hosts, NEIGHBOURS];
+    const [variant, haste] = step.variant.split('-');
+    const startEmpty = (host: number): void => this.#start(host, { list: NEIGHBOURS, state: 'existing' });
     // `recover` refuses while the source's cluster can be reached.
     const stopped = this.#ownRunning().filter(
       (host) => variant === 'recover' || (variant !== 'restore' && host === source),
@@ -199,13 +202,22 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     if (variant === 'recover') await site.recover(first);
     const name = `m${variant === 'restore' ? first : source}`;
     this.#start(first, { name, list: NEIGHBOURS, forceNewCluster: variant === 'force' });
+    if (haste !== undefined) {
+      if (variant !== 'clone') for (const host of stopped.splice(0)) this.#start(host);
+      if (haste === 'added')
+        await this.#command(first, { kind: 'memberAdd', peerURLs: [site.peerUrl(second)], isLearner: true });
+      for (const host of [second, third]) startEmpty(host);
+    }
     await site.pause(LINGER_MS);
+    // A change that the neighbour has made may be gone once the source is back.
+    await this.#views();
     // A clone that goes on running is a member of its source's cluster, in etcd too.
     if (variant === 'clone') await this.#stop([first]);
     for (const host of stopped) this.#start(host);
     await this.#settle();
     await this.#stop([first]);
-    this.#start(second, { list: NEIGHBOURS, state: 'existing' });
+    if (haste === undefined) for (const host of [second, third]) startEmpty(host);
+    else await site.pause(STAGGER_MS);
     this.#start(first, { forceNewCluster: false });
     await site.pause(STAGGER_MS);
     if (variant === 'clone') await this.#stop(NEIGHBOURS);
@@ -231,7 +243,9 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
       sacrificed: this.#sacrificed,
       emptied: this.#emptied,
       undone: this.#undone,
-      neighbourUrls: NEIGHBOURS.map((host) => this.#site.peerUrl(host)),
+      intruders: NEIGHBOURS.map((host) => this.#site.peerUrl(host)).filter((url) =>
+        this.#everListed.has(url),
+      ),
     };
   }
 
@@ -239,6 +253,8 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     const hosts = [...this.#running].filter((host) => !this.#learners.has(host));
     const read = await Promise.all(hosts.map((host) => this.#site.read(host)));
     const views = new Map(read.flatMap((view, at) => (view ? [[hosts[at]!, view] as const] : [])));
+    for (const host of OWN_HOSTS)
+      for (const { url } of views.get(host)?.members ?? []) this.#everListed.add(url);
     return views;
   }
 

@@ -2,9 +2,9 @@
 // separated by semicolons: a verb, the hosts that it addresses, and a variant.
 import { Draw } from '../../draw.ts';
 
-/** Hosts 0 to 3 are the cluster's. The last two are for a second cluster. */
-export const HOSTS = 6;
-export const NEIGHBOURS: readonly [number, number] = [4, 5];
+/** Hosts 0 to 3 are the cluster's. The last three are for a second cluster. */
+export const HOSTS = 7;
+export const NEIGHBOURS: readonly [number, number, number] = [4, 5, 6];
 export const OWN_HOSTS: readonly number[] = [0, 1, 2, 3];
 
 const VARIANTS = {
@@ -30,8 +30,11 @@ const VARIANTS = {
   'mount-late': [''],
   /** The hosts go down together, and return one by one. */
   reboot: [''],
-  /** A second cluster is made from the backup, or from the host's files with --force-new-cluster, with `recover`, or as they are. */
-  neighbour: ['restore', 'force', 'recover', 'clone'],
+  /**
+   * A second cluster is made from the backup, or from the host's files with --force-new-cluster, with `recover`, or as they are.
+   * With `-early`, its empty hosts start while the first still has its source's peer URL. With `-added`, one of them follows a `member add`.
+   */
+  neighbour: ['restore', 'force', 'recover', 'clone', 'force-early', 'clone-early', 'force-added'],
 } as const;
 
 export type Verb = keyof typeof VARIANTS;
@@ -76,8 +79,8 @@ const WEIGHTS: Readonly<Record<Verb, number>> = {
 
 export function drawRunbook(seed: number): string {
   const draw = new Draw(seed, 'runbook');
-  const steps = [draw.pick(['found 0,1,2', 'found 0,1,2', 'found 0; add 1 voter; add 2 voter'])];
-  const hosts = new Set([0, 1, 2]);
+  const steps = [draw.pick(['found 0,1,2', 'found 0,1,2', 'found 0; add 1 voter; add 2 voter', 'found 0'])];
+  const hosts = new Set(steps[0] === 'found 0' ? [0] : [0, 1, 2]);
   const weights = { ...WEIGHTS, promote: 0 };
   const some = (count: number): number[] => {
     const left = [...hosts];

@@ -1,0 +1,66 @@
+// Which addresses lead to the cluster that this member's settings name. A cluster that was made from a copy of another one's data
+// has that cluster's IDs, and lists its addresses until they are updated. Its source never lists the copy's addresses in return.
+import { hex64 } from '@quorate/base';
+import { lists, sharesUrl } from '../../evidence/authority.ts';
+import { shellWord } from '../../membership/replacement.ts';
+import type { Peer, RunningPeer } from './observation.ts';
+
+export class Trust {
+  /** The addresses of the settings, of callers, and of the candidates that list one of these. */
+  readonly #confirmed: Set<string>;
+  /** The addresses that a confirmed member lists. */
+  readonly #candidates: Set<string>;
+
+  constructor(confirmed: readonly string[], candidates: readonly string[]) {
+    this.#confirmed = new Set(confirmed);
+    this.#candidates = new Set(candidates);
+  }
+
+  isConfirmed(urls: readonly string[]): boolean {
+    return urls.some((url) => this.#confirmed.has(url));
+  }
+
+  isCandidate(urls: readonly string[]): boolean {
+    return !this.isConfirmed(urls) && urls.some((url) => this.#candidates.has(url));
+  }
+
+  /** Learns from a survey. @returns its peers, of which those that are now confirmed are no longer hearsay */
+  review(peers: readonly Peer[]): Peer[] {
+    return peers.map((peer) => {
+      const { role, urls, standing } = peer;
+      const isMember = standing.kind === 'member';
+      const isMutual = this.isCandidate(urls) && isMember && lists(standing, [...this.#confirmed]);
+      if (role === 'hearsay' && !isMutual && !this.isConfirmed(urls)) return peer;
+      for (const url of urls) this.#confirmed.add(url);
+      if (isMember && lists(standing, urls))
+        for (const url of standing.members.flatMap(({ peerURLs }) => peerURLs)) this.#candidates.add(url);
+      return role === 'hearsay' ? { ...peer, role: 'learned' } : peer;
+    });
+  }
+}
+
+/**
+ * A member that responds at an address that its cluster does not list may have two addresses, or may run on a copy. A member that
+ * joined through a copy would connect to the source. Go etcd and Quorate 0.5 and earlier have no token that tells these apart.
+ * @returns why the cluster cannot be joined through this peer, if it cannot
+ */
+export function misplacement({ urls, standing }: RunningPeer, peers: readonly Peer[]): string | undefined {
+  const { processToken, memberId, members } = standing;
+  const listed = members.find(({ id }) => id === memberId);
+  if (processToken === undefined || listed === undefined) return undefined;
+  const isThere = peers.some(
+    (peer) =>
+      sharesUrl(peer.urls, listed.peerURLs) &&
+      peer.standing.kind === 'member' &&
+      peer.standing.processToken === processToken,
+  );
+  if (isThere) return undefined;
+  const id = hex64(listed.id);
+  return (
+    `the member at ${urls} is listed at ${listed.peerURLs}, which does not lead to it, so it may run on a copy of another cluster's data. ` +
+    (members.some((one) => one !== listed && !one.isLearner)
+      ? 'If it does, restart it with --force-new-cluster. If it has moved'
+      : 'To join it') +
+    `, run "etcdctl member update ${id} --peer-urls=${shellWord(String(urls))}" with its client URL as the endpoint`
+  );
+}

@@ -1,0 +1,51 @@
+// A second cluster that is made from a copy of the first one's data. The simulator's runbooks cover the other orders of these steps.
+import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { test } from 'node:test';
+import { services } from '@quorate/proto';
+import { passwordOf } from '../auth/session.ts';
+import { eventually, type TestMember } from '../harness/cluster.ts';
+import { enableAuth, JOINED, logs, READY, setUp } from './healing-cluster.ts';
+
+test('a staging cluster forms after the printed commands, and leaves production alone', async (t) => {
+  const { cluster, asRoot, voters } = await setUp(t, ['ours', 'ours', 'ours', 'ours']);
+  const [production, copy, empty, learner] = cluster.members as [
+    TestMember,
+    TestMember,
+    TestMember,
+    TestMember,
+  ];
+  const staging = [copy, empty, learner];
+  cluster.startMember(production, 'new', [production]);
+  await logs(production, READY);
+  await enableAuth(production);
+  await production.end('SIGTERM');
+  cpSync(production.dataDir, copy.dataDir, { recursive: true });
+  production.log = '';
+  cluster.startMember(production, 'new', [production]);
+  await logs(production, READY);
+
+  cluster.startMember(copy, 'new', staging, ['--force-new-cluster']);
+  cluster.startMember(empty, 'existing', staging, [
+    '--join-user=root',
+    `--join-password=${passwordOf('root')}`,
+  ]);
+  await logs(copy, READY);
+  await logs(empty, 'may run on a copy');
+  const [, id, url = ''] = /member update (\w+) --peer-urls=([^\\]+)/.exec(empty.log) ?? [];
+  await asRoot(copy, (root) =>
+    root.call(services.Cluster.MemberUpdate, { ID: BigInt(`0x${id}`), peerURLs: [url] }),
+  );
+  await logs(empty, JOINED);
+
+  const { member } = await eventually('the addition', 30_000, () =>
+    asRoot(copy, (root) =>
+      root.call(services.Cluster.MemberAdd, { peerURLs: [learner.peerURL], isLearner: true }),
+    ),
+  );
+  cluster.startMember(learner, 'existing', staging);
+  await logs(learner, `etcdctl member promote ${member?.ID.toString(16)}`);
+  assert.match(learner.log, /"level":"warn".*etcdctl member promote/);
+  assert.equal(await voters(copy), 'learner,m2,m3');
+  assert.equal(await voters(production), 'm1');
+});
