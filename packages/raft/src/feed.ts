@@ -1,5 +1,5 @@
 // What a leader knows about one follower, and the planner that decides what that follower gets next.
-import { emptyBytes, hex64 } from '@quorate/base';
+import { assert, emptyBytes, hex64 } from '@quorate/base';
 import { type Entry, type RaftMessage, RaftMessageType as Type } from '@quorate/proto';
 import { entryBytes } from './limits.ts';
 import type { Shared } from './shared.ts';
@@ -116,10 +116,26 @@ export class Feed {
    */
   plan(context: Uint8Array, announceAtMs: number): void {
     if (this.snapshotIndex === undefined && this.#contact !== 'interrupted') this.#replicate(announceAtMs);
+    this.#assertConsistent();
     if (!this.owesHeartbeat) return;
     this.owesHeartbeat = false;
     const commit = Math.min(this.#shared.log.committed, this.acknowledged);
     this.#shared.send(this.#id, Type.MsgHeartbeat, { commit, context });
+  }
+
+  #assertConsistent(): void {
+    const { log, limits } = this.#shared;
+    const count = this.#window.length;
+    assert(this.acknowledged <= this.#cursor, 'the cursor is not before an acknowledged entry');
+    assert(this.#cursor <= log.last, 'the cursor is inside the log');
+    assert(this.#announced <= log.committed, 'only committed entries are announced');
+    assert((count === 0) === (this.#windowBytes === 0), "the window's size counts its appends");
+    if (count === 0) return;
+    assert(count <= limits.windowAppends, 'the window has a limited number of appends');
+    assert(count === 1 || this.#windowBytes <= limits.windowBytes, 'only a single append exceeds the window');
+    assert(this.#window[0]!.through > this.acknowledged, 'an acknowledged append leaves the window');
+    assert(this.#window[count - 1]!.through === this.#cursor, 'the window ends at the cursor');
+    assert(this.snapshotIndex === undefined, 'no entries are sent during a snapshot');
   }
 
   #replicate(announceAtMs: number): void {
@@ -166,6 +182,8 @@ export class Feed {
   #append(entries: Entry[]): void {
     const { log } = this.#shared;
     const index = this.#cursor;
+    assert(index >= log.first - 1, 'the term before an append is known');
+    assert(entries.length === 0 || entries[0]!.index === index + 1, 'an append continues at the cursor');
     this.#shared.send(this.#id, Type.MsgApp, {
       index,
       logTerm: log.termAt(index)!,
@@ -181,6 +199,7 @@ export class Feed {
     const isAlive = this.#contact === 'responding' && this.#shared.isRecent(this.heardMs);
     if (!isAlive || timeMs < this.#nextSnapshotMs) return;
     const index = delivery.applied;
+    assert(index > this.acknowledged, 'a snapshot advances the follower');
     const metadata = { index, term: log.termAt(index)!, confState: members.toConfState() };
     this.#restartAt(index);
     this.snapshotIndex = index;

@@ -1,4 +1,5 @@
 // A follower in one term. It records the responses that it owes, and sends them when the disk has caught up.
+import { assert } from '@quorate/base';
 import { type RaftMessage, type RaftSnapshot, RaftMessageType as Type } from '@quorate/proto';
 import type { MessageProblem } from './contract.ts';
 import type { Shared } from './shared.ts';
@@ -15,22 +16,27 @@ export class Follower {
   #owed: { low: number; high: number } | undefined;
 
   constructor(shared: Shared, leader = 0n) {
+    assert(leader !== shared.id, 'a member does not follow itself');
     this.#shared = shared;
     this.leader = leader;
   }
 
   voteFor(candidate: bigint): void {
+    const { vote } = this.#shared.journal;
+    assert(vote === 0n || vote === candidate, 'a member votes once in a term');
     this.#shared.journal.vote = candidate;
     this.votedMs = this.#shared.timeMs;
     this.#owesVote = true;
   }
 
   onAppend({ index, logTerm, entries, commit }: RaftMessage): void {
-    const { log } = this.#shared;
+    const { log, journal } = this.#shared;
+    assert(journal.incoming === undefined, 'the log is frozen while a snapshot replaces it');
     if (index < log.committed) this.#owe(log.committed);
     else if (log.termAt(index) === logTerm) {
       const verified = index + entries.length;
       log.merge(entries);
+      assert(log.termAt(verified) === (entries.at(-1)?.term ?? logTerm), 'the log matches the append');
       log.commit(Math.min(commit, verified));
       this.#owe(verified);
     } else {
@@ -59,6 +65,7 @@ export class Follower {
   onSnapshot(snapshot: RaftSnapshot): void {
     const { id, log, journal } = this.#shared;
     const { index, term, confState } = snapshot.metadata;
+    assert(journal.incoming === undefined, 'one snapshot is installed at a time');
     if (index > log.committed && [...confState.voters, ...confState.learners].includes(id)) {
       if (log.termAt(index) !== term) {
         journal.incoming = snapshot;
@@ -70,6 +77,8 @@ export class Follower {
   }
 
   #owe(index: number): void {
+    assert(this.leader !== 0n, 'an acknowledgement is owed to a known leader');
+    assert(index <= this.#shared.log.last, 'only entries in the log are acknowledged');
     const { low = index, high = index } = this.#owed ?? {};
     this.#owed = { low: Math.min(low, index), high: Math.max(high, index) };
   }

@@ -1,5 +1,5 @@
 // A leader in one term: it admits proposals, commits entries, and hands over its leadership.
-import { hex64 } from '@quorate/base';
+import { assert, hex64 } from '@quorate/base';
 import { Entry, EntryType, type RaftMessage, RaftMessageType as Type } from '@quorate/proto';
 import type { MemberStatus, Proposal, ProposalResult, Refusal } from './contract.ts';
 import { payloadBytes } from './entries.ts';
@@ -27,6 +27,8 @@ export class Leader {
   #announceAtMs = 0;
 
   constructor(shared: Shared) {
+    assert(shared.journal.vote === shared.id, 'a leader has voted for itself');
+    assert(shared.log.end.term < shared.journal.term, 'a new leader has no entry of its term');
     this.#shared = shared;
     this.leader = shared.id;
     this.reads = new ReadRounds(shared, this.feeds);
@@ -72,6 +74,7 @@ export class Leader {
     this.#isBusy = timeMs - this.#committedAtMs < 2 * (options.commitDelayMs ?? 0);
     const firstIndex = log.last + 1;
     for (const { type, data } of batch) log.push({ type, term: journal.term, index: log.last + 1, data });
+    assert(changes === 0 || log.changes.length === 1, 'one membership change is pending at a time');
     return { kind: 'appended', firstIndex, term: journal.term };
   }
 
@@ -84,7 +87,9 @@ export class Leader {
 
   /** Requires that the sender is another member. */
   onResponse(message: RaftMessage): void {
-    const feed = this.feeds.get(message.from)!;
+    const feed = this.feeds.get(message.from);
+    assert(feed !== undefined, 'every other member has a feed');
+    assert(message.term === this.#shared.journal.term, 'only a response of this term counts');
     if (message.type === Type.MsgHeartbeatResp) {
       feed.heard();
       this.reads.onEcho(feed, message.context);
@@ -109,7 +114,8 @@ export class Leader {
   }
 
   plan(): void {
-    const { log } = this.#shared;
+    const { log, journal } = this.#shared;
+    assert(log.end.term === journal.term, "a leader's log ends in its term");
     this.#commit();
     if (log.committed >= this.#termStart) this.reads.plan();
     for (const feed of this.feeds.values()) feed.plan(this.reads.context, this.#announceAtMs);
@@ -121,13 +127,16 @@ export class Leader {
   }
 
   #commit(): void {
-    const { log, members, timeMs, options } = this.#shared;
+    const { log, journal, members, timeMs, options } = this.#shared;
     const index = members.reachedByQuorum((id) => this.#heldBy(id));
     if (index <= log.committed) return;
     // An entry of an earlier term can still be replaced, however many members hold it (paper, 5.4.2).
     if (index < this.#termStart) return;
+    assert(log.termAt(index) === journal.term, 'a leader commits by an entry of its own term');
     for (let at = Math.max(log.committed, this.#termStart) + 1; at <= index; at++)
       this.#backlogBytes -= log.entryAt(at)!.data.length;
+    assert(this.#backlogBytes >= 0, 'a committed entry was counted in the backlog');
+    assert(index < log.last || this.#backlogBytes === 0, 'a fully committed log has no backlog');
     log.commit(index);
     this.#committedAtMs = timeMs;
     // A separate announcement costs each follower a wakeup and a response.
@@ -138,6 +147,7 @@ export class Leader {
   #planHandover(): void {
     const { handover } = this;
     if (handover === undefined) return;
+    assert(this.#shared.members.voters.has(handover.target), 'leadership goes only to a voter');
     if (!this.#shared.isRecent(handover.startedMs)) this.handover = undefined;
     else if (!handover.isSignalled && this.#heldBy(handover.target) === this.#shared.log.last) {
       handover.isSignalled = true;

@@ -1,6 +1,6 @@
 // The one place where a write waits until it is proposed, and to which it returns if it certainly had no effect. It is fair among
 // callers, in order within a connection, and bounded. checks.ts has the reasons to wait or to refuse.
-import { type Clock, type EtcdError, errors, type Timer, tunable } from '@quorate/base';
+import { assert, type Clock, type EtcdError, errors, type Timer, tunable } from '@quorate/base';
 import type { InternalOp } from '../apply/internal-op.ts';
 import type { Sickness } from '../contracts/fitness.ts';
 import type { RaftOp, ReadSink, ResultSink } from '../contracts/member-api.ts';
@@ -221,6 +221,8 @@ export class Backlog {
 
   /** Runs the checks. A write that need not wait is either over or marked as proposed. */
   #mustWait(ticket: Ticket): boolean {
+    assert(!ticket.isProposed, 'a write that may be in a log is not proposed again');
+    assert(ticket.v2Bytes === 0, 'a write that waits holds no v2 quota');
     const { sink, lane, op } = ticket;
     if (sink === undefined || sink.cancelled) {
       this.#refuse(ticket, errors.requestCanceled);
@@ -248,6 +250,7 @@ export class Backlog {
   /** One read index serves all writes that have arrived. */
   #requestReadIndex(ticket: Ticket): void {
     ticket.needsReadIndex = true;
+    assert(!ticket.hasReadIndex, 'a write waits for one read index');
     if (ticket.order <= this.#requestedOrder) return;
     const order = this.#order;
     this.#requestedOrder = order;
@@ -310,11 +313,13 @@ export class Backlog {
   }
 
   #addToNext(ticket: Ticket): void {
+    assert(!ticket.isProposed, 'a write is withdrawn before it returns to the backlog');
     this.#isSorted &&= ticket.order === this.#order;
     this.#next.push(ticket);
   }
 
   #wait(ticket: Ticket): void {
+    assert(!ticket.isProposed, 'a write that may be in a log does not wait');
     const { caller, op, order } = ticket;
     this.window.release(ticket);
     if (caller === undefined) this.#next.push(ticket);
@@ -344,6 +349,7 @@ export class Backlog {
   /** Undoes what `#mustWait` has recorded. */
   #withdraw(ticket: Ticket): void {
     const { lane, isProposed, v2Bytes } = ticket;
+    assert(!isProposed || lane === undefined || lane.proposed > 0, 'a lane counts its proposed writes');
     if (v2Bytes > 0) this.#member.v2Memory.release(v2Bytes);
     if (isProposed && lane !== undefined && --lane.proposed === 0)
       lane.authRevision = Number.POSITIVE_INFINITY;

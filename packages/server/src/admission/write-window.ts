@@ -1,6 +1,6 @@
 // How much may be proposed and not yet applied. The window follows the latency of writes: it is as large as the disks and the
 // network need to stay busy, and no larger, because whatever is in flight delays every later write of every client.
-import { type Clock, coverageMark, tunable } from '@quorate/base';
+import { assert, type Clock, coverageMark, tunable } from '@quorate/base';
 import {
   initialWindowUnits,
   latencyPeriodMs,
@@ -77,6 +77,7 @@ export class WriteWindow {
   }
 
   admit(write: WindowUser, pool: Pool): void {
+    assert(write.pool === undefined, 'a write takes room once');
     write.pool = pool;
     this.#sample ??= {
       write,
@@ -91,6 +92,7 @@ export class WriteWindow {
   release(write: WindowUser, outcome?: 'applied'): void {
     if (write.pool === undefined) return;
     this.#used[write.pool]! -= write.units;
+    assert(this.#used[write.pool]! >= 0, 'a write frees the room that it took');
     write.pool = undefined;
     if (outcome === undefined && this.#sample?.write === write) this.#sample = undefined;
   }

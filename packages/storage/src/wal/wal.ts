@@ -80,6 +80,7 @@ export class Wal {
   /** Last one saved; repeated at the head of each segment. */
   #hardState: HardState = NO_HARD_STATE;
   #lastIndex = 0;
+  #hasUnsyncedEntries = false;
   /** Segments before this sequence number may be purged. */
   #releasedBefore = 0;
   #failure: WalError | undefined;
@@ -207,6 +208,11 @@ export class Wal {
     return this.#lastIndex;
   }
 
+  /** Whether a saved entry awaits its sync. Never true with `unsafeNoSync`. */
+  get hasUnsyncedEntries(): boolean {
+    return this.#hasUnsyncedEntries;
+  }
+
   /** Cuts that had to make their segment on the spot. */
   get missedPreparations(): number {
     return this.#allocator.missed;
@@ -245,6 +251,7 @@ export class Wal {
   save(hardState: HardState | undefined, entries: readonly Entry[]): void {
     const tail = this.#writable();
     assertAppendable(entries, this.#lastIndex);
+    this.#hasUnsyncedEntries ||= entries.length > 0 && !this.#unsafeNoSync;
     const writer = this.#writer;
     const lengthBefore = writer.length;
     for (let at = 0; at < entries.length; at++) {
@@ -495,6 +502,7 @@ export class Wal {
     };
     const began = this.#clock.nowMs();
     const succeeded = (): void => {
+      assert(tail.offset === offset && this.#writer.length === length, 'nothing is saved during a write');
       this.#written(tail, write.writeMs ?? 0);
       if (write.sync) this.#synced(began + (write.writeMs ?? 0));
     };
@@ -546,6 +554,8 @@ export class Wal {
   }
 
   #synced(began: number): void {
+    assert(this.#writer.length === 0, 'a sync covers everything that was saved');
+    this.#hasUnsyncedEntries = false;
     this.lastSyncMs = Math.max(0, this.#clock.nowMs() - began);
     this.#onSync?.(this.lastSyncMs);
     if (this.lastSyncMs > SLOW_SYNC_MS) {
@@ -581,6 +591,10 @@ export class Wal {
 
   /** Encodes the head of the next segment, whose file still has its temporary name. */
   #startSegment(file: DiskFile, firstIndex = this.#lastIndex + 1): Tail {
+    assert(
+      this.#writer.length === 0 && !this.#hasUnsyncedEntries,
+      'a segment is durable before the next begins',
+    );
     const sequence = (this.#tail as Tail).segment.sequence + 1;
     const segment = parseSegmentName(segmentFileName(sequence, firstIndex)) as SegmentName;
     const writer = this.#writer;

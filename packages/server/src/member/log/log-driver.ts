@@ -1,6 +1,6 @@
 // Runs the turns of the Raft core and carries out their effects: it sends messages, writes the WAL and passes on committed entries.
 // The core decides what must wait for the disk, so no effect of a turn waits for another.
-import { type Clock, coverageMark, FatalError, type Timer } from '@quorate/base';
+import { assert, type Clock, coverageMark, FatalError, type Timer } from '@quorate/base';
 import {
   type ConfirmedRead,
   type Consensus,
@@ -15,6 +15,7 @@ import type { Wal, WalSnapshotRecord } from '@quorate/storage';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { COMMIT_SAVE_DELAY_MS } from '../limits.ts';
 import { SyncPolicy } from './sync-policy.ts';
+import { assertSafeToWrite } from './write-rules.ts';
 
 export interface LogDriverHooks {
   /** The leader or this member's role has changed. */
@@ -108,6 +109,7 @@ export class LogDriver {
         if (this.#needsTurn && !this.#stopped) committed = committed.concat(this.#turn());
         if (committed.length === 0 || this.#stopped) continue;
         this.#needsTurn ||= committed.at(-1)!.index < this.#node.log.committed;
+        assert(committed.at(-1)!.index <= this.#node.log.durable, 'an entry is durable before it is applied');
         this.#hooks.committed(committed);
       }
     } catch (error) {
@@ -129,6 +131,7 @@ export class LogDriver {
     }
     // A restart ignores snapshots beyond the commit index.
     this.saveCommit();
+    assert(this.#stopped || mark.index <= this.#savedCommit, 'a recorded snapshot is committed in the WAL');
     if (this.#stopped) done(false);
     else this.#persist(() => this.#wal.appendSnapshot(mark), done);
     this.#isRecordingSnapshot = this.#syncing;
@@ -192,7 +195,9 @@ export class LogDriver {
   #store(write: Write): void {
     const { snapshot, entries, hardState, needsSync } = write;
     if (this.#stopped) return;
+    assertSafeToWrite(write, this.#node.synced, this.#savedCommit);
     if (!needsSync) {
+      assert(snapshot === undefined && entries.length === 0, 'entries and snapshots need a sync');
       this.#node.written();
       this.#saveCommitSoon();
     } else if (this.#syncing) {
@@ -208,6 +213,7 @@ export class LogDriver {
 
   readonly #written = (isDurable: boolean): void => {
     if (!isDurable) return;
+    assert(!this.#wal.hasUnsyncedEntries, 'entries are synced before the core counts them as durable');
     this.#node.written();
     this.#needsTurn = true;
   };
@@ -270,6 +276,7 @@ export class LogDriver {
 
   /** Writes to the WAL and syncs it. `done` runs at once after an inline sync, and otherwise later. */
   #persist(write: () => void, done: (isDurable: boolean) => void): void {
+    assert(!this.#syncing, 'one write is in progress at a time');
     try {
       write();
       const late = (error: unknown): void => this.#synced(error, 'wal-sync', done);
@@ -294,6 +301,7 @@ export class LogDriver {
 
   /** Only a sync of the WAL is measured. */
   #synced(error: unknown, kind: 'wal-sync' | 'other', done?: (isDurable: boolean) => void): void {
+    assert(this.#syncing, 'a write ends once, and in a later turn');
     this.#syncing = false;
     this.#isRecordingSnapshot = false;
     this.#node.beginTurn(this.#clock.nowMs());
