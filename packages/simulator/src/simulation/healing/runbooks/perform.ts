@@ -192,6 +192,8 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     const [site, [source], [first, second, third]] = [this.#site, step.hosts, NEIGHBOURS];
     const [variant, haste] = step.variant.split('-');
     const startEmpty = (host: number): void => this.#start(host, { list: NEIGHBOURS, state: 'existing' });
+    // A host that has lost its data and has not rejoined has nothing to copy.
+    if (variant !== 'restore' && this.#emptied.has(source) && !(await site.read(source))) return;
     // `recover` refuses while the source's cluster can be reached.
     const stopped = this.#ownRunning().filter(
       (host) => variant === 'recover' || (variant !== 'restore' && host === source),
