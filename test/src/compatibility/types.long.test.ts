@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { LAST_RELEASE, needs, projectRoot, released } from '../harness/tools.ts';
+import { createApplication } from './application.ts';
+import { checkTypes } from './type-program.ts';
+
+test(
+  `a program that reads and constructs every type of ${LAST_RELEASE} compiles`,
+  needs(released(LAST_RELEASE)),
+  async (t) => {
+    const { uses, broken } = await checkTypes(t, released(LAST_RELEASE), projectRoot);
+    t.diagnostic(`${uses.length} uses`);
+    assert.equal(
+      broken.size,
+      0,
+      [...broken].map(([use, error]) => `A program that ${use}: ${error}`).join('\n'),
+    );
+  },
+);
+
+test(
+  'control: the options that 0.5 widened break their readers from 0.4',
+  needs(released('0.4'), released('0.5')),
+  async (t) => {
+    const { broken } = await checkTypes(t, released('0.4'), released('0.5'));
+    t.diagnostic([...broken.keys()].join('; '));
+    assert.deepEqual(
+      [...broken.keys()].filter((use) => use.includes(' client.')),
+      ['reads client.ClientOptions', 'reads client.V2ClientOptions'],
+    );
+  },
+);
+
+/** A use, and an edit of the client's declarations that breaks it. */
+const BREAKS: Record<string, [file: string, from: string, to: string]> = {
+  'constructs client.V2Member': ['v2/members', 'readonly id: string;', '$& readonly added: string;'],
+  'reads client.Entry': ['keyspace/scope', 'readonly lease: bigint', '$& | undefined'],
+  'reads client.Kv': ['connection/kv', 'get(key: Bytes', 'get(key: string'],
+  'reads client.ErrorReason': ['connection/request-error', "| 'other'", "$& | 'added'"],
+  'reads RecipeSession in client.Session': ['recipes/session', ' close(', ' renamed('],
+  'reads the constructor of client.Mutex': ['recipes/mutex', 'name: Bytes', 'name: string'],
+  'names the fields of client.ScheduleOptions': ['recipes/schedule', 'timeZone?', 'renamed?'],
+  'names the fields of client.V2Keys': ['v2/keys', 'sorted?', 'renamed?'],
+  'names the fields of client.Leases': ['connection/lease', 'list(settings?: CallSettings)', 'list()'],
+  'imports client.Election': ['index', '{ Election,', '{ type Election,'],
+};
+
+test('control: each kind of incompatible declaration is noticed', needs(released('0.5')), async (t) => {
+  const candidate = createApplication(t, released('0.5'));
+  for (const path of ['package.json', 'dist/types'])
+    cpSync(released('0.5', path), join(candidate, path), { recursive: true });
+  for (const [file, from, to] of Object.values(BREAKS)) {
+    const path = join(candidate, 'dist/types/client', `${file}.d.ts`);
+    writeFileSync(path, readFileSync(path, 'utf8').replace(from, to));
+  }
+  const { broken } = await checkTypes(t, released('0.5'), candidate);
+  assert.deepEqual(
+    Object.keys(BREAKS).filter((use) => !broken.has(use)),
+    [],
+  );
+});
