@@ -182,14 +182,17 @@ export interface RunningLoad {
 }
 
 /** Starts clients of both APIs. Errors of the connection end a client; they are what the run is about. */
-export async function startLoad(port: number, ledger: Ledger): Promise<RunningLoad> {
+export async function startLoad(
+  port: number,
+  ledger: Ledger,
+  { isMaintained = random() < MAINTENANCE } = {},
+): Promise<RunningLoad> {
   let stopping = false;
   const stopped = (): boolean => stopping;
   const channels = Array.from({ length: 2 }, () =>
     connectGrpc({ host: '127.0.0.1', port }, { clock: systemClock }),
   );
   await Promise.all(channels.map((channel) => channel.ready()));
-  const isMaintained = random() < MAINTENANCE;
   if (isMaintained && random() < BALLAST) await writeBallast(channels[0] as GrpcChannel, ledger);
   const clients = [
     ...Array.from({ length: 16 }, (_, n) => v3Client(channels[n % 2] as GrpcChannel, n, ledger, stopped)),

@@ -1,0 +1,31 @@
+// Cuts the power during and after every activity, at every speed, with one member and with three. It needs root.
+//   node test/dist/power-cut/main.js [ROUNDS [MEMBER_FLAG …]]
+import { ACTIVITIES, type ActivityName } from './activities.ts';
+import type { Cut } from './cut.ts';
+import { SPEEDS } from './disk.ts';
+import { noPowerCuts, runPowerCuts } from './run.ts';
+
+const [rounds = '1', ...flags] = process.argv.slice(2);
+if (noPowerCuts || !/^[1-9]\d*$/.test(rounds)) {
+  console.error(noPowerCuts || 'usage: node test/dist/power-cut/main.js [ROUNDS [MEMBER_FLAG …]]');
+  process.exit(2);
+}
+
+function cutsOf(activity: ActivityName, members: number): Cut[] {
+  if (activity === 'snapshot installation' && members === 1) return [];
+  return [
+    ['during', activity],
+    [activity === 'writes' ? 'during' : 'after', activity],
+  ];
+}
+
+for (let round = 1; round <= Number(rounds); round++) {
+  for (const members of [1, 3]) {
+    const cuts = (Object.keys(ACTIVITIES) as ActivityName[]).flatMap((name) => cutsOf(name, members));
+    for (const speed of SPEEDS) {
+      console.log(`Round ${round}: a cluster of ${members} with ${speed}`);
+      console.log(await runPowerCuts({ members, speed, cuts, flags }));
+    }
+  }
+}
+console.log('No acknowledged write was lost.');

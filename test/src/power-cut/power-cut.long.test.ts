@@ -1,0 +1,70 @@
+// A short selection of the cuts that main.ts makes, and two controls, in which writes must be lost.
+import assert from 'node:assert/strict';
+import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { temporaryDirectory } from '../harness/process.ts';
+import { projectRoot } from '../harness/tools.ts';
+import type { ActivityName } from './activities.ts';
+import type { Cut } from './cut.ts';
+import { noPowerCuts, type PowerCuts, runPowerCuts } from './run.ts';
+
+const options = { skip: noPowerCuts };
+const during = (...activities: ActivityName[]): Cut[] => activities.map((name) => ['during', name]);
+
+const RUNS: readonly PowerCuts[] = [
+  {
+    members: 1,
+    speed: 'fast syncs',
+    cuts: [...during('writes', 'snapshot', 'compaction'), ['after', 'segment change']],
+  },
+  { members: 1, speed: 'slow syncs', cuts: during('segment change', 'defragmentation', 'join') },
+  { members: 1, speed: 'slow writes and syncs', cuts: during('writes', 'writes') },
+  { members: 3, speed: 'fast syncs', cuts: during('snapshot installation') },
+  { members: 3, speed: 'slow syncs', cuts: during('writes') },
+];
+
+for (const run of RUNS) {
+  test(`a cluster of ${run.members} with ${run.speed} keeps every acknowledged write`, options, async (t) => {
+    for (const line of (await runPowerCuts(run)).split('\n')) t.diagnostic(line);
+  });
+}
+
+const SYNC = 'fdatasyncSync(descriptor);\n  } catch ({ code, message, syscall })';
+
+/** Copies the build, and makes the sync of the WAL's thread depend on a condition. @returns its `bin/etcd` */
+function buildThatSyncsIf(condition: string, directory: string): string {
+  for (const path of ['bin', 'dist', 'package.json'])
+    cpSync(join(projectRoot, path), join(directory, path), { recursive: true });
+  symlinkSync(join(projectRoot, 'node_modules'), join(directory, 'node_modules'));
+  const files = readdirSync(join(directory, 'dist'))
+    .map((name) => join(directory, 'dist', name))
+    .filter((file) => file.endsWith('.js') && readFileSync(file, 'utf8').includes(SYNC));
+  assert.notEqual(files.length, 0, 'sync-thread.ts has changed; update SYNC in this test');
+  for (const file of files)
+    writeFileSync(file, readFileSync(file, 'utf8').replace(SYNC, `if (${condition}) ${SYNC}`));
+  return join(directory, 'bin', 'etcd');
+}
+
+const CONTROLS = [
+  { fault: 'never syncs', speed: 'fast syncs', condition: 'false' },
+  {
+    fault: 'skips the sync of an overdue write',
+    speed: 'slow writes and syncs',
+    condition: `Atomics.load(shared, \${STATE}) !== \${State.overdue}`,
+  },
+] as const;
+
+for (const { fault, speed, condition } of CONTROLS) {
+  test(`control: writes are lost if the WAL's thread ${fault}`, options, async (t) => {
+    const directory = temporaryDirectory();
+    t.after(directory.dispose);
+    const etcd = buildThatSyncsIf(condition, directory.path);
+    // The run ends at the first loss.
+    const cuts = Array<Cut>(10).fill(['during', 'writes']);
+    await assert.rejects(runPowerCuts({ members: 1, speed, cuts, etcd }), ({ message }: Error) => {
+      t.diagnostic(message.match(/^(cut|missed|AssertionError).*/gm)?.join('; ') ?? '');
+      return /^AssertionError.*(revision went back|is lost|which nobody just wrote)/m.test(message);
+    });
+  });
+}
