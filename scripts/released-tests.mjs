@@ -1,5 +1,6 @@
-// Runs the last release's own client, embedding and command tests against this build, because a program written against a release
-// must keep working. A test may fail only if test/api/corrected-results.json maps its name to the wrong result that it expects.
+// Runs a release's own client, embedding and command tests against this build, because a program written against a release
+// must keep working. A test may fail only if test/api/corrected-results.json maps its name, under the release's version, to the
+// wrong result that it expects.
 //   node scripts/released-tests.mjs RELEASE [PATTERN …]    RELEASE is a built checkout; the patterns are those of `npm test`
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
@@ -66,7 +67,9 @@ const { stdout, status } = spawnSync(
     maxBuffer: Number.POSITIVE_INFINITY,
   },
 );
-const corrected = JSON.parse(readFileSync(join(root, 'test', 'api', 'corrected-results.json'), 'utf8'));
+const readJson = (...path) => JSON.parse(readFileSync(join(...path), 'utf8'));
+const { version } = readJson(release, 'package.json');
+const corrected = readJson(root, 'test', 'api', 'corrected-results.json')[version] ?? {};
 const failures = new Map(
   [...stdout.matchAll(/^FAILED: (.*)(\n {4}.*)*/gm)].map(([text, name]) => [name, text]),
 );
