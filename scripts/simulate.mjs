@@ -4,7 +4,7 @@
 //   --settings J   JSON that overrides drawn settings    --no-shrink  do not minimize a failure
 //   --keep-going   do not stop at the first failure      --profile P  of the seeds, only those with this profile
 //   --jobs N       processes (default: one per core)     --mutations, --refresh  see mutations.mjs
-//   --fresh        derive the second half of the seeds from the commit, or from QUORATE_SEED_SOURCE
+//   --fresh        derive the second half of the seeds from the commit, or from TEST_SEED
 //   --marks        fail unless the other seeds reach every coverage mark
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';

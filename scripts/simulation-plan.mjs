@@ -5,11 +5,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { filesUnder, root } from './setup.mjs';
 
-/** What new seeds are derived from: QUORATE_SEED_SOURCE, or else the commit, or else the date. */
+/** What new seeds are derived from: TEST_SEED, or else the commit, or else the date. */
 export function seedSource() {
   const commit = () =>
     spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' }).stdout?.trim();
-  return process.env.QUORATE_SEED_SOURCE || commit() || new Date().toISOString().slice(0, 10);
+  return process.env.TEST_SEED || commit() || new Date().toISOString().slice(0, 10);
 }
 
 /** A multiple of `period`, so that a seed keeps its profile when this is added. */

@@ -8,17 +8,26 @@ import { V3Session } from './v3-session.ts';
 const SCOPE: Scope = { isShared: false, ttls: [1000, 5000, 9_000_000_000], maxValueBytes: 5000 };
 const ROUND_REQUESTS = 50;
 
-export async function compareV3(port: number, seed: number, requests: number): Promise<void> {
-  const session = new V3Session(port);
+export interface V3Target {
+  readonly port: number;
+  /**
+   * In Go etcd, the response to a create request can overtake a progress response, and a new watch can get the last events of a
+   * cancelled one with its ID. A stream's other requests then wait until all its watches are created.
+   */
+  readonly reordersWatchResponses?: true;
+}
+
+export async function compareV3(target: V3Target, seed: number, requests: number): Promise<void> {
+  const session = new V3Session(target.port);
   const draw = new Draw(seed, 'v3');
   try {
-    for (let sent = 0; sent < requests / 2; sent += ROUND_REQUESTS) await round(session, draw);
+    for (let sent = 0; sent < requests / 2; sent += ROUND_REQUESTS) await round(session, draw, target);
     await session.asRoot('AuthEnable');
     await session.asRoot('UserAdd', { name: 'root', password: PASSWORD });
     await session.asRoot('AuthEnable');
     await session.asRoot('UserGrantRole', { user: 'root', role: 'root' });
     await session.asRoot('AuthEnable');
-    for (let sent = 0; sent < requests / 2; sent += ROUND_REQUESTS) await round(session, draw);
+    for (let sent = 0; sent < requests / 2; sent += ROUND_REQUESTS) await round(session, draw, target);
     await session.asRoot('AuthDisable');
     await session.asRoot('AuthStatus');
     await largeValues(session, draw);
@@ -37,7 +46,7 @@ export async function compareV3(port: number, seed: number, requests: number): P
   );
 }
 
-async function round(session: V3Session, draw: Draw): Promise<void> {
+async function round(session: V3Session, draw: Draw, target: V3Target): Promise<void> {
   const drawUser = (): string => {
     const { enabled, users } = session.state.auth;
     return draw.pick(['root', ...USERS.filter((user) => enabled && users.has(user))]);
@@ -47,10 +56,16 @@ async function round(session: V3Session, draw: Draw): Promise<void> {
   for (let sent = 0; sent < 6; sent++) await session.call(as(sent === 0 ? drawUser() : 'root').auth());
   const watcher = drawUser();
   const watches = await session.watch(watcher);
+  const postponed = [];
   for (let sent = 6; sent < ROUND_REQUESTS; sent++) {
-    if (sent < 10 || draw.chance(0.08)) await watches.send(as(watcher).watch());
+    if (sent < 10 || draw.chance(0.08)) {
+      const request = as(watcher).watch();
+      if (target.reordersWatchResponses && request.createRequest === undefined) postponed.push(request);
+      else await watches.send(request);
+    } else if (draw.chance(0.15)) await session.call(as(drawUser()).compare());
     else await session.call(as(drawUser()).data());
   }
+  for (const request of postponed) await watches.send(request);
   await watches.finish();
 }
 

@@ -152,7 +152,7 @@ export class V3Client {
             for (const register of operation.registers) register.result = { ok: found.has(register.key) };
             const revision = header?.revision ?? 0;
             operation.revision = revision;
-            this.#world.later(() => answers.deletion(operation, scope, { revision, deleted }));
+            this.#world.later(() => answers.deletion(operation, scope, { revision, deleted, prevKvs }));
             return `deleted ${deleted} at ${revision}`;
           },
         );

@@ -35,7 +35,7 @@ export class Follower {
     this.#home = home;
     this.#draw = new Draw(world.seed, 'follower', number);
     const name = `follower ${number} of ${latin1Key(requests.bytes(start)).replace('\0', 'all')}`;
-    this.judge = new WatchJudge(name, start, end, 1, world.log, world.report);
+    this.judge = new WatchJudge(name, start, end, 1, world.log, world.report, world.compaction);
     world.log.listeners.push(() => {
       if (this.#waiting.length > 0) queueMicrotask(() => this.#judgeWaiting());
     });

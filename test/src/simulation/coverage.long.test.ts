@@ -1,11 +1,12 @@
 // V8's function coverage of the code that queues, sheds or limits a request. Two seeds of any 24 have the profiles that aim at it, and
-// only those are run. QUORATE_SIM_SEED selects another 24.
+// only those are run. TEST_SEED selects another 24.
 import assert from 'node:assert/strict';
 import { Session } from 'node:inspector/promises';
 import { test } from 'node:test';
+import { seedOr } from '../harness/settings.ts';
 import { expectSound } from './expect-sound.ts';
 
-const FIRST_SEED = Number(process.env['QUORATE_SIM_SEED'] ?? 1);
+const FIRST_SEED = seedOr(1);
 const PATHS = [
   'admission/',
   ...['admission', 'caller-screen', 'pending-call', 'shedding'].map((name) => `dispatch/${name}.js`),

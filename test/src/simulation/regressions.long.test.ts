@@ -4,10 +4,11 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type GivenSettings, simulate } from '@quorate/simulator';
+import { roundsOr } from '../harness/settings.ts';
 import { expectSound } from './expect-sound.ts';
 
 const REGRESSIONS = new URL('../../simulation/regressions/', import.meta.url);
-const SEARCH_SEEDS = Number(process.env['QUORATE_SIM_SEEDS'] ?? 200);
+const SEARCH_SEEDS = roundsOr(200);
 
 interface Regression {
   readonly mark: string;

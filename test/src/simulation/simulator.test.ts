@@ -1,14 +1,15 @@
-// Whole clusters under a seed each: fixed ones in every run (QUORATE_SIM_SEEDS, QUORATE_SIM_SEED for others), and
+// Whole clusters under a seed each: fixed ones in every run (TEST_ROUNDS, TEST_SEED for others), and
 // determinism.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type GivenSettings, simulate } from '@quorate/simulator';
+import { roundsOr, seedOr } from '../harness/settings.ts';
 import { expectSound } from './expect-sound.ts';
 
-const SEEDS = Number(process.env['QUORATE_SIM_SEEDS'] ?? 8);
-const FIRST_SEED = Number(process.env['QUORATE_SIM_SEED'] ?? 1);
+const SEEDS = roundsOr(8);
+const FIRST_SEED = seedOr(1);
 /** A normal run has few and short lives; `npm run simulate` has the others. */
-const SETTINGS: GivenSettings = process.env['QUORATE_SIM_SEEDS'] === undefined ? { durationMs: 10_000 } : {};
+const SETTINGS: GivenSettings = process.env['TEST_ROUNDS'] === undefined ? { durationMs: 10_000 } : {};
 
 test('a run is repeated bit for bit by its seed', async () => {
   const settings: GivenSettings = { durationMs: 20_000 };

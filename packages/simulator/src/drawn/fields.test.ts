@@ -52,7 +52,7 @@ test('every request field and enum value is drawn in a request that succeeds, or
   const draw = new Draw(1, 'fields');
   const scope = { isShared: true, ttls: [5], maxValueBytes: 10 };
   let state = EMPTY_STATE;
-  for (let round = 0; round < 600; round++) {
+  for (let round = 0; round < 2000; round++) {
     const v3 = new V3Requests(draw, state, scope, 'root');
     const v2: Call = { method: 'v2', request: drawV2(draw, state, scope), user: '' };
     note(WatchRequest, v3.watch());

@@ -1,6 +1,12 @@
 // Draws v3 requests field by field from the proto definitions. Values are close to those of the current state, so that compares and
 // filters go either way.
-import { type AnyMessageType, type FieldInfo, type MessageValue, WatchRequest } from '@quorate/proto';
+import {
+  type AnyMessageType,
+  Compare,
+  type FieldInfo,
+  type MessageValue,
+  WatchRequest,
+} from '@quorate/proto';
 import type { Plain } from '../model/expected.ts';
 import { COMPARE_TARGETS } from '../model/kv.ts';
 import type { Call, V3Method } from '../model/model.ts';
@@ -99,6 +105,15 @@ export class V3Requests {
     return call;
   }
 
+  /** A txn with one compare and no operation. It costs little, and no other compare or error can mask its result. */
+  compare(): Call<V3Method> {
+    return {
+      method: 'Txn',
+      request: { compare: [this.#message(Compare, 0)], success: [], failure: [] },
+      user: this.#user,
+    };
+  }
+
   watch(): Plain<WatchRequest> {
     return this.#message(WatchRequest, 0) as never;
   }
@@ -143,7 +158,7 @@ export class V3Requests {
     const draw = this.#draw;
     const { name } = field;
     if (field.enum !== undefined) return draw.pick(Object.values(field.enum.values));
-    if (field.kind === 'bool') return draw.chance(/^ignore_|_only$/.test(name) ? 0.15 : 0.4);
+    if (field.kind === 'bool') return draw.chance(/^ignore_|_only$/.test(name) ? 0.2 : 0.4);
     if (field.oneof !== undefined) return this.#operand(field.property as never, message);
     if (/^(min|max)_/.test(name))
       return draw.chance(0.15)
@@ -152,9 +167,9 @@ export class V3Requests {
     switch (name) {
       case 'key':
         if (draw.chance(0.005)) return '';
-        return !this.#scope.isShared && draw.chance(0.05) ? '\0' : draw.pick(KEYS);
+        return !this.#scope.isShared && draw.chance(0.05) ? '\0' : this.#key();
       case 'range_end':
-        return draw.chance(/Delete|Compare/.test(typeName) ? 0.6 : 0.25)
+        return draw.chance(typeName.includes('Delete') ? 0.75 : 0.35)
           ? ''
           : this.#rangeEnd(message['key'] as string);
       case 'value':
@@ -165,7 +180,7 @@ export class V3Requests {
       case 'limit':
         return draw.pick([0, 0, 0, 1, 2, 3, 10, -1]);
       case 'lease':
-        return draw.chance(0.5) ? this.#lease() : 0n;
+        return draw.chance(0.6) ? this.#lease() : 0n;
       case 'ID':
         return typeName.includes('Grant')
           ? draw.pick(this.#leases.length < 5 ? [0n, ...LEASES] : LEASES)
@@ -181,6 +196,15 @@ export class V3Requests {
       default:
         return name === 'password' ? PASSWORD : undefined;
     }
+  }
+
+  /** Often one that the user has a permission for, or that exists. */
+  #key(): string {
+    const { auth, keys } = this.#state;
+    const grants = (auth.users.get(this.#user) ?? []).flatMap((role) => auth.roles.get(role) ?? []);
+    const preferred = grants.length > 0 ? grants : keys.kvs.slice(-KEYS.length);
+    const likely = KEYS.filter((key) => preferred.some((range) => contains(range, key)));
+    return this.#draw.pick(likely.length > 0 && this.#draw.chance(0.6) ? likely : KEYS);
   }
 
   /** Only root asks for an empty range, because etcd does not define who may read one. */

@@ -10,7 +10,9 @@ const ELECTION_SECONDS = 5;
 /** No test keeps a lease for longer without renewing it. */
 const MAX_AGE_SECONDS = 600;
 
-const granted = (ttl: number) => between(Math.max(ttl, 1), Math.max(ttl, ELECTION_SECONDS));
+/** The TTLs that a member may grant for a request. */
+export const granted = (ttl: number): ((actual: number) => boolean) =>
+  between(Math.max(ttl, 1), Math.max(ttl, ELECTION_SECONDS));
 
 export const LEASES: Handlers<'Lease'> = {
   /** If the member chose the ID, the request must have its choice. */

@@ -8,7 +8,7 @@ import { LEASES } from './leases.ts';
 import { type Caller, Permissions } from './permissions.ts';
 import type { State, Step } from './state.ts';
 import { executeV2 } from './v2.ts';
-import { flatten, type Op, validate, validateStream } from './validation.ts';
+import { needsSpace, type Op, validate, validateStream } from './validation.ts';
 
 type Services = typeof services;
 
@@ -30,8 +30,7 @@ function transact(
 ): Step {
   validate(op);
   caller.requireOp(op);
-  if (state.isFull && flatten(op).some(({ requestPut }) => requestPut))
-    refuse('ResourceExhausted', 'mvcc: database space exceeded');
+  if (state.isFull && needsSpace(op)) refuse('ResourceExhausted', 'mvcc: database space exceeded');
   const transaction = new Transaction(state);
   const response = run(transaction);
   return { state: transaction.state, response };

@@ -11,6 +11,11 @@ export function flatten(op: Op): Op[] {
   return txn === undefined ? [op] : [op, ...[...txn.success, ...txn.failure].flatMap(flatten)];
 }
 
+/** Whether a NOSPACE alarm refuses the operation. Like etcd 3.7.0, it overlooks the puts of nested txns. */
+export function needsSpace({ requestPut, requestTxn: txn }: Op): boolean {
+  return txn ? [...txn.success, ...txn.failure].some((op) => op.requestPut) : requestPut !== undefined;
+}
+
 export function validate(op: Op): void {
   const all = flatten(op);
   for (const { requestRange, requestPut: put, requestDeleteRange, requestTxn } of all) {

@@ -4,6 +4,8 @@ import { coverageMark, EtcdError, errors } from '@quorate/base';
 import { type MethodInfo, services } from '@quorate/proto';
 import type { Member } from '@quorate/server';
 import { tryElsewhere } from '@quorate/server/internal';
+import { toPlain } from '../drawn/messages.ts';
+import type { Call } from '../model/model.ts';
 import type { Draw } from './draw.ts';
 import { type Operation, writtenValues } from './history.ts';
 import { LOGIN_ERRORS, type SimClient } from './sim-client.ts';
@@ -31,7 +33,7 @@ const REPEATABLE: ReadonlySet<unknown> = new Set([
 
 export interface ClientCall {
   readonly operation: Operation;
-  readonly client: SimClient;
+  client: SimClient;
   /** Of the latest attempt. */
   node: SimNode;
   readonly deadlineMs: number;
@@ -167,7 +169,12 @@ export class ClientCalls {
     arrived?: () => void,
   ): void {
     const { operation, client, node, deadlineMs } = asked;
-    const { quota, order } = this.#world;
+    const { quota, order, model } = this.#world;
+    const exchange = model?.sent({
+      method: method.path.split('/')[2],
+      request: toPlain(request),
+      user: client.kind.user ?? 'root',
+    } as Call);
     let acknowledged: (() => void) | undefined;
     asked.call.cancel = client.request(method, request, {
       node,
@@ -176,11 +183,15 @@ export class ClientCalls {
       isRepeatable: REPEATABLE.has(method),
       arrived: (connection) => {
         asked.node = connection.node;
+        if (exchange) exchange.arrivedIndex = asked.node.member!.appliedIndex();
         quota.measure(asked.node);
         if (operation.values.length > 0) acknowledged = order.arrived(connection, operation);
         arrived?.();
       },
       respond: (outcome) => {
+        if (exchange) model?.responded(exchange, asked.node, outcome as object);
+        if (exchange && outcome instanceof EtcdError && REFUSALS.has(outcome.message))
+          model?.refused(exchange);
         respond(outcome);
         if (operation.outcome === 'ok' && operation.values.length > 0) acknowledged?.();
       },

@@ -15,6 +15,7 @@ import { AnswerJudge } from './checkers/answers.ts';
 import type { TrackedLease } from './checkers/leases.ts';
 import { type ClientCall, ClientCalls } from './client-calls.ts';
 import { Draw } from './draw.ts';
+import { DrawnClients } from './drawn-clients.ts';
 import type { Operation } from './history.ts';
 import { afterActivity } from './phases.ts';
 import { deletion, op, optionRange, optionText, put, putAll, range, swap } from './requests.ts';
@@ -34,6 +35,7 @@ interface Response {
 }
 
 export class Clients {
+  readonly drawn: DrawnClients | undefined;
   readonly #world: World;
   /** Members with a probe in flight. More probes would overload a log that replicates one entry per round trip. */
   readonly #probed = new WeakSet<object>();
@@ -50,6 +52,7 @@ export class Clients {
     this.#world = world;
     this.#answers = new AnswerJudge(world.log, world.report);
     this.#calls = new ClientCalls(world);
+    this.drawn = world.model && new DrawnClients(world, world.model, this.#calls);
     this.#v2 = new V2Client(world, this.#calls);
   }
 
@@ -99,8 +102,13 @@ export class Clients {
     const { pinned } = this.#world.faults;
     const reachable = client % 2 === 0 && pinned.length > 0 ? pinned : nodes;
     const node = reachable[(this.#homes[client] as number) % reachable.length] as SimNode;
-    this.#world.count(`operation ${kind}`);
-    this.#ask(client, number, kind, node, draw);
+    const drawn = new Draw(seed, 'drawn', number).chance(settings.drawnShare) ? this.drawn : undefined;
+    const name = drawn ? 'drawn' : kind;
+    const begin = (text: string): ClientCall =>
+      this.#calls.begin(this.#clients[client]!, number, name, text, node, draw.between(500, 12_000));
+    this.#world.count(`operation ${name}`);
+    if (drawn) drawn.send(node, draw, begin);
+    else this.#ask(client, number, kind, begin, draw);
   }
 
   #key(number: number, draw: Draw): string {
@@ -116,12 +124,10 @@ export class Clients {
     return Array.from({ length: this.#world.settings.keys }, (_, at) => `${this.#epoch(number)}/k${at}`);
   }
 
-  #ask(client: number, number: number, kind: OperationKind, node: SimNode, draw: Draw) {
+  #ask(client: number, number: number, kind: OperationKind, begin: (text: string) => ClientCall, draw: Draw) {
     const key = this.#key(number, draw);
     const value = `v${number}${draw.chance(0.05) ? `-${'x'.repeat(draw.whole(100, 3000))}` : ''}`;
     const { log } = this.#world;
-    const begin = (text: string): ClientCall =>
-      this.#calls.begin(this.#clients[client]!, number, kind, text, node, draw.between(500, 12_000));
     switch (kind) {
       case 'put': {
         const asked = begin(`put ${key}=${value.slice(0, 12)}`);
@@ -212,7 +218,7 @@ export class Clients {
     const found = new Set(response.prevKvs.map(({ key }) => latin1Key(key)));
     for (const register of operation.registers) register.result = { ok: found.has(register.key) };
     operation.revision = revision;
-    this.#answers.deletion(operation, { start, end }, { revision, deleted });
+    this.#answers.deletion(operation, { start, end }, { ...response, revision });
     asked.settle('ok', `deleted ${deleted} at ${revision}`);
   }
 
@@ -227,7 +233,10 @@ export class Clients {
       return asked.settle('ok', `revision ${revision}`);
     }
     operation.values = [];
-    const kv = response.responses[0]?.responseRange?.kvs[0];
+    const read = response.responses[0]?.responseRange;
+    if (read === undefined)
+      this.#world.report('swap', `#${operation.number} ${operation.text} lacks the response to its range`);
+    const kv = read?.kvs[0];
     const seen = kv && latin1Key(kv.value);
     register.result = { ok: false, seen };
     this.#answers.swap(operation, register, { succeeded, revision, seen });

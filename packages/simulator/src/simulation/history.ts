@@ -7,7 +7,7 @@ export type Outcome = 'pending' | 'ok' | 'refused' | 'unknown';
 /** One operation. */
 export interface Operation {
   readonly number: number;
-  readonly kind: OperationKind | 'probe';
+  readonly kind: OperationKind | 'probe' | 'drawn';
   readonly text: string;
   readonly node: string;
   readonly invokedMs: number;
@@ -23,6 +23,8 @@ export interface Operation {
   revision: number;
   /** Values it writes; each is written once or never. */
   values: readonly string[];
+  /** For a drawn request, which has no `values`: the size of each value that it may put. */
+  putBytes?: readonly number[];
   /** What it means for single keys. */
   registers: {
     readonly key: string;

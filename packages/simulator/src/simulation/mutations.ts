@@ -1,6 +1,7 @@
 // Deliberate bugs that the simulator must catch. Each replaces one piece of text in a bundle of the build. A text that
 // is no longer found fails too, so that the list stays current.
 import { ADMISSION_MUTATIONS } from './admission-mutations.ts';
+import { API_MUTATIONS } from './api-mutations.ts';
 import { HEAL_MUTATIONS } from './healing/mutations.ts';
 import { EARLY_POWER_LOSS, LEASE_STORM, ROT, SNAPSHOT_STORM } from './mutation-settings.ts';
 import type { Profile } from './profiles.ts';
@@ -20,11 +21,18 @@ export interface Mutation {
   readonly provoke?: { readonly seeds: number; readonly settings: GivenSettings };
 }
 
-export const MUTATIONS: readonly Mutation[] = [
+const FOCUSED_MUTATIONS: readonly Mutation[] = [
   ...RAFT_MUTATIONS,
   ...ADMISSION_MUTATIONS,
   ...STEP_MUTATIONS,
   ...HEAL_MUTATIONS,
+  {
+    name: 'a watch ignores prev_kv',
+    file: 'server/dist/api/v3/watch/watch-stream.js',
+    find: 'prevKv: request.prevKv',
+    replace: 'prevKv: false',
+    profile: 'store',
+  },
   {
     name: 'a longer log wins a vote whatever its last term',
     file: 'raft/dist/elections.js',
@@ -413,4 +421,15 @@ export const MUTATIONS: readonly Mutation[] = [
     replace: 'false',
     profile: 'auth',
   },
+];
+
+/** Its recorded seed then survives a change to the request generator, and a checker other than the model has to catch it. */
+function withoutDrawnRequests(mutation: Mutation): Mutation {
+  const { profile, provoke = { seeds: 100, settings: { profile } } } = mutation;
+  return { ...mutation, provoke: { ...provoke, settings: { ...provoke.settings, drawnShare: 0 } } };
+}
+
+export const MUTATIONS: readonly Mutation[] = [
+  ...API_MUTATIONS,
+  ...FOCUSED_MUTATIONS.map(withoutDrawnRequests),
 ];

@@ -46,7 +46,13 @@ const saturated = (draw: Draw): Focus => ({
   operations: { put: 4, get: 2, swap: 1, lease: 3 },
 });
 
-const LEASE_WORKLOAD: Focus = { durationMs: 40_000, keys: 2, watchers: 0, operations: { lease: 20, put: 1 } };
+const LEASE_WORKLOAD: Focus = {
+  durationMs: 40_000,
+  keys: 2,
+  watchers: 0,
+  drawnShare: 0.1,
+  operations: { lease: 20, put: 1 },
+};
 
 const PROFILES = {
   elections: (draw) => ({
@@ -213,6 +219,7 @@ const PROFILES = {
     loss: 0,
     deleteStepKeys: 1,
     keys: 8,
+    drawnShare: 0.5,
     watchers: 5,
     backendCommitIntervalMs: 10,
     thinkMeanMs: 50,
@@ -248,6 +255,7 @@ const PROFILES = {
   auth: () => ({
     durationMs: 40_000,
     tenants: 3,
+    drawnShare: 0.8,
     clients: 2,
     networkMeanMs: 30,
     faults: { kill: 1, partition: 2, pause: 1 },

@@ -159,6 +159,8 @@ export interface RunSettings {
   /** Mean time between a client's requests. */
   readonly thinkMeanMs: number;
   readonly keys: number;
+  /** The share of requests that are drawn from the whole API instead of `operations`. With 0, the model does not run. */
+  readonly drawnShare: number;
   readonly watchers: number;
   readonly v2Watchers: number;
   /** Users at a time whose permissions are granted and revoked; 0 leaves auth disabled. */
@@ -318,6 +320,7 @@ function drawMixed(seed: number): SimSettings {
     pipeline: draw.pick([1, 1, 2, 6]),
     thinkMeanMs: draw.pick([20, 100, 100, 400]),
     keys: draw.pick([2, 4, 8, 20]),
+    drawnShare: new Draw(seed, 'drawn share').pick([0.1, 0.2, 0.3]),
     watchers: draw.whole(0, 5),
     faultMeanMs: draw.pick([500, 1500, 4000, 10_000]),
     faultLengthMs: 5000,
@@ -379,6 +382,7 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
   return {
     ...drawn,
     ...(isScripted || hasQuota ? { tenants: 0 } : {}),
+    ...(isScripted ? { drawnShare: 0 } : {}),
     ...given,
     faults: given.faults === undefined ? faults : named(faults, given.faults),
     operations: given.operations === undefined ? operations : named(operations, given.operations),

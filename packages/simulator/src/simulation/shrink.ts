@@ -96,8 +96,8 @@ export async function shrink(
  */
 export function changedSettings(seed: number, settings: SimSettings): GivenSettings {
   const drawn: Readonly<Record<string, unknown>> = { ...drawSettings(seed, { profile: settings.profile }) };
-  // The number of tenants depends on which other settings are given.
-  const isKept = (name: string): boolean => name === 'profile' || name === 'tenants';
+  // Tenants and drawn requests depend on which other settings are given.
+  const isKept = (name: string): boolean => ['profile', 'tenants', 'drawnShare'].includes(name);
   const changed = Object.entries(settings).filter(
     ([name, value]) => isKept(name) || JSON.stringify(value) !== JSON.stringify(drawn[name]),
   );

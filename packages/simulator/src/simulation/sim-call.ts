@@ -9,9 +9,12 @@ import {
   type UnaryCall,
 } from '@quorate/wire';
 
+/** Stands for the status OK at the end of a stream. */
+export const streamEnded: EtcdError = new EtcdError(GrpcCode.Unavailable, 'the stream ended');
+
 /** Clients and checkers compare errors by identity. */
 const ERRORS = new Map(
-  [...Object.values<EtcdError>(errors), tryElsewhere].map((error) => [error.message, error]),
+  [...Object.values<EtcdError>(errors), tryElsewhere, streamEnded].map((error) => [error.message, error]),
 );
 
 export interface SimCallOptions {
@@ -89,7 +92,7 @@ export class SimCall implements UnaryCall, ServerStream {
     this.#finish(ERRORS.get(message) ?? new EtcdError(code as GrpcCode, message));
   }
 
-  end(code: number = GrpcCode.Unavailable, message = 'the stream ended'): void {
+  end(code: number = streamEnded.code, message: string = streamEnded.message): void {
     this.fail(code, message);
   }
 

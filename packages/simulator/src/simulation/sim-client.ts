@@ -26,7 +26,8 @@ const RECONNECT_MS = 500;
 export interface ClientKind {
   /** Where a failed call is sent again: nowhere, to the same member, or to each member in turn. */
   readonly retries: 'never' | 'same' | 'next';
-  /** The certificate and the password are root's. */
+  /** The name in its certificate, if that is not root. A password is always root's. */
+  readonly user?: string;
   readonly credentials: 'certificate' | 'password' | { readonly token: string };
 }
 
@@ -75,7 +76,7 @@ export class SimClient {
     if (!node.isUp || node.router === undefined) return undefined;
     const current = this.#connections.get(node);
     if (current?.isOpen !== true || current.isDraining) {
-      const tlsCommonName = this.kind.credentials === 'certificate' ? 'root' : undefined;
+      const tlsCommonName = this.kind.credentials === 'certificate' ? (this.kind.user ?? 'root') : undefined;
       const peer = {
         remoteAddress: this.#address,
         remotePort: this.#draw.whole(1024, 65_535),

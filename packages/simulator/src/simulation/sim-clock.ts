@@ -14,6 +14,7 @@ export class SimClock implements Clock, EventOwner {
   pausedMs = 0;
   wallOffsetMs = 0;
   #latestOffsetMs = 0;
+  #earliestOffsetMs = 0;
   readonly #scheduler: Scheduler;
 
   constructor(scheduler: Scheduler, rate: number) {
@@ -33,12 +34,18 @@ export class SimClock implements Clock, EventOwner {
   /** Sets the wall clock. */
   jumpWall(byMs: number): void {
     this.wallOffsetMs += byMs;
+    this.#earliestOffsetMs = Math.min(this.#earliestOffsetMs, this.wallOffsetMs);
     this.#latestOffsetMs = Math.max(this.#latestOffsetMs, this.wallOffsetMs);
   }
 
   /** What the wall clock would say if it had only been set forward. */
   latestWallMs(): number {
     return Math.ceil(WALL_START_MS + this.#latestOffsetMs + this.nowMs());
+  }
+
+  /** A lower bound of the wall clock since `nowMs` returned this. */
+  earliestWallMs(sinceMs: number): number {
+    return Math.floor(WALL_START_MS + this.#earliestOffsetMs + sinceMs);
   }
 
   wallMs(): number {

@@ -27,7 +27,7 @@ import {
   Snapshotter,
   Wal,
 } from '@quorate/storage';
-import type { GrpcRouter } from '@quorate/wire';
+import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { SimDisk, type SimOperation } from '../sim-disk.ts';
 import type { SimLoss } from '../sim-disk-content.ts';
 import { Draw } from './draw.ts';
@@ -105,6 +105,8 @@ export class SimNode {
   instance: RunningInstance | undefined;
   /** Set while the client port is open. */
   router: GrpcRouter | undefined;
+  /** Valid while `router` is set. */
+  http: HttpHandler | undefined;
   receiver: PeerReceiver | undefined;
   /** Members that have sent something in this life of the process: they can be answered before the log names them. */
   readonly heard = new Set<bigint>();

@@ -48,8 +48,8 @@ function simPorts(node: SimNode): InstancePorts {
   return {
     clientServers: [],
     open: async () => {},
-    openToClients: async (_http, router) => {
-      if (node.clock.life === life) node.router = router;
+    openToClients: async (http, router) => {
+      if (node.clock.life === life) [node.http, node.router] = [http, router];
       return [];
     },
     drainClients: async () => close(),

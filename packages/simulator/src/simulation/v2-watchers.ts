@@ -101,8 +101,10 @@ export class V2Watchers {
 
   constructor(world: World) {
     this.#world = world;
-    this.#log = new V2Log(world.report, () =>
-      Math.max(...world.machines.map(({ clock }) => clock.latestWallMs())),
+    this.#log = new V2Log(
+      world.report,
+      () => Math.max(...world.machines.map(({ clock }) => clock.latestWallMs())),
+      (index) => world.model?.replay.isV2Refresh(index) === true,
     );
     for (let number = 0; number < world.settings.v2Watchers; number++) {
       const follower = new V2Follower(world, this.#log, number);

@@ -35,7 +35,7 @@ export class Watcher {
       ['lease/', 'lease0'],
       [one, ''],
     ]);
-    this.judge = new WatchJudge(`watcher${number}`, start, end, 1, world.log, world.report);
+    this.judge = new WatchJudge(`watcher${number}`, start, end, 1, world.log, world.report, world.compaction);
     this.#client = new SimClient(world, this.judge.name, drawClientKind(this.#draw));
     this.#tend();
   }

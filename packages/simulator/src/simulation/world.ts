@@ -10,6 +10,7 @@ import { ArchiveChecker } from './checkers/archive.ts';
 import { ElectionChecker } from './checkers/elections.ts';
 import { LeaderCompletenessChecker } from './checkers/leader-completeness.ts';
 import { LeaseChecker } from './checkers/leases.ts';
+import { ModelChecker } from './checkers/model/responses.ts';
 import { OrderChecker } from './checkers/order.ts';
 import { backlogOf } from './checkers/queues.ts';
 import { hasAlarm, QuotaChecker } from './checkers/quota.ts';
@@ -85,6 +86,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   readonly #elections: ElectionChecker;
   readonly #completeness: LeaderCompletenessChecker;
   readonly raft: RaftChecker;
+  readonly model: ModelChecker | undefined;
   readonly order: OrderChecker;
   /** The clients' connections to running processes. */
   readonly connections = new Set<Connection>();
@@ -123,6 +125,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.raft = new RaftChecker(settings.members, this.report);
     this.order = new OrderChecker(settings, this.report);
     this.#states = new StateChecker(this.report);
+    this.model = settings.drawnShare > 0 ? new ModelChecker(this) : undefined;
+    this.#states.onIndex = (node) => this.model?.replay.applied(node);
     this.archive = settings.archive ? new ArchiveChecker(seed, this.#states, this.report) : undefined;
     this.#restarts = new Draw(seed, 'restarts');
     this.initialCluster = Array.from(
@@ -220,6 +224,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
       try {
         event.run();
         drainMicrotasks();
+        this.model?.judgeWaiting();
       } catch (error) {
         this.#caught(error);
       }
@@ -282,6 +287,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     if (node.joining !== undefined) this.faults.reached(node, 'joined');
     this.raft.of(node)?.applied();
     this.#states.follow(node);
+    this.model?.replay.applied(node);
     this.#v2Watchers?.follow(node);
     if (
       this.nodes.length === 1 &&
@@ -463,6 +469,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
       return `${waiting.map(({ judge }) => `${judge.name} has not seen everything from ${judge.nextRevision} on`).join('; ')}`;
     const v2 = this.#v2Watchers?.disorder(this.leader());
     if (v2 !== undefined) return v2;
+    const drawn = this.#clients.drawn?.outstanding();
+    if (drawn !== undefined) return drawn;
     const leases = this.leader()?.member?.lease.leases() ?? [];
     if (leases.length > 0) return `leases that nobody keeps alive live on: ${leases.join()}`;
     return undefined;
@@ -477,6 +485,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     for (const node of this.nodes) this.raft.of(node)?.expectCommitWritten(appliedIndex);
     if (this.archive !== undefined) this.#judgeArchive(this.archive);
     this.#judgePosts();
+    this.model?.conclude();
     this.order.conclude();
     this.counts.set('writes checked for order', this.order.checked);
     checkWrites(this.history.operations, this.log, this.report);

@@ -1,6 +1,7 @@
 // What clients were told, judged against the log of revisions: a write is newer than everything that was there before it
 // was asked for, a read shows its revision and no older one than it must, a swap compared what was there.
-import type { RangeRequest } from '@quorate/proto';
+import { equalBytes } from '@quorate/base';
+import { KeyValue, type RangeRequest } from '@quorate/proto';
 import type { Operation } from '../history.ts';
 import { keyOfRecord, valueOfRecord } from '../requests.ts';
 import { isInRange, type LoggedEvent, type RevisionLog } from '../revision-log.ts';
@@ -48,8 +49,21 @@ export class AnswerJudge {
   deletion(
     operation: Operation,
     { start, end }: { readonly start: string; readonly end: string },
-    { revision, deleted }: { readonly revision: number; readonly deleted: number },
+    {
+      revision,
+      deleted,
+      prevKvs,
+    }: { readonly revision: number; readonly deleted: number; readonly prevKvs: readonly KeyValue[] },
   ): void {
+    const before = deleted > 0 ? this.#log.rangeAt(start, end, revision - 1) : [];
+    if (
+      prevKvs.length !== before.length ||
+      prevKvs.some((kv, at) => !equalBytes(KeyValue.encode(kv), before[at]!.bytes))
+    )
+      this.#report(
+        'deletion',
+        `${name(operation)} at ${revision} did not return the previous records of ${keys(before)}`,
+      );
     if (deleted > 0) {
       const events = this.#log.at(revision);
       const isSame =
@@ -123,7 +137,7 @@ export class AnswerJudge {
 
   /** Neither of a revision that does not exist nor of one that is too old. */
   #place(operation: Operation, question: RangeQuestion, answer: RangeAnswer): void {
-    if (answer.revision > this.#log.last)
+    if (answer.revision < 1 || answer.revision > this.#log.last)
       this.#report('range', `${name(operation)}: revision ${answer.revision} does not exist`);
     if (question.linearizable && answer.revision < operation.floor) {
       this.#report(

@@ -69,10 +69,8 @@ export class QuotaChecker {
     if (node.member?.kv.compacting === true) coverageMark('a refusal for lack of space meets a compaction');
     if (this.hasDiskFilled || this.#alarmedMs >= operation.invokedMs || hasAlarm(node, AlarmType.NOSPACE))
       return;
-    const cost = writtenValues(operation).reduce(
-      (sum, { length }) => sum + length + COST_OF_VALUE_BYTES,
-      COST_OF_WRITE_BYTES,
-    );
+    const sizes = operation.putBytes ?? writtenValues(operation).map(({ length }) => length);
+    const cost = sizes.reduce((sum, size) => sum + size + COST_OF_VALUE_BYTES, COST_OF_WRITE_BYTES);
     const now = node.backend?.size().quotaBytes ?? 0;
     // A member that is behind may have been full when it refused, and not any more when it has caught up.
     const most = this.#held.get(node.name)?.find(({ ms }) => ms >= operation.invokedMs)?.bytes ?? 0;

@@ -41,11 +41,15 @@ export function wrongWithOptions(
   if (answer.more !== chosen.length > expected.length) return `more is ${answer.more}`;
   const compare = comparison(options);
   for (const [at, kv] of answer.kvs.entries()) {
-    const { key, value, modRevision } = decodeKeyValue(kv);
+    const { key, value, modRevision, createRevision, version, lease } = decodeKeyValue(kv);
     const event = chosen.find((one) => one.key === latin1Key(key));
     // Which of equals comes first is not said.
     const isInPlace = event !== undefined && compare(event, expected[at] as LoggedEvent) === 0;
     if (!isInPlace || event.revision !== modRevision) return `${latin1Key(key)} in place ${at}`;
+    // Since etcd 3.7, a key without its value may come without its lease.
+    const hasLease = lease === event.lease || (options.keysOnly && lease === 0n);
+    if (createRevision !== event.createRevision || version !== event.version || !hasLease)
+      return `another create revision, version or lease of ${event.key}`;
     if (latin1Key(value) !== (options.keysOnly ? '' : event.value)) return `another value of ${event.key}`;
   }
   return undefined;

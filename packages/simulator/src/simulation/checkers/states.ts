@@ -27,6 +27,9 @@ export class StateChecker {
   /** Marks compared. */
   compared = 0;
 
+  /** Is called whenever a member is seen at a new index. */
+  onIndex: ((node: SimNode) => void) | undefined;
+
   constructor(report: Report) {
     this.#report = report;
   }
@@ -67,6 +70,7 @@ export class StateChecker {
     life.index = index;
     life.revision = revision;
     life.term = term;
+    this.onIndex?.(node);
     // Entries that the backend had seen before the restart are replayed for the rest: the store is ahead of the index.
     if (member.kv.consistentIndex > index) return;
     const mark = markOf(life, index % DETAILS_EVERY === 0);

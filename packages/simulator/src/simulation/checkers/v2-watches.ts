@@ -1,6 +1,6 @@
 // v2 watches: the events of a path from an index on, each once, in order, none left out; past events for as long as the
 // history of 1000 reaches, error 401 beyond it and only then. Judged against a log of all v2 events, in which every index
-// has one.
+// has one unless it is a refresh.
 import { unixNanoOf, type V2Error, V2ErrorCode, type V2Event } from '@quorate/v2store';
 import type { Report } from '../violation.ts';
 
@@ -21,8 +21,10 @@ export class V2Log {
   readonly #events: (LoggedV2Event | undefined)[] = [undefined];
   /** The latest wall clock that any member can have had. */
   readonly #latestWallMs: () => number;
+  readonly #isRefresh: (index: number) => boolean;
 
-  constructor(report: Report, latestWallMs: () => number) {
+  constructor(report: Report, latestWallMs: () => number, isRefresh: (index: number) => boolean) {
+    this.#isRefresh = isRefresh;
     this.#report = report;
     this.#latestWallMs = latestWallMs;
   }
@@ -49,6 +51,7 @@ export class V2Log {
         );
       return;
     }
+    while (this.#isRefresh(this.last + 1)) this.#events.push(undefined);
     if (index !== this.last + 1)
       this.#report('v2-watch', `${who}: v2 event ${index} follows ${this.last}; those between are missing`);
     this.#events[index] = logged;

@@ -1,7 +1,7 @@
 // A watch gives every change of its keys, once, in order, and a revision in one piece; over crashes too, when its owner asks
 // again from where it was. Judged against the log of revisions.
 import { equalBytes, latin1Key } from '@quorate/base';
-import { Event } from '@quorate/proto';
+import { Event, KeyValue } from '@quorate/proto';
 import { decodeKeyValue, EventType, type WatchEvent } from '@quorate/storage';
 import type { LoggedEvent, RevisionLog } from '../revision-log.ts';
 import type { Report } from '../violation.ts';
@@ -19,6 +19,7 @@ export class WatchJudge {
   #clearRevision = 0;
   readonly #log: RevisionLog;
   readonly #report: Report;
+  readonly #compaction: { readonly asked: number };
 
   constructor(
     name: string,
@@ -27,7 +28,9 @@ export class WatchJudge {
     nextRevision: number,
     log: RevisionLog,
     report: Report,
+    compaction: { readonly asked: number },
   ) {
+    this.#compaction = compaction;
     this.name = name;
     this.start = start;
     this.end = end;
@@ -71,22 +74,22 @@ export class WatchJudge {
           `${this.name} got another value of ${key} at revision ${known.revision} than was written`,
         );
       }
-      this.#previous(event, key);
+      this.#previous(event, known);
     }
     this.events += events.length;
     this.nextRevision = last.modRevision + 1;
   }
 
-  #previous(event: SeenEvent, key: string): void {
+  #previous(event: SeenEvent, { key, version }: LoggedEvent): void {
     const { prevKv } = Event.decode(event.encodedWithPrev);
-    if (prevKv === undefined) return;
-    const before = this.#log.stateAt(key, event.modRevision - 1);
-    if (
-      before === undefined ||
-      before.revision !== prevKv.modRevision ||
-      before.value !== latin1Key(prevKv.value)
-    ) {
-      this.#report('watch', `${this.name}: prev_kv of ${key} at revision ${event.modRevision} is wrong`);
+    // A compaction at the event's revision removes the previous value.
+    if (prevKv === undefined && event.modRevision <= this.#compaction.asked) return;
+    const before = version === 1 ? undefined : this.#log.stateAt(key, event.modRevision - 1);
+    if (prevKv && before ? !equalBytes(KeyValue.encode(prevKv), before.bytes) : prevKv !== before) {
+      this.#report(
+        'watch',
+        `${this.name}: prev_kv of ${key} at revision ${event.modRevision} is ${prevKv ? 'wrong' : 'absent'}`,
+      );
     }
   }
 

@@ -8,18 +8,18 @@ import { ProcessChecker, type ProcessHooks } from './process-checker.ts';
 
 export class RaftChecker {
   readonly #report: Report;
-  readonly #tree: LogTree;
+  readonly tree: LogTree;
   readonly #lastViews = new Map<SimDisk, MemberView>();
   readonly #running = new Map<RaftHost, ProcessChecker>();
 
   constructor(founders: number, report: Report) {
-    this.#tree = new LogTree(founders);
+    this.tree = new LogTree(founders);
     this.#report = report;
   }
 
   /** A process has recovered its WAL, and is about to contact its peers. */
   started(host: RaftHost, hooks: ProcessHooks): ProcessChecker {
-    const view = new MemberView(host, this.#tree, this.#report);
+    const view = new MemberView(host, this.tree, this.#report);
     const previous = this.#lastViews.get(host.disk);
     if (previous !== undefined) checkRecovery(previous, view);
     const checker = new ProcessChecker(view, hooks);

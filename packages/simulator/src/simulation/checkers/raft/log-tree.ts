@@ -1,5 +1,6 @@
 // Every log that a cluster ever had, as one tree. A leader only appends, so its log is the log that it was elected with plus
 // entries of its own term. By log matching, the last entry of any log therefore determines all of it (Raft thesis, 3.5).
+import type { Entry } from '@quorate/proto';
 
 /** An entry, and with it the log that ends there. */
 export interface Position {
@@ -21,6 +22,8 @@ export class LogTree {
   committed: Position;
   /** The highest commit index that a member has shown. */
   announced = 0;
+  /** Is called with each entry that is found in a WAL. */
+  onWritten: ((entry: Entry) => void) | undefined;
   /** The log that the leader of each term was elected with. */
   readonly #starts = new Map<number, Position>([[FOUNDING_TERM, EMPTY_LOG]]);
 

@@ -55,7 +55,9 @@ export class MemberView {
     if (!this.host.isRotten) this.report(checker, message);
   }
 
-  noteEntry({ index, type }: Entry): void {
+  noteEntry(entry: Entry): void {
+    const { index, type } = entry;
+    this.tree.onWritten?.(entry);
     while ((this.changes.at(-1) ?? 0) >= index) this.changes.pop();
     if (type !== EntryType.EntryNormal) this.changes.push(index);
   }
