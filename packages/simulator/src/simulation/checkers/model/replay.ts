@@ -100,16 +100,14 @@ export class Replay {
 
   #compareRecords(call: Call | undefined): void {
     const { revision: modRevision, changes } = this.newest.keys;
-    const stored = this.#world.log
-      .at(modRevision)
-      .map(({ key, value, createRevision, version, lease }) => ({
-        key,
-        value,
-        createRevision,
-        modRevision,
-        version,
-        lease,
-      }));
+    const stored = this.#world.log.at(modRevision).map(({ key, value, createRevision, version, lease }) => ({
+      key,
+      value,
+      createRevision,
+      modRevision,
+      version,
+      lease,
+    }));
     const problem = difference(changes, stored);
     if (problem) this.#world.report('model-state', `revision ${modRevision}${problem}: ${show(call)}`);
   }

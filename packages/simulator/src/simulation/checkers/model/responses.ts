@@ -118,7 +118,9 @@ export class ModelChecker {
 
   /** @returns the difference at the most likely index, unless the response is right at some index */
   #judge(exchange: Exchange, actual: Expected, respondedIndex: number): string | undefined {
-    const { call, sentIndex, arrivedIndex } = exchange;
+    const { sentIndex, arrivedIndex } = exchange;
+    const isPermitted = actual['code'] !== GrpcCode.PermissionDenied && this.#isPermittedLocally(exchange);
+    const call = isPermitted ? { ...exchange.call, user: 'root' } : exchange.call;
     const { states, index: newest } = this.replay;
     let problem: string | undefined;
     const matches = (expected: Expected): boolean => {
@@ -147,7 +149,23 @@ export class ModelChecker {
     };
     if (respondedIndex >= oldest && isRightAt(respondedIndex)) return undefined;
     for (let index = oldest; index <= newest; index++) if (isRightAt(index)) return undefined;
+    if (call.method === 'LeaseTimeToLive') {
+      // The keys are the leader's, and the permissions are those of the member that responds.
+      const span = states.slice(sentIndex);
+      for (const auth of new Set(span.map((state) => state.auth)))
+        if (span.some((state) => matches(execute({ ...state, auth }, call).response))) return undefined;
+    }
     return problem ?? ' has no log entry';
+  }
+
+  /** Apply does not authorize these. A lagging member may accept a renewal, and the others until it learns that auth is enabled. */
+  #isPermittedLocally({ call, arrivedIndex }: Exchange): boolean {
+    const { states } = this.replay;
+    if (call.method === 'LeaseKeepAlive')
+      return states.slice(arrivedIndex).some((state) => !('code' in execute(state, call).response));
+    return (
+      (call.method === 'Compact' || call.method === 'LeaseTimeToLive') && !states[arrivedIndex]!.auth.enabled
+    );
   }
 
   #withLocalHeader({ call, arrivedIndex }: Exchange, expected: Expected): Expected {
