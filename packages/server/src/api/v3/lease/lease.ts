@@ -1,7 +1,7 @@
 // The Lease service. Grants and revocations go through the log. Only the leader can serve keep-alives and TTL requests,
 // so the member forwards them.
 
-import { type EtcdError, errors, type Timer } from '@quorate/base';
+import { type EtcdError, emptyBytes, errors, type Timer } from '@quorate/base';
 import {
   LeaseGrantResponse,
   LeaseKeepAliveRequest,
@@ -70,8 +70,12 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
     );
   });
 
-  dispatcher.unary(methods.Lease.LeaseTimeToLive, (call, request) => {
-    member.lease.timeToLive(request.ID, request.keys, new TimeToLiveResponder(context, call, request.ID));
+  dispatcher.unary(methods.Lease.LeaseTimeToLive, (call, request, caller) => {
+    member.lease.timeToLive(
+      request.ID,
+      request.keys,
+      new TimeToLiveResponder(context, call, caller, request.ID),
+    );
   });
 
   const respondWithLeases = (call: UnaryCall): void => {
@@ -89,11 +93,13 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
 class TimeToLiveResponder implements TimeToLiveSink {
   readonly #context: LeaseContext;
   readonly #call: UnaryCall;
+  readonly #caller: Caller;
   readonly #id: bigint;
 
-  constructor(context: LeaseContext, call: UnaryCall, id: bigint) {
+  constructor(context: LeaseContext, call: UnaryCall, caller: Caller, id: bigint) {
     this.#context = context;
     this.#call = call;
+    this.#caller = caller;
     this.#id = id;
   }
 
@@ -102,6 +108,13 @@ class TimeToLiveResponder implements TimeToLiveSink {
   }
 
   answered(ttl: number, grantedTtl: number, keys: readonly Uint8Array[]): void {
+    // Keys may have been attached since the request was authorized.
+    for (const key of keys) {
+      const denial = this.#context.auth.checkRead(this.#caller.identity, key, emptyBytes);
+      if (denial === undefined) continue;
+      this.failed(denial);
+      return;
+    }
     const body = LeaseTimeToLiveResponse.create({
       ID: this.#id,
       TTL: ttl,
