@@ -9,6 +9,7 @@ import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
 const TOO_MANY_REQUESTS = 429;
+const WATCHER_CLEARED = 400;
 const WATCH_MS = 3000;
 
 const indexOf = (response: SimResponse): number => Number(response.getHeader('x-etcd-index'));
@@ -71,6 +72,8 @@ function follow(world: World, node: SimNode, request: V2Call, response: SimRespo
       .split('\n')
       .slice(0, -1)
       .map((line) => parseV2Body(line, times));
+    // A member that installs a snapshot may end its watches with this error.
+    if (node.member!.isReplaced && events.at(-1)?.['errorCode'] === WATCHER_CLEARED) events.pop();
     model.afterApply(node, () => {
       const due = v2Events(model.replay.states[appliedIndex]!.v2, request, indexOf(response));
       const problem = difference(isOpen ? due : due.slice(0, events.length), events);

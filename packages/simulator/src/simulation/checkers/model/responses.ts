@@ -21,7 +21,7 @@ const UNMODELLED_CODES: readonly number[] = [
 ];
 const UNMODELLED_ERRORS = [errors.tooManyRequests, errors.notSupportedForLearner, ...LOGIN_ERRORS];
 /** Their header has the member's revision at any time during the call. */
-const LOCAL_HEADERS = ['LeaseKeepAlive', 'LeaseTimeToLive', 'Compact'];
+const LOCAL_HEADERS = /^(LeaseKeepAlive|LeaseTimeToLive|Compact|AuthStatus|(User|Role)(Get|List))$/;
 
 /** One request of a client. */
 export interface Exchange {
@@ -128,7 +128,8 @@ export class ModelChecker {
       problem ??= found;
       return found === undefined;
     };
-    for (let index = sentIndex + 1; index <= respondedIndex; index++) {
+    // Newest first: an earlier entry with the same result may belong to an equal request on a member that lags.
+    for (let index = respondedIndex; index > sentIndex; index--) {
       const entry = this.#unclaimed.get(index);
       if (entry === undefined || !isEntryOf(call, entry)) continue;
       if (exchange.acceptsExpiration?.(entry.request['expiration'] as bigint) === false) continue;
@@ -169,7 +170,7 @@ export class ModelChecker {
   }
 
   #withLocalHeader({ call, arrivedIndex }: Exchange, expected: Expected): Expected {
-    if (!LOCAL_HEADERS.includes(call.method) || 'code' in expected) return expected;
+    if (!LOCAL_HEADERS.test(call.method) || 'code' in expected) return expected;
     const { states, newest } = this.replay;
     return {
       ...expected,
