@@ -99,6 +99,10 @@ export class NodeHttp {
       http(request, response);
     });
     if (upgrade !== undefined) {
+      // Node.js 26 consumes the body of an upgrade request, which then could not be parsed again. Node.js 20 ignores this.
+      const shouldUpgradeCallback = ({ headers }: IncomingMessage): boolean =>
+        headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0;
+      Object.assign(server, { shouldUpgradeCallback });
       server.on('upgrade', (request, socket, head) => {
         this.#forget(socket as Socket);
         if (upgrade(Object.assign(request, { memory: requestMemory }), socket, head))
