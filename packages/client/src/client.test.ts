@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { after, test } from 'node:test';
-import { errors, GrpcCode } from '@quorate/base';
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
+import { errors, GrpcCode, systemClock } from '@quorate/base';
+import { FakeClock, until } from '@quorate/base/testing';
 import { RangeRequest, RequestOp } from '@quorate/proto';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { DIAL_HEAD_START_MS, LEAVING_ROUND_MS, RETRY_PAUSE_MS } from './common/limits.ts';
@@ -59,16 +61,20 @@ test('an endpoint that does not answer is passed over, and another taken when th
   assert.equal(second.calls.get('Range'), 1);
 });
 
-test('an endpoint that says nothing, as when its host is off, does not hold up the others', async () => {
+test('an endpoint that says nothing, as when its host is off, does not hold up the others', async (t) => {
   const mute = createServer().listen(0, '127.0.0.1');
   running.push({ stop: () => mute.close() });
   await once(mute, 'listening');
   const silent = `127.0.0.1:${(mute.address() as AddressInfo).port}`;
   const server = await member();
+  const clock = new FakeClock();
+  t.mock.method(systemClock, 'setTimer', clock.setTimer.bind(clock));
   const { kv } = client([silent, silent, server.endpoint], { dialTimeoutMs: 60_000, timeoutMs: 30_000 });
-  const began = performance.now();
-  await kv.put('a', '1');
-  assert.ok(performance.now() - began < 10_000);
+  const put = kv.put('a', '1');
+  await once(mute, 'connection');
+  clock.advance(2 * DIAL_HEAD_START_MS);
+  await until(() => server.calls.has('Put'));
+  await put;
 });
 
 test('a client that is closed while it dials lets go of what it has dialled, and dials no more', async () => {
@@ -305,11 +311,12 @@ test('a call that is aborted before it can be sent ends at once and is never sen
   const { port } = server;
   server.stop();
   const { kv } = client([server.endpoint]);
-  const began = performance.now();
-  const aborted = kv.put('a', '1', {}, { signal: AbortSignal.timeout(50) });
+  const controller = new AbortController();
+  const aborted = kv.put('a', '1', {}, { signal: controller.signal });
   const waiting = kv.put('b', '2');
-  await assert.rejects(aborted, (error) => hasCode(error, GrpcCode.Canceled));
-  assert.ok(performance.now() - began < 1000);
+  await delay(50);
+  controller.abort();
+  await assert.rejects(Promise.race([aborted, nextTurn()]), (error) => hasCode(error, GrpcCode.Canceled));
   await server.start(port);
   await waiting;
   await assert.rejects(kv.put('a', '1', {}, { signal: AbortSignal.abort() }), (error) =>

@@ -5,8 +5,9 @@ import { type AddressInfo, createServer as createNetServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { seededRandom } from '@quorate/base';
-import { until } from '@quorate/base/testing';
+import { FakeClock, until } from '@quorate/base/testing';
 import { connectGrpc } from './client.ts';
 import { PREFIX_BYTES, writeMessagePrefix } from './grpc/packed-messages.ts';
 import { GrpcRouter } from './grpc/router.ts';
@@ -388,18 +389,29 @@ test('a large answer leaves a buffer or so in each turn of the loop, however muc
   assert.ok(most <= 4 * OUTPUT_BUFFER_BYTES, `${most} bytes in one turn`);
 });
 
-test('deadlines: the client gives up in time, and the server on its own', async () => {
-  const started = performance.now();
-  assert.equal(
-    await failure(
-      channel.unary('/t.T/Hold', Buffer.alloc(0), { timeoutMs: 60, metadata: { name: 'timed' } }),
-    ),
-    '4 context deadline exceeded',
+test('a client gives up at its deadline, and cancels the call', async (t) => {
+  const clock = new FakeClock();
+  const timed = connectGrpc({ host: '127.0.0.1', port }, { clock });
+  t.after(() => timed.close({ force: true }));
+  const count = held.length;
+  const outcome = failure(
+    timed.unary('/t.T/Hold', Buffer.alloc(0), { timeoutMs: 600_000, metadata: { name: 'timed' } }),
   );
-  const took = performance.now() - started;
-  assert.ok(took >= 59 && took < 500, `${took}`);
+  await until(() => held.length > count);
+  clock.advance(599_999);
+  assert.equal(await Promise.race([outcome, nextTurn('pending')]), 'pending');
+  clock.advance(11);
+  assert.equal(await Promise.race([outcome, nextTurn('pending')]), '4 context deadline exceeded');
   await until(() => cancelled.includes('timed'));
   assert.ok((held.pop() as UnaryCall).deadlineMs < Number.POSITIVE_INFINITY);
+});
+
+test('a server ends a call at its deadline without the client', async (t) => {
+  const frozen = connectGrpc({ host: '127.0.0.1', port }, { clock: new FakeClock() });
+  t.after(() => frozen.close({ force: true }));
+  const count = held.length;
+  assert.match(await failure(frozen.unary('/t.T/Hold', Buffer.alloc(0), { timeoutMs: 60 })), /^4 /);
+  held.length = count;
 });
 
 test('gzip both ways', async () => {
@@ -618,7 +630,10 @@ test('a listener that says nothing, and one that speaks something else', async (
   const silent = createNetServer(() => undefined);
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   const silentPort = (silent.address() as AddressInfo).port;
-  const waiting = connectGrpc({ host: '127.0.0.1', port: silentPort }, { connectTimeoutMs: 80 });
+  const clock = new FakeClock();
+  const waiting = connectGrpc({ host: '127.0.0.1', port: silentPort }, { clock, connectTimeoutMs: 80 });
+  // The client's preface shows that it has connected.
+  silent.on('connection', (socket) => socket.once('data', () => clock.advance(80)));
   assert.equal(
     await failure(waiting.unary('/t.T/Echo', Buffer.alloc(0))),
     '14 connection error: desc = "error reading server preface: i/o timeout"',

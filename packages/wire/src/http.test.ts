@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
-import { after, before, test } from 'node:test';
+import { after, before, type TestContext, test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { FakeClock, until } from '@quorate/base/testing';
 import { connectGrpc } from './client.ts';
@@ -78,7 +78,6 @@ before(async () => {
       socket.end(head);
       return true;
     },
-    limits: { handshakeTimeoutMs: 300, http1HeadersTimeoutMs: 200 },
   });
   port = (await server.listen({ host: '127.0.0.1', port: 0 })).port;
   tlsPort = (
@@ -87,6 +86,16 @@ before(async () => {
 });
 
 after(() => server.destroy());
+
+/** The port of a server whose time limits are so short that a busy machine may break them with any request. */
+async function impatientPort(t: TestContext): Promise<number> {
+  const impatient = createServer({
+    http: handler,
+    limits: { handshakeTimeoutMs: 300, http1HeadersTimeoutMs: 200 },
+  });
+  t.after(() => impatient.destroy());
+  return (await impatient.listen({ host: '127.0.0.1', port: 0 })).port;
+}
 
 interface Answer {
   readonly status: number;
@@ -245,10 +254,10 @@ test('the first byte alone decides nothing; a keep-alive connection serves pipel
   assert.match(text, /PUT \/1 h hi[\s\S]*GET \/2 h [\s\S]*GET \/3 h /);
 });
 
-test('bytes that are no protocol at all, and silence', async () => {
-  const reply = (bytes: string): Promise<string> =>
+test('bytes that are no protocol at all, and silence', async (t) => {
+  const reply = (bytes: string, to = port): Promise<string> =>
     new Promise((resolve) => {
-      const socket = connect({ host: '127.0.0.1', port });
+      const socket = connect({ host: '127.0.0.1', port: to });
       let text = '';
       socket.on('data', (chunk: Buffer) => {
         text += chunk.toString('latin1');
@@ -262,11 +271,11 @@ test('bytes that are no protocol at all, and silence', async () => {
   assert.match(await reply('GET / HTTP/1.1\r\nBad Header\r\n\r\n'), /^HTTP\/1\.1 400 /);
   assert.match(await reply('FROB / HTTP/1.1\r\nHost: h\r\n\r\n'), /^HTTP\/1\.1 405 /);
   assert.equal(await reply('HELO mail.example\r\n'), '');
-  assert.equal(await reply(''), '');
+  assert.equal(await reply('', await impatientPort(t)), '');
 });
 
-test('HTTP/1.1: a head that takes too long is cut off', async () => {
-  const socket = connect({ host: '127.0.0.1', port });
+test('HTTP/1.1: a head that takes too long is cut off', async (t) => {
+  const socket = connect({ host: '127.0.0.1', port: await impatientPort(t) });
   socket.on('error', () => undefined);
   let text = '';
   socket.on('data', (chunk: Buffer) => {

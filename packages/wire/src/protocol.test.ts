@@ -46,8 +46,6 @@ before(async () => {
     grpc: router,
     onConnectionError: (error) => errors.push(error.message),
     limits: {
-      frameTimeoutMs: 150,
-      handshakeTimeoutMs: 200,
       resetBurst: 50,
       resetsPerSecond: 10,
       controlBurst: 50,
@@ -362,16 +360,27 @@ test('connection window exceeded', async () => {
   narrow.destroy();
 });
 
-test('slow writers: preface, header block and frame must be finished in time', async () => {
+test('slow writers: preface, header block and frame must be finished in time', async (t) => {
+  const clock = new FakeClock();
+  const strict = createServer({
+    grpc: router,
+    clock,
+    limits: { frameTimeoutMs: 150, handshakeTimeoutMs: 200 },
+  });
+  t.after(() => strict.destroy());
+  const { port } = await strict.listen({ host: '127.0.0.1', port: 0 });
   const silent = new RawPeer(port);
   const halfPreface = new RawPeer(port).send(PREFACE.subarray(0, 10));
   const noSettings = new RawPeer(port).send(PREFACE);
   const halfBlock = new RawPeer(port).hello().send(frame(HEADERS, 0, 1, Buffer.alloc(1, 0x82)));
   const halfFrame = new RawPeer(port).hello().send(open(1).subarray(0, 20));
-  const drip = setInterval(() => halfFrame.send(Buffer.from([0x82])), 40);
+  const drip = setInterval(() => {
+    halfFrame.send(Buffer.from([0x82]));
+    clock.advance(40);
+  }, 40);
+  t.after(() => clearInterval(drip));
   assert.equal(await halfBlock.goAwayCode(), CALM);
   assert.equal(await halfFrame.goAwayCode(), CALM);
-  clearInterval(drip);
   for (const peer of [silent, halfPreface, noSettings, halfBlock, halfFrame]) await peer.untilClosed();
 });
 
@@ -382,7 +391,12 @@ test('a bad preface after its first bytes', async () => {
 });
 
 test('keepalive: a silent peer is asked, and cut when it does not answer', async () => {
-  const alive = createServer({ grpc: router, limits: { keepaliveIntervalMs: 60, keepaliveTimeoutMs: 60 } });
+  const clock = new FakeClock();
+  const alive = createServer({
+    grpc: router,
+    clock,
+    limits: { keepaliveIntervalMs: 60, keepaliveTimeoutMs: 60 },
+  });
   const { port: alivePort } = await alive.listen({ host: '127.0.0.1', port: 0 });
   const mute = new RawPeer(alivePort).hello();
   const answering = new RawPeer(alivePort).hello();
@@ -390,6 +404,7 @@ test('keepalive: a silent peer is asked, and cut when it does not answer', async
     const asked = answering.frames.filter((f) => f.type === PING && f.flags === 0);
     answering.frames.length = 0;
     for (const { payload } of asked) answering.send(frame(PING, 1, 0, payload));
+    clock.advance(5);
   }, 5);
   await mute.untilClosed();
   assert.ok(mute.frames.some((f) => f.type === PING));

@@ -83,7 +83,6 @@ before(async () => {
     const server = createServer({
       http: handler,
       http1,
-      limits: { http1HeadersTimeoutMs: 400, http1KeepAliveTimeoutMs: 400, writeStallTimeoutMs: 5_000 },
     });
     servers.push(server);
     ports.push((await server.listen({ host: '127.0.0.1', port: 0 })).port);
@@ -338,12 +337,22 @@ test('one large answer may take any time as long as it is being read, and little
   }
 });
 
-test('idle connections and unfinished heads are closed in time, waiting answers are not', async () => {
-  const idle = open(0);
+test('idle connections and unfinished heads are closed in time, waiting answers are not', async (t) => {
+  const clock = new FakeClock();
+  const strict = createServer({
+    http: handler,
+    clock,
+    limits: { http1HeadersTimeoutMs: 400, http1KeepAliveTimeoutMs: 400 },
+  });
+  t.after(() => strict.destroy());
+  const which = ports.push((await strict.listen({ host: '127.0.0.1', port: 0 })).port) - 1;
+  const time = setInterval(() => clock.advance(20), 5);
+  t.after(() => clearInterval(time));
+  const idle = open(which);
   idle.socket.write('GET / HTTP/1.1\r\nHost: h\r\n\r\n');
-  const half = open(0);
+  const half = open(which);
   half.socket.write('GET / HTTP/1.1\r\nHost:');
-  const waiting = open(0);
+  const waiting = open(which);
   waiting.socket.write('GET /wait HTTP/1.1\r\nHost: h\r\n\r\n');
   await Promise.all([idle.closed, half.closed]);
   assert.match(half.text(), /^HTTP\/1\.1 408 /);
