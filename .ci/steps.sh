@@ -8,7 +8,7 @@ export CGO_ENABLED=0
 # The costliest long tests, which `slow_tests` runs for a release in place of `long_tests` and `cluster_tests`.
 slow_files=(test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor},storage/large-v2-store}.long
   test/src/{docs/runbooks,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
-slow_cluster_files=(test/src/cluster/{evidence,histories,small-heap,large-clusters}.long)
+slow_cluster_files=(test/src/cluster/{evidence,histories,small-heap,large-clusters.timed}.long)
 
 system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
@@ -115,7 +115,8 @@ release_tests() { npm run --silent test:release; }
 
 cluster_tests() {
   use_archive_runtime
-  npm test -- test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}"
+  # node:http differs between releases of Node.js, so its tests run here again.
+  npm test -- wire/src/http.test test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}"
 }
 
 slow_tests() {
@@ -126,7 +127,7 @@ slow_tests() {
 
 # One cluster, kills and power loss, etcdctl's commands and the simulator's regressions.
 quick_long_tests() {
-  npm test -- cluster/three-members kill-cycles mvcc/crash etcdctl/commands.long simulation/{member-crash,regressions}
+  npm test -- cluster/{three-members,deadlines} kill-cycles mvcc/crash etcdctl/commands.long simulation/{member-crash,regressions}
 }
 
 kills() { TEST_ROUNDS=${1:-30} TEST_TIMEOUT_SECONDS=900 npm test -- kill-cycles | grep -vE 'cycle [0-9]+:'; }

@@ -97,7 +97,7 @@ describe('SeaweedFS', { skip: missing(WEED) }, () => {
     s3.fault = flaky;
     const member = await restored(t, [s3.url('cluster', 'proxy'), '--bump-revision=0']);
     assert.equal(await member.hashKv(0), hash);
-    assert.ok((await member.count('key/')) >= writer.acknowledged.size);
+    await writer.assertStoredOn(member);
   });
 });
 

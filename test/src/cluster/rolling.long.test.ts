@@ -80,9 +80,7 @@ async function end({ cluster, v3, v2, watch }: Load): Promise<void> {
   assert.deepEqual(unseen, [], 'acknowledged writes that the watch has not seen');
   await cluster.equalHashes();
   await cluster.equalV2();
-  for (const member of cluster.live()) {
-    assert.ok((await member.count('w/')) >= v3.acknowledged.size, `v3 keys on ${member.name}`);
-  }
+  for (const member of cluster.live()) await v3.assertStoredOn(member);
   const tree = JSON.parse(await first.v2('GET', '/load')) as { node: { nodes: { key: string }[] } };
   const present = new Set(tree.node.nodes.map(({ key }) => key));
   assert.deepEqual(

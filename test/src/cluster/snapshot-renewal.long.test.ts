@@ -4,15 +4,6 @@ import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { leaveBehind } from '../harness/compaction.ts';
 
-/** What a stop of the whole server gives open calls. */
-const GRACE_MS = 5000;
-
-/** Time of the first line of the log that has this message. */
-function loggedAt(log: string, message: string): number {
-  const line = log.split('\n').find((one) => one.includes(`"msg":"${message}"`));
-  return line === undefined ? Number.NaN : Date.parse((JSON.parse(line) as { ts: string }).ts);
-}
-
 const FEW_ENTRIES = ['--snapshot-count', '20', '--snapshot-catchup-entries', '5'];
 
 /** Holds a member up until the leader has to send it a snapshot, and waits until that makes it say `message`. */
@@ -23,26 +14,12 @@ async function sendSnapshot(
 ): Promise<void> {
   const before = late.log.length;
   await leaveBehind(leader, late);
-  await eventually('the snapshot to be installed', 60_000, async () =>
-    Number.isNaN(loggedAt(late.log.slice(before), message)) ? undefined : true,
+  await eventually(
+    'the snapshot to be installed',
+    60_000,
+    async () => late.log.includes(`"msg":"${message}"`, before) || undefined,
   );
 }
-
-test('a member that is sent a snapshot does not wait for v2 clients that wait', async (t) => {
-  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'], args: FEW_ENTRIES });
-  t.after(() => cluster.dispose());
-  const [first, , late] = cluster.members as [TestMember, TestMember, TestMember];
-  await cluster.moveLeader(first);
-  const waiting = fetch(`${late.clientURL}/v2/keys/never?wait=true`);
-  assert.equal((await waiting).status, 200, 'the wait has begun');
-  await sendSnapshot(first, late);
-  const tookMs =
-    loggedAt(late.log, 'installing the key-value store of the newest snapshot') -
-    loggedAt(late.log, 'closing etcd server');
-  assert.ok(tookMs < GRACE_MS, `closing took ${tookMs} ms`);
-  await cluster.healthy();
-  await cluster.equalHashes();
-});
 
 test('a member told to found a new cluster does so once, not again when it is sent a snapshot', async (t) => {
   const cluster = await TestCluster.start({

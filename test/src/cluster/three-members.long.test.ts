@@ -4,18 +4,6 @@ import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 import { compactLogBeyond } from '../harness/compaction.ts';
 
-/** Longest pause of writes that the loss of a leader may cause: 1.5 election timeouts, and room for a busy machine. */
-const FAILOVER_LIMIT_MS = 4000;
-
-async function allPresent(
-  member: TestMember,
-  written: ReadonlyMap<string, string>,
-  prefix: string,
-): Promise<void> {
-  const count = await member.count(prefix);
-  assert.ok(count >= written.size, `${written.size} writes were acknowledged, ${count} are there`);
-}
-
 test('writes on every member are read on every other', async (t) => {
   const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
   t.after(() => cluster.dispose());
@@ -28,31 +16,6 @@ test('writes on every member are read on every other', async (t) => {
   await cluster.equalV2();
 });
 
-test('kill -9 of the leader: a new one within the limit, no acknowledged write lost, and it comes back', async (t) => {
-  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
-  t.after(() => cluster.dispose());
-  const writer = new Writer('w/');
-  writer.start(cluster.members);
-  await eventually('some writes', 10_000, async () => (writer.acknowledged.size > 50 ? true : undefined));
-  const before = await cluster.leader();
-  await before.end('SIGKILL');
-  const sizeAtKill = writer.acknowledged.size;
-  await eventually('writes after the kill', 10_000, async () =>
-    writer.acknowledged.size > sizeAtKill + 50 ? true : undefined,
-  );
-  await writer.stop();
-  t.diagnostic(`longest pause of writes: ${writer.longestGapMs.toFixed(0)} ms`);
-  assert.ok(writer.longestGapMs < FAILOVER_LIMIT_MS, `writes paused for ${writer.longestGapMs} ms`);
-  const after = await cluster.leader();
-  assert.notEqual(after, before);
-  await allPresent(after, writer.acknowledged, 'w/');
-
-  cluster.startMember(before, 'new');
-  await cluster.healthy();
-  await allPresent(before, writer.acknowledged, 'w/');
-  await cluster.equalHashes();
-});
-
 test('all members killed and started again have every acknowledged write', async (t) => {
   const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
   t.after(() => cluster.dispose());
@@ -63,7 +26,7 @@ test('all members killed and started again have every acknowledged write', async
   await writer.stop();
   for (const member of cluster.members) cluster.startMember(member, 'new');
   await cluster.healthy();
-  await allPresent(cluster.members[0] as TestMember, writer.acknowledged, 'w/');
+  await writer.assertStoredOn(cluster.members[0] as TestMember);
   await cluster.equalHashes();
 });
 

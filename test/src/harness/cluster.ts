@@ -1,4 +1,5 @@
 // Clusters of real processes, of Quorate and of Go etcd.
+import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -186,6 +187,19 @@ export class Writer {
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#running;
+  }
+
+  /** Checks that the member has every acknowledged write, by key and value. */
+  async assertStoredOn(member: TestMember): Promise<void> {
+    const expected = [...this.acknowledged];
+    assert.ok(expected.length > 0, 'no write was acknowledged');
+    const range = { key: btoa(this.#prefix), range_end: btoa(`${this.#prefix}\xff`) };
+    const { kvs = [] } = await member.call('kv/range', range);
+    const stored = new Map(
+      (kvs as { key: string; value?: string }[]).map(({ key, value = '' }) => [atob(key), atob(value)]),
+    );
+    const lost = expected.filter(([key, value]) => stored.get(key) !== value).map(([key]) => key);
+    assert.ok(lost.length === 0, `${member.name} has lost acknowledged writes: ${lost.join(' ')}`);
   }
 
   async #run(members: readonly TestMember[]): Promise<void> {

@@ -43,12 +43,7 @@ for (const go of releases) {
 
     await cluster.equalHashes(members);
     for (const member of members) {
-      const { kvs } = await member.call('kv/range', { key: btoa('w/'), range_end: btoa('w0') });
-      const keys = new Set((kvs as { key: string }[]).map(({ key }) => atob(key)));
-      assert.deepEqual(
-        [...writer.acknowledged.keys()].filter((key) => !keys.has(key)),
-        [],
-      );
+      await writer.assertStoredOn(member);
       assert.deepEqual(await member.members(), identities);
     }
   });

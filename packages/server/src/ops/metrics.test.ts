@@ -5,16 +5,30 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePort } from '@quorate/base/testing';
-import { DeleteRangeRequest, type MessageType, PutRequest, RangeRequest, services } from '@quorate/proto';
+import { eventually, freePort } from '@quorate/base/testing';
+import {
+  AlarmAction,
+  AlarmRequest,
+  AlarmType,
+  DeleteRangeRequest,
+  MemberPromoteRequest,
+  type MessageType,
+  PutRequest,
+  RangeRequest,
+  services,
+} from '@quorate/proto';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { loadCommand } from '../config/index.ts';
 import { type EmbeddedServer, startServer } from '../embed/server.ts';
 import { silentLogger } from '../log/logger.ts';
+import { PeerCounters } from '../peer/peer-counters.ts';
+import { SnapshotReceiveCounters } from '../peer/snapshot/receive-counters.ts';
+import { Exposition } from './metrics/exposition.ts';
+import { addNetworkMetrics } from './metrics/network-metrics.ts';
 import { etcdMetrics } from './testing/etcd-metrics.ts';
 
-/** Metrics of etcd that nothing here stands for, and why. */
-const WITHOUT_MEANING: Readonly<Record<string, string>> = {
+/** Metrics of etcd that a member does not have, and why. */
+const ABSENT: Readonly<Record<string, string>> = {
   etcd_debugging_disk_backend_commit_rebalance_duration_seconds: 'a phase of bbolt',
   etcd_debugging_disk_backend_commit_spill_duration_seconds: 'a phase of bbolt',
   etcd_debugging_disk_backend_commit_write_duration_seconds: 'a phase of bbolt',
@@ -33,11 +47,8 @@ const WITHOUT_MEANING: Readonly<Record<string, string>> = {
   etcd_proxy_requests_total: 'the v2 proxy is not part of the server',
   etcd_server_range_duration_seconds:
     'would cost every read two looks at the clock; see grpc_server_handling_seconds',
+  etcd_network_server_stream_failures_total: 'it is registered, but no stream reports a failure to it',
 };
-
-/** Shown only once there is something to show: peers, failures, alarms. */
-const NOT_YET =
-  /^etcd_network_(?!client)|^etcd_http|_failed_total$|^etcd_debugging_(store|server_alarms)|promote_failures$|client_requests_total$/;
 
 let directory = '';
 let server: EmbeddedServer;
@@ -92,36 +103,6 @@ function value(text: string, name: string): number {
   return Number(line.slice(line.lastIndexOf(' ')));
 }
 
-test("names, types, labels and bounds are etcd's", async () => {
-  await call(services.KV.DeleteRange, DeleteRangeRequest, { key: Buffer.from('none') });
-  const text = await page();
-  const types = new Map([...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name, type]) => [name, type]));
-  for (const [name, type, labels, bounds] of etcdMetrics) {
-    if (name in WITHOUT_MEANING) {
-      assert.ok(!types.has(name), `${name} has a meaning after all`);
-      continue;
-    }
-    const shown = types.get(name);
-    if (shown === undefined && NOT_YET.test(name)) continue;
-    if (shown === undefined && /^etcd_server_healthcheck/.test(name)) continue;
-    assert.equal(shown, type, name);
-    const [sample = ''] = lines(text, name);
-    const found = [...sample.matchAll(/([a-zA-Z_]+)="/g)].map(([, label]) => label as string);
-    const wanted = labels === '' ? [] : labels.split(',');
-    assert.deepEqual(found.filter((label) => label !== 'le').sort(), wanted.sort(), `labels of ${name}`);
-    if (bounds === '') continue;
-    const [start = 0, factor = 0, count = 0] = bounds.split(' ').map(Number);
-    const shownBounds = lines(text, name).flatMap((line) => {
-      const bound = /le="([^"]+)"/.exec(line)?.[1];
-      return bound === undefined || bound === '+Inf' ? [] : [Number(bound)];
-    });
-    assert.equal(shownBounds.length, count, `bounds of ${name}`);
-    for (const [at, bound] of shownBounds.entries()) {
-      assert.ok(Math.abs(bound / (start * factor ** at) - 1) < 1e-9, `bounds of ${name}`);
-    }
-  }
-});
-
 test('every method has all its children before it is called', async () => {
   const text = await page();
   const methods = Object.values(services).flatMap((service) => Object.values(service));
@@ -129,7 +110,7 @@ test('every method has all its children before it is called', async () => {
   for (const { path } of methods) {
     const [, service, method] = path.split('/');
     const own = shown.filter((line) => line.includes(`method="${method}",grpc_service="${service}"`));
-    if (own.length > 0) assert.equal(own.length, 17, path);
+    assert.equal(own.length, 17, path);
   }
   assert.ok(
     shown.includes(
@@ -205,14 +186,6 @@ test('requests of v2 are counted by method', async () => {
   }
 });
 
-const promtool = spawnSync('promtool', ['--version']).error === undefined;
-
-test('Prometheus reads the page', { skip: promtool ? false : 'promtool is not installed' }, async () => {
-  const { status, stderr } = spawnSync('promtool', ['check', 'metrics'], { input: await page() });
-  // 3: it reads the page, but has wishes about names, which are etcd's.
-  assert.ok(status === 0 || status === 3, String(stderr));
-});
-
 test('health answers are counted', async () => {
   const before = await page();
   await (await fetch(`http://127.0.0.1:${clientPort}/health`)).text();
@@ -223,4 +196,71 @@ test('health answers are counted', async () => {
   assert.ok(
     text.includes('etcd_server_healthchecks_total{name="non_learner",status="success",type="readyz"} 1\n'),
   );
+});
+
+/** The network metrics that the single member's page lacks, for a peer to which everything has happened once. */
+function peerMetrics(): string {
+  const counters = new PeerCounters();
+  for (const [name, count] of Object.entries(counters)) if (count === 0) Reflect.set(counters, name, 1);
+  const snapshots = new SnapshotReceiveCounters();
+  snapshots.sender('2');
+  const exposition = new Exposition();
+  const peers = [{ id: 2n, isActive: true, counters }];
+  addNetworkMetrics(exposition, { memberId: 1n, servers: () => [], peers: () => peers, snapshots });
+  return exposition
+    .render()
+    .split('\n')
+    .filter((line) => /etcd_network_(?!client)/.test(line))
+    .join('\n');
+}
+
+// A metric with labels appears only once it has a sample, so this comes after the tests that count from zero.
+test("names, types, labels and bounds are etcd's", async () => {
+  await call(services.KV.DeleteRange, DeleteRangeRequest, { key: Buffer.from('none') });
+  const url = `http://127.0.0.1:${clientPort}`;
+  for (const method of ['GET', 'DELETE', 'PUT']) await fetch(`${url}/v2/keys/once`, { method });
+  await fetch(`${url}/readyz`);
+  await assert.rejects(call(services.Cluster.MemberPromote, MemberPromoteRequest, { ID: 1n }));
+  // Calls are added to it about once a second.
+  await eventually(
+    'counted calls',
+    30_000,
+    async () => lines(await page(), 'etcd_server_client_requests_total')[0],
+  );
+  const alarm = { alarm: AlarmType.NOSPACE, memberID: 1n };
+  await call(services.Maintenance.Alarm, AlarmRequest, { ...alarm, action: AlarmAction.ACTIVATE });
+  const own = await page();
+  await call(services.Maintenance.Alarm, AlarmRequest, { ...alarm, action: AlarmAction.DEACTIVATE });
+  const text = own + peerMetrics();
+  const types = new Map([...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name, type]) => [name, type]));
+  for (const [name, type, labels, bounds] of etcdMetrics) {
+    if (name in ABSENT) {
+      assert.ok(!types.has(name), `${name} is listed as absent`);
+      continue;
+    }
+    const shown = types.get(name);
+    assert.equal(shown, type, name);
+    const [sample = ''] = lines(text, name);
+    const found = [...sample.matchAll(/([a-zA-Z_]+)="/g)].map(([, label]) => label as string);
+    const wanted = labels === '' ? [] : labels.split(',');
+    assert.deepEqual(found.filter((label) => label !== 'le').sort(), wanted.sort(), `labels of ${name}`);
+    if (bounds === '') continue;
+    const [start = 0, factor = 0, count = 0] = bounds.split(' ').map(Number);
+    const shownBounds = lines(text, name).flatMap((line) => {
+      const bound = /le="([^"]+)"/.exec(line)?.[1];
+      return bound === undefined || bound === '+Inf' ? [] : [Number(bound)];
+    });
+    assert.equal(shownBounds.length, count * lines(text, `${name}_count`).length, `bounds of ${name}`);
+    for (const [at, bound] of shownBounds.entries()) {
+      assert.ok(Math.abs(bound / (start * factor ** (at % count)) - 1) < 1e-9, `bounds of ${name}`);
+    }
+  }
+});
+
+const promtool = spawnSync('promtool', ['--version']).error === undefined;
+
+test('Prometheus reads the page', { skip: !promtool && 'needs promtool' }, async () => {
+  const { status, stderr } = spawnSync('promtool', ['check', 'metrics'], { input: await page() });
+  // 3: it reads the page, but has wishes about names, which are etcd's.
+  assert.ok(status === 0 || status === 3, String(stderr));
 });

@@ -21,7 +21,8 @@ import {
   type Outcome,
   type Outcomes,
   type Plan,
-  REQUEST_GAP_MS,
+  requestGapMs,
+  requestsOf,
   titleOf,
 } from './table.ts';
 
@@ -48,12 +49,15 @@ function describe({ requests, failed, lost }: Outcome): string {
   );
 }
 
-function regressions({ fault, seconds }: Incident, name: string, ours: Outcome, theirs: Outcome): string[] {
+export function regressions(incident: Incident, name: string, ours: Outcome, theirs: Outcome): string[] {
+  const { fault, seconds } = incident;
   const { copies = 1, maxFailed = Number.POSITIVE_INFINITY } = ROWS.find((row) => row.name === name) ?? {};
   const found = ours.lost
     .filter(({ what }) => !theirs.lost.some((other) => other.what === what))
     .map(({ what, reason }) => `lost its ${what}: ${reason}`);
-  const isWorse = ours.failed.length > theirs.failed.length + (copies * JITTER_MS) / REQUEST_GAP_MS;
+  // The jitter alone would excuse every request of a short incident.
+  const margin = Math.min(JITTER_MS / requestGapMs(incident), requestsOf(incident) / 2);
+  const isWorse = ours.failed.length > theirs.failed.length + copies * margin;
   const missesTarget =
     seconds >= 20 && fault !== 'partition of all' && ours.failed.length >= maxFailed * ours.requests;
   if (isWorse || missesTarget) {

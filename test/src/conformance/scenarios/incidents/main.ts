@@ -16,7 +16,15 @@ import { ROOT } from '../shedding/clients.ts';
 import { Application } from './application.ts';
 import { BALANCER_URL, DRIVERS, ROWS, startBalancer } from './clients.ts';
 import { startDatabase } from './database.ts';
-import { FAULTS, type Incident, type Outcome, type Outcomes, type Plan, REQUEST_GAP_MS } from './table.ts';
+import {
+  FAULTS,
+  type Incident,
+  type Outcome,
+  type Outcomes,
+  type Plan,
+  requestGapMs,
+  requestsOf,
+} from './table.ts';
 
 const PORTS = [27_100, 27_102, 27_104] as const;
 const COMPACTION_GAP_MS = 1000;
@@ -157,11 +165,11 @@ function keepBusy(operator: EtcdClient, prefix: string, { fault }: Incident): ()
 async function sendRequests(
   application: Application,
   offsetMs: number,
-  { seconds }: Incident,
+  incident: Incident,
 ): Promise<string[]> {
   const keys = await Promise.all(
-    Array.from({ length: (seconds * 1000) / REQUEST_GAP_MS }, (_, at) =>
-      sleep(offsetMs + at * REQUEST_GAP_MS).then(() => application.request()),
+    Array.from({ length: requestsOf(incident) }, (_, at) =>
+      sleep(offsetMs + at * requestGapMs(incident)).then(() => application.request()),
     ),
   );
   return application.row.library === 'kubernetes' ? [] : keys.filter((key) => key !== undefined);
@@ -199,7 +207,9 @@ async function stage(incident: Incident, prefix: string): Promise<Outcomes> {
   const repair = await FAULTS[incident.fault](victim, members);
   const [acknowledged] = await Promise.all([
     Promise.all(
-      applications.map((one, at) => sendRequests(one, (at * REQUEST_GAP_MS) / applications.length, incident)),
+      applications.map((one, at) =>
+        sendRequests(one, (at * requestGapMs(incident)) / applications.length, incident),
+      ),
     ),
     sleep(incident.seconds * 1000).then((): unknown => repair()),
   ]);

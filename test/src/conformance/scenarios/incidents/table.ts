@@ -9,8 +9,6 @@ import { sleep } from '../../../harness/cluster.ts';
 import { retry } from '../scenario.ts';
 import type { Library } from './clients.ts';
 
-export const REQUEST_GAP_MS = 400;
-
 type Repair = () => unknown;
 
 /**
@@ -62,6 +60,12 @@ export interface Incident {
 export const INCIDENTS: readonly Incident[] = (Object.keys(FAULTS) as Incident['fault'][]).flatMap((fault) =>
   [2.5, fault === 'restart' ? 6 : 5, 20].map((seconds, at) => ({ fault, seconds, hitsLeader: at === 1 })),
 );
+
+export const requestGapMs = ({ seconds }: Incident): number => (seconds < 5 ? 100 : 400);
+
+/** How many requests each client sends. */
+export const requestsOf = (incident: Incident): number =>
+  Math.floor((incident.seconds * 1000) / requestGapMs(incident));
 
 export const titleOf = ({ fault, seconds }: Incident): string => `${fault}, ${seconds} s`;
 

@@ -21,8 +21,7 @@ async function grows(writer: Writer, by: number): Promise<void> {
 async function holdsAll(cluster: TestCluster, writer: Writer): Promise<void> {
   for (const member of cluster.live()) {
     await eventually(`all writes on ${member.name}`, 15_000, async () => {
-      const count = await member.count('w/');
-      if (count < writer.acknowledged.size) throw new Error(`${count} of ${writer.acknowledged.size}`);
+      await writer.assertStoredOn(member);
       return true;
     });
   }
