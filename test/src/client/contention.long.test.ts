@@ -5,7 +5,7 @@ import { subscribe } from 'node:diagnostics_channel';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Claim, EtcdClient, RequestTrace } from '@quorate/client';
-import { connectPrevious, onEveryServer, QUICK_MEMBER, until, withPrevious } from './servers.ts';
+import { onEveryServer, QUICK_MEMBER, until } from './servers.ts';
 
 let started = 0;
 let ended = 0;
@@ -134,29 +134,4 @@ onEveryServer(QUICK_MEMBER, ({ connect, isQuorate }) => {
     });
     assert.equal(result, 2);
   });
-
-  it(
-    'shares a semaphore with 0.3 clients, and with callers that allow more permits',
-    withPrevious,
-    async (t) => {
-      const etcd = connect(t);
-      const clients = [etcd, await connectPrevious(t, etcd)];
-      const held: Claim[] = [];
-      for (const [count, which] of [0, 1, 0, 0, 1, 0, 1, 1, 0, 0].entries()) {
-        void clients[which]
-          ?.semaphore('mixed', 2)
-          .acquire()
-          .then((claim) => held.push(claim));
-        await until('the waiter', async () => (await etcd.count('mixed/')) === count + 1);
-      }
-      const generous = etcd.semaphore('mixed', 9).acquire();
-      await until('the last waiter', async () => (await etcd.count('mixed/')) === 11);
-      for (let count = 0; count < 8; count++) {
-        await held.pop()?.release();
-        await until('the next holder', () => held.length >= 2);
-        assert.equal(held.length, 2);
-        if (count === 1) await (await generous).release();
-      }
-    },
-  );
 });

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { type ClientOptions, EtcdClient, GrpcCode, GrpcError } from '@quorate/client';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { eventually, TestCluster } from '../harness/cluster.ts';
-import { GO_ETCD, missing, NEWER_GO_ETCD, needs, released } from '../harness/tools.ts';
+import { GO_ETCD, missing, NEWER_GO_ETCD, needs, type Release, released } from '../harness/tools.ts';
 
 const SERVERS = [
   { name: 'Quorate', kind: 'ours', skip: false },
@@ -93,17 +93,19 @@ export const losingResponses: ClientOptions['dial'] = (target, options) => {
 };
 const answered = new WeakSet<object>();
 
-const previousBuild = released('0.3', 'dist/client.js');
+/** Test options for the tests that use `connectReleased`. */
+export const withRelease = (release: Release) => needs(released(release, 'dist/client.js'));
 
-/** Test options for the tests that use `connectPrevious`. */
-export const withPrevious = needs(previousBuild);
-
-/** A client of release 0.3 that is closed with the test. */
-export async function connectPrevious(t: TestContext, { endpoints }: EtcdClient): Promise<EtcdClient> {
-  const release = (await import(pathToFileURL(previousBuild).href)) as {
+/** A client of an earlier release that is closed with the test. */
+export async function connectReleased(
+  t: TestContext,
+  release: Release,
+  { endpoints }: EtcdClient,
+): Promise<EtcdClient> {
+  const build = (await import(pathToFileURL(released(release, 'dist/client.js')).href)) as {
     readonly EtcdClient: typeof EtcdClient;
   };
-  const client = new release.EtcdClient({ endpoints });
+  const client = new build.EtcdClient({ endpoints });
   t.after(() => client.close());
   return client;
 }

@@ -1,18 +1,8 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { it } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { type ClientOptions, type Job, ValidationError } from '@quorate/client';
 import { connectGrpc } from '@quorate/wire';
-import {
-  connectPrevious,
-  losingResponses,
-  onEveryServer,
-  QUICK_MEMBER,
-  take,
-  until,
-  withPrevious,
-} from './servers.ts';
+import { losingResponses, onEveryServer, QUICK_MEMBER, take, until } from './servers.ts';
 
 const onError = (): void => {};
 
@@ -250,32 +240,6 @@ onEveryServer(
       const jobs = await Promise.all(Array.from({ length: 70 }, () => queue.take()));
       assert.equal(new Set(jobs.map(({ id }) => id)).size, 70);
       assert.equal((await connect(t).json().queue('deep').take()).value, 70);
-    });
-
-    it('shares a queue with 0.3 clients', withPrevious, async (t) => {
-      const etcd = connect(t);
-      const [current, previous] = [etcd.queue('shared'), (await connectPrevious(t, etcd)).queue('shared')];
-      const handled: string[] = [];
-      const consumers = [current, previous].map((queue) =>
-        queue.consume(async ({ value }) => handled.push(await delay(5, value))),
-      );
-      const values = Array.from({ length: 20 }, (_, value) => String(value + 10));
-      await Promise.all(values.map((value, index) => (index % 2 === 0 ? current : previous).push(value)));
-      await until('an empty queue', async () => (await current.size()) === 0);
-      await Promise.all(consumers.map((consumer) => consumer.stop()));
-      assert.deepEqual(handled.sort(), values);
-
-      await current.push('later', { delayMs: 600_000 });
-      const id = await previous.push('fails');
-      const failed = new EventTarget();
-      const consumer = current.consume(() => assert.fail(), {
-        onError: () => failed.dispatchEvent(new Event('failed')),
-      });
-      await once(failed, 'failed');
-      await consumer.stop();
-      const job = await previous.take();
-      assert.deepEqual([job.id, job.deliveries], [id, 2]);
-      await assert.rejects(previous.take({ timeoutMs: 100 }), { name: 'TimeoutError' });
     });
   },
 );

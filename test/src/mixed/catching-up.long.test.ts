@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { until } from '@quorate/base/testing';
 import { AlarmAction, AlarmType, services } from '@quorate/proto';
 import { programOf, type TestMember } from '../harness/cluster.ts';
-import { GO_ETCD, NEWER_GO_ETCD, needs, released } from '../harness/tools.ts';
+import { GO_ETCD, NEWER_GO_ETCD, needs, released, releasesSince } from '../harness/tools.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 
 const { KV, Maintenance } = services;
@@ -95,3 +95,29 @@ test(
     await until(() => ours.log.includes('"release":"none"'), 30_000);
   },
 );
+
+for (const release of releasesSince('0.5')) {
+  const etcd = released(release, 'bin/etcd');
+  test(
+    `the Go members' release that ${release} recorded outlasts an upgrade`,
+    needs(NEWER_GO_ETCD, etcd),
+    async (t) => {
+      const cluster = new MixedCluster(NEWER_GO_ETCD);
+      t.after(() => cluster.dispose());
+      cluster.quorate = etcd;
+      const [ours, go] = await cluster.found('ours', 'go');
+      await ours.child.prints('"release":"3.');
+      await ours.put('key', 'kept');
+      await ours.end('SIGTERM');
+      ours.program = undefined;
+      cluster.startMember(ours, 'new');
+      await ours.healthy();
+      await cluster.assertEqual('after the upgrade');
+      await cluster.moveLeader(ours);
+      await cluster.remove(go);
+      // It withdraws a record that it has not written itself.
+      await ours.child.prints('"release":"none"');
+      assert.doesNotMatch(ours.child.output, /"release":"3\./);
+    },
+  );
+}

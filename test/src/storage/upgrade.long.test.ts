@@ -8,7 +8,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { archived, restored, scratch } from '../archive/tools.ts';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 import { projectRoot } from '../harness/process.ts';
-import { needs, type Release, released } from '../harness/tools.ts';
+import { needs, type Release, released, releasesSince } from '../harness/tools.ts';
 import { utl } from '../snapshot/tools.ts';
 import { storeFile } from './store-file.ts';
 
@@ -104,12 +104,7 @@ async function rollingUpgrade(
   const expectAllData = async (): Promise<void> => {
     await cluster.equalHashes();
     await cluster.equalV2();
-    const { kvs } = await a.call('kv/range', { key: btoa('key/'), range_end: btoa('key0') });
-    const keys = new Set((kvs as { key: string }[]).map(({ key }) => atob(key)));
-    assert.deepEqual(
-      [...writer.acknowledged.keys()].filter((key) => !keys.has(key)),
-      [],
-    );
+    await writer.assertStoredOn(a);
     assert.match(await a.v2('GET', '/tree'), /kept/);
   };
   await expectAllData();
@@ -136,11 +131,8 @@ test(
   },
 );
 
-for (const [release, kind] of [
-  ['0.2', 'adopted'],
-  ['0.3', 'founded'],
-  ['0.4', 'founded'],
-] as const) {
+for (const release of releasesSince('0.2')) {
+  const kind = release === '0.2' ? 'adopted' : 'founded';
   test(
     `a rolling upgrade from ${release} under writes, with snapshots both ways and a rollback`,
     needsRelease(release),
@@ -160,7 +152,7 @@ for (const [release, kind] of [
   );
 }
 
-for (const release of ['0.3', '0.4'] as const) {
+for (const release of releasesSince('0.3')) {
   test(
     `an archive that ${release} wrote restores whole, also after an upgraded member has continued it`,
     needsRelease(release),
