@@ -4,11 +4,13 @@
 // of a folder, or any part of either. The path of another source file selects the test beside it.
 // `--except=PATTERN` leaves files out.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { filesUnder, root, setUp } from './setup.mjs';
+import { inGroups } from './test-groups.mjs';
 
 setUp();
 const { values: options, positionals: patterns } = parseArgs({
@@ -60,10 +62,15 @@ function runTests(some, jobs) {
   if (status !== 0) process.exitCode = status ?? 1;
 }
 
+const groups = mkdtempSync(join(tmpdir(), 'quorate-groups-'));
+process.on('exit', () => rmSync(groups, { recursive: true }));
 const isTimed = (file) => file.endsWith('.timed.long.test.js');
 // A file waits about half of its time, for timers and the disk. Long tests run several members each, so fewer fit.
 runTests(
-  files.filter((file) => !isTimed(file)),
+  inGroups(
+    files.filter((file) => !isTimed(file)),
+    groups,
+  ),
   files.some((file) => file.endsWith('.long.test.js')) ? 3 : 4,
 );
 // These hold the product to a deadline, so no other test may compete for the CPU.

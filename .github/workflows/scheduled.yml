@@ -16,6 +16,7 @@ jobs:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: ./.github/actions/setup
+      - run: .ci/run
       # New simulator seeds every day, also when the commit is the same.
-      - run: QUORATE_SEED_SOURCE=$(date -u +%F) .ci/run
+      - run: TEST_SEED=$(date -u +%Y%m%d) .ci/run simulation archive_simulation heal_simulation
       - run: .ci/run release

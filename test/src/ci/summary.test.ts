@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
 
 const directory = temporaryDirectory();
@@ -37,7 +38,7 @@ test('a test file that fails, dies, exits early, skips or defines no test is rep
     dies: `throw new Error('no fixture');`,
     late: `test('leaks', () => void setTimeout(() => { throw new Error('too late'); }, 200));`,
     exits: `test('exits', () => process.exit(0));`,
-    skips: `test('later', { skip: 'no tool' });`,
+    skips: `test('later', { skip: 'no tool' }); test('too', { skip: 'no tool' }); test('passes');`,
     empty: '',
   }).map(([name, code]) => write(`${name}.test.mjs`, `import { test } from 'node:test';\n${code}`));
   const { status, stdout } = node(
@@ -46,6 +47,7 @@ test('a test file that fails, dies, exits early, skips or defines no test is rep
     '--test-reporter=./scripts/test-reporter.mjs',
     ...files,
   );
+  assert.match(stdout, /\nSkipped 2: no tool\nTests: 2 passed, 5 failed, 2 skipped\n$/);
   const summary = summaryOf(stdout, status);
   assert.match(summary, /fails\.test\.mjs: adds\n +Error: wrong sum\n/);
   assert.match(summary, /dies\.test\.mjs: exit code 1\n( {6}.*\n)* +Error: no fixture\n/);
@@ -53,6 +55,32 @@ test('a test file that fails, dies, exits early, skips or defines no test is rep
   assert.match(summary, /exits\.test\.mjs: exit code 1\n +process\.exit\(0\) was called/);
   assert.match(summary, /allowed-skips\.txt: .*skips\.test\.mjs: later # no tool\n/);
   assert.match(summary, /empty\.test\.mjs: it defines no test\n/);
+});
+
+test('files that share a process keep their own hooks, and are reported by their own names', () => {
+  const files = Object.entries({
+    hooks: `before(() => (globalThis.open = true)); after(() => (globalThis.open = false)); test('a', () => ok(open));`,
+    dies: `throw new Error('no fixture');`,
+    empty: '',
+    fails: `test('b', () => ok(open, 'closed')); test('c', { skip: 'no tool' });`,
+  }).map(([name, code]) =>
+    write(
+      `${name}.test.mjs`,
+      `import { ok } from 'node:assert';\nimport { after, before, test } from 'node:test';\n${code}`,
+    ),
+  );
+  const runner = pathToFileURL(join(projectRoot, 'scripts/test-groups.mjs'));
+  const group = write(
+    'group.test.mjs',
+    `import { runGroup } from '${runner}';\nawait runGroup(${JSON.stringify(files)});`,
+  );
+  const { status, stdout } = node('--test', '--test-reporter=./scripts/test-reporter.mjs', group);
+  assert.match(stdout, /\nTests: 1 passed, 3 failed, 1 skipped\n$/);
+  const summary = summaryOf(stdout, status);
+  assert.match(summary, /dies\.test\.mjs: outside its tests\n +Error: no fixture\n/);
+  assert.match(summary, /empty\.test\.mjs: it defines no test\n/);
+  assert.match(summary, /fails\.test\.mjs: b\n.*closed\n/);
+  assert.match(summary, /allowed-skips\.txt: .*fails\.test\.mjs: c # no tool\n/);
 });
 
 test('a step that exits with an error fails despite its counts, and the end of its log is shown', () => {

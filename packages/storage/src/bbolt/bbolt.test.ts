@@ -33,7 +33,7 @@ function source(tree: Tree, sequence = 0): BboltBucketSource {
         reused.set(key);
         const value = tree.get(key.toString('latin1')) as Uint8Array | Tree;
         yield [reused.subarray(0, key.length), value instanceof Map ? source(value, 7) : value];
-        reused.fill(0xee);
+        reused.fill(0xee, 0, key.length);
       }
     },
   };

@@ -20,7 +20,8 @@ import {
 const ETCD = '/usr/bin/etcd';
 const ETCDCTL = '/usr/bin/etcdctl';
 const needsEtcd = {
-  skip: fs.existsSync(ETCD) && fs.existsSync(ETCDCTL) ? false : `${ETCD} and ${ETCDCTL} are not installed`,
+  skip:
+    fs.existsSync(ETCD) && fs.existsSync(ETCDCTL) ? false : `needs ${fs.existsSync(ETCD) ? ETCDCTL : ETCD}`,
 };
 const START_TIMEOUT_MS = 20_000;
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-snapshot-'));
