@@ -31,6 +31,15 @@ const REPEATABLE: ReadonlySet<unknown> = new Set([
   services.Lease.LeaseKeepAlive,
 ]);
 
+/** These are checked against the revision log, which costs less than the model. */
+const JUDGED_ELSEWHERE: ReadonlySet<Operation['kind']> = new Set([
+  'put',
+  'get',
+  'serializableGet',
+  'range',
+  'oldRange',
+]);
+
 export interface ClientCall {
   readonly operation: Operation;
   client: SimClient;
@@ -169,7 +178,8 @@ export class ClientCalls {
     arrived?: () => void,
   ): void {
     const { operation, client, node, deadlineMs } = asked;
-    const { quota, order, model } = this.#world;
+    const { quota, order } = this.#world;
+    const model = JUDGED_ELSEWHERE.has(operation.kind) ? undefined : this.#world.model;
     const exchange = model?.sent({
       method: method.path.split('/')[2],
       request: toPlain(request),
