@@ -63,11 +63,17 @@ export function connectTls(options: ConnectOptions): TLSSocket {
     options.checkServerIdentity ??
     ((host, { raw }): Error | undefined =>
       refusal(verifyServer(new X509Certificate(raw), host), 'ERR_TLS_CERT_ALTNAME_INVALID'));
-  if (context === undefined) return connect({ ...options, checkServerIdentity: checkName });
+  // SNI cannot carry an IP address (RFC 6066 §3), and Node.js 26 throws on one. The certificate must still name it.
+  const sent = isIP(options.servername ?? '') === 0 ? options : { ...options, servername: '' };
+  if (context === undefined)
+    return connect({
+      ...sent,
+      checkServerIdentity: (host, leaf) => checkName(options.servername || host, leaf),
+    });
 
   // Node.js only records OpenSSL's verdict; `verify` decides, at the moment when Node.js would.
   const socket = connect({
-    ...options,
+    ...sent,
     secureContext: context.secureContext,
     session: undefined,
     rejectUnauthorized: false,

@@ -7,6 +7,7 @@ import { Agent } from 'node:https';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
+import { createSecureContext } from 'node:tls';
 import {
   type ClientTlsOptions,
   clientTls,
@@ -217,4 +218,17 @@ test('an IPv6 address is matched with the alternative names', {
     await trusts(t, { ca: root.cert }, await issue({ issuer: root, hosts: ['::2'] }), '::1'),
     false,
   );
+});
+
+test('a server name that is an IP address is verified, but not sent', async (t) => {
+  const named = await issue({ issuer: root, hosts: ['127.0.0.9'] });
+  for (const trust of [{ ca: root.cert }, { secureContext: createSecureContext({ ca: root.cert }) }]) {
+    assert.equal(await trusts(t, { ...trust, servername: '127.0.0.9' }, named), true);
+    assert.equal(await trusts(t, { ...trust, servername: '127.0.0.9' }, leaf), false);
+  }
+  const { port } = await serverProbe(t, named, { host: '127.0.0.1' });
+  const socket = connectTls({ host: '127.0.0.1', port, ca: root.cert, servername: '127.0.0.9' });
+  t.after(() => socket.destroy());
+  await once(socket, 'secureConnect');
+  assert.equal(Reflect.get(socket, 'servername'), false);
 });
