@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { type EtcdClient, OutcomeUnknownError, ValidationError } from '@quorate/client';
-import { needs, released, releasesSince } from '../harness/tools.ts';
-import { losingResponses, onEveryServer, QUICK_MEMBER, until } from './servers.ts';
+import { releasesSince } from '../harness/tools.ts';
+import {
+  connectReleased,
+  losingResponses,
+  onEveryServer,
+  QUICK_MEMBER,
+  until,
+  withRelease,
+} from './servers.ts';
 
 const expiry = { ttlSeconds: 600 };
 const leaseOf = async (etcd: EtcdClient, key: string): Promise<bigint> =>
@@ -92,12 +98,10 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.equal(await etcd.get('sibling'), '1');
   });
 
-  const builds = releasesSince('0.4').map((version) => released(version, 'dist/client.js'));
-  it('shares a key with the clients of earlier releases', needs(...builds), async (t) => {
-    const etcd = connect(t);
-    for (const build of builds) {
-      const release: { EtcdClient: typeof EtcdClient } = await import(pathToFileURL(build).href);
-      await using older = new release.EtcdClient({ endpoints: etcd.endpoints });
+  for (const release of releasesSince('0.4')) {
+    it(`shares a key with ${release} clients`, withRelease(release), async (t) => {
+      const etcd = connect(t);
+      const older = await connectReleased(t, release, etcd);
       for (const [former, successor] of [
         [older, etcd],
         [etcd, older],
@@ -108,8 +112,8 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
         assert.equal(await leaseOf(former, 'shared'), lease);
         assert.equal((await etcd.lease.timeToLive(lease)).grantedTTL, expiry.ttlSeconds);
       }
-    }
-  });
+    });
+  }
 
   it('leaves a replaced lease usable', async (t) => {
     const [etcd, other] = [connect(t), connect(t)];
