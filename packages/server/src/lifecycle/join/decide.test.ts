@@ -288,7 +288,10 @@ test('joins through an unlisted address only if the listed one leads to the same
   assert.equal(finding(at('one')), 'join, replacing []');
   assert.equal(finding(at(undefined), at(undefined)), 'join, replacing []');
   for (const listed of [at('another'), at(undefined), silent])
-    assert.match(finding(listed), /^wait.*may run on a copy.*member update \w+ --peer-urls=http:\/\/b:2380/);
+    assert.match(
+      finding(listed),
+      /^wait.*may run on a copy.*--endpoints=CLIENT_URL member update \w+ --peer-urls=http:\/\/b:2380/,
+    );
 });
 
 test('joins an address that it has learned only if the member there lists a configured one', () => {

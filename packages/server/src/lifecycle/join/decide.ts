@@ -303,7 +303,7 @@ function noQuorum({ urls, standing }: RunningPeer): string {
 function notConfigured({ urls }: RunningPeer): string {
   return (
     `no configured peer is running. ${urls} is, but its address may come from a copy of another cluster's data. ` +
-    'Start the configured peers or, if this member is to join that cluster, add the address to --initial-cluster'
+    'Start the configured peers. Add that address to --initial-cluster only if you know that it belongs to this cluster'
   );
 }
 

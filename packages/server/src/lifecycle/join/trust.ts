@@ -61,6 +61,8 @@ export function misplacement({ urls, standing }: RunningPeer, peers: readonly Pe
     (members.some((one) => one !== listed && !one.isLearner)
       ? 'If it does, restart it with --force-new-cluster. If it has moved'
       : 'To join it') +
-    `, run "etcdctl member update ${id} --peer-urls=${shellWord(String(urls))}" with its client URL as the endpoint`
+    // Its listed client URL may still be the source's, and the member ID is valid there too.
+    `, run "etcdctl --endpoints=CLIENT_URL member update ${id} --peer-urls=${shellWord(String(urls))}", where CLIENT_URL is that of the ` +
+    `member at ${urls}. Never send this command to the cluster that was copied, which can then stop or lose writes`
   );
 }
