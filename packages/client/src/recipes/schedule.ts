@@ -206,7 +206,7 @@ class Runner {
       this.#reporter.failure(this.#reporter.label, new Error(text));
       return;
     }
-    const advice = `check the clocks, and delete the key ${JSON.stringify(Buffer.from(this.#key).toString())} to resume earlier`;
+    const advice = `check the clocks. This replica's says ${new Date(Date.now()).toISOString()}; only if that is right, delete the key ${JSON.stringify(Buffer.from(this.#key).toString())} to resume earlier`;
     this.#reporter.obstacle(
       new Error(`no tick runs before ${time}, the time of the last one; ${advice}`),
       'clock',
