@@ -10,6 +10,13 @@ mkdirSync(join(root, '.cache'), { recursive: true });
 const scratch = mkdtempSync(join(root, '.cache', 'simulator-'));
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
+/** The assertions of these files would catch some mutations first, and so hide whether a checker does. */
+const ASSERTED =
+  /packages.(raft.dist.(leader|follower|feed)|server.dist.member.log.(log-driver|write-rules))\.js$/;
+const withoutAssertions = (path, text) => ({
+  contents: ASSERTED.test(path) ? text.replace(/\bassert\(/g, 'void (') : text,
+});
+
 /** @returns the path of a bundle of the built packages, with the mutation if one is given */
 export async function bundleSimulator(mutation) {
   const outfile = join(mkdtempSync(join(scratch, 'run-')), 'simulator.mjs');
@@ -19,7 +26,13 @@ export async function bundleSimulator(mutation) {
     if (parts.length !== 2) throw new Error(`its target text must occur exactly once in ${mutation.file}`);
     const filter = new RegExp(`packages.${mutation.file.replaceAll('/', '.')}$`);
     const contents = parts.join(mutation.replace);
-    plugins.push({ name: 'mutation', setup: ({ onLoad }) => onLoad({ filter }, () => ({ contents })) });
+    plugins.push({
+      name: 'mutation',
+      setup({ onLoad }) {
+        onLoad({ filter }, ({ path }) => withoutAssertions(path, contents));
+        onLoad({ filter: ASSERTED }, ({ path }) => withoutAssertions(path, readFileSync(path, 'utf8')));
+      },
+    });
   }
   // Every bare import except `@quorate/…`. esbuild's filters have no lookahead, and each match costs a round trip.
   const filter = /^([^./@]|@[^q])/;
