@@ -21,7 +21,7 @@ const mayImport = {
   cli: ['base', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
   admin: [],
   console: ['admin'],
-  testing: ['server', 'client'],
+  testing: ['base', 'server', 'client'],
   simulator: [...below, 'server', 'client'],
 };
 /** Packages from the registry that the product may use, and where. */

@@ -4,20 +4,21 @@ import { test } from 'node:test';
 
 const imports = `
   import { writeSync } from 'node:fs';
-  import { Worker, parentPort } from 'node:worker_threads';
-  import { parkAtExit, parkIfAsked } from ${JSON.stringify(new URL('./thread-parking.js', import.meta.url))};
+  import { parentPort } from 'node:worker_threads';
+  import { finishBeforeParking, ManagedWorker, parkIfAsked, requireParking } from ${JSON.stringify(new URL('./thread-parking.js', import.meta.url))};
   parentPort?.on('message', parkIfAsked);`;
 
 const startWorker = (source: string, onMessage: string) => `
   const url = new URL(${JSON.stringify(`data:text/javascript,${encodeURIComponent(imports + source)}`)});
-  parkAtExit(new Worker(url, { execArgv: [] }).on('message', () => ${onMessage}));`;
+  new ManagedWorker(url, {}).on('message', () => ${onMessage});`;
 
-/** Exits while a worker's own worker is blocked. */
-function exitDuringCall(blockedMs: number) {
-  const call = `
-    parentPort.postMessage('busy');
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${blockedMs});
-    writeSync(1, 'returned');`;
+const block = (blockedMs: number) => `
+  parentPort.postMessage('busy');
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${blockedMs});
+  writeSync(1, 'returned');`;
+
+/** Exits while a worker's own worker is busy. */
+function exitDuringCall(call: string) {
   const script =
     imports + startWorker(startWorker(call, "parentPort.postMessage('busy')"), 'process.exit(3)');
   const options = { encoding: 'utf8', timeout: 30_000, killSignal: 'SIGKILL' } as const;
@@ -26,9 +27,27 @@ function exitDuringCall(blockedMs: number) {
 }
 
 test('an exit lets nested threads finish their current turn', () => {
-  assert.deepEqual(exitDuringCall(50), [3, 'returned']);
+  assert.deepEqual(exitDuringCall(block(50)), [3, 'returned']);
 });
 
 test('a thread that never responds does not prevent the exit', () => {
-  assert.deepEqual(exitDuringCall(Number.POSITIVE_INFINITY), [3, '']);
+  assert.deepEqual(exitDuringCall(block(Number.POSITIVE_INFINITY)), [3, '']);
+});
+
+test('an exit waits for a slow call of a thread that must be parked', () => {
+  assert.deepEqual(exitDuringCall(`requireParking(); ${block(1500)}`), [3, 'returned']);
+});
+
+test('an exit waits for an asynchronous call, but not for what follows it', () => {
+  const call = `
+    requireParking();
+    const asked = new Promise((resolve) => parentPort.once('message', resolve));
+    parentPort.postMessage('busy');
+    await finishBeforeParking(asked.then(() => writeSync(1, 'returned')));
+    writeSync(1, ' and continued');`;
+  assert.deepEqual(exitDuringCall(call), [3, 'returned']);
+});
+
+test('an exit does not wait for a thread that has ended meanwhile', () => {
+  assert.deepEqual(exitDuringCall(`requireParking(); ${block(50)} process.exit();`), [3, 'returned']);
 });

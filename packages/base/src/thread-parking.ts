@@ -1,42 +1,111 @@
 // When a process exits, Node.js terminates its worker threads wherever they are. LMDB's addon aborts the process if that
-// happens during one of its calls, so the threads that use it are first parked between two turns of their event loops.
-import type { Worker } from 'node:worker_threads';
+// happens during one of its calls, so the threads are first parked: they block at a safe point until they are terminated.
+import { parentPort, Worker, type WorkerOptions, workerData } from 'node:worker_threads';
+import { hostProcess } from './host-process.ts';
+import { isPauseRequest, pauseFor } from './thread-pause.ts';
 
-/** The longest delay of an exit, which a thread on a hung disk causes. */
+/** How long an exit waits for a thread that has not called `requireParking`. */
 const MAX_WAIT_MS = 1000;
 
-interface ParkRequest {
-  /** The thread sets it to 1. */
-  readonly parked: Int32Array;
+/** Indexes into the memory that a worker shares with its parent. */
+const Field = { state: 0, isExiting: 1, isCommand: 2 } as const;
+const State = { running: 0, mustPark: 1, safe: 2 } as const;
+
+/** Undefined in the application's own threads. */
+const own = (workerData as { quorateThread?: Int32Array } | null)?.quorateThread;
+const workers = new Map<Worker, Int32Array>();
+let isCommand = own?.[Field.isCommand] === 1;
+let requiredWaitMs = Number.POSITIVE_INFINITY;
+let pendingCalls = 0;
+
+/** A worker that is parked at an exit. It must call `parkIfAsked` before it handles a message. */
+export class ManagedWorker extends Worker {
+  constructor(url: URL, options: Omit<WorkerOptions, 'workerData'> & { readonly workerData?: object }) {
+    requireParking();
+    const shared = new Int32Array(
+      new SharedArrayBuffer(Object.keys(Field).length * Int32Array.BYTES_PER_ELEMENT),
+    );
+    shared[Field.isCommand] = Number(isCommand);
+    // The flags of the process, such as loaders and profilers, are not meant for this thread.
+    super(url, { execArgv: [], ...options, workerData: { ...options.workerData, quorateThread: shared } });
+    if (workers.set(this, shared).size === 1) hostProcess().on('exit', parkWorkers);
+  }
+
+  override emit(event: string | symbol, ...values: unknown[]): boolean {
+    const [message] = values;
+    if (event === 'error' || event === 'exit') forget(this);
+    if (event !== 'message' || !isPauseRequest(message)) return super.emit(event, ...values);
+    if (own === undefined) pauseFor(message);
+    else parentPort?.postMessage(message);
+    return true;
+  }
+
+  override terminate(): Promise<number> {
+    forget(this);
+    return super.terminate();
+  }
 }
 
-const workers = new Set<Worker>();
+function forget(worker: Worker): void {
+  if (workers.delete(worker) && workers.size === 0) hostProcess().off('exit', parkWorkers);
+}
 
-function parkWorkers(): void {
+/** Only for an exit, since they never continue. */
+export function parkWorkers(): void {
   const deadlineMs = performance.now() + MAX_WAIT_MS;
-  const flags = [...workers].map((worker) => {
-    const parked = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-    worker.postMessage({ parked } satisfies ParkRequest);
-    return parked;
-  });
-  for (const parked of flags) Atomics.wait(parked, 0, 0, deadlineMs - performance.now());
+  for (const [worker, shared] of workers) {
+    Atomics.store(shared, Field.isExiting, 1);
+    worker.postMessage({});
+  }
+  for (const shared of workers.values()) {
+    Atomics.wait(shared, Field.state, State.running, deadlineMs - performance.now());
+    Atomics.wait(shared, Field.state, State.mustPark, requiredWaitMs);
+  }
+  workers.clear();
 }
 
-/** The worker must pass every message to `parkIfAsked` first. */
-export function parkAtExit(worker: Worker): void {
-  if (workers.add(worker).size === 1) process.on('exit', parkWorkers);
-  worker.once('exit', () => {
-    workers.delete(worker);
-    if (workers.size === 0) process.off('exit', parkWorkers);
-  });
-}
-
-/** If the parent is exiting, parks this thread's own workers, and then blocks until the thread is terminated. */
-export function parkIfAsked(message: unknown): void {
-  const { parked } = message as Partial<ParkRequest>;
-  if (parked === undefined) return;
+function becomeSafe(shared: Int32Array): void {
   parkWorkers();
-  Atomics.store(parked, 0, 1);
-  Atomics.notify(parked, 0);
-  Atomics.wait(parked, 0, 1);
+  Atomics.store(shared, Field.state, State.safe);
+  Atomics.notify(shared, Field.state);
+}
+
+/** If the parent is exiting, blocks until this thread is terminated. Long loops call it too, but never inside a write transaction. */
+export function parkIfAsked(): void {
+  if (own === undefined || pendingCalls > 0 || Atomics.load(own, Field.isExiting) === 0) return;
+  becomeSafe(own);
+  Atomics.wait(own, Field.isExiting, 1);
+}
+
+/** From now on, an exit waits for this thread without a time limit. Node.js would wait for its native calls in any case. */
+export function requireParking(): void {
+  if (own === undefined) return;
+  if (Atomics.exchange(own, Field.state, State.mustPark) === State.running)
+    process.once('exit', () => becomeSafe(own));
+  parkIfAsked();
+}
+
+/** Postpones parking until an asynchronous call of the addon has returned. */
+export function finishBeforeParking<T>(call: Promise<T>): Promise<T> {
+  pendingCalls++;
+  return call.finally(() => {
+    pendingCalls--;
+    parkIfAsked();
+  });
+}
+
+/** For an exit that terminates no threads, and must not wait for a disk that hangs. */
+export function limitParkingWait(): void {
+  requiredWaitMs = MAX_WAIT_MS;
+}
+
+/** Says that no application shares this process. */
+export function markAsCommand(): void {
+  isCommand = true;
+}
+
+/** `guest` is a managed worker in an application's process. */
+export function threadOwner(): 'command' | 'application' | 'guest' {
+  if (isCommand) return 'command';
+  return own === undefined ? 'application' : 'guest';
 }

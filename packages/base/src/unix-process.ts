@@ -3,9 +3,11 @@ import { closeSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { cAddress, cErrorCode, cFunction, isCLibraryLoaded } from './c-library.ts';
 import { singleFile } from './single-file.ts';
+import { limitParkingWait, markAsCommand } from './thread-parking.ts';
 
 /** Makes `ps`, `pgrep` and `pidof` show the command's name instead of `node`. This overwrites /proc/self/cmdline. */
 export function nameProcess(name: string): void {
+  markAsCommand();
   // On Windows the title is that of the console window.
   if (process.platform === 'win32') return;
   process.title = [name, ...process.argv.slice(2)].join(' ');
@@ -42,8 +44,10 @@ export function exitOnSignalsAsPid1(): void {
  * returns if that is on a disk that hangs, and a member would keep its ports.
  */
 export function exitProcess(code: number): never {
-  if (code !== 0 && process.platform !== 'win32' && isCLibraryLoaded())
+  if (code !== 0 && process.platform !== 'win32' && isCLibraryLoaded()) {
+    limitParkingWait();
     process.once('exit', () => cFunction('void _exit(int)')(code));
+  }
   process.exit(code);
 }
 

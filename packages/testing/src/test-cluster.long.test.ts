@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { type EtcdClient, OutcomeUnknownError } from '@quorate/client';
 import { startTestCluster } from './index.ts';
-import { createDirectory, removeDirectory } from './test-member.ts';
+import { createDirectory, removeDirectory } from './temporary-directory.ts';
 
 /** A loaded machine can cause an election at any time. The condition makes a repeat harmless. */
 async function create(client: EtcdClient, key: string): Promise<void> {
@@ -58,7 +58,7 @@ test('members keep their data and endpoints across restarts, and a watch has no 
 });
 
 test('nothing is left behind: no files, handles, process listeners or V8 flags', async (t) => {
-  const directory = await createDirectory();
+  const directory = createDirectory();
   t.after(() => removeDirectory(directory));
   const program = `
     import assert from 'node:assert/strict';

@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '@quorate/client';
 import { ClusterMember, QUORUM_TIMEOUT_MS, type TestClusterMember } from './cluster-member.ts';
-import { createDirectory, removeDirectory, type TestOptions } from './test-member.ts';
+import { createDirectory, removeDirectory } from './temporary-directory.ts';
+import type { TestOptions } from './test-member.ts';
 
 const MAX_MEMBERS = 9;
 const LEADER_POLL_MS = 10;
@@ -36,7 +37,7 @@ export async function startTestCluster({
 }: TestClusterOptions = {}): Promise<TestCluster> {
   if (!Number.isInteger(size) || size < 1 || size > MAX_MEMBERS)
     throw new RangeError(`size must be an integer from 1 to ${MAX_MEMBERS}, got ${size}`);
-  const cluster = new LocalCluster(size, await createDirectory(), options);
+  const cluster = new LocalCluster(size, createDirectory(), options);
   try {
     for (const member of cluster.members) await member.openLinks(cluster.members);
     cluster.client.setEndpoints(cluster.endpoints);

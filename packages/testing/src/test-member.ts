@@ -1,9 +1,7 @@
 /** A single member on free loopback ports, with a temporary data directory. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { EtcdClient } from '@quorate/client';
 import { type StartOptions, startMember } from '@quorate/server';
+import { createDirectory, removeDirectory } from './temporary-directory.ts';
 
 export type TestOptions = Pick<
   StartOptions,
@@ -20,7 +18,7 @@ export interface TestMember extends AsyncDisposable {
 
 /** Starts an empty member and resolves once it accepts writes. */
 export async function startTestMember(options: TestOptions = {}): Promise<TestMember> {
-  const directory = await createDirectory();
+  const directory = createDirectory();
   try {
     const member = await startMember(startOptions(directory, options));
     const { endpoints } = member;
@@ -46,12 +44,4 @@ export function startOptions(dataDir: string, options: TestOptions): StartOption
     dataDir,
     flags: { 'unsafe-no-fsync': true, ...options.flags },
   };
-}
-
-export function createDirectory(): Promise<string> {
-  return mkdtemp(join(tmpdir(), 'quorate-testing-'));
-}
-
-export function removeDirectory(path: string): Promise<void> {
-  return rm(path, { recursive: true, force: true });
 }

@@ -1,11 +1,10 @@
 // One member's backups in a directory that others may share. All I/O is asynchronous, so a slow backup disk does not
 // stall the member, and a file gets its final name only after it has been verified.
-import { once } from 'node:events';
 import { type FileHandle, mkdir, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
-import { usableSpace, WORKER_CODE_RANGE_MB, workerUrl, writeFileDurablyAsync } from '@quorate/base';
+import { TaskThread, usableSpace, workerUrl, writeFileDurablyAsync } from '@quorate/base';
 import type { StoreFile } from '../snapshot/store-source.ts';
+import type { VerifyTasks } from './backup-verify-worker.ts';
 import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
 
 const PARTIAL = '.part';
@@ -96,16 +95,14 @@ async function writeSnapshot(snapshot: StoreFile, file: FileHandle): Promise<voi
 }
 
 async function verify(path: string, signal: AbortSignal): Promise<void> {
-  const worker = new Worker(workerUrl('backup-verify-worker', import.meta.url), {
-    workerData: path,
-    name: 'backup',
-    execArgv: [],
-    resourceLimits: { codeRangeSizeMb: WORKER_CODE_RANGE_MB },
-  });
-  worker.on('error', () => {}); // after an abort, nobody else listens
+  signal.throwIfAborted();
+  const thread = new TaskThread<VerifyTasks>('backup', workerUrl('backup-verify-worker', import.meta.url));
+  const close = (): void => void thread.close();
+  signal.addEventListener('abort', close);
   try {
-    await once(worker, 'exit', { signal });
+    await thread.call('verify', [path]);
   } finally {
-    await worker.terminate();
+    signal.removeEventListener('abort', close);
+    await thread.close();
   }
 }

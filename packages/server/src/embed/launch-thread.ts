@@ -1,6 +1,5 @@
 // Starts the server of an embedded member in a worker thread.
-import { Worker } from 'node:worker_threads';
-import { addAbortListener, FatalError, parkAtExit, removeAbortListener, workerUrl } from '@quorate/base';
+import { addAbortListener, FatalError, ManagedWorker, removeAbortListener, workerUrl } from '@quorate/base';
 import type { LaunchedServer, LaunchOptions } from './launch.ts';
 import { type ThreadData, type ThreadMessage, unpackError } from './thread-messages.ts';
 
@@ -13,13 +12,10 @@ export async function launchThread({
   signal?.throwIfAborted();
   const leadership = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const workerData: ThreadData = { config, hasLogger: logger !== undefined, leadership };
-  // The application's loaders and instrumentation are not for the member.
-  const worker = new Worker(workerUrl('member-worker', import.meta.url), {
+  const worker = new ManagedWorker(workerUrl('member-worker', import.meta.url), {
     workerData,
     name: 'member',
-    execArgv: [],
   });
-  parkAtExit(worker);
   const requestStop = (): void => worker.postMessage('stop');
 
   let hasEnded = false;

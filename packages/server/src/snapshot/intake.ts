@@ -1,8 +1,7 @@
 // Takes in a store page by page, beside the member's own, and makes its index meanwhile. A thread checks the pages and writes
 // them; here bytes are passed on and the index grows.
 import { rm } from 'node:fs/promises';
-import { Worker } from 'node:worker_threads';
-import { type Random, workerUrl } from '@quorate/base';
+import { type Random, TaskThread, workerUrl } from '@quorate/base';
 import type { Message } from '@quorate/raft';
 import {
   IndexBuilder,
@@ -12,8 +11,8 @@ import {
   type StorePosition,
 } from '@quorate/storage';
 import { intakePath, stageStore } from './install.ts';
-import type { IntakeOrder, IntakeReply } from './intake-protocol.ts';
 import { ORDERING_SLICE_MS, PIECES_RESUME, PIECES_TAKEN_IN, WORKER_LIMITS } from './limits.ts';
+import type { IntakeEvent, IntakeTasks } from './snapshot-intake-worker.ts';
 
 /** The index of a store that waits, so that opening it need not read it. */
 export interface StagedIndex {
@@ -40,39 +39,33 @@ let intakes = 0;
 
 /** The thread of an intake, which can be started before there is anything to take in. */
 export class IntakeThread {
-  readonly worker: Worker;
-  #isThere = true;
-
-  constructor() {
-    this.worker = new Worker(workerUrl('snapshot-intake-worker', import.meta.url), {
-      name: 'snapshot-intake',
-      execArgv: [],
-      resourceLimits: WORKER_LIMITS,
-    });
-    this.worker.unref();
-    const gone = (): void => {
-      this.#isThere = false;
-    };
-    this.worker.on('error', gone);
-    this.worker.on('exit', gone);
-  }
+  readonly tasks = new TaskThread<IntakeTasks, IntakeEvent>(
+    'snapshot-intake',
+    workerUrl('snapshot-intake-worker', import.meta.url),
+    WORKER_LIMITS,
+  );
 
   /** False when it has ended by itself. */
   get isThere(): boolean {
-    return this.#isThere;
+    return this.tasks.isRunning;
   }
 
   /** It is not needed after all. */
   end(): void {
-    this.worker.postMessage({ kind: 'abandon' } satisfies IntakeOrder);
+    void abandon(this.tasks);
   }
+}
+
+async function abandon(thread: IntakeThread['tasks']): Promise<void> {
+  await thread.call('abandon', []).catch(() => {}); // A thread that has ended has nothing open.
+  await thread.close();
 }
 
 export class StoreIntake {
   readonly #storeDirectory: string;
   readonly #directory: string;
   readonly #events: IntakeEvents;
-  readonly #worker: Worker;
+  readonly #thread: IntakeThread['tasks'];
   readonly #index: IndexBuilder;
   #piece = Buffer.allocUnsafeSlow(pieceBytes);
   #filled = 0;
@@ -81,9 +74,9 @@ export class StoreIntake {
   /** Pieces on their way to the thread. */
   #underWay = 0;
   #isFull = false;
-  #outcome: Extract<IntakeReply, { kind: 'done' | 'failed' }> | undefined;
-  #ended: (() => void) | undefined;
-  #isOver = false;
+  /** Resolves with the first error, once the files are removed. */
+  #failure: Promise<Error> | undefined;
+  #isComplete = false;
 
   /**
    * @param storeDirectory of the member's own store
@@ -94,21 +87,15 @@ export class StoreIntake {
     this.#directory = intakePath(storeDirectory, intakes++);
     this.#events = events;
     this.#index = new IndexBuilder(random);
-    this.#worker = thread.worker;
-    this.#worker.ref();
-    this.#worker.on('message', (reply: IntakeReply) => this.#told(reply));
-    this.#worker.on('error', (error) => {
-      this.#outcome ??= { kind: 'failed', message: error.message };
-    });
-    // Only then is everything that the thread had open closed.
-    this.#worker.on('exit', () => void this.#exited());
-    this.#order({ kind: 'open', directory: this.#directory });
+    this.#thread = thread.tasks;
+    this.#thread.onEvent = (event) => this.#addToIndex(event);
+    this.#thread.call('open', [this.#directory]).catch(this.#fail);
   }
 
   /** @returns false when `drained` is to be waited for */
   write(chunk: Buffer): boolean {
     for (let at = 0; at < chunk.length; ) {
-      if (this.#filled === pieceBytes) this.#send('piece');
+      if (this.#filled === pieceBytes) this.#send();
       const copied = chunk.copy(this.#piece, this.#filled, at);
       this.#filled += copied;
       at += copied;
@@ -140,82 +127,70 @@ export class StoreIntake {
   }
 
   async #discard(): Promise<void> {
-    this.#outcome = { kind: 'failed', message: 'snapshot transfer aborted' };
-    if (this.#isOver) await this.#removeFiles();
-    else this.#order({ kind: 'abandon' });
+    await this.#fail(new Error('snapshot transfer aborted'));
   }
 
-  /** The next start removes what is left after a failure. */
-  #removeFiles(): Promise<void> {
-    return rm(this.#directory, { recursive: true, force: true }).catch(() => {});
-  }
-
-  #end(): Promise<PagedStoreResult> {
-    return new Promise((resolve, reject) => {
-      this.#ended = () => {
-        const outcome = this.#outcome;
-        if (outcome?.kind === 'done') resolve(outcome.result);
-        else reject(new Error(outcome?.message ?? 'snapshot worker exited'));
-      };
-      if (this.#isOver) this.#ended();
-      else this.#send('last');
+  readonly #fail = (error: Error): Promise<Error> => {
+    this.#failure ??= abandon(this.#thread).then(async () => {
+      // The next start removes what is left after a failure.
+      await rm(this.#directory, { recursive: true, force: true }).catch(() => {});
+      if (!this.#isComplete) this.#events.failed(error);
+      return error;
     });
+    return this.#failure;
+  };
+
+  async #end(): Promise<PagedStoreResult> {
+    const { buffer } = this.#piece;
+    try {
+      if (this.#failure !== undefined) throw await this.#failure;
+      const result = await this.#thread.call('finish', [buffer, this.#filled], [buffer]);
+      await this.#thread.close();
+      if (this.#failure !== undefined) throw await this.#failure;
+      this.#isComplete = true;
+      return result;
+    } catch (error) {
+      throw await this.#fail(error as Error);
+    }
   }
 
-  #send(kind: 'piece' | 'last'): void {
-    const bytes = this.#piece.subarray(0, this.#filled);
+  #send(): void {
+    const { buffer } = this.#piece;
     this.#underWay++;
     this.#isFull = this.#underWay >= PIECES_TAKEN_IN;
-    this.#order({ kind, bytes }, [bytes.buffer]);
-    this.#piece = this.#spare.pop() ?? Buffer.allocUnsafeSlow(kind === 'piece' ? pieceBytes : 0);
+    if (this.#failure === undefined)
+      this.#thread.call('take', [buffer], [buffer]).then((memory) => this.#taken(memory), this.#fail);
+    this.#piece = this.#spare.pop() ?? Buffer.allocUnsafeSlow(pieceBytes);
     this.#filled = 0;
   }
 
-  #order(order: IntakeOrder, memory: ArrayBuffer[] = []): void {
-    this.#worker.postMessage(order, memory);
+  #taken(memory: ArrayBuffer): void {
+    this.#underWay--;
+    this.#spare.push(Buffer.from(memory));
+    if (!this.#isFull || this.#underWay > PIECES_RESUME) return;
+    this.#isFull = false;
+    this.#events.drained();
   }
 
-  #told(reply: IntakeReply): void {
-    switch (reply.kind) {
-      case 'portion':
-        this.#index.add(reply.portion);
-        if (!this.#isOver) {
-          this.#order({ kind: 'used', portion: reply.portion }, memoryOfPortion(reply.portion));
-        }
-        return;
-      case 'told':
-        this.#orderKeys();
-        return;
-      case 'taken':
-        this.#underWay--;
-        this.#spare.push(Buffer.from(reply.memory));
-        if (!this.#isFull || this.#underWay > PIECES_RESUME) return;
-        this.#isFull = false;
-        this.#events.drained();
-        return;
-      default:
-        this.#outcome ??= reply;
+  #addToIndex(event: IntakeEvent): void {
+    if (event === 'indexed') {
+      this.#orderKeys();
+      return;
     }
+    this.#index.add(event);
+    // The thread may finish before it gets the memory back.
+    this.#thread.call('reuse', [event], memoryOfPortion(event)).catch(() => {});
   }
 
   /** Until the store is on stable storage there is time to put the keys of the index in order. */
   #orderKeys(): void {
     const until = performance.now() + ORDERING_SLICE_MS;
-    while (this.#outcome?.kind !== 'failed') {
+    while (this.#failure === undefined) {
       if (!this.#index.orderStep()) return;
       if (performance.now() >= until) {
         setImmediate(() => this.#orderKeys());
         return;
       }
     }
-  }
-
-  async #exited(): Promise<void> {
-    const outcome = this.#outcome;
-    if (outcome?.kind !== 'done') await this.#removeFiles();
-    this.#isOver = true;
-    if (outcome?.kind !== 'done')
-      this.#events.failed(new Error(outcome?.message ?? 'snapshot worker exited'));
-    this.#ended?.();
   }
 }

@@ -1,5 +1,4 @@
 // Bounds of snapshots of the store.
-import { WORKER_CODE_RANGE_MB } from '@quorate/base';
 
 /** Pieces of a file (half a megabyte each) that a worker makes ahead of the reader. */
 export const PIECES_AHEAD = 4;
@@ -12,7 +11,7 @@ export const VIEW_PORTION_BYTES = 256 * 1024;
 /** An import tells how far it is every so many records. */
 export const BUILD_PROGRESS_RECORDS = 500_000;
 /** Young objects of a worker: what it makes is short-lived, and a small nursery keeps its memory small. */
-export const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, codeRangeSizeMb: WORKER_CODE_RANGE_MB } as const;
+export const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8 } as const;
 /** The checksum behind a store that goes as pages. */
 export const SUM_BYTES = 4;
 /** Pieces of a store on their way to the thread that takes it in, after which the sender waits; and from when on it goes on. */

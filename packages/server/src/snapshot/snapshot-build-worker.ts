@@ -1,31 +1,34 @@
 // The thread that makes a store out of a file that came from elsewhere. When it reports success the store is complete
 // and on stable storage.
-import { parentPort, workerData } from 'node:worker_threads';
-import { assert, nodeDisk } from '@quorate/base';
-import { type LoadedFile, loadStoreFile, readEtcdSnapshot, StoreBuilder } from '@quorate/storage';
-import type { BuildReply, BuildWorkerData } from './build-protocol.ts';
+import { emitTaskEvent, nodeDisk, parkIfAsked, serveTasks } from '@quorate/base';
+import {
+  type LoadedFile,
+  loadStoreFile,
+  readEtcdSnapshot,
+  StoreBuilder,
+  type StorePosition,
+} from '@quorate/storage';
 import { BUILD_PROGRESS_RECORDS } from './limits.ts';
 
-assert(parentPort !== null, 'runs as a worker thread');
-const port = parentPort;
-
-function tell(reply: BuildReply): void {
-  port.postMessage(reply);
-}
-
-async function build({ file, directory, atLeast }: BuildWorkerData): Promise<LoadedFile> {
+/** Its events are the number of records so far. */
+async function build(
+  file: string,
+  directory: string,
+  atLeast: StorePosition | undefined,
+): Promise<LoadedFile> {
   const snapshot = readEtcdSnapshot(nodeDisk, file);
   try {
     const builder = new StoreBuilder(directory);
     try {
       const steps = loadStoreFile(snapshot, builder, atLeast === undefined ? {} : { atLeast });
       for (;;) {
+        parkIfAsked();
         const step = steps.next();
         if (step.done === true) {
           await builder.finish();
           return step.value;
         }
-        if (step.value % BUILD_PROGRESS_RECORDS === 0) tell({ kind: 'progress', records: step.value });
+        if (step.value % BUILD_PROGRESS_RECORDS === 0) emitTaskEvent(step.value);
       }
     } catch (error) {
       await builder.abandon();
@@ -36,7 +39,5 @@ async function build({ file, directory, atLeast }: BuildWorkerData): Promise<Loa
   }
 }
 
-build(workerData as BuildWorkerData).then(
-  (loaded) => tell({ kind: 'done', loaded }),
-  (error: Error) => tell({ kind: 'failed', message: error.message }),
-);
+export type BuildTasks = { build: typeof build };
+serveTasks({ build });

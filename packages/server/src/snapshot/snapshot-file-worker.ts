@@ -1,16 +1,22 @@
 // The thread that turns the store into a file: it opens the store beside the thread that writes, holds on to one moment
 // of it, lays a file out and hands it over piece by piece.
 import { createHash } from 'node:crypto';
-import { parentPort, workerData } from 'node:worker_threads';
-import { assert } from '@quorate/base';
-import { type PagePacker, pieceBytes, planStoreFile, StoreDamageError, StoreView } from '@quorate/storage';
-import type { FileOrder, FileReply, FileWorkerData } from './file-protocol.ts';
+import { assert, serveTasks } from '@quorate/base';
+import {
+  type ExtraBucket,
+  type ExtraMeta,
+  type PagePacker,
+  pieceBytes,
+  planStoreFile,
+  type StorePosition,
+  StoreView,
+} from '@quorate/storage';
 import { SUM_BYTES } from './limits.ts';
 import { transferChecksum } from './transfer-checksum.ts';
 
-assert(parentPort !== null, 'runs as a worker thread');
-const port = parentPort;
-const { directory } = workerData as FileWorkerData;
+/** After the last piece comes the SHA-256 of a bbolt file. */
+export type FilePiece = { readonly bytes: Uint8Array } | { readonly digest: Uint8Array };
+
 let view: StoreView | undefined;
 let chunks: Iterator<Uint8Array, void> | undefined;
 const digest = createHash('sha256');
@@ -35,52 +41,46 @@ function* digested(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void> {
   }
 }
 
-function nextPiece(): FileReply {
-  assert(chunks !== undefined, 'pieces come after the plan');
-  const { done, value } = chunks.next();
-  if (done === true) return { kind: 'end', digest: digest.digest() };
-  return { kind: 'piece', bytes: value };
-}
+const tasks = {
+  /** The file will show the store as it is now. */
+  pin(directory: string): StorePosition {
+    view ??= new StoreView(directory);
+    return view.pin();
+  },
 
-async function answer(order: FileOrder): Promise<FileReply> {
-  switch (order.kind) {
-    case 'pin': {
-      view ??= new StoreView(directory);
-      return { kind: 'pinned', ...view.pin() };
-    }
-    case 'plan': {
-      assert(view !== undefined, 'the plan comes after the pin');
-      const plan = planStoreFile(view, order.extraMeta, order.extraBucket);
-      chunks = digested(plan.databaseChunks());
-      return { kind: 'planned', sizeBytes: plan.databaseBytes };
-    }
-    case 'planPages': {
-      assert(view !== undefined, 'the plan comes after the pin');
-      const packer = view.pages(() => spare.pop() ?? Buffer.allocUnsafeSlow(pieceBytes));
-      chunks = pagesAndSum(packer);
-      return { kind: 'planned', sizeBytes: packer.sizeBytes + SUM_BYTES };
-    }
-    case 'next':
-      if (order.memory !== undefined) spare.push(Buffer.from(order.memory));
-      return nextPiece();
-    case 'close':
-      chunks = undefined;
-      await view?.close();
-      view = undefined;
-      return { kind: 'closed' };
-  }
-}
+  /** Lays out a bbolt file. @returns its size */
+  plan(extraMeta: ExtraMeta, extraBucket: ExtraBucket | undefined): number {
+    assert(view !== undefined, 'the plan comes after the pin');
+    const plan = planStoreFile(view, extraMeta, extraBucket);
+    chunks = digested(plan.databaseChunks());
+    return plan.databaseBytes;
+  },
 
-function failureReply(error: Error): FileReply {
-  return error instanceof StoreDamageError
-    ? { kind: 'damaged', detail: error.detail }
-    : { kind: 'failed', message: error.message };
-}
+  /** Lays out the store's pages, followed by their CRC-32. @returns their size */
+  planPages(): number {
+    assert(view !== undefined, 'the plan comes after the pin');
+    const packer = view.pages(() => spare.pop() ?? Buffer.allocUnsafeSlow(pieceBytes));
+    chunks = pagesAndSum(packer);
+    return packer.sizeBytes + SUM_BYTES;
+  },
 
-port.on('message', (order: FileOrder) => {
-  answer(order).then(
-    // A piece has memory of its own, which goes along.
-    (reply) => port.postMessage(reply, reply.kind === 'piece' ? [reply.bytes.buffer as ArrayBuffer] : []),
-    (error: Error) => port.postMessage(failureReply(error)),
-  );
-});
+  /** @param memory of an earlier piece of pages, for reuse */
+  next(memory: ArrayBuffer | undefined): FilePiece {
+    assert(chunks !== undefined, 'pieces come after the plan');
+    if (memory !== undefined) spare.push(Buffer.from(memory));
+    const { done, value } = chunks.next();
+    return done === true ? { digest: digest.digest() } : { bytes: value };
+  },
+
+  async close(): Promise<void> {
+    const closing = view?.close();
+    chunks = undefined;
+    view = undefined;
+    await closing;
+  },
+};
+
+export type FileTasks = typeof tasks;
+serveTasks(tasks, (result) =>
+  typeof result === 'object' && 'bytes' in result ? [result.bytes.buffer as ArrayBuffer] : [],
+);

@@ -1,74 +1,62 @@
 // The thread that takes in a store page by page. When it reports success the store is complete and on stable storage.
 import { rmSync } from 'node:fs';
-import { parentPort } from 'node:worker_threads';
-import { assert } from '@quorate/base';
-import { memoryOfPortion, PagedStore } from '@quorate/storage';
-import type { IntakeOrder, IntakeReply } from './intake-protocol.ts';
+import { assert, emitTaskEvent, serveTasks } from '@quorate/base';
+import { type IndexPortion, memoryOfPortion, PagedStore, type PagedStoreResult } from '@quorate/storage';
 import { SUM_BYTES } from './limits.ts';
 import { transferChecksum } from './transfer-checksum.ts';
 
-assert(parentPort !== null, 'runs as a worker thread');
-const port = parentPort;
-
-function tell(reply: IntakeReply, memory: ArrayBuffer[] = []): void {
-  port.postMessage(reply, memory);
-}
+/** What the index needs of the next records, or `indexed` after the last. */
+export type IntakeEvent = IndexPortion | 'indexed';
 
 let store: PagedStore | undefined;
 let sum = 0;
-let isOver = false;
+/** Pieces that were sent before the parent learned of a failure must not be written. */
+let hasFailed = false;
 
-function open(directory: string): PagedStore {
-  rmSync(directory, { recursive: true, force: true });
-  return new PagedStore(directory, (portion) => {
-    tell({ kind: 'portion', portion }, memoryOfPortion(portion));
-  });
+function take(pages: Buffer): PagedStore {
+  assert(store !== undefined && !hasFailed, 'the store is open');
+  try {
+    sum = transferChecksum(pages, sum);
+    store.take(pages);
+    return store;
+  } catch (error) {
+    hasFailed = true;
+    throw error;
+  }
 }
 
-function take(into: PagedStore, pages: Buffer): void {
-  sum = transferChecksum(pages, sum);
-  into.take(pages);
-}
+const tasks = {
+  open(directory: string): void {
+    rmSync(directory, { recursive: true, force: true });
+    store = new PagedStore(directory, (portion) =>
+      emitTaskEvent<IntakeEvent>(portion, memoryOfPortion(portion)),
+    );
+  },
 
-async function carryOut(order: Exclude<IntakeOrder, { kind: 'abandon' }>): Promise<void> {
-  if (order.kind === 'open') {
-    store = open(order.directory);
-    return;
-  }
-  assert(store !== undefined, 'the first order opens the store');
-  if (order.kind === 'used') {
-    store.reuse(order.portion);
-    return;
-  }
-  const bytes = Buffer.from(order.bytes.buffer, order.bytes.byteOffset, order.bytes.length);
-  if (order.kind === 'piece') {
-    take(store, bytes);
-    const memory = order.bytes.buffer;
-    tell({ kind: 'taken', memory }, [memory]);
-    return;
-  }
-  const end = bytes.length - SUM_BYTES;
-  if (end < 0) throw new Error('the checksum is missing');
-  take(store, bytes.subarray(0, end));
-  if (bytes.readUInt32BE(end) !== sum) throw new Error('the checksum does not match');
-  const result = await store.finish(() => tell({ kind: 'told' }));
-  tell({ kind: 'done', result });
-  port.close();
-}
+  /** Takes a whole piece, and returns its memory. */
+  take(memory: ArrayBuffer): ArrayBuffer {
+    take(Buffer.from(memory));
+    return memory;
+  },
 
-async function giveUp(): Promise<void> {
-  isOver = true;
-  await store?.abandon();
-  port.close();
-}
+  reuse(portion: IndexPortion): void {
+    store?.reuse(portion);
+  },
 
-port.on('message', (order: IntakeOrder) => {
-  if (isOver) return;
-  if (order.kind === 'abandon') void giveUp();
-  else {
-    carryOut(order).catch((error: Error) => {
-      tell({ kind: 'failed', message: error.message });
-      return giveUp();
-    });
-  }
-});
+  /** Takes the last bytes, which end with the checksum. */
+  finish(memory: ArrayBuffer, length: number): Promise<PagedStoreResult> {
+    const bytes = Buffer.from(memory);
+    const end = length - SUM_BYTES;
+    if (end < 0) throw new Error('the checksum is missing');
+    const complete = take(bytes.subarray(0, end));
+    if (bytes.readUInt32BE(end) !== sum) throw new Error('the checksum does not match');
+    return complete.finish(() => emitTaskEvent<IntakeEvent>('indexed'));
+  },
+
+  async abandon(): Promise<void> {
+    await store?.abandon();
+  },
+};
+
+export type IntakeTasks = typeof tasks;
+serveTasks(tasks, (result) => (result instanceof ArrayBuffer ? [result] : []));

@@ -1,7 +1,7 @@
 // The store as of one moment, as a file to be read piece by piece. The moment is taken in two steps, because a view of
 // LMDB cannot be handed from one thread to another: commit here, look there, and compare what was seen.
 import { createHash } from 'node:crypto';
-import { assert } from '@quorate/base';
+import { assert, TaskThread, workerUrl } from '@quorate/base';
 import {
   type Backend,
   type BackendSnapshot,
@@ -13,15 +13,15 @@ import {
   LmdbBackend,
   pieceBytes,
   readPosition,
+  type StoreDamageError,
   type StorePosition,
   withExtra,
   writeEtcdSnapshot,
 } from '@quorate/storage';
-import type { FileReply } from './file-protocol.ts';
-import { FileThread } from './file-thread.ts';
-import { PIECES_AHEAD, VIEW_PORTION_BYTES } from './limits.ts';
+import { PIECES_AHEAD, VIEW_PORTION_BYTES, WORKER_LIMITS } from './limits.ts';
+import type { FilePiece, FileTasks } from './snapshot-file-worker.ts';
 
-type FilePiece = Extract<FileReply, { kind: 'piece' | 'end' }>;
+type FileCall = TaskThread<FileTasks>['call'];
 
 /** A file being read. */
 export interface StoreFile {
@@ -52,14 +52,17 @@ export function storeSource(backend: Backend): StoreSource {
 
 class ThreadSource implements StoreSource {
   readonly #backend: LmdbBackend;
-  readonly #thread: FileThread;
+  readonly #thread = new TaskThread<FileTasks>(
+    'snapshot',
+    workerUrl('snapshot-file-worker', import.meta.url),
+    WORKER_LIMITS,
+  );
   /** Keeps the store's files where they are while the thread has them open. */
   #hold: BackendSnapshot | undefined;
   #ended: Promise<void> | undefined;
 
   constructor(backend: LmdbBackend) {
     this.#backend = backend;
-    this.#thread = new FileThread({ directory: backend.directory }, (detail) => backend.reportDamage(detail));
     backend.readerThreads.add(this.#end);
   }
 
@@ -74,27 +77,35 @@ class ThreadSource implements StoreSource {
     } else {
       await this.#backend.forceCommit();
     }
-    const { index, term } = await this.#thread.ask({ kind: 'pin' }, 'pinned');
-    return { index, term };
+    return this.#call('pin', [this.#backend.directory]);
   }
 
   async plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile> {
-    const { sizeBytes } = await this.#thread.ask({ kind: 'plan', extraMeta, extraBucket }, 'planned');
-    return new ThreadFile(this.#thread, sizeBytes, () => this.close());
+    const sizeBytes = await this.#call('plan', [extraMeta, extraBucket]);
+    return new ThreadFile(this.#call, sizeBytes, () => this.close());
   }
 
   readonly planPages = async (): Promise<StoreFile> => {
-    const { sizeBytes } = await this.#thread.ask({ kind: 'planPages' }, 'planned');
-    return new ThreadFile(this.#thread, sizeBytes, () => this.close(), true);
+    const sizeBytes = await this.#call('planPages', []);
+    return new ThreadFile(this.#call, sizeBytes, () => this.close(), true);
   };
 
   close(): void {
     void this.#end();
   }
 
+  readonly #call: FileCall = (task, parameters, transfer) => {
+    if (this.#ended !== undefined) return Promise.reject(new Error('the snapshot is closed'));
+    return this.#thread.call(task, parameters, transfer).catch((error: Partial<StoreDamageError>) => {
+      throw error.detail === undefined ? error : this.#backend.reportDamage(error.detail);
+    });
+  };
+
   readonly #end = (): Promise<void> => {
     this.#ended ??= this.#thread
-      .close()
+      .call('close', [])
+      .catch(() => {}) // A thread that has failed has nothing open.
+      .then(() => this.#thread.close())
       .then(() => this.#hold?.close())
       .catch(() => {})
       .finally(() => this.#backend.readerThreads.delete(this.#end));
@@ -106,15 +117,15 @@ class ThreadSource implements StoreSource {
 class ThreadFile implements StoreFile {
   readonly sizeBytes: number;
   readonly close: () => void;
-  readonly #thread: FileThread;
+  readonly #call: FileCall;
   readonly #ahead: Promise<FilePiece>[] = [];
   /** Whether a piece that has been read goes back to the thread: hundreds of large ones are work for the collector. */
   readonly #returnsMemory: boolean;
   #piece: Uint8Array<ArrayBufferLike> = new Uint8Array(0);
   #digest: Uint8Array | undefined;
 
-  constructor(thread: FileThread, sizeBytes: number, close: () => void, returnsMemory = false) {
-    this.#thread = thread;
+  constructor(call: FileCall, sizeBytes: number, close: () => void, returnsMemory = false) {
+    this.#call = call;
     this.sizeBytes = sizeBytes;
     this.close = close;
     this.#returnsMemory = returnsMemory;
@@ -139,7 +150,7 @@ class ThreadFile implements StoreFile {
   async #next(): Promise<void> {
     if (this.#digest !== undefined) return;
     const piece = await (this.#ahead.shift() as Promise<FilePiece>);
-    if (piece.kind === 'end') {
+    if ('digest' in piece) {
       this.#digest = piece.digest;
     } else {
       const { buffer } = this.#piece;
@@ -151,8 +162,7 @@ class ThreadFile implements StoreFile {
   }
 
   #askNext(memory?: ArrayBuffer): void {
-    const order = memory === undefined ? ({ kind: 'next' } as const) : ({ kind: 'next', memory } as const);
-    const answer = this.#thread.ask(order, 'piece', 'end');
+    const answer = this.#call('next', [memory], memory === undefined ? [] : [memory]);
     answer.catch(() => {}); // told by the next read, if there is one
     this.#ahead.push(answer);
   }

@@ -3,7 +3,7 @@
 // in slices, the rest once commits are held. Carrying over reads the state of today, so doing it twice does no harm.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, keyFromLatin1, latin1Key, nodeDisk, syncFile } from '@quorate/base';
+import { assert, finishBeforeParking, keyFromLatin1, latin1Key, nodeDisk, syncFile } from '@quorate/base';
 import { defragmentSliceBytes, defragmentSliceRecords, repackSlackShare } from './limits.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { LmdbTransaction } from './lmdb-module.ts';
@@ -85,7 +85,7 @@ export class LmdbCopy {
       const repacks =
         savedBytes > repackSlackShare * bytesInUse ||
         roomForCopy(bytesInUse, spareBytes) > nodeDisk.space(this.directory).freeBytes;
-      if (!repacks) await from.root.backup(this.directory, true);
+      if (!repacks) await finishBeforeParking(from.root.backup(this.directory, true));
       this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes, { format: from.format });
       if (repacks) for (const name of bucketNames) await this.carryRecords(name, undefined);
       this.to.beginFreePages();

@@ -4,7 +4,7 @@
 
 import { closeSync, existsSync, fchmodSync, fstatSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { crc32c } from '@quorate/base';
+import { crc32c, requireParking } from '@quorate/base';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
 import type { ChecksumChain } from './checksum-chain.ts';
@@ -155,10 +155,11 @@ export class LmdbEnvironment {
 
   /** Opens (and creates) the environment in a directory. @throws what LMDB says: not a database, no space, in use */
   constructor(directory: string, mapSizeBytes: number, options: EnvironmentOptions = {}) {
+    requireParking();
     this.options = options;
     this.file = join(directory, dataFileName);
     if (!existsSync(directory)) mkdirSync(directory, { recursive: true, mode: 0o700 });
-    this.root = openLmdb({
+    this.root = openLmdb(this.file, {
       path: directory,
       noSubdir: false,
       mapSize: initialMapBytes(this.file, checkDataFile(this.file), mapSizeBytes),

@@ -1,6 +1,6 @@
 // The part of the npm package `lmdb` that is used here. Its own declarations do not pass the strict compiler (an
 // `export =` in a module), so it is loaded by name and described here.
-import { loadAddon } from '@quorate/base';
+import { loadAddon, openCloseOnExec } from '@quorate/base';
 
 /** A pinned snapshot. */
 export interface LmdbTransaction {
@@ -65,7 +65,8 @@ interface LmdbModule {
 let loaded: LmdbModule | undefined;
 
 /** Opens an environment. @throws what LMDB reports, and FatalError if its addon cannot be loaded */
-export function openLmdb(options: Record<string, unknown>): LmdbRoot {
+export function openLmdb(dataFile: string, options: Record<string, unknown>): LmdbRoot {
   loaded ??= loadAddon('lmdb') as LmdbModule;
-  return loaded.open(options);
+  const { open } = loaded;
+  return openCloseOnExec(dataFile, () => open(options));
 }

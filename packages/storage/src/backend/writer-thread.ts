@@ -1,8 +1,8 @@
 // The main thread's end of the writer thread: requests with their answers, and its life.
 
 import { existsSync } from 'node:fs';
-import { Worker } from 'node:worker_threads';
-import { parkAtExit, WORKER_CODE_RANGE_MB, workerUrl } from '@quorate/base';
+import type { Worker } from 'node:worker_threads';
+import { ManagedWorker, WORKER_CODE_RANGE_MB, workerUrl } from '@quorate/base';
 import type { WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { closedText } from './types.ts';
 
@@ -46,15 +46,12 @@ export class WriterThread {
   /** `onEnd` is told when the thread ends on its own, `damaged` when it reads a damaged record. */
   constructor(settings: WriterSettings, onEnd: (error: Error) => void, damaged: (detail: string) => Error) {
     this.damaged = damaged;
-    // Flags of the process (an --input-type, a profiler) are not meant for this thread.
-    this.worker = new Worker(workerUrl('lmdb-worker', import.meta.url), {
+    this.worker = new ManagedWorker(workerUrl('lmdb-worker', import.meta.url), {
       workerData: settings,
       name: 'backend',
-      execArgv: [],
       resourceLimits,
     });
     this.worker.unref();
-    parkAtExit(this.worker);
     this.worker.on('message', (reply: WriterReply) => this.answered(reply));
     this.worker.on('error', onEnd);
     this.worker.on('exit', (code) => {

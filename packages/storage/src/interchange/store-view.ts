@@ -2,7 +2,7 @@
 // environment beside its owner; LMDB keeps the pages of that moment as long as the view lives.
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert } from '@quorate/base';
+import { assert, parkIfAsked } from '@quorate/base';
 import { defaultMapSizeBytes } from '../backend/limits.ts';
 import { dataFileName, LmdbEnvironment } from '../backend/lmdb-environment.ts';
 import type { LmdbTransaction } from '../backend/lmdb-module.ts';
@@ -73,7 +73,14 @@ export class StoreView {
     assert(this.#state !== undefined, 'the view is pinned before it is read');
     const { format } = this.#environment;
     try {
-      yield* bucketRuns(this.#file, this.#state, { bucket, format, withValues: pass === 'bytes' });
+      for (const run of bucketRuns(this.#file, this.#state, {
+        bucket,
+        format,
+        withValues: pass === 'bytes',
+      })) {
+        parkIfAsked();
+        yield run;
+      }
     } catch (error) {
       throw isDamage(error) ? this.#environment.damaged(error.message) : error;
     }

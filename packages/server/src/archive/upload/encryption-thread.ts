@@ -1,49 +1,31 @@
 // Encrypts on a thread of its own, because the cipher is JavaScript and heartbeats share the main thread.
-import { once } from 'node:events';
-import { Worker } from 'node:worker_threads';
-import { FatalError, WORKER_CODE_RANGE_MB, workerUrl } from '@quorate/base';
+import { FatalError, TaskThread, workerUrl } from '@quorate/base';
+import type { EncryptionTasks } from './archive-encrypt-worker.ts';
 
 export class EncryptionThread {
-  readonly #worker: Worker;
-  readonly #ended = new AbortController();
-  #previous: Promise<unknown> = Promise.resolve();
+  readonly #thread = new TaskThread<EncryptionTasks>(
+    'archive',
+    workerUrl('archive-encrypt-worker', import.meta.url),
+  );
 
-  private constructor(recipients: readonly string[]) {
-    this.#worker = new Worker(workerUrl('archive-encrypt-worker', import.meta.url), {
-      workerData: recipients,
-      name: 'archive',
-      execArgv: [],
-      resourceLimits: { codeRangeSizeMb: WORKER_CODE_RANGE_MB },
-    });
-    this.#worker.on('error', (error) => this.#ended.abort(error));
-    this.#worker.on('exit', () => this.#ended.abort());
-  }
+  private constructor() {}
 
   /** @throws FatalError (rejects) for an invalid recipient */
   static async start(recipients: readonly string[]): Promise<EncryptionThread> {
-    const thread = new EncryptionThread(recipients);
+    const encryption = new EncryptionThread();
     try {
-      await thread.encrypt(new Uint8Array(1));
-      return thread;
+      for (const recipient of recipients) await encryption.#thread.call('addRecipient', [recipient]);
+      await encryption.encrypt(new Uint8Array(1));
+      return encryption;
     } catch (error) {
+      await encryption.close();
       throw new FatalError(`cannot encrypt to --archive-recipient: ${(error as Error).message}`);
     }
   }
 
-  readonly encrypt = (plain: Uint8Array): Promise<Uint8Array> => {
-    const { signal } = this.#ended;
-    const result = this.#previous.then(async () => {
-      this.#worker.postMessage(plain);
-      const [bytes] = await once(this.#worker, 'message', { signal }).catch(() =>
-        Promise.reject(signal.reason),
-      );
-      return bytes as Uint8Array;
-    });
-    this.#previous = result.catch(() => {});
-    return result;
-  };
+  readonly encrypt = (plain: Uint8Array): Promise<Uint8Array> => this.#thread.call('encrypt', [plain]);
 
-  async close(): Promise<void> {
-    await this.#worker.terminate();
+  close(): Promise<void> {
+    return this.#thread.close();
   }
 }

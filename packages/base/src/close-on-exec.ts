@@ -1,0 +1,47 @@
+// Keeps an application's child processes from inheriting a file that an addon opens without O_CLOEXEC.
+import { fstatSync, readdirSync, statSync } from 'node:fs';
+import { cFunction } from './c-library.ts';
+import { threadOwner } from './thread-parking.ts';
+import { withApplicationPaused } from './thread-pause.ts';
+
+const F_SETFD = 2;
+const FD_CLOEXEC = 1;
+/** How many descriptors are examined where the system does not list them. */
+const UNLISTED_DESCRIPTORS = 4096;
+
+function allDescriptors(): number[] {
+  try {
+    return readdirSync('/dev/fd').map(Number);
+  } catch {
+    return Array.from({ length: UNLISTED_DESCRIPTORS }, (_, descriptor) => descriptor);
+  }
+}
+
+function refersTo(path: string): (descriptor: number) => boolean {
+  const file = statSync(path, { bigint: true, throwIfNoEntry: false });
+  if (file === undefined) return () => false;
+  return (descriptor) => {
+    try {
+      const { dev, ino } = fstatSync(descriptor, { bigint: true });
+      return dev === file.dev && ino === file.ino;
+    } catch {
+      return false; // It has been closed.
+    }
+  };
+}
+
+/** Calls `open`, and marks the descriptors of `path`. If the process has the file open already, `open` must share that descriptor. */
+export function openCloseOnExec<T>(path: string, open: () => T): T {
+  const owner = threadOwner();
+  // Windows passes on only the handles that ask for it.
+  if (owner === 'command' || process.platform === 'win32') return open();
+  if (owner === 'guest' && allDescriptors().some(refersTo(path))) return open();
+  const fcntl = cFunction('int fcntl(int, int, ...)');
+  const openAndMark = (): T => {
+    const opened = open();
+    for (const descriptor of allDescriptors().filter(refersTo(path)))
+      fcntl(descriptor, F_SETFD, 'int', FD_CLOEXEC);
+    return opened;
+  };
+  return owner === 'guest' ? withApplicationPaused(openAndMark) : openAndMark();
+}

@@ -1,0 +1,63 @@
+/** A data directory that is deleted however the test ends. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import type { Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { hostProcess, parkWorkers } from '@quorate/base';
+
+const SHELL_CLEANER = 'read line; command -p rm -rf -- "$0"';
+const NODE_CLEANER = `process.stdin.resume().on('close', () =>
+  require('node:fs').rmSync(process.argv[1], { recursive: true, force: true, maxRetries: 10 }))`;
+
+const cleaners = new Map<string, ChildProcess | undefined>();
+
+export function createDirectory(): string {
+  const path = resolve(mkdtempSync(join(tmpdir(), 'quorate-testing-')));
+  if (cleaners.set(path, startCleaner(path)).size === 1) hostProcess().on('exit', removeAll);
+  return path;
+}
+
+export async function removeDirectory(path: string): Promise<void> {
+  await rm(path, { recursive: true, force: true });
+  const cleaner = cleaners.get(path);
+  cleaners.delete(path);
+  if (cleaners.size === 0) hostProcess().off('exit', removeAll);
+  if (cleaner?.pid === undefined || !cleaner.kill()) return;
+  cleaner.ref();
+  await new Promise((closed) => cleaner.once('close', closed));
+}
+
+/**
+ * Test runners kill their workers, which then run no exit listener, and signal handlers belong to the application. So a child
+ * process deletes the directory when its standard input closes.
+ */
+function startCleaner(path: string): ChildProcess | undefined {
+  const [command, ...script]: [string, ...string[]] =
+    process.platform === 'win32' ? [process.execPath, '-e', NODE_CLEANER] : ['/bin/sh', '-c', SHELL_CLEANER];
+  try {
+    const cleaner = spawn(command, [...script, path], {
+      stdio: ['pipe', 'ignore', 'ignore'],
+      env: {},
+      detached: true,
+      windowsHide: true,
+    });
+    cleaner.on('error', () => {}).unref();
+    (cleaner.stdin as Partial<Socket>).unref?.();
+    return cleaner;
+  } catch {
+    return undefined; // Where child processes are forbidden, the exit listener remains.
+  }
+}
+
+function removeAll(): void {
+  parkWorkers();
+  for (const path of cleaners.keys()) {
+    try {
+      rmSync(path, { recursive: true, force: true });
+    } catch {
+      // Windows cannot delete open files, so they are left to the cleaner.
+    }
+  }
+}

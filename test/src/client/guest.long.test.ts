@@ -1,0 +1,87 @@
+// What an embedded member must not do to the process that it runs in. Each application is a process that uses the bundles.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { until } from '@quorate/base/testing';
+
+const bundle = (name: string): string => JSON.stringify(new URL(`../../../dist/${name}.js`, import.meta.url));
+
+/** Runs in an empty directory, which is also its temporary directory. */
+function runApplication(t: TestContext, source: string) {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-guest-'));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const { status, signal, stdout, stderr } = spawnSync(
+    process.execPath,
+    ['--input-type=module', '-e', source],
+    {
+      cwd: directory,
+      env: { ...process.env, TMPDIR: directory, TEMP: directory },
+      encoding: 'utf8',
+      timeout: 120_000,
+    },
+  );
+  return { directory, ending: signal ?? status, stdout, stderr };
+}
+
+const prelude = (thread: boolean): string => `
+  import { execFileSync } from 'node:child_process';
+  import fs from 'node:fs';
+  import { startMember } from ${bundle('server')};
+  const start = (flags) => startMember({ dataDir: 'data', clientPort: 0, thread: ${thread}, flags });
+  const eachTurn = (action) => setInterval(action, 1);`;
+
+for (const thread of [false, true]) {
+  const skip = process.platform !== 'linux' && 'needs /proc';
+  test(`a child process inherits no descriptor, with thread: ${thread}`, { skip }, (t) => {
+    const { ending, stdout, stderr } = runApplication(
+      t,
+      `${prelude(thread)}
+      const list = () => console.log(execFileSync('ls', ['/proc/self/fd']).toString().split('\\n').join(' '));
+      list();
+      const { client, endpoints, stop } = await start();
+      list();
+      await client.maintenance.defragment(endpoints[0]);
+      list();
+      await stop();`,
+    );
+    assert.equal(ending, 0, stderr);
+    const [before, ...later] = stdout.split('\n').slice(0, -1);
+    assert.deepEqual(later, [before, before]);
+  });
+
+  test(`an exit during a defragmentation keeps its code, with thread: ${thread}`, (t) => {
+    const { ending, stderr } = runApplication(
+      t,
+      `${prelude(thread)}
+      const { client, endpoints } = await start();
+      for (let key = 0; key < 24; key++) await client.put(String(key), 'x'.repeat(1e6));
+      await client.maintenance.defragment(endpoints[0]);
+      const count = () => fs.readdirSync('data/member/snap').length, usual = count();
+      eachTurn(() => count() > usual && process.exit(7));
+      for (;;) await client.maintenance.defragment(endpoints[0]);`,
+    );
+    assert.deepEqual([ending, stderr], [7, '']);
+  });
+}
+
+for (const [how, ends, expected] of [
+  ['process.exit()', 'process.exit(7)', 7],
+  ['an uncaught error', 'throw new Error()', 1],
+  ['a kill', "process.kill(process.pid, 'SIGKILL')", process.platform === 'win32' ? 1 : 'SIGKILL'],
+] as const) {
+  test(`test members that were never stopped leave no directory after ${how}`, async (t) => {
+    const { directory, ending, stdout, stderr } = runApplication(
+      t,
+      `import fs from 'node:fs';
+      import { startTestCluster, startTestMember } from ${bundle('testing')};
+      await Promise.all([startTestMember(), startTestCluster({ size: 1 })]);
+      fs.writeSync(1, String(fs.readdirSync('.').length));
+      ${ends};`,
+    );
+    assert.deepEqual([ending, stdout], [expected, '2'], stderr);
+    await until(() => readdirSync(directory).length === 0, 10_000);
+  });
+}
