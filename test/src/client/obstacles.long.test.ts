@@ -104,7 +104,8 @@ const OBSTACLES: Record<string, Obstacle> = {
     own: { size: 1, args: ['--quota-backend-bytes=1000000'] },
     async before({ admin }) {
       const fill = async (): Promise<void> => {
-        for (let key = 0; key < 1000; key++) await admin.put(`large/${key}`, Buffer.alloc(20_000));
+        // A committed value counts in whole pages, rounded down. Another size would shrink at the commit, which can disarm the alarm.
+        for (let key = 0; key < 1000; key++) await admin.put(`large/${key}`, Buffer.alloc(16_384));
       };
       await assert.rejects(fill, { reason: 'noSpace' });
       await until('the alarm', async () => (await admin.maintenance.alarmList()).alarms.length > 0);
