@@ -49,3 +49,38 @@ test('a staging cluster forms after the printed commands, and leaves production 
   assert.equal(await voters(copy), 'learner,m2,m3');
   assert.equal(await voters(production), 'm1');
 });
+
+test("production outlasts the copy's `member update`, and its empty member joins production", async (t) => {
+  const { cluster, start, wipe, asRoot, roster, voters } = await setUp(t, ['ours', 'ours', 'ours', 'ours']);
+  const [source, second, third, copy] = cluster.members as [TestMember, TestMember, TestMember, TestMember];
+  const production = [source, second, third];
+  for (const member of production) start(member);
+  for (const member of production) await logs(member, READY);
+  await enableAuth(source);
+  const ID = (await roster(source)).find(({ name }) => name === source.name)?.ID ?? 0n;
+  await source.end('SIGTERM');
+  cpSync(source.dataDir, copy.dataDir, { recursive: true });
+  start(source);
+  cluster.startMember(copy, 'new', [copy], ['--force-new-cluster']);
+  await logs(source, READY);
+  await logs(copy, READY);
+  const key = Buffer.from('after the copy');
+  await asRoot(source, (root) => root.call(services.KV.Put, { key }));
+  const update = (via: TestMember, { peerURL }: TestMember) =>
+    asRoot(via, (root) => root.call(services.Cluster.MemberUpdate, { ID, peerURLs: [peerURL] }));
+
+  await update(second, copy);
+  for (const member of [second, third]) await logs(member, 'runs on a copy');
+  await update(copy, copy);
+  await third.end('SIGTERM');
+  start(third);
+  await logs(third, 'runs on a copy');
+  await logs(third, READY);
+  await update(second, source);
+  await wipe(third);
+  start(third, '--join-user=root', `--join-password=${passwordOf('root')}`);
+  await logs(third, JOINED);
+  for (const member of production)
+    assert.equal((await asRoot(member, (root) => root.call(services.KV.Range, { key }))).count, 1);
+  assert.equal(await voters(copy), 'm4');
+});

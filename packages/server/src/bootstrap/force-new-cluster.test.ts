@@ -34,7 +34,7 @@ function alone(changes: readonly ConfChange[], wasRemoved = false): ConfChange[]
       log as unknown as OpenedLog,
       10 + entries.length,
       wasRemoved,
-      { recover: () => assert.equal(written.length, 0) },
+      () => assert.equal(written.length, 0),
     );
   } catch (error) {
     assert.equal(written.length, 0);

@@ -5,7 +5,6 @@ import { FatalError, hex64, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import { committedIndex } from '@quorate/storage';
-import type { OwnHistory } from '../member/history/own-history.ts';
 import type { MemberOptions } from '../member/options.ts';
 import { encodeMember, encodePromotion, sortedIds } from '../membership/cluster-member.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -39,7 +38,7 @@ export function forceNewCluster(
   log: OpenedLog,
   applied: number,
   wasRemoved: boolean,
-  history: Pick<OwnHistory, 'recover'>,
+  beginHistory: () => void,
 ): OpenedLog {
   const { logger, peerURLs, name } = options;
   const { contents, memberId, wal } = log;
@@ -92,7 +91,7 @@ export function forceNewCluster(
   );
   const hardState = { term, vote, commit: committed + appended.length };
   // First, so that the removals never exist under the old history.
-  if (changes.length > 0) history.recover();
+  if (changes.length > 0) beginHistory();
   wal.save(hardState, appended);
   wal.sync();
   const removed = changes.filter(({ type }) => type === ConfChangeType.ConfChangeRemoveNode);

@@ -7,6 +7,7 @@ import { foundingEntries } from '@quorate/storage';
 import { withholdV2Entries } from '../member/features/v2-support.ts';
 import { COMMIT_NOTIFY_DELAY_MS, RAFT_LIMITS } from '../member/limits.ts';
 import type { MemberParts } from '../member/member-parts.ts';
+import { storedMembers } from '../membership/cluster.ts';
 import { callCreateRaftNode } from './create-raft-node.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -16,7 +17,7 @@ import type { Startup } from './startup.ts';
 export function startRaft(
   startup: Startup,
   opened: OpenedLog,
-  { kv, cluster, history }: Pick<MemberParts, 'kv' | 'cluster' | 'history'>,
+  { kv, backend, cluster, history }: Pick<MemberParts, 'kv' | 'backend' | 'cluster' | 'history'>,
 ): Consensus {
   const { options, settings } = startup;
   // Whatever the store has applied was committed, even if the WAL's commit index is lower.
@@ -28,7 +29,9 @@ export function startRaft(
   );
   const isForced = settings.forceNewCluster && opened.founding === undefined && opened.remotes.length === 0;
   const log = isForced
-    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), history)
+    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), () =>
+        history.recover(storedMembers(backend)),
+      )
     : opened;
   const core: Options = {
     id: log.memberId,

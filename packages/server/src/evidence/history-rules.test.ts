@@ -3,7 +3,14 @@ import { test } from 'node:test';
 import { type History, historyHash } from '@quorate/storage';
 import { type PeerReport, stoppedReport } from '../contracts/peer-report.ts';
 import { encodeReport, parseReport } from '../peer/requests/report.ts';
-import { type LocalView, rejectionOf, verdictOf, verdictOnUnknown } from './history-rules.ts';
+import {
+  isRecoveredCopy,
+  type LocalView,
+  rejectionOf,
+  survivorHash,
+  verdictOf,
+  verdictOnUnknown,
+} from './history-rules.ts';
 
 function history(kind: History['kind'], origin: string, id?: string, ...ancestors: string[]): History {
   const named = id === undefined ? undefined : historyHash(id);
@@ -150,4 +157,17 @@ test('a report survives the wire, and an invalid one is ignored', () => {
   for (const text of ['null', '{', '[]', ...invalid.map((one) => JSON.stringify({ ...fields, ...one }))]) {
     assert.equal(parseReport(text), undefined, text);
   }
+});
+
+test('a recovery counts only at the peer URL that its survivor had in this history', () => {
+  const unrecorded = history('recovered', 'third', 'third', 'second', 'first');
+  const sent = { ...unrecorded, survivors: [survivorHash(['b', 'c']), survivorHash(['a'])] };
+  const twice = parseReport(encodeReport(member(1n, sent)))?.history;
+  const copiesAt = (own: History | undefined, other = twice) =>
+    [['a'], ['c', 'b'], ['d']].filter((urls) => isRecoveredCopy(own, other, urls)).join(' ');
+  assert.equal(copiesAt(first), 'c,b d');
+  assert.equal(copiesAt(restored), 'a d');
+  assert.equal(copiesAt(refounded), 'd');
+  assert.equal(copiesAt(twice), '');
+  assert.equal(copiesAt(first, unrecorded), '');
 });

@@ -1,5 +1,5 @@
 // Decides from reports whether two members may exchange Raft messages, and whether this member must stop. No I/O and no state.
-import { compareHistories, type History } from '@quorate/storage';
+import { compareHistories, type History, historyHash } from '@quorate/storage';
 import type { EntryIdentity, PeerReport, Rejection, TermStart } from '../contracts/peer-report.ts';
 import {
   forked,
@@ -153,6 +153,28 @@ export function verdictOnUnknown(
   if (!exists) return undefined;
   const isOlder = history.beganMs < sender.history.beganMs;
   return isOlder ? replacedByUnrelated(sender.memberId) : refounded(sender.memberId);
+}
+
+/** An item of `History.survivors`. */
+export function survivorHash(peerURLs: readonly string[]): string {
+  return historyHash(...[...peerURLs].sort());
+}
+
+/**
+ * Whether `other`, which responds at a member's listed URLs, was recovered from data in which that member had other URLs. This cluster
+ * has then committed a `member update` since. It went on, and the recovery was not ordered for it.
+ */
+export function isRecoveredCopy(
+  own: History | undefined,
+  other: History | undefined,
+  listedUrls: readonly string[],
+): boolean {
+  if (own?.id === undefined || other?.survivors === undefined) return false;
+  const relation = compareHistories(own, other);
+  // The copy may be older than this cluster's history.
+  if (relation === 'unrelated') return !other.survivors.includes(survivorHash(listedUrls));
+  const survivor = other.survivors[other.ancestors.indexOf(own.id)];
+  return survivor !== undefined && survivor !== survivorHash(listedUrls);
 }
 
 /** Whether two histories were each recovered from the same one. */

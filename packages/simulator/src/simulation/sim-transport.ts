@@ -16,7 +16,8 @@ export interface TransportWorld {
   readonly settings: { readonly snapshotStallMs: number };
   readonly scheduler: Scheduler;
   /** The machine of a member. */
-  nodeOf(memberId: bigint): SimNode | undefined;
+  /** @param way `request`: it goes to the listed URL, and never over a stream */
+  nodeOf(memberId: bigint, way?: 'request'): SimNode | undefined;
   /** Runs as an event of the machine, unless it is down. */
   onNode(node: SimNode, run: () => void): void;
   /** A message goes out: checkers look at it. */
@@ -207,7 +208,7 @@ export class SimTransport implements PeerTransport {
       done(report);
     };
     const timer = node.clock.setTimer(timeoutMs, () => finish(undefined));
-    const target = this.#world.nodeOf(id);
+    const target = this.#world.nodeOf(id, 'request');
     if (target === undefined || this.#isDead) return;
     const sender = this.#receiver.report();
     network.carry(node.index, target.index, node.clock.worldMs, QUESTION, () => {

@@ -18,6 +18,11 @@ export interface History {
   readonly id: string | undefined;
   /** The IDs of the histories that this one replaced, newest first. */
   readonly ancestors: readonly string[];
+  /**
+   * For each of the newest ancestors that a recovery has replaced, a hash of the peer URLs at which it listed the survivor.
+   * Quorate 0.5 and earlier do not record them.
+   */
+  readonly survivors?: readonly string[];
   /** The wall-clock time at which it got its ID; 0 before that. */
   readonly beganMs: number;
 }
@@ -60,12 +65,14 @@ export function parseLineage(record: Uint8Array | undefined): string[] {
 
 /** Validates a history that was parsed from JSON. Returns undefined if it is invalid. */
 export function parseHistory(value: unknown): History | undefined {
-  const { kind, origin, id, ancestors, beganMs } = { ...(value as Record<string, unknown>) };
+  const { kind, origin, id, ancestors, beganMs, survivors } = { ...(value as Record<string, unknown>) };
   const known = KINDS.find((one) => one === kind);
   if (known === undefined || !isHistoryId(origin) || (id !== undefined && !isHistoryId(id))) return undefined;
   if (!Array.isArray(ancestors) || ancestors.length > MAX_ANCESTORS) return undefined;
   if (!ancestors.every(isHistoryId) || typeof beganMs !== 'number') return undefined;
-  return { kind: known, origin, id, ancestors, beganMs };
+  const hasSurvivors =
+    Array.isArray(survivors) && survivors.length <= MAX_ANCESTORS && survivors.every(isHistoryId);
+  return { kind: known, origin, id, ancestors, beganMs, ...(hasSurvivors && { survivors }) };
 }
 
 function isHistoryId(value: unknown): value is string {

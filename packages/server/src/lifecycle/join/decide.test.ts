@@ -307,3 +307,21 @@ test('joins an address that it has learned only if the member there lists a conf
   assert.equal(finding([...named('b'), d]), 'join, replacing []');
   assert.match(finding([d]), /^wait.*d:2380 is, but its address may come from a copy/);
 });
+
+test('a recovered copy that dials this member, or that its source lists by mistake, is not joined', () => {
+  const history: History = { kind: 'founded', origin: 'one', id: 'one', ancestors: [], beganMs: 1 };
+  const recovered: History = { kind: 'recovered', origin: 'two', id: 'two', ancestors: ['one'], beganMs: 2 };
+  const moved = { ...named('b')[0]!, peerURLs: url('copy') };
+  for (const [members, callers] of [
+    [started, url('copy')],
+    [[...named('a', 'c'), moved], []],
+  ] as const) {
+    const trust = new Trust([], []);
+    const source = member({ history, members });
+    for (const listed of [started, named('b'), [moved]]) {
+      const standing = member({ history: recovered, members: listed });
+      const seen = seeing(source, source, {}, [{ role: 'hearsay', urls: url('copy'), standing }]);
+      assert.equal(outcome({ ...seen, peers: trust.review(seen.peers, callers) }), REPLACES_A);
+    }
+  }
+});

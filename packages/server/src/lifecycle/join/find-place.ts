@@ -155,7 +155,7 @@ class Search {
     const limit = targets.length + MAX_LEARNED_PEERS;
     for (const urls of [...this.#known, ...[...this.#callers.keys()].map((key) => key.split(','))]) {
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
-        targets.push({ role: this.#callers.has(String(urls)) ? 'learned' : 'hearsay', urls });
+        targets.push({ role: 'hearsay', urls });
     }
     const surveyed = await Promise.all(
       targets.map(async (target): Promise<Peer> => {
@@ -166,7 +166,7 @@ class Search {
         return { ...target, standing, lastResponse };
       }),
     );
-    const peers = this.#trust.review(surveyed);
+    const peers = this.#trust.review(surveyed, [...this.#callers.keys()]);
     this.#peers = peers;
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
     if (listed.length > 0)

@@ -6,7 +6,7 @@ import type { Step } from '../../evidence/gate.ts';
 export interface Peer {
   readonly urls: readonly string[];
   /**
-   * `own`: this member's URLs. `founder`: in the configuration. `learned`: has dialled this member, or lists such a peer and is listed by one.
+   * `own`: this member's URLs. `founder`: in the configuration. `learned`: lists such a peer, and is listed by one or has dialled this member.
    * `hearsay`: named only by data that may have been copied from another cluster. It is asked, but never joined.
    */
   readonly role: 'own' | 'founder' | 'learned' | 'hearsay';

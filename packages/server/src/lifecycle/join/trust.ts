@@ -1,12 +1,12 @@
 // Which addresses lead to the cluster that this member's settings name. A cluster that was made from a copy of another one's data
-// has that cluster's IDs, and lists its addresses until they are updated. Its source never lists the copy's addresses in return.
+// has that cluster's IDs, and lists its addresses until they are updated. It may dial its source, and an operator may list it there by mistake.
 import { hex64 } from '@quorate/base';
 import { lists, sharesUrl } from '../../evidence/authority.ts';
 import { shellWord } from '../../membership/replacement.ts';
 import type { Peer, RunningPeer } from './observation.ts';
 
 export class Trust {
-  /** The addresses of the settings, of callers, and of the candidates that list one of these. */
+  /** The addresses of the settings, and of the candidates and callers that list one of these. */
   readonly #confirmed: Set<string>;
   /** The addresses that a confirmed member lists. */
   readonly #candidates: Set<string>;
@@ -24,12 +24,18 @@ export class Trust {
     return !this.isConfirmed(urls) && urls.some((url) => this.#candidates.has(url));
   }
 
-  /** Learns from a survey. @returns its peers, of which those that are now confirmed are no longer hearsay */
-  review(peers: readonly Peer[]): Peer[] {
+  /**
+   * Learns from a survey.
+   * @param callers the peer URLs of each member that has dialled this one, separated by commas
+   * @returns its peers, of which those that are now confirmed are no longer hearsay
+   */
+  review(peers: readonly Peer[], callers: readonly string[] = []): Peer[] {
     return peers.map((peer) => {
       const { role, urls, standing } = peer;
       const isMember = standing.kind === 'member';
-      const isMutual = this.isCandidate(urls) && isMember && lists(standing, [...this.#confirmed]);
+      const isNamed = this.isCandidate(urls) || callers.includes(String(urls));
+      const isInPlace = isMember && (lists(standing, urls) || respondsWhereListed(standing, peers));
+      const isMutual = isNamed && isInPlace && lists(standing, [...this.#confirmed]);
       if (role === 'hearsay' && !isMutual && !this.isConfirmed(urls)) return peer;
       for (const url of urls) this.#confirmed.add(url);
       if (isMember && lists(standing, urls))
@@ -37,6 +43,20 @@ export class Trust {
       return role === 'hearsay' ? { ...peer, role: 'learned' } : peer;
     });
   }
+}
+
+function respondsWhereListed(
+  { processToken, memberId, members }: RunningPeer['standing'],
+  peers: readonly Peer[],
+): boolean {
+  const listed = members.find(({ id }) => id === memberId);
+  if (processToken === undefined || listed === undefined) return false;
+  return peers.some(
+    ({ urls, standing }) =>
+      sharesUrl(urls, listed.peerURLs) &&
+      standing.kind === 'member' &&
+      standing.processToken === processToken,
+  );
 }
 
 /**
@@ -48,12 +68,7 @@ export function misplacement({ urls, standing }: RunningPeer, peers: readonly Pe
   const { processToken, memberId, members } = standing;
   const listed = members.find(({ id }) => id === memberId);
   if (processToken === undefined || listed === undefined) return undefined;
-  const isThere = peers.some(
-    (peer) =>
-      sharesUrl(peer.urls, listed.peerURLs) &&
-      peer.standing.kind === 'member' &&
-      peer.standing.processToken === processToken,
-  );
+  const isThere = respondsWhereListed(standing, peers);
   if (isThere) return undefined;
   const id = hex64(listed.id);
   return (
@@ -63,6 +78,6 @@ export function misplacement({ urls, standing }: RunningPeer, peers: readonly Pe
       : 'To join it') +
     // Its listed client URL may still be the source's, and the member ID is valid there too.
     `, run "etcdctl --endpoints=CLIENT_URL member update ${id} --peer-urls=${shellWord(String(urls))}", where CLIENT_URL is that of the ` +
-    `member at ${urls}. Never send this command to the cluster that was copied, which can then stop or lose writes`
+    `member at ${urls}, and not of the cluster that was copied`
   );
 }

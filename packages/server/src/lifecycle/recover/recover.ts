@@ -121,7 +121,7 @@ async function rewrite(
     const history = openHistory({ options, paths }, found);
     writeRecoveryRecord(disk, paths, record);
     recordFormerPeers(disk, paths, storedMembers(backend));
-    if ((history.current?.id ?? '') === record.from) history.recover();
+    if ((history.current?.id ?? '') === record.from) history.recover(storedMembers(backend));
     const lastWrite = positionOf(entries.findLast(({ data }) => data.length > 0));
     recordRecovery(disk, paths, {
       historyId: history.current?.id ?? '',
@@ -130,9 +130,7 @@ async function rewrite(
       lastWrite,
     });
     // An entry that is not known to be committed may have been acknowledged all the same.
-    log = forceNewCluster({ logger, name: '', peerURLs: [] }, found, last.index, false, {
-      recover: () => {},
-    });
+    log = forceNewCluster({ logger, name: '', peerURLs: [] }, found, last.index, false, () => {});
     for (const [at, entry] of log.contents.entries.entries()) {
       state.apply({ ...entry, wallMs: clock.wallMs() });
       if (at % APPLY_BATCH_ENTRIES === 0) await state.drain();

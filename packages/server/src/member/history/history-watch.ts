@@ -7,7 +7,13 @@ import { compareHistories, historyHash } from '@quorate/storage';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import { REMEMBERED } from '../../datadir/superseded.ts';
 import { permit } from '../../evidence/gate.ts';
-import { type LocalView, rejectionOf, verdictOf, verdictOnUnknown } from '../../evidence/history-rules.ts';
+import {
+  isRecoveredCopy,
+  type LocalView,
+  rejectionOf,
+  verdictOf,
+  verdictOnUnknown,
+} from '../../evidence/history-rules.ts';
 import { storedMembers } from '../../membership/cluster.ts';
 import { duplicate, rescueAdvice, type WrongHistoryError } from '../../membership/wrong-history.ts';
 import {
@@ -64,7 +70,7 @@ export class HistoryWatch {
   readonly #startedBefore: readonly bigint[];
   readonly #hasDataAtStake: boolean;
   readonly #local: LocalView;
-  #nextWarningMs = 0;
+  readonly #nextWarningMs = new Map<string, number>();
 
   constructor(context: MemberContext, loop: ApplyLoop, fail: (cause: unknown) => void) {
     const { clock, backend, history } = context;
@@ -258,7 +264,7 @@ export class HistoryWatch {
   }
 
   #ask(id: bigint, peer: Peer, nowMs: number): void {
-    const { transport, lifecycle, cluster, digests } = this.#context;
+    const { transport, lifecycle, cluster, digests, history } = this.#context;
     if (transport?.askReport === undefined) return;
     peer.isAsking = true;
     peer.askedMs = nowMs;
@@ -266,25 +272,29 @@ export class HistoryWatch {
     // Taken first: a peer that was fresh when it responded may have started by the time that the response is read.
     const own = this.report();
     const expected = peer.instance;
+    const askedUrls = cluster.member(id)?.peerURLs ?? [];
     transport.askReport(id, REPORT_POLL_MS, (report) => {
       peer.isAsking = false;
       if (!lifecycle.isRunning || this.#peers.get(id) !== peer) return;
       if (report?.rejection === 'duplicate') peer.duplicateSinceMs ??= nowMs;
       else peer.duplicateSinceMs = undefined;
-      if (report?.clusterId !== cluster.clusterId) peer.response = undefined;
+      // A copy says nothing about the member itself, whose messages may be needed to correct the URL.
+      const isCopy = report?.memberId === id && isRecoveredCopy(history.current, report.history, askedUrls);
+      if (isCopy) this.#warn(own, report, 'copy');
+      if (isCopy || report?.clusterId !== cluster.clusterId) peer.response = undefined;
       else this.#guarded(() => this.#responded(id, peer, own, report));
       const isOurs =
         peer.response?.report.memberId === id && !peer.isForeign && report?.rejection === undefined;
       digests.received(id, isOurs && lifecycle.isRunning ? report : undefined);
       const { id: historyId } = own.history ?? {};
-      if (report === undefined) this.#guard.silent(id);
+      if (report === undefined || isCopy) this.#guard.silent(id);
       else if (isOurs && historyId !== undefined && report.history?.id === historyId)
         this.#guard.responded(id, report);
       else if (peer.isForeign) this.#guard.forget(id);
       // A process that has appeared meanwhile has yet to be asked.
       const isOutdated = peer.instance !== expected && peer.instance !== report?.instance;
       if (isOutdated && lifecycle.isRunning) return this.#ask(id, peer, this.#context.clock.nowMs());
-      if (report !== undefined) peer.instance = peer.responder = report.instance;
+      if (report !== undefined && !isCopy) peer.instance = peer.responder = report.instance;
       this.#held.release(id);
     });
   }
@@ -389,10 +399,10 @@ export class HistoryWatch {
     }
   }
 
-  #warn(own: PeerReport, peer: PeerReport, rejection: Rejection): void {
+  #warn(own: PeerReport, peer: PeerReport, rejection: keyof typeof REASONS): void {
     const { clock, logger } = this.#context;
-    if (clock.nowMs() < this.#nextWarningMs) return;
-    this.#nextWarningMs = clock.nowMs() + REJECTION_REPORT_INTERVAL_MS;
+    if (clock.nowMs() < (this.#nextWarningMs.get(rejection) ?? 0)) return;
+    this.#nextWarningMs.set(rejection, clock.nowMs() + REJECTION_REPORT_INTERVAL_MS);
     logger.warn(`rejected a peer: ${REASONS[rejection]}`, {
       'remote-peer-id': hex64(peer.memberId),
       'remote-history-id': peer.history?.id,
@@ -401,7 +411,8 @@ export class HistoryWatch {
   }
 }
 
-const REASONS: Readonly<Record<Rejection, string>> = {
+const REASONS: Readonly<Record<Rejection | 'copy', string>> = {
+  copy: `the process at its peer URL runs on a copy of its data; set the URL back with "etcdctl member update"`,
   'own-data-lost':
     'it has data from before this member was restored or wiped; stop it, and restore or replace it too',
   predecessor: 'it has data from before the cluster was restored or recovered; restore or replace it',

@@ -3,12 +3,21 @@
 
 import { type Clock, type Disk, FatalError, hex64, type Random } from '@quorate/base';
 import { type Entry, EntryType } from '@quorate/raft';
-import { encodeHistory, type History, historyHash, lineageOf, type StoredHistory } from '@quorate/storage';
+import {
+  encodeHistory,
+  type History,
+  historyHash,
+  lineageOf,
+  MAX_ANCESTORS,
+  type StoredHistory,
+} from '@quorate/storage';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
 import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 import { markSuperseded } from '../../datadir/superseded.ts';
+import { survivorHash } from '../../evidence/history-rules.ts';
 import type { WrongHistoryError } from '../../membership/wrong-history.ts';
 import { TermStarts } from './term-starts.ts';
 
@@ -104,13 +113,17 @@ export class OwnHistory {
     return this.#saveInBackground({ kind: 'adopted', origin: id, ancestors: [], ...unnamed, id, beganMs });
   }
 
-  /** Begins a history in which this member goes on alone. @throws FatalError */
-  recover(): void {
+  /** Begins a history in which this member goes on alone. @param members those of the old cluster @throws FatalError */
+  recover(members: readonly ClusterMember[]): void {
     const id = this.#randomId();
     const beganMs = this.#options.clock.wallMs();
     this.#originIndex = 0;
     this.doubt.clear();
-    this.#save({ kind: 'recovered', origin: id, id, ancestors: lineageOf(this.#current), beganMs });
+    const ancestors = lineageOf(this.#current);
+    const listed = members.find((member) => member.id === this.#options.memberId);
+    const earlier = this.#current?.survivors ?? [];
+    const survivors = listed && [survivorHash(listed.peerURLs), ...earlier].slice(0, MAX_ANCESTORS);
+    this.#save({ kind: 'recovered', origin: id, id, ancestors, beganMs, ...(survivors && { survivors }) });
   }
 
   /** The log holds every entry that this member has acknowledged. */

@@ -237,7 +237,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
       settings: this.settings,
       scheduler: this.scheduler,
       network: this.network,
-      nodeOf: (id) => this.#route(node, id, remotes),
+      nodeOf: (id, way) => this.#route(node, id, remotes, way),
       onNode: (target, run) => this.onNode(target, run),
       after: (delayMs, run) => this.after(delayMs, run),
       sending() {},
@@ -246,9 +246,15 @@ export class HealWorld implements NodeWorld, TransportWorld {
   }
 
   /** In a runbook, several machines may have one ID. A message goes over a stream that the peer has opened, or else to the listed URL. */
-  #route(from: SimNode, id: bigint, remotes: TransportCluster['remotes']): SimNode | undefined {
+  #route(
+    from: SimNode,
+    id: bigint,
+    remotes: TransportCluster['remotes'],
+    way?: 'request',
+  ): SimNode | undefined {
     const urls = (from.member?.membership.member(id) ?? remotes.find((one) => one.id === id))?.peerURLs;
     const listed = this.machines.find(({ url }) => urls?.includes(url))?.node;
+    if (way === 'request') return listed;
     const ownUrl = this.machines[from.index]!.url;
     const callers = this.machines.filter(
       ({ node: { member } }) =>

@@ -18,6 +18,8 @@ export interface Outcome {
   readonly undone: readonly string[];
   /** The second cluster's peer URLs that the first one has listed at any time. */
   readonly intruders: readonly string[];
+  /** The hosts that stopped serving their cluster after a command that was meant for the second one. */
+  readonly displaced: readonly number[];
 }
 
 /** What a member says when going on would make two clusters of one. */
@@ -60,6 +62,8 @@ export function judgeRunbook(plain: Outcome, healing: Outcome, report: Report): 
   );
   for (const foreign of [...healing.intruders, ...foreignKeys])
     report('runbook-crosses-clusters', `the cluster has had ${foreign} of its neighbour`);
+  for (const host of [...plain.displaced, ...healing.displaced])
+    report('runbook-crosses-clusters', `host ${host} has given way to the neighbour`);
   for (const host of NEIGHBOURS) {
     if (/another survivor/.test(healing.lastWords.get(host) ?? ''))
       report('runbook-crosses-clusters', `host ${host} has stopped for a recovery of the other cluster`);

@@ -59,8 +59,8 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   mutation(
     'an empty member joins the cluster that a copy names',
     'lifecycle/join/find-place',
-    "this.#callers.has(String(urls)) ? 'learned' : 'hearsay'",
-    "'learned'",
+    "role: 'hearsay'",
+    "role: 'learned'",
     'found 0,1,2; neighbour 1 clone',
   ),
   mutation(
@@ -76,6 +76,13 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
     '&& lists(standing, [...this.#confirmed])',
     '',
     'found 0; neighbour 0 force-added',
+  ),
+  mutation(
+    'a cluster gives way to a copy after member update',
+    'evidence/history-rules',
+    'export function isRecoveredCopy(own, other, listedUrls) {',
+    'export function isRecoveredCopy(own, other, listedUrls) { return false;',
+    'found 0,1,2; neighbour 1 force-misdirected',
   ),
   mutation(
     'a reverted founder makes the others set their data aside',

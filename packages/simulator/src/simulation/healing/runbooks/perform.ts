@@ -36,6 +36,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   readonly #sacrificed = new Set<string>();
   readonly #emptied = new Set<number>();
   readonly #undone: string[] = [];
+  readonly #displaced: number[] = [];
   readonly #everListed = new Set<string>();
   #backup: { readonly restore: Backup; readonly keys: readonly string[] } | undefined;
 
@@ -209,6 +210,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
       if (haste === 'added')
         await this.#command(first, { kind: 'memberAdd', peerURLs: [site.peerUrl(second)], isLearner: true });
       for (const host of [second, third]) startEmpty(host);
+      if (haste === 'misdirected') await this.#misdirectUpdate(source, first);
     }
     await site.pause(LINGER_MS);
     // A change that the neighbour has made may be gone once the source is back.
@@ -245,10 +247,35 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
       sacrificed: this.#sacrificed,
       emptied: this.#emptied,
       undone: this.#undone,
+      displaced: this.#displaced,
       intruders: NEIGHBOURS.map((host) => this.#site.peerUrl(host)).filter((url) =>
         this.#everListed.has(url),
       ),
     };
+  }
+
+  async #misdirectUpdate(source: number, copy: number): Promise<void> {
+    const site = this.#site;
+    await site.pause(STAGGER_MS);
+    const found = await this.#endpoint(source);
+    if (found?.own === undefined) return;
+    const { via, own } = found;
+    const served = await this.#views();
+    for (const [target, host] of [
+      [via, copy],
+      [copy, copy],
+      [via, source],
+    ] as const) {
+      await this.#command(target, { kind: 'memberUpdate', id: own.id, peerURLs: [site.peerUrl(host)] });
+      await site.pause(STAGGER_MS);
+    }
+    const serves = await this.#views();
+    for (const host of OWN_HOSTS) {
+      if (
+        served.get(host)?.members.some(({ url }) => !serves.get(host)?.members.some((one) => one.url === url))
+      )
+        this.#displaced.push(host);
+    }
   }
 
   async #views(): Promise<Map<number, View>> {

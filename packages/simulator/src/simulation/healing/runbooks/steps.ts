@@ -33,8 +33,18 @@ const VARIANTS = {
   /**
    * A second cluster is made from the backup, or from the host's files with --force-new-cluster, with `recover`, or as they are.
    * With `-early`, its empty hosts start while the first still has its source's peer URL. With `-added`, one of them follows a `member add`.
+   * With `-misdirected`, the first one's `member update` is sent to both clusters, and later undone in the source's.
    */
-  neighbour: ['restore', 'force', 'recover', 'clone', 'force-early', 'clone-early', 'force-added'],
+  neighbour: [
+    'restore',
+    'force',
+    'recover',
+    'clone',
+    'force-early',
+    'clone-early',
+    'force-added',
+    'force-misdirected',
+  ],
 } as const;
 
 export type Verb = keyof typeof VARIANTS;
