@@ -171,3 +171,14 @@ test('a recovery counts only at the peer URL that its survivor had in this histo
   assert.equal(copiesAt(twice), '');
   assert.equal(copiesAt(first, unrecorded), '');
 });
+
+test('a sole voter has forked from a peer that has applied an entry that it lacks', () => {
+  const own = member(1n, first, { term: 2, appliedIndex: 9, appliedTerm: 2, last: { index: 12, term: 2 } });
+  const rejection = (appliedIndex: number, appliedTerm: number, isAlone = true) =>
+    rejectionOf(own, member(2n, first, { appliedIndex, appliedTerm }), {
+      ...local,
+      leadsAlone: () => isAlone,
+    });
+  assert.deepEqual([rejection(13, 2), rejection(12, 3)], ['forked', 'forked']);
+  assert.deepEqual([rejection(12, 2), rejection(13, 3, false)], [undefined, undefined]);
+});

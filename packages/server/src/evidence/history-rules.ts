@@ -19,6 +19,8 @@ export interface LocalView {
   identityAt?(index: number): EntryIdentity | undefined;
   /** Where the terms began, without a gap up to the last committed entry. */
   termStarts?(): readonly TermStart[];
+  /** Whether this member leads as the only voter, so that nothing can be committed without it. */
+  leadsAlone?(): boolean;
   /** Whether a peer of this history knows that member as started. */
   isVouchedFor(id: bigint): boolean;
 }
@@ -41,6 +43,8 @@ function isForked(own: PeerReport, peer: PeerReport, local: LocalView): boolean 
   const ours = theirs && local.identityAt?.(theirs.index);
   if (theirs && ours && (ours.term !== theirs.term || ours.fingerprint !== theirs.fingerprint)) return true;
   if (termsDiffer(own, peer, local.termStarts?.() ?? [])) return true;
+  const isAhead = peer.appliedTerm > own.term || peer.appliedIndex > (own.last?.index ?? Infinity);
+  if (isAhead && local.leadsAlone?.() === true) return true;
   if (own.appliedIndex === 0 || peer.appliedIndex === 0) return false;
   if (peer.appliedIndex > own.appliedIndex) return peer.appliedTerm < own.appliedTerm;
   const term = peer.appliedIndex === own.appliedIndex ? own.appliedTerm : local.termAt(peer.appliedIndex);

@@ -101,6 +101,8 @@ export class HistoryWatch {
       termAt: (index) => (index < log.first || index > log.handed ? terms.termAt(index) : log.termAt(index)),
       termStarts: () => terms.all,
       identityAt: (index) => this.committed.identityAt(index),
+      leadsAlone: () =>
+        context.node.isLeader && context.cluster.votingMembers().every(({ id }) => id === localId),
       isVouchedFor: (started) =>
         [...this.#peers].some(
           ([id, { response, isForeign }]) =>
