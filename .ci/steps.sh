@@ -216,6 +216,8 @@ arm64() {
   node --test test/package/arm64.test.mjs
 }
 
+kubernetes_table() { node packages/admin/scripts/kubernetes-table.mjs --check; }
+
 applications() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- kubernetes patroni etcd33; }
 
 jetcd() {

@@ -23,6 +23,7 @@ export * from './edits/read-key-file.ts';
 export * from './edits/write-key-file.ts';
 export * from './format.ts';
 export * from './key-range.ts';
+export { kubernetesKind, recognizeKubernetes } from './kubernetes/recognize.ts';
 export * from './metrics.ts';
 export * from './printed-command.ts';
 export * from './quorum.ts';

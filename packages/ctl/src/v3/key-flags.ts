@@ -27,6 +27,13 @@ export const getFlags: readonly FlagDefinition[] = [
   { name: 'max-mod-rev', kind: 'int', usage: 'Return only keys last modified at this revision or earlier.' },
 ];
 
+/** Of get and watch, but not in transactions. */
+export const decodeFlag: FlagDefinition = {
+  name: 'decode',
+  kind: 'bool',
+  usage: 'Print Kubernetes objects as YAML, including the data of Secrets (simple format only).',
+};
+
 export const putFlags: readonly FlagDefinition[] = [
   {
     name: 'lease',

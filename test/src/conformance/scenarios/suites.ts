@@ -19,6 +19,7 @@ import { upgrades } from './helm/upgrades.ts';
 import { allIncidents, shortIncidents } from './incidents/comparison.ts';
 import { kubernetes } from './kubernetes.ts';
 import { kubernetesFlood } from './kubernetes-flood.ts';
+import { kubernetesObjects } from './kubernetes-objects.ts';
 import { kubernetesQuota } from './kubernetes-quota.ts';
 import { patroni } from './patroni.ts';
 import { CHECK_PREFIX, type Scenario } from './scenario.ts';
@@ -41,7 +42,7 @@ export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
     ...standardTools,
     ...helmLifecycle,
   ],
-  kubernetes: [kubernetes, kubernetesFlood, kubernetesQuota, apiServerIncidents],
+  kubernetes: [kubernetes, kubernetesObjects, kubernetesFlood, kubernetesQuota, apiServerIncidents],
   shedding: [clientLibraries, shortIncidents],
   incidents: allIncidents,
   patroni: [patroni],

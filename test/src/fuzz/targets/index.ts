@@ -14,6 +14,7 @@ const FILES: Readonly<Record<string, readonly string[]>> = {
   discovery: ['discovery', 'discovery-v3', 'discovery-srv'],
   config: ['config'],
   ctl: ['ctl', 'ctl-files', 'ctl-key-file'],
+  kubernetes: ['kubernetes'],
   archive: ['archive'],
   tls: ['tls'],
   peer: ['peer', 'peer-answers', 'peer-response', 'peer-snapshot'],

@@ -8,6 +8,7 @@ import { NumberError, parseInt64 } from '../../go/numbers.ts';
 import { RANGE_DELETE_DELAY_MS } from '../../limits.ts';
 import { CommandContext } from '../context.ts';
 import { deleteRequestOf, putRequestOf, rangeRequestOf } from '../key-requests.ts';
+import { decodingPrinter } from '../print/decoded.ts';
 import type { Printer } from '../print/printer.ts';
 import { noteV2Key } from '../v2-key-note.ts';
 
@@ -21,10 +22,12 @@ export async function get(invocation: Invocation): Promise<void> {
   if (request.countOnly && context.printer.simple) {
     throw badArgs('--count-only is only for `--write-out=fields` or `--write-out=json`');
   }
+  const { flags } = invocation;
+  const printer = flags.bool('decode') ? await decodingPrinter(context.printer, flags) : context.printer;
   const client = await context.client();
-  if (invocation.flags.bool('stream'))
-    await context.call(printChunks(client.kv.rangeStream(request, context.limited), context.printer));
-  else context.printer.get(await context.call(client.kv.range(request, context.limited)));
+  if (flags.bool('stream'))
+    await context.call(printChunks(client.kv.rangeStream(request, context.limited), printer));
+  else printer.get(await context.call(client.kv.range(request, context.limited)));
   await noteV2Key(invocation, context);
 }
 

@@ -11,6 +11,8 @@ import { stderr, stdout } from '../../cli/output.ts';
 import { LineReader } from '../../cli/stdin.ts';
 import { quote } from '../../go/quote.ts';
 import { CommandContext } from '../context.ts';
+import { decodingPrinter } from '../print/decoded.ts';
+import type { Printer } from '../print/printer.ts';
 import { splitWords } from '../split-words.ts';
 import { noteV2Key } from '../v2-key-note.ts';
 import { watchFlags } from '../watch-flags.ts';
@@ -42,10 +44,16 @@ export async function watch(invocation: Invocation): Promise<void> {
   }
   const parsed = watchArguments(invocation, environment);
   const context = new CommandContext(invocation);
+  const printer = await printerFor(context, invocation.flags);
   const client = await context.retryingClient();
   void noteV2Key(invocation, context);
-  await follow(context, client, parsed);
+  await follow(printer, client, parsed);
   throw new ExitError(ExitCode.Interrupted, 'watch is canceled by the server');
+}
+
+/** `--decode` on the command line applies to every interactive watch, and in a line to that watch alone. */
+async function printerFor({ printer }: CommandContext, flags: Flags, lineFlags = flags): Promise<Printer> {
+  return flags.bool('decode') || lineFlags.bool('decode') ? decodingPrinter(printer, flags) : printer;
 }
 
 /** Throws ExitError for arguments that do not fit. */
@@ -81,11 +89,7 @@ export function watchArguments(invocation: Invocation, environment: EnvironmentK
 }
 
 /** Prints what the watch delivers; resolves when the server cancels it. */
-function follow(
-  context: CommandContext,
-  client: EtcdClient,
-  { request, command }: WatchArguments,
-): Promise<void> {
+function follow(printer: Printer, client: EtcdClient, { request, command }: WatchArguments): Promise<void> {
   return new Promise((resolve, reject) => {
     const watch = client.watch(request, {
       requireLeader: true,
@@ -96,7 +100,7 @@ function follow(
             const bare = response.created ? response.cancelReason : '';
             stderr.write(`watch was canceled (${bare || describeError(watch.error)})\n`);
           }
-          show(context, response);
+          show(printer, response);
           for (const event of command.length > 0 ? response.events : []) execute(command, event, response);
         } catch (error) {
           reject(error as Error);
@@ -108,11 +112,11 @@ function follow(
   });
 }
 
-function show(context: CommandContext, response: WatchResponse): void {
+function show(printer: Printer, response: WatchResponse): void {
   if (!response.canceled && response.events.length === 0 && response.header !== undefined) {
     stdout.write(`progress notify: ${response.header.revision}\n`);
   }
-  context.printer.watch(response);
+  printer.watch(response);
 }
 
 function execute(command: readonly string[], event: Event, response: WatchResponse): void {
@@ -146,14 +150,20 @@ async function watchInteractively(invocation: Invocation, environment: Environme
   const client = await context.retryingClient();
   const reader = new LineReader();
   const failed = new Promise<never>((_, reject) => {
-    void readCommands(context, client, reader, environment, reject);
+    void readCommands(
+      (line) => printerFor(context, invocation.flags, line),
+      client,
+      reader,
+      environment,
+      reject,
+    );
   });
   await failed;
 }
 
 /** Handles lines until the end of input; `fail` ends the command. */
 async function readCommands(
-  context: CommandContext,
+  printerOf: (lineFlags: Flags) => Promise<Printer>,
   client: EtcdClient,
   reader: LineReader,
   environment: EnvironmentKey,
@@ -187,7 +197,7 @@ async function readCommands(
       const flags = new Flags(watchFlags);
       const { positional, dashAt } = flags.parse(words.slice(1));
       const parsed = watchArguments({ args: positional, dashAt, flags }, environment);
-      follow(context, client, parsed).catch(fail);
+      follow(await printerOf(flags), client, parsed).catch(fail);
     } catch (error) {
       if (error instanceof FlagError || error instanceof HelpRequested) fail(badArgs(error.message));
       else fail(error);

@@ -58,6 +58,7 @@ function isOpenEnded(rangeEnd: Uint8Array): boolean {
 export class SimplePrinter implements Printer {
   readonly simple = true;
   valueOnly = false;
+  formatValue = (kv: KeyValue): Uint8Array => this.#shown(kv.value);
   readonly #hex: boolean;
   readonly #version: OutputVersion;
 
@@ -69,7 +70,7 @@ export class SimplePrinter implements Printer {
   #keyValue(kv: KeyValue): void {
     const parts: Uint8Array[] = [];
     if (!this.valueOnly) parts.push(this.#shown(kv.key), NEWLINE);
-    parts.push(this.#shown(kv.value), NEWLINE);
+    parts.push(this.formatValue(kv), NEWLINE);
     stdout.write(Buffer.concat(parts));
   }
 

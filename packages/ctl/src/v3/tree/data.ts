@@ -2,7 +2,7 @@
 import type { Command, Run } from '../../cli/command.ts';
 import { flag } from '../../cli/flag-set.ts';
 import { LOCK_TTL_SECONDS } from '../../limits.ts';
-import { delFlags, getFlags, putFlags } from '../key-flags.ts';
+import { decodeFlag, delFlags, getFlags, putFlags } from '../key-flags.ts';
 import { watchFlags } from '../watch-flags.ts';
 
 const kv = (pick: (code: typeof import('../commands/kv.ts')) => Run) => async (): Promise<Run> =>
@@ -17,6 +17,7 @@ export const keyCommands: readonly Command[] = [
     summary: 'Get a key or a range of keys.',
     flags: [
       ...getFlags,
+      decodeFlag,
       flag('stream', 'bool', 'Receive the result in chunks (RangeStream, etcd 3.7 and later).'),
     ],
     load: kv((code) => code.get),

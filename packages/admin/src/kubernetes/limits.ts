@@ -1,0 +1,26 @@
+// Bounds on decoding. Any client can store any bytes, so a value is not trusted to come from Kubernetes.
+
+/** etcd accepts 1.5 MiB by default. */
+export const MAX_VALUE_BYTES = 16 * 1024 * 1024;
+/** The schemas of large custom resources nest about half as deep. */
+export const MAX_DEPTH = 128;
+/** Each level of an unknown field reads its bytes again. Deeper levels are shown as bytes. */
+export const MAX_UNKNOWN_DEPTH = 16;
+export const MAX_FIELDS = 500_000;
+/** Indentation can make the text far longer than the value. */
+export const MAX_TEXT_LENGTH = 32 * 1024 * 1024;
+
+/** The message completes "cannot be decoded: ", and contains no stored bytes. */
+export class DecodeError extends Error {}
+
+/** Counts the fields of one value. */
+export class Budget {
+  #fields = 0;
+
+  /** @throws DecodeError */
+  spend(fields: number, depth: number): void {
+    this.#fields += fields;
+    if (this.#fields > MAX_FIELDS) throw new DecodeError(`it has more than ${MAX_FIELDS} fields`);
+    if (depth > MAX_DEPTH) throw new DecodeError(`it nests more than ${MAX_DEPTH} levels deep`);
+  }
+}
