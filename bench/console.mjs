@@ -12,6 +12,7 @@ const ROUNDS = 5;
 const SCREENS = [
   ['top level', 'keys', '/nested/'],
   ['folder of 500,000 keys', 'keys?prefix=/flat/', '0000020'],
+  ['link to its last key', 'keys?key=/flat/0499999', '0499999'],
   ['folder of 500 folders', 'keys?prefix=/nested/', '0520/'],
 ];
 
@@ -32,7 +33,7 @@ async function timed(work) {
 /** Runs in the page, so that the time excludes the driver's delays. */
 function timeOfRow(row) {
   return (
-    [...document.querySelectorAll('[role=treeitem]')].some((item) => item.textContent === row) &&
+    [...document.querySelectorAll('[role=treeitem] span')].some((item) => item.textContent === row) &&
     performance.now()
   );
 }

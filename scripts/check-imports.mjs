@@ -44,7 +44,7 @@ const libraries = {
   lmdb: ['storage'],
   'prom-client': ['server', 'proxy'],
   ws: ['server'],
-  yaml: ['server', 'admin'],
+  yaml: ['server', 'admin', 'console'],
 };
 /** The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included. */
 const serverLayers = [

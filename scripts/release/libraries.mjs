@@ -48,11 +48,11 @@ export function installedLibraries(lib, cpu) {
 
 /** The libraries that are compiled into dist/: those that the bundler lists, and those of the web console. */
 export function bundledLibraries(lib) {
-  const listed = readFileSync(join(lib, 'dist', 'licenses.txt'), 'utf8').match(/(?<=^===== ).*(?= =====$)/gm);
-  const { dependencies, devDependencies } = readJson(root, 'packages', 'console', 'package.json');
-  const ofConsole = { ...dependencies, ...devDependencies };
+  const listed = [lib, join(root, 'packages', 'console')].flatMap((home) =>
+    readFileSync(join(home, 'dist', 'licenses.txt'), 'utf8').match(/(?<=^===== ).*(?= =====$)/gm),
+  );
   return lockedPackages()
-    .filter(({ name, version }) => listed.includes(`${name} ${version}`) || ofConsole[name] === version)
+    .filter(({ name, version }) => listed.includes(`${name} ${version}`))
     .map((entry) => ({ ...entry, text: licenseText(join(root, entry.path)) }));
 }
 

@@ -88,3 +88,23 @@ export function useAction(): Action {
   };
   return { isBusy, error, run };
 }
+
+/** Makes a hook that downloads a module when a component first needs it. Browsers do not retry a failed import. */
+export function lazyModule<T>(name: string, load: () => Promise<T>): () => Loaded<T> {
+  const state = new Shared<Loaded<T>>({});
+  let isRequested = false;
+  return () => {
+    if (!isRequested)
+      load().then(
+        (data) => state.set({ data }),
+        () =>
+          state.set({
+            error: new Error(
+              `The ${name} could not be downloaded. Open the console again, on a member that is running.`,
+            ),
+          }),
+      );
+    isRequested = true;
+    return useShared(state);
+  };
+}

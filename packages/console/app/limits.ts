@@ -1,4 +1,4 @@
-// Limits and intervals of the console. docs/CONSOLE.md lists those that users notice.
+// Limits and intervals of the console. docs/reference/LIMITS.md lists those that users notice.
 
 export const REQUEST_TIMEOUT_MS = 15_000;
 /** For requests that find out whether a member is reachable. */
@@ -35,7 +35,19 @@ export const MAX_PAGE_KEYS = 200;
 export const LISTED_PAST_CHANGES = 10;
 /** Leases inspected to discover locks and elections. */
 export const MAX_LOCK_LEASES = 200;
+/** Key names read to discover queues and schedules, and values read to tell a schedule from another key named `last`. */
+export const MAX_RECIPE_SCAN_KEYS = 200_000;
+export const MAX_SCHEDULE_CANDIDATES = 500;
+/** Jobs shown at first in each state. */
+export const QUEUE_ROWS = 5;
+/** Reads in one transaction, well below the default of `--max-txn-ops`. */
+export const TXN_READS = 40;
 export const MAX_WATCH_EVENTS = 500;
+/** The watch page keeps this much of the latest Kubernetes objects. */
+export const MAX_WATCH_OBJECT_BYTES = 32 * 1024 * 1024;
+/** A longer draft is parsed only when it is saved. */
+export const MAX_LIVE_CHECK_LENGTH = 20_000;
+export const DIFF_CONTEXT_LINES = 4;
 export const MAX_HIGHLIGHTED_TOKENS = 20_000;
 export const DIFF_TIMEOUT_MS = 500;
 export const CHART_POINTS = 150;

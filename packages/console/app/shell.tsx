@@ -16,8 +16,8 @@ import { ActivityView } from './views/activity/activity.tsx';
 import { ClusterView } from './views/cluster/cluster.tsx';
 import { KeysView } from './views/keys/keys.tsx';
 import { LeasesView } from './views/leases.tsx';
-import { LocksView } from './views/locks.tsx';
 import { MaintenanceView } from './views/maintenance.tsx';
+import { RecipesView } from './views/recipes/recipes.tsx';
 import { WatchView } from './views/watch.tsx';
 
 interface PageLink {
@@ -32,7 +32,7 @@ const PAGES: readonly PageLink[] = [
   { name: 'keys', title: 'Keys', icon: 'folder', View: KeysView },
   { name: 'watch', title: 'Watch', icon: 'pulse', View: WatchView },
   { name: 'leases', title: 'Leases', icon: 'clock', View: LeasesView },
-  { name: 'locks', title: 'Locks and elections', icon: 'lock', View: LocksView },
+  { name: 'locks', title: 'Locks and queues', icon: 'lock', View: RecipesView },
   { name: 'access', title: 'Users and roles', icon: 'user', View: AccessView },
   { name: 'maintenance', title: 'Maintenance', icon: 'sliders', View: MaintenanceView },
   { name: 'activity', title: 'Activity', icon: 'bars', View: ActivityView },
@@ -40,7 +40,8 @@ const PAGES: readonly PageLink[] = [
 
 function handleShortcut(event: KeyboardEvent): void {
   const isTyping =
-    (event.target as Element).matches('input, textarea, select') || document.querySelector('dialog[open]');
+    (event.target as Element).matches('input, textarea, select, .editor') ||
+    document.querySelector('dialog[open]');
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   const page = PAGES[Number(event.key) - 1];
   if (page !== undefined) location.assign(link(page.name));

@@ -1,7 +1,8 @@
 // State shared between components, and the location in the URL fragment.
 
-import { type Bytes, escapeBytes } from '@quorate/admin';
+import { type Bytes, escapeBytes, unescapeBytes } from '@quorate/admin';
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { SEPARATORS, type Separator } from '../src/model/listing.ts';
 
 export class Shared<T> {
   readonly #listeners = new Set<() => void>();
@@ -43,9 +44,26 @@ export interface Route {
   readonly params: URLSearchParams;
 }
 
+const toSeparator = (text: string | null): Separator | undefined => SEPARATORS.find((one) => one === text);
+
+/** What groups v3 keys into folders: that of the last link that named one, or else this browser's last choice. */
+let separator = toSeparator(localStorage.getItem('separator')) ?? '/';
+
+export const separatorOf = (api: Api): Separator => (api === 'v2' ? '/' : separator);
+
+export function chooseSeparator(chosen: Separator): void {
+  localStorage.setItem('separator', chosen);
+  separator = chosen;
+  // A key stays selected, but a folder of the old separator no longer exists.
+  const key = route.value.params.get('key');
+  history.replaceState(null, '', link('keys', 'v3', key ? { key: unescapeBytes(key) } : {}));
+  route.set(readRoute());
+}
+
 function readRoute(): Route {
   const [, page, query] = /^#\/([^?]*)(.*)$/.exec(location.hash) ?? [];
   const params = new URLSearchParams(query);
+  separator = toSeparator(params.get('separator')) ?? separator;
   return { page: page || 'cluster', api: params.get('api') === 'v2' ? 'v2' : 'v3', params };
 }
 
@@ -54,7 +72,8 @@ export const route = new Shared(readRoute());
 export function link(page: string, api: Api = 'v3', keys: Readonly<Record<string, Bytes>> = {}): string {
   const params = new URLSearchParams(api === 'v2' ? { api } : {});
   for (const [name, key] of Object.entries(keys)) params.set(name, escapeBytes(key));
-  const query = params.toString().replaceAll('%2F', '/');
+  if (page === 'keys' && separatorOf(api) !== '/') params.set('separator', separator);
+  const query = params.toString().replace(/%2F|%3A/g, decodeURIComponent);
   return `#/${page}${query && `?${query}`}`;
 }
 

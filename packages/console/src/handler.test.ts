@@ -32,6 +32,19 @@ test('every file that the page refers to is served', async () => {
   for (const [, name] of names) assert.equal((await request(`/ui/${name}`))?.['status'], 200);
 });
 
+test('the editor and the decoder are files of their own, and indirect dependencies have their licenses', async () => {
+  const text = async (name = ''): Promise<string> => String((await request(`/ui/${name}`))?.['body']);
+  const main = await text(/main-\w+\.js/.exec(await text())![0]);
+  for (const [name, content] of [
+    [/codemirror-\w+\.js/, 'cm-content'],
+    [/decode-\w+\.js/, 'DeploymentSpec'],
+  ] as const) {
+    assert.ok(!main.includes(content));
+    assert.ok((await text(name.exec(main)![0])).includes(content));
+  }
+  assert.match(await text('licenses.txt'), /^===== @lezer\/common /m);
+});
+
 test("a member's URL cannot loosen the content security policy", async () => {
   const policy = String((await request('/ui/'))?.['Content-Security-Policy']);
   assert.match(policy, /connect-src 'self' https:\/\/a\.example:2379;/);

@@ -62,17 +62,18 @@ export function createConsoleHandler(
     else if (name === 'config.json')
       send(200, JSON.stringify(options.config), { 'Content-Type': 'application/json' });
     else {
-      import('./assets.mjs').then(
-        ({ assets }) => {
-          const asset = assets.get(name);
-          if (asset === undefined) return send(404, '404 page not found\n');
-          send(200, Buffer.from(asset.base64, 'base64'), {
-            'Content-Type': asset.type,
-            ...(IMMUTABLE.test(name) ? { 'Cache-Control': 'max-age=31536000, immutable' } : {}),
-          });
-        },
-        () => send(500, 'the web console has not been built; run "npm run build"\n'),
-      );
+      import('./assets.mjs')
+        .then(({ assets }) => assets.get(name)?.())
+        .then(
+          (asset) => {
+            if (asset === undefined) return send(404, '404 page not found\n');
+            send(200, Buffer.from(asset.base64, 'base64'), {
+              'Content-Type': asset.type,
+              ...(IMMUTABLE.test(name) ? { 'Cache-Control': 'max-age=31536000, immutable' } : {}),
+            });
+          },
+          () => send(500, 'the web console has not been built; run "npm run build"\n'),
+        );
     }
     return true;
   };

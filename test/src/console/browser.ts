@@ -55,8 +55,12 @@ export class ConsolePage {
     return this.page.getByRole('button', { name, exact: true }).last().click();
   }
 
-  fill(label: string, text: string): Promise<void> {
-    return this.page.getByLabel(label, { exact: true }).fill(text);
+  async fill(label: string, text: string): Promise<void> {
+    const field = this.page.getByLabel(label, { exact: true });
+    if (label !== 'Value') return field.fill(text);
+    // The editor learns only later of a selection that a script makes.
+    await field.press('ControlOrMeta+a');
+    await this.page.keyboard.insertText(text);
   }
 
   item(name: string): Locator {
@@ -78,10 +82,23 @@ export class ConsolePage {
     await this.click('Review changes');
   }
 
-  /** Saves a screenshot if QUORATE_SCREENSHOTS names a directory. */
+  /** Saves screenshots of both themes and of a phone, if QUORATE_SCREENSHOTS names a directory. */
   async capture(name: string): Promise<void> {
     const directory = process.env['QUORATE_SCREENSHOTS'];
-    if (directory !== undefined) await this.page.screenshot({ path: join(directory, `${name}.png`) });
+    if (directory === undefined) return;
+    for (const [suffix, colorScheme, width] of [
+      ['-phone', 'light', 390],
+      ['-dark', 'dark', 1360],
+      ['', 'light', 1360],
+    ] as const) {
+      await this.page.emulateMedia({ colorScheme });
+      await this.page.setViewportSize({ width, height: 860 });
+      await this.page.screenshot({
+        path: join(directory, `${name}${suffix}.png`),
+        fullPage: true,
+        caret: 'initial',
+      });
+    }
   }
 }
 

@@ -242,6 +242,11 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.sees(/^TTL$/);
     const { node } = JSON.parse(await home.v2('GET', '/service/leader'));
     assert.deepEqual([node.value, node.ttl > 0], ['mine & é', true]);
+    await ui.page.locator('pre.value', { hasText: 'mine & é' }).waitFor();
+    await ui.click('Change TTL');
+    await ui.submit({ 'TTL in seconds': '' });
+    const permanent = JSON.parse(await home.v2('GET', '/service/leader')).node;
+    assert.deepEqual([permanent.value, permanent.ttl], ['mine & é', undefined]);
   });
 
   test('a watch misses nothing while paused', async () => {
@@ -265,7 +270,7 @@ describe('web console', { skip: withoutBrowser }, () => {
     }
     await client.kv.put('/scheduler/abc', 'node-1', { lease: 0xabcn });
     await ui.go('locks');
-    for (const name of ['Holder f00d', 'Waiter 1 beef', 'Leader abc'])
+    for (const name of ['Holder f00d', 'If a lock, waiter 1 beef', 'Leader abc'])
       await ui.page.getByRole('row', { name }).waitFor();
     await ui.capture('locks');
     await ui.page.getByRole('link', { name: 'f00d' }).click();
@@ -299,7 +304,7 @@ describe('web console', { skip: withoutBrowser }, () => {
     const vera = await ConsolePage.open(browser, `${home.clientURL}/ui/#/keys?key=${KEY}`);
     await vera.submit({ User: 'vera', Password: 'pw' });
     await vera.item('settings').waitFor();
-    assert.deepEqual(await vera.page.getByRole('treeitem').allTextContents(), [
+    assert.deepEqual(await vera.page.getByRole('treeitem').locator('span').allTextContents(), [
       '/config/',
       'checkout/',
       'settings',
@@ -309,9 +314,11 @@ describe('web console', { skip: withoutBrowser }, () => {
     await client.auth.userChangePassword('vera', 'new');
     await vera.sees('session has expired');
     await vera.submit({ Password: 'new' });
-    assert.equal(await vera.page.locator('textarea').inputValue(), 'draft');
+    assert.equal(await vera.page.getByLabel('Value').textContent(), 'draft');
     await vera.click('Save');
+    await vera.click('Save anyway');
     await vera.sees('Your roles do not allow this');
+    await vera.click('Cancel');
     await vera.click('Discard');
     await vera.fill('Search keys', 'e');
     await vera.item(KEY).waitFor();

@@ -20,17 +20,18 @@ export interface KeyEvent {
   readonly entry: Entry;
 }
 
-/** A new key's TTL, or in v3 an existing lease. */
-export type Expiry = { readonly ttlSeconds: number } | { readonly lease: string };
+/** A new TTL, or in v3 an existing lease. */
+export type Expiry = { readonly ttlSeconds: number } | { readonly lease: string } | 'never';
 
 export interface KeyStore {
   readonly api: Api;
-  list(prefix: Bytes, signal: AbortSignal): AsyncIterable<Child>;
+  /** The children in order, starting at the path `from`. */
+  list(prefix: Bytes, from: Bytes, signal: AbortSignal): AsyncIterable<Child>;
   /** The names of all keys under the prefix, in batches. */
   names(prefix: Bytes, signal: AbortSignal): AsyncIterable<readonly Bytes[]>;
   /** Null if the key does not exist. */
   get(key: Bytes): Promise<Entry | null>;
-  /** Compare-and-swap, keeping the lease or TTL. False if the key is no longer `expected` (null: absent). */
+  /** Compare-and-swap, by default keeping the lease or TTL. False if the key is no longer `expected` (null: absent). */
   put(key: Bytes, value: Bytes, expected: Entry | null, expiry?: Expiry): Promise<boolean>;
   /** False if the key is no longer `expected`. */
   remove(expected: Entry): Promise<boolean>;

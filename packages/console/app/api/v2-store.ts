@@ -101,12 +101,11 @@ async function openWatch(key: Bytes, waitIndex: number, signal: AbortSignal): Pr
 export const v2Store: KeyStore = {
   api: 'v2',
 
-  async *list(prefix, signal) {
-    for (const node of (await read(directoryOf(prefix), 'sorted=true', signal))?.nodes ?? []) {
-      const path = toEntry(node).key;
-      if (path.startsWith(prefix) || path.startsWith(`/${prefix}`))
-        yield { path, isFolder: node.dir === true };
-    }
+  async *list(prefix, from, signal) {
+    yield* ((await read(directoryOf(prefix), '', signal))?.nodes ?? [])
+      .map((node) => ({ path: toEntry(node).key, isFolder: node.dir === true }))
+      .filter(({ path }) => path >= from)
+      .sort((a, b) => (a.path < b.path ? -1 : 1));
   },
 
   async *names(prefix, signal) {
@@ -123,9 +122,10 @@ export const v2Store: KeyStore = {
   async put(key, value, expected, expiry) {
     const body = new URLSearchParams({ value: requireText(value) });
     // A write without a TTL would make the key permanent.
-    const ttlSeconds = expected?.ttlSeconds === undefined ? undefined : (await v2Store.get(key))?.ttlSeconds;
+    const ttlSeconds =
+      expiry || expected?.ttlSeconds === undefined ? undefined : (await v2Store.get(key))?.ttlSeconds;
     if (ttlSeconds !== undefined) body.set('ttl', String(Math.max(1, ttlSeconds)));
-    if (expiry && 'ttlSeconds' in expiry) body.set('ttl', String(expiry.ttlSeconds));
+    if (typeof expiry === 'object' && 'ttlSeconds' in expiry) body.set('ttl', String(expiry.ttlSeconds));
     const condition = expected === null ? 'prevExist=false' : `prevIndex=${expected.modified}`;
     return (await sendV2(keyPath(key, condition), { method: 'PUT', body })) !== undefined;
   },

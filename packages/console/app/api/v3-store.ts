@@ -1,7 +1,14 @@
 // v3 keys, restricted to the ranges that the user may read.
-import { type Bytes, encodeRange, intersect, type KeyRange, prefixRange } from '@quorate/admin';
+import { type Bytes, encodeRange, intersect, type KeyRange, prefixRange, UNBOUNDED } from '@quorate/admin';
 import { listChildren } from '../../src/model/listing.ts';
-import { LIST_BATCH_KEYS, MAX_SCAN_BATCH_KEYS, SCAN_BATCH_BYTES, SEARCH_BATCH_KEYS } from '../limits.ts';
+import {
+  LIST_BATCH_KEYS,
+  MAX_SCAN_BATCH_KEYS,
+  SCAN_BATCH_BYTES,
+  SEARCH_BATCH_KEYS,
+  TXN_READS,
+} from '../limits.ts';
+import { separatorOf } from '../state.ts';
 import {
   call,
   gatewayError,
@@ -46,7 +53,7 @@ export function readRange(range: KeyRange, options: object, signal?: AbortSignal
 }
 
 /** With no readable part, the whole prefix: the member then says why it is refused. */
-function readableParts(prefix: Bytes): KeyRange[] {
+export function readableParts(prefix: Bytes): KeyRange[] {
   const parts = intersect(prefixRange(prefix), session.value.readable);
   return parts.length > 0 ? parts : [prefixRange(prefix)];
 }
@@ -72,19 +79,67 @@ async function ifUnchanged(key: Bytes, expected: Entry | null, operation: object
   );
 }
 
+interface TxnResponse {
+  readonly succeeded?: boolean;
+  readonly responses: readonly { readonly response_range?: RangeResponse }[];
+}
+
+/** One result for each key; undefined if it does not exist. */
+export async function readKeys(
+  keys: readonly Bytes[],
+  options: object,
+  signal: AbortSignal,
+): Promise<(Entry | undefined)[]> {
+  const entries: (Entry | undefined)[] = [];
+  for (let at = 0; at < keys.length; at += TXN_READS) {
+    const success = keys
+      .slice(at, at + TXN_READS)
+      .map((key) => ({ request_range: { key: btoa(key), ...options } }));
+    const { responses } = await call<TxnResponse>('kv/txn', { success }, { signal });
+    entries.push(...responses.map((response) => response.response_range?.kvs?.map(toEntry)[0]));
+  }
+  return entries;
+}
+
+/** Creates `target` with the value and lease of `source` in one transaction, unless that has changed or the target exists. */
+export async function copyKey(
+  source: Entry,
+  target: Bytes,
+  { deletesSource }: { readonly deletesSource: boolean },
+): Promise<'done' | 'changed' | 'exists'> {
+  const key = btoa(source.key);
+  const { succeeded, responses } = await call<TxnResponse>('kv/txn', {
+    compare: [isUnchanged(source.key, source.modified), isUnchanged(target)],
+    success: [
+      ...(deletesSource ? [{ request_delete_range: { key } }] : []),
+      putRequest(target, source.value, { lease: source.lease }),
+    ],
+    failure: [{ request_range: { key, keys_only: true } }],
+  });
+  if (succeeded) return 'done';
+  return Number(responses[0]?.response_range?.kvs?.[0]?.mod_revision) === source.modified
+    ? 'exists'
+    : 'changed';
+}
+
 export const v3Store: KeyStore = {
   api: 'v3',
   get,
 
-  list: (prefix, signal) =>
-    listChildren(prefix, readableParts(prefix), async (range) => {
-      const { kvs = [], more = false } = await readRange(
-        range,
-        { keys_only: true, limit: LIST_BATCH_KEYS },
-        signal,
-      );
-      return { keys: kvs.map(({ key }) => atob(key)), more };
-    }),
+  list: (prefix, from, signal) =>
+    listChildren(
+      prefix,
+      intersect({ start: from, end: UNBOUNDED }, readableParts(prefix)),
+      async (range) => {
+        const { kvs = [], more = false } = await readRange(
+          range,
+          { keys_only: true, limit: LIST_BATCH_KEYS },
+          signal,
+        );
+        return { keys: kvs.map(({ key }) => atob(key)), more };
+      },
+      separatorOf('v3'),
+    ),
 
   async *names(prefix, signal) {
     for (let { start, end } of readableParts(prefix)) {
@@ -103,11 +158,17 @@ export const v3Store: KeyStore = {
     const write = (options: object): Promise<boolean> =>
       ifUnchanged(key, expected, putRequest(key, value, options));
     if (expiry === undefined) return write({ ignore_lease: expected?.lease !== undefined });
+    if (expiry === 'never') return write({});
     if ('lease' in expiry) return write(expiry);
     const { ID } = await call<{ ID: string }>('lease/grant', { TTL: expiry.ttlSeconds });
-    const isWritten = await write({ lease: ID });
     // If this fails, the unused lease expires by itself.
-    if (!isWritten) await call('lease/revoke', { ID }).catch(() => {});
+    const revoke = (): Promise<unknown> => call('lease/revoke', { ID }).catch(() => {});
+    const isWritten = await write({ lease: ID }).catch(async (error: unknown) => {
+      // After any other error the key may have been written, and revoking would delete it.
+      if (isKind(error, 'forbidden')) await revoke();
+      throw error;
+    });
+    if (!isWritten) await revoke();
     return isWritten;
   },
 

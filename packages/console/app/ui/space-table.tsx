@@ -3,7 +3,7 @@
 import { formatCount, formatSize, OTHER, unescapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { PAGE_ROWS } from '../limits.ts';
-import { type Api, link } from '../state.ts';
+import { type Api, link, separatorOf } from '../state.ts';
 import { Bar, Table } from './layout.tsx';
 
 export interface SpaceRow {
@@ -24,7 +24,7 @@ export interface Ranking {
 interface SpaceTableProps {
   readonly api: Api;
   readonly ranking: Ranking;
-  /** What a name without a final slash stands for. */
+  /** What a name without a final separator stands for. */
   readonly leaves: 'key' | 'prefix';
 }
 
@@ -43,7 +43,7 @@ export function SpaceTable({ api, ranking: { total, prefixes }, leaves }: SpaceT
               <a
                 class="mono"
                 href={link('keys', api, {
-                  [row.name.endsWith('/') ? 'prefix' : leaves]: unescapeBytes(row.name),
+                  [row.name.endsWith(separatorOf(api)) ? 'prefix' : leaves]: unescapeBytes(row.name),
                 })}
               >
                 {row.name}

@@ -1,6 +1,6 @@
 // A live list of changes. After a pause or a disconnect it resumes at the next revision.
 
-import { type Bytes, plural, preview, unescapeBytes } from '@quorate/admin';
+import { type Bytes, kubernetesKind, plural, preview, unescapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { endpoint, isKind, sleep } from '../api/http.ts';
@@ -9,20 +9,75 @@ import { session } from '../api/session.ts';
 import { v2Store } from '../api/v2-store.ts';
 import { v3Store } from '../api/v3-store.ts';
 import { useTask } from '../hooks.ts';
-import { MAX_WATCH_EVENTS, MIN_REST_MS, POLL_INTERVAL_MS } from '../limits.ts';
-import { type Route, useShared } from '../state.ts';
+import { MAX_WATCH_EVENTS, MAX_WATCH_OBJECT_BYTES, MIN_REST_MS, POLL_INTERVAL_MS } from '../limits.ts';
+import { type Api, type Route, useShared } from '../state.ts';
 import { Live } from '../ui/cluster-state.tsx';
 import { ApiChoice, Button, Search } from '../ui/controls.tsx';
+import { Icon } from '../ui/icon.tsx';
 import { Badge, Card, Empty, KeyLink, Page, Table } from '../ui/layout.tsx';
 import { Failure } from '../ui/load-state.tsx';
+import { KubernetesObject } from './keys/kubernetes.tsx';
 
 interface Row {
   readonly number: number;
   readonly received: Date;
   readonly action: string;
   readonly key: Bytes;
-  readonly value: string;
+  /** The start of the value, or the kind of a Kubernetes object. */
+  readonly summary: string;
+  /** The whole value of a recent Kubernetes object. */
+  object: Bytes | undefined;
   readonly revision: number;
+}
+
+function dropOldObjects(rows: readonly Row[]): void {
+  let bytes = 0;
+  for (const row of rows) {
+    bytes += row.object?.length ?? 0;
+    if (bytes > MAX_WATCH_OBJECT_BYTES) row.object = undefined;
+  }
+}
+
+interface EventRowProps {
+  readonly api: Api;
+  readonly row: Row;
+  readonly isNewest: boolean;
+}
+
+/** The newest object is open until the next event arrives, or for good once the user has clicked in it. */
+function EventRow({ api, row, isNewest }: EventRowProps): VNode {
+  const [isOpen = isNewest, setOpen] = useState<boolean>();
+  return (
+    <>
+      <tr>
+        <td class="muted">{row.received.toTimeString().slice(0, 8)}</td>
+        <td>{row.revision}</td>
+        <td>
+          <Badge tone={/delete|expire/i.test(row.action) ? 'bad' : 'info'}>{row.action}</Badge>
+        </td>
+        <td>
+          <KeyLink api={api} path={row.key} />
+        </td>
+        <td class="mono muted">
+          {row.object ? (
+            <button type="button" class="disclosure" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+              <Icon name="chevron" />
+              {row.summary}
+            </button>
+          ) : (
+            row.summary
+          )}
+        </td>
+      </tr>
+      {isOpen && row.object && (
+        <tr class="detail" onPointerDown={() => setOpen(true)}>
+          <td colSpan={5}>
+            <KubernetesObject value={row.object} revision={row.revision} />
+          </td>
+        </tr>
+      )}
+    </>
+  );
 }
 
 interface EventsProps {
@@ -48,16 +103,19 @@ function Events({ store, prefix, onRestart }: EventsProps): VNode {
           for await (const events of store.watch(prefix, log, signal)) {
             setState('Watching');
             for (const { action, entry } of events) {
+              const kind = kubernetesKind(entry.value);
               log.rows.unshift({
                 number: ++log.total,
                 received: new Date(),
                 action,
                 key: entry.key,
-                value: preview(entry.value),
+                summary: kind ?? preview(entry.value),
+                object: kind && entry.value,
                 revision: entry.modified,
               });
               log.rows.splice(MAX_WATCH_EVENTS);
             }
+            dropOldObjects(log.rows);
           }
         } catch (error) {
           if (signal.aborted) return;
@@ -102,17 +160,7 @@ function Events({ store, prefix, onRestart }: EventsProps): VNode {
       {log.total > 0 && (
         <Table columns={['Received', store.api === 'v3' ? 'Revision' : 'Index', 'Event', 'Key', 'Value']}>
           {log.rows.map((row) => (
-            <tr key={row.number}>
-              <td class="muted">{row.received.toTimeString().slice(0, 8)}</td>
-              <td>{row.revision}</td>
-              <td>
-                <Badge tone={/delete|expire/i.test(row.action) ? 'bad' : 'info'}>{row.action}</Badge>
-              </td>
-              <td>
-                <KeyLink api={store.api} path={row.key} />
-              </td>
-              <td class="mono muted">{row.value}</td>
-            </tr>
+            <EventRow key={row.number} api={store.api} row={row} isNewest={row.number === log.total} />
           ))}
         </Table>
       )}

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { intersect, prefixRange } from '@quorate/admin';
 import fc from 'fast-check';
 import { indentJson } from './json.ts';
-import { childOf, listChildren, type ReadKeys } from './listing.ts';
+import { childOf, listChildren, type ReadKeys, SEPARATORS } from './listing.ts';
 
 async function list(...args: Parameters<typeof listChildren>): Promise<string[]> {
   const paths: string[] = [];
@@ -34,20 +34,21 @@ test('indenting JSON changes only its white space', () => {
 
 test('a listing equals the grouping of every readable key', async () => {
   const text = (maxLength: number): fc.Arbitrary<string> =>
-    fc.string({ unit: fc.constantFrom('/', 'a', '0', '\0', '\xff'), maxLength });
+    fc.string({ unit: fc.constantFrom(...SEPARATORS, 'a', '0', '\0', '\xff'), maxLength });
   await fc.assert(
     fc.asyncProperty(
       fc.uniqueArray(text(5), { size: 'medium' }),
       text(1),
       fc.array(text(2)),
-      async (all, prefix, allowed) => {
+      fc.constantFrom(...SEPARATORS),
+      async (all, prefix, allowed, separator) => {
         const keys = all.filter(Boolean).sort();
         const readable = keys.filter(
           (key) => key.startsWith(prefix) && allowed.some((one) => key.startsWith(one)),
         );
         const ranges = intersect(prefixRange(prefix), allowed.map(prefixRange));
-        assert.deepEqual(await list(prefix, ranges, reader(keys)), [
-          ...new Set(readable.map((key) => childOf(prefix, key).path)),
+        assert.deepEqual(await list(prefix, ranges, reader(keys), separator), [
+          ...new Set(readable.map((key) => childOf(prefix, key, separator).path)),
         ]);
       },
     ),
@@ -58,6 +59,6 @@ test('a listing makes one request per folder, whatever its size', async (context
   const read = context.mock.fn(
     reader(Array.from({ length: 9000 }, (_, index) => `/${index % 3}/${index}`).sort()),
   );
-  assert.deepEqual(await list('', [prefixRange('')], read), ['/0/', '/1/', '/2/']);
+  assert.deepEqual(await list('', [prefixRange('')], read, '/'), ['/0/', '/1/', '/2/']);
   assert.equal(read.mock.callCount(), 4);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toEditableText } from '@quorate/admin';
 import fc from 'fast-check';
-import { kubernetesFields, kubernetesKind } from './kubernetes.ts';
+import { syntaxError, syntaxOf } from './syntax.ts';
 import { fromEditedText, mergeValues } from './text-edit.ts';
 
 const SEEDED = { seed: 1 };
@@ -54,74 +54,17 @@ test('merging the same change twice loses no byte', () => {
   );
 });
 
-function varint(value: bigint): string {
-  const rest = BigInt.asUintN(64, value) >> 7n;
-  return String.fromCharCode(Number(value & 0x7fn) | (rest ? 0x80 : 0)) + (rest ? varint(rest) : '');
-}
-
-const field = (number: number, value: string | bigint): string =>
-  typeof value === 'bigint'
-    ? varint(BigInt(number << 3)) + varint(value)
-    : varint(BigInt((number << 3) | 2)) + varint(BigInt(value.length)) + value;
-
-const envelope = (object: string): string =>
-  `k8s\0${field(1, field(1, 'apps/v1') + field(2, 'Deployment'))}${field(2, object)}${field(3, '')}`;
-
-test('a Kubernetes object shows its kind and fields', () => {
-  const metadata = [
-    field(1, 'hi'),
-    field(2, ''),
-    field(8, field(1, 1_700_000_000n) + field(2, 0n)),
-    field(11, field(1, 'app') + field(2, 'nginx')),
-  ];
-  const spec = [
-    field(1, -1n),
-    field(2, field(1, 'x'.repeat(40))),
-    field(3, 'a\nb\x20c\n'),
-    field(4, '\xff\n'),
-  ];
-  const value = envelope(field(1, metadata.join('')) + field(2, spec.join('')));
-  assert.equal(kubernetesKind(value), 'Deployment (apps/v1)');
-  assert.deepEqual(
-    kubernetesFields(value)!
-      .map(({ text }) => text)
-      .join('')
-      .split('\n'),
-    [
-      'metadata:',
-      '  name: hi',
-      '  creationTimestamp: 2023-11-14T22:13:20Z',
-      '  labels: app=nginx',
-      '2:',
-      '  1: -1',
-      '  2:',
-      `    1: ${'x'.repeat(40)}`,
-      '  3:',
-      '    a',
-      '    b c',
-      '  4: \\xff\\x0a',
-    ],
-  );
-  assert.equal(kubernetesKind('{"apiVersion":"x.io/v1","kind":"Widget"}'), 'Widget (x.io/v1)');
-  assert.equal(kubernetesKind('k8s:enc:aescbc:v1:key1:\xff'), 'Encrypted (aescbc)');
-  assert.equal(kubernetesKind('{"kind":1}'), undefined);
+test('documents are JSON or YAML, and words, numbers and other formats are plain text', () => {
+  for (const text of ['{}', ' [1]', '"a"', '\ufeff{"a":1}']) assert.equal(syntaxOf(text), 'JSON', text);
+  for (const text of ['a: 1', '- a', '{a: 1}', '# b\na: &x [1]\nc: *x\n---\nd: !Ref e\n'])
+    assert.equal(syntaxOf(text), 'YAML', text);
+  for (const text of ['', '5', 'true', 'http://a:1', '[main]\na=1', '{"a":', '['.repeat(100_000)])
+    assert.equal(syntaxOf(text), undefined, text);
 });
 
-test('a damaged or deeply nested Kubernetes value does not throw', () => {
-  assert.equal(kubernetesFields(envelope(field(1, 'name')).slice(0, -4)), undefined);
-  let nested = 'x';
-  for (let depth = 0; depth < 5000; depth++) nested = field(2, nested);
-  assert.ok(kubernetesFields(envelope(nested))!.length < 100);
-  const bytes = fc.string({ unit: fc.constantFrom(...'\0\x01\x02\x08\n\x12\x80\xff') });
-  fc.assert(
-    fc.property(bytes, (object) => {
-      for (const value of [envelope(object), `k8s\0${object}`]) {
-        assert.doesNotMatch(
-          `${kubernetesKind(value)}${kubernetesFields(value)?.at(-1)?.text}`,
-          /[^\P{C}\n]/u,
-        );
-      }
-    }),
-    SEEDED,
-  );
+test('a syntax error names its line', () => {
+  for (const line of ['b: [', '\tb: 1', 'a: 2', 'b: *missing', 'b: "c'])
+    assert.match(syntaxError(`a: 1\n${line}`, 'YAML')!, /^Line 2: /, line);
+  assert.match(syntaxError('a 1', 'YAML')!, /not a mapping/);
+  assert.match(syntaxError('{"a":1,}', 'JSON')!, /JSON/);
 });

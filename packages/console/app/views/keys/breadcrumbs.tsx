@@ -3,13 +3,18 @@
 import { type Bytes, escapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { parentOf } from '../../../src/model/listing.ts';
-import { type Api, link } from '../../state.ts';
+import { type Api, link, separatorOf } from '../../state.ts';
 
 const MAX_LINKS = 16;
 
 export function Breadcrumbs({ api, path }: { readonly api: Api; readonly path: Bytes }): VNode {
   const folders: Bytes[] = [];
-  for (let at = parentOf(path); at !== '' && folders.length < MAX_LINKS; at = parentOf(at))
+  const separator = separatorOf(api);
+  for (
+    let at = parentOf(path, separator);
+    at !== '' && folders.length < MAX_LINKS;
+    at = parentOf(at, separator)
+  )
     folders.unshift(at);
   return (
     <span class="breadcrumbs">

@@ -9,9 +9,9 @@ import { useLoad } from '../../hooks.ts';
 import { ask, toast } from '../../ui/dialog.tsx';
 import { Empty, Notice } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
+import { Diff } from './diff.tsx';
 import { KeyHistory } from './history.tsx';
 import { readTtl, TtlField } from './ttl.tsx';
-import { Diff } from './value.tsx';
 
 function askToUndelete({ key, value, version, lease }: Entry): void {
   ask({

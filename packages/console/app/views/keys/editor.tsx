@@ -1,20 +1,25 @@
 // Edits a value by compare-and-swap. On a conflict the draft stays, and nothing beyond the user's own change is written
 // without asking.
 
-import { type Bytes, fromHex, toEditableText, toHex } from '@quorate/admin';
+import { type Bytes, fromHex, toEditableText, toHex, toText } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { isJson } from '../../../src/model/json.ts';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { guessSyntax, syntaxError, syntaxOf } from '../../../src/model/syntax.ts';
 import { fromEditedText, mergeValues } from '../../../src/model/text-edit.ts';
 import type { Entry, Expiry, KeyStore } from '../../api/key-store.ts';
 import { readLeases } from '../../api/leases.ts';
+import { CodeEditor } from '../../editor/code-editor.tsx';
+import type { EditorHandle } from '../../editor/codemirror.ts';
 import { useAction } from '../../hooks.ts';
+import { MAX_LIVE_CHECK_LENGTH } from '../../limits.ts';
 import { hasDraft } from '../../state.ts';
 import { Button, Choice } from '../../ui/controls.tsx';
 import { ActionError, ask, toast } from '../../ui/dialog.tsx';
 import { Badge, Notice } from '../../ui/layout.tsx';
+import { confirmSyntax } from './confirm-syntax.tsx';
+import { Diff } from './diff.tsx';
 import { readTtl, TtlField } from './ttl.tsx';
-import { Diff, formatsOf, indented } from './value.tsx';
+import { indented } from './value.tsx';
 
 interface EditorProps {
   readonly store: KeyStore;
@@ -81,7 +86,14 @@ function Conflict({ original, stored, mine, merged }: ConflictProps): VNode {
 
 export function Editor({ store, original, onClose }: EditorProps): VNode {
   const [draft, setDraft] = useState(() => toDraft(original.value, 'Text'));
-  const [wasJson] = useState(() => formatsOf(original.value)[0] === 'JSON');
+  const [syntax] = useState(() =>
+    (original.value.length > MAX_LIVE_CHECK_LENGTH ? guessSyntax : syntaxOf)(toText(original.value) ?? ''),
+  );
+  const shownSyntax = draft.format === 'Text' ? syntax : undefined;
+  const isInvalid = useMemo(
+    () => shownSyntax && draft.text.length <= MAX_LIVE_CHECK_LENGTH && syntaxError(draft.text, shownSyntax),
+    [draft],
+  );
   /** What a failed save found instead of the original. Null if the key is gone. */
   const [stored, setStored] = useState<Entry | null>();
   const hasConflict = stored !== undefined;
@@ -91,13 +103,11 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
     [stored, mine],
   );
   const action = useAction();
-  const area = useRef<HTMLTextAreaElement>(null);
-  useLayoutEffect(() => {
-    area.current?.focus();
-    return () => hasDraft.set(false);
-  }, []);
+  const [editor, setEditor] = useState<EditorHandle>();
+  useLayoutEffect(() => editor?.focus(), [editor]);
+  useLayoutEffect(() => () => hasDraft.set(false), []);
 
-  const write = async (value: Bytes, expected: Entry | null, expiry?: Expiry): Promise<void> => {
+  const commit = async (value: Bytes, expected: Entry | null, expiry?: Expiry): Promise<void> => {
     if (value !== expected?.value && !(await store.put(original.key, value, expected, expiry))) {
       const found = await store.get(original.key);
       // An earlier attempt may have succeeded although its response was lost.
@@ -106,6 +116,8 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
     toast.set(value === expected?.value ? 'No changes' : 'Saved');
     onClose();
   };
+  const write: typeof commit = (value, ...rest) =>
+    confirmSyntax(original.value, value, () => commit(value, ...rest));
   const save = (): void => action.run(() => write(toValue(draft), original));
   const recreate = async (): Promise<void> => {
     const { lease, ttlSeconds } = original;
@@ -150,35 +162,41 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
     hasDraft.set(true);
     setDraft({ ...draft, text });
   };
+  const indent = (): void =>
+    action.run(async () => {
+      const error = syntaxError(draft.text, 'JSON');
+      if (error !== undefined) throw new Error(error);
+      edit(indented(toValue(draft)));
+    });
 
   return (
-    <div class="stack padded">
+    <div class={`stack padded ${hasConflict ? 'conflict' : ''}`}>
       {hasConflict && <Conflict original={original} stored={stored} mine={mine} merged={merged} />}
-      <textarea
-        ref={area}
-        aria-label="Value"
-        rows={hasConflict ? 6 : 14}
-        spellcheck={false}
-        value={draft.text}
-        onInput={(event) => edit(event.currentTarget.value)}
-        onKeyDown={(event) =>
-          event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !hasConflict && save()
-        }
+      {/* A new editor for each format, so that undo cannot bring hex digits back as text. */}
+      <CodeEditor
+        key={draft.format}
+        text={draft.text}
+        syntax={shownSyntax}
+        onChange={edit}
+        onSubmit={() => hasConflict || save()}
+        onReady={setEditor}
       />
       <ActionError error={action.error} />
       <div class="row spread">
         <div class="row">
           <Choice options={['Text', 'Hex']} value={draft.format} onChange={convert} />
           {draft.format === 'Text' && draft.source.includes('\r\n') && <Badge>CRLF is kept</Badge>}
-          {wasJson &&
-            draft.format === 'Text' &&
-            (isJson(draft.text) ? (
-              <Button kind="quiet" onClick={() => edit(indented(toValue(draft)))}>
-                Indent JSON
-              </Button>
-            ) : (
-              <Badge tone="warn">Not valid JSON</Badge>
-            ))}
+          {editor && (
+            <Button kind="quiet" icon="search" onClick={editor.openSearch}>
+              Find
+            </Button>
+          )}
+          {isInvalid && <Badge tone="warn">Not valid {syntax}</Badge>}
+          {shownSyntax === 'JSON' && !isInvalid && (
+            <Button kind="quiet" onClick={indent}>
+              Indent JSON
+            </Button>
+          )}
         </div>
         {/* New buttons for each conflict, so that a repeated key press cannot confirm what the user has not seen. */}
         <div class="row" key={stored === null ? 'deleted' : stored?.modified}>

@@ -9,7 +9,7 @@ import { Button } from '../../ui/controls.tsx';
 import { ask, toast } from '../../ui/dialog.tsx';
 import { Badge } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
-import { Diff } from './value.tsx';
+import { Diff } from './diff.tsx';
 
 function askToRollBack(current: Entry, target: Entry): void {
   ask({

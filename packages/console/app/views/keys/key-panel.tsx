@@ -1,41 +1,21 @@
 // One key: its metadata, value and history.
 
-import { type Bytes, escapeBytes, formatDuration, formatSize, hexId } from '@quorate/admin';
+import { type Bytes, formatDuration, formatSize, hexId, kubernetesKind } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { kubernetesKind } from '../../../src/model/kubernetes.ts';
-import { parentOf } from '../../../src/model/listing.ts';
 import type { Entry, KeyStore } from '../../api/key-store.ts';
+import { readRemainingSeconds } from '../../api/leases.ts';
 import { useLoad } from '../../hooks.ts';
 import { link } from '../../state.ts';
 import { Button, Choice } from '../../ui/controls.tsx';
-import { ask, toast } from '../../ui/dialog.tsx';
 import { Card, Fact } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
 import { Breadcrumbs } from './breadcrumbs.tsx';
 import { DeletedKey, MissingKey } from './deleted-key.tsx';
 import { Editor } from './editor.tsx';
 import { KeyHistory } from './history.tsx';
+import { askForTtl, askToCopy, askToDelete } from './key-actions.tsx';
 import { type Format, formatsOf, Value } from './value.tsx';
-
-function askToDelete(store: KeyStore, entry: Entry): void {
-  ask({
-    title: 'Delete this key?',
-    body: (
-      <p>
-        <code>{escapeBytes(entry.key)}</code>
-      </p>
-    ),
-    verb: 'Delete',
-    isDestructive: true,
-    async submit() {
-      if (!(await store.remove(entry)))
-        throw new Error('The key has changed. Nothing was deleted; cancel and review it.');
-      toast.set(`Deleted ${escapeBytes(entry.key)}`);
-      location.assign(link('keys', store.api, { prefix: parentOf(entry.key) }));
-    },
-  });
-}
 
 function Details({ store, entry }: { readonly store: KeyStore; readonly entry: Entry }): VNode {
   const [tab, setTab] = useState<'Value' | 'History'>('Value');
@@ -71,7 +51,7 @@ function Details({ store, entry }: { readonly store: KeyStore; readonly entry: E
           {store.api === 'v3' && <Choice options={['Value', 'History']} value={tab} onChange={setTab} />}
           {tab === 'Value' && <Choice options={formats} value={format} onChange={setChosen} />}
         </div>
-        {tab === 'Value' ? <Value value={entry.value} format={format} /> : <KeyHistory entry={entry} />}
+        {tab === 'Value' ? <Value entry={entry} format={format} /> : <KeyHistory entry={entry} />}
       </div>
     </>
   );
@@ -80,10 +60,24 @@ function Details({ store, entry }: { readonly store: KeyStore; readonly entry: E
 export function KeyPanel({ store, path }: { readonly store: KeyStore; readonly path: Bytes }): VNode {
   const loaded = useLoad(() => store.get(path), [], 'changes');
   const [editing, setEditing] = useState<Entry>();
-  const { data } = loaded;
+  const lease = loaded.data?.lease;
+  const remaining = useLoad(
+    async (signal) => (lease ? readRemainingSeconds(lease, signal) : undefined),
+    [lease],
+    lease ? 'poll' : undefined,
+  );
+  const data = loaded.data && lease ? { ...loaded.data, ttlSeconds: remaining.data } : loaded.data;
+  const isDecoded = useMemo(() => data && kubernetesKind(data.value), [data?.value]);
   const actions = data && !editing && (
     <>
-      <Button onClick={() => setEditing(data)}>Edit</Button>
+      <Button onClick={() => setEditing(loaded.data!)}>{isDecoded ? 'Edit raw' : 'Edit'}</Button>
+      {store.api === 'v3' && (
+        <>
+          <Button onClick={() => askToCopy(data, 'Copy')}>Copy</Button>
+          <Button onClick={() => askToCopy(data, 'Rename')}>Rename</Button>
+        </>
+      )}
+      <Button onClick={() => askForTtl(store, data)}>Change TTL</Button>
       <Button kind="danger" onClick={() => askToDelete(store, data)}>
         Delete
       </Button>
@@ -100,7 +94,7 @@ export function KeyPanel({ store, path }: { readonly store: KeyStore; readonly p
       {editing ? (
         <Editor store={store} original={editing} onClose={() => setEditing(undefined)} />
       ) : (
-        <Show of={loaded}>{(entry) => (entry ? <Details store={store} entry={entry} /> : missing)}</Show>
+        <Show of={loaded}>{() => (data ? <Details store={store} entry={data} /> : missing)}</Show>
       )}
     </Card>
   );

@@ -3,17 +3,18 @@
 import { type Bytes, escapeBytes, fromText, unescapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { type Child, parentOf } from '../../../src/model/listing.ts';
+import { type Child, parentOf, SEPARATORS } from '../../../src/model/listing.ts';
 import { endpoint, sleep } from '../../api/http.ts';
 import type { KeyStore } from '../../api/key-store.ts';
 import { session } from '../../api/session.ts';
 import { v2Store } from '../../api/v2-store.ts';
 import { v3Store } from '../../api/v3-store.ts';
+import { ValueField } from '../../editor/code-editor.tsx';
 import { changes, useTask } from '../../hooks.ts';
 import { MIN_REST_MS, POLL_INTERVAL_MS } from '../../limits.ts';
-import { isVisible, link, type Route, useShared } from '../../state.ts';
+import { chooseSeparator, isVisible, link, type Route, separatorOf, useShared } from '../../state.ts';
 import { Live } from '../../ui/cluster-state.tsx';
-import { ApiChoice, Button, Field, Search } from '../../ui/controls.tsx';
+import { ApiChoice, Button, Field, Picker, Search } from '../../ui/controls.tsx';
 import { ask } from '../../ui/dialog.tsx';
 import { Page } from '../../ui/layout.tsx';
 import { askToImport } from './key-files.tsx';
@@ -58,10 +59,7 @@ function askForKey(store: KeyStore, prefix: Bytes): void {
     body: (
       <>
         <Field label="Key" name="key" initial={escapeBytes(prefix)} />
-        <label class="field">
-          Value
-          <textarea name="value" rows={6} spellcheck={false} />
-        </label>
+        <ValueField />
         <TtlField />
       </>
     ),
@@ -82,12 +80,17 @@ export function KeysView({ route }: { readonly route: Route }): VNode {
   const key = route.params.get('key');
   const path = unescapeBytes(key || (route.params.get('prefix') ?? ''));
   const selected: Child = { path, isFolder: !key };
+  const separator = separatorOf(route.api);
   const actions = (
     <>
       {isLive && <Live>Live</Live>}
       <ApiChoice route={route} />
       {route.api === 'v3' && <Button onClick={askToImport}>Import</Button>}
-      <Button kind="primary" icon="plus" onClick={() => askForKey(store, key ? parentOf(path) : path)}>
+      <Button
+        kind="primary"
+        icon="plus"
+        onClick={() => askForKey(store, key ? parentOf(path, separator) : path)}
+      >
         New key
       </Button>
     </>
@@ -95,16 +98,24 @@ export function KeysView({ route }: { readonly route: Route }): VNode {
   return (
     <Page
       title="Keys"
-      summary={route.api === 'v2' ? 'The v2 directory tree.' : 'The v3 key space, grouped by slashes.'}
+      summary={route.api === 'v2' ? 'The v2 directory tree.' : 'The v3 key space, grouped into folders.'}
       actions={actions}
     >
       <div class="browser">
         <section class="card">
           <header>
             <Search label="Search keys" onSearch={setSearch} />
+            {route.api === 'v3' && (
+              <Picker
+                label="Separator"
+                options={SEPARATORS.map((one) => [one, `Separator ${one}`] as const)}
+                value={separator}
+                onChange={chooseSeparator}
+              />
+            )}
           </header>
           {search === '' ? (
-            <Tree store={store} selected={selected} />
+            <Tree key={separator} store={store} selected={selected} />
           ) : (
             <SearchResults key={search} store={store} text={unescapeBytes(search)} selected={selected} />
           )}
@@ -113,7 +124,7 @@ export function KeysView({ route }: { readonly route: Route }): VNode {
         {key ? (
           <KeyPanel key={path} store={store} path={path} />
         ) : (
-          <PrefixPanel key={path} store={store} prefix={path} />
+          <PrefixPanel key={separator + path} store={store} prefix={path} />
         )}
       </div>
     </Page>

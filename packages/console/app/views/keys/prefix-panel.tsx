@@ -7,7 +7,7 @@ import { parentOf } from '../../../src/model/listing.ts';
 import type { KeyStore } from '../../api/key-store.ts';
 import { useAction, useLoad } from '../../hooks.ts';
 import { MAX_SCAN_BATCH_KEYS } from '../../limits.ts';
-import { link } from '../../state.ts';
+import { link, separatorOf } from '../../state.ts';
 import { Button } from '../../ui/controls.tsx';
 import { ActionError, ask, toast } from '../../ui/dialog.tsx';
 import { Badge, Card, Empty } from '../../ui/layout.tsx';
@@ -44,7 +44,7 @@ async function askToDelete({ store, prefix }: PrefixProps): Promise<void> {
         );
       await store.removePrefix(prefix);
       toast.set(`Deleted ${escapeBytes(prefix)}`);
-      location.assign(link('keys', store.api, { prefix: parentOf(prefix) }));
+      location.assign(link('keys', store.api, { prefix: parentOf(prefix, separatorOf(store.api)) }));
     },
   });
 }

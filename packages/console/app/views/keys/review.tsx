@@ -8,6 +8,7 @@ import {
   formatCount,
   type KeySpace,
   plural,
+  recognizeKubernetes,
   splitIntoTxns,
   summarizeEdits,
 } from '@quorate/admin';
@@ -20,6 +21,7 @@ import { Shared, useShared } from '../../state.ts';
 import { Button, Checkbox } from '../../ui/controls.tsx';
 import { ask, toast } from '../../ui/dialog.tsx';
 import { Bar, Notice } from '../../ui/layout.tsx';
+import { Diff } from './diff.tsx';
 
 export interface Review {
   readonly title: string;
@@ -31,8 +33,12 @@ function EditList({ edits }: { readonly edits: readonly Edit[] }): VNode {
   const [limit, setLimit] = useState(PAGE_ROWS);
   const lines = edits.slice(0, limit).flatMap((edit) => {
     const [heading, ...changes] = describeEdit(edit);
+    const [before, after] = [edit.before?.value ?? '', edit.after ?? ''];
+    const title = <b key={edit.key}>{heading}</b>;
+    if ([before, after].some(recognizeKubernetes))
+      return [title, <Diff key={`0 ${edit.key}`} before={before} after={after} />];
     return [
-      <b key={edit.key}>{heading}</b>,
+      title,
       ...changes.map((line, index) => (
         <span key={`${index} ${edit.key}`} class={line.trimStart().startsWith('+') ? 'good' : 'bad'}>
           {line}

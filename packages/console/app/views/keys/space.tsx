@@ -12,7 +12,7 @@ import type { KeyStore } from '../../api/key-store.ts';
 import { session } from '../../api/session.ts';
 import { type Loaded, useTask } from '../../hooks.ts';
 import { AUTOMATIC_SCAN_BYTES, PAGE_ROWS, POLL_INTERVAL_MS, SCAN_REST_FACTOR } from '../../limits.ts';
-import { useShared } from '../../state.ts';
+import { separatorOf, useShared } from '../../state.ts';
 import { Fact } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
 import { type Ranking, SpaceTable } from '../../ui/space-table.tsx';
@@ -42,7 +42,7 @@ async function* readValues({ store, prefix }: SpaceProps, signal: AbortSignal): 
   for await (const entries of store.scan(prefix, signal)) {
     const candidates = new Set(prefixes);
     for (const { key, value } of entries) {
-      const name = escapeBytes(childOf(prefix, key).path);
+      const name = escapeBytes(childOf(prefix, key, separatorOf(store.api)).path);
       if (current?.name !== name) current = { name, keys: 0, liveBytes: 0 };
       candidates.add(current);
       for (const row of [current, total]) {
@@ -58,6 +58,7 @@ async function* readValues({ store, prefix }: SpaceProps, signal: AbortSignal): 
 
 /** @returns the reason if there is no ranking */
 async function askMember({ prefix, trigger }: SpaceProps, signal: AbortSignal): Promise<Ranking | string> {
+  if (separatorOf('v3') !== '/') return 'Needs the separator /';
   if (refused === session.value) return NEEDS_ROOT;
   while (!cluster.value.data && !cluster.value.error && !signal.aborted) await sleep(POLL_INTERVAL_MS / 10);
   // A member ranks full keys, which a proxy's namespace would not match.

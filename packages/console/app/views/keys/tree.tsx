@@ -1,13 +1,15 @@
-// The tree of folders and keys. Each open folder loads one page of its children.
+// The tree of folders and keys. Each open folder loads one page of its children, and a second from the
+// selected one if that is further down.
 
-import { type Bytes, escapeBytes } from '@quorate/admin';
+import { type Bytes, escapeBytes, formatCount, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import type { Child } from '../../../src/model/listing.ts';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { type Child, childOf } from '../../../src/model/listing.ts';
+import { sleep } from '../../api/http.ts';
 import type { KeyStore } from '../../api/key-store.ts';
-import { useLoad } from '../../hooks.ts';
-import { PAGE_ROWS } from '../../limits.ts';
-import { link } from '../../state.ts';
+import { type Loaded, useLoad } from '../../hooks.ts';
+import { PAGE_ROWS, SEARCH_DELAY_MS } from '../../limits.ts';
+import { link, separatorOf } from '../../state.ts';
 import { Icon } from '../../ui/icon.tsx';
 import { Empty } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
@@ -22,7 +24,21 @@ interface LevelProps extends TreeProps {
   readonly level: number;
 }
 
-function Row({ child, ...props }: LevelProps & { readonly child: Child }): VNode {
+interface RowProps extends LevelProps {
+  readonly child: Child;
+  /** The number of keys under a folder, at any depth. */
+  readonly count: number | undefined;
+}
+
+/** Scrolls only the tree. `scrollIntoView` would move the whole page on a phone. */
+function reveal(row: HTMLElement): void {
+  const tree = row.closest('.tree')!;
+  const [inner, outer] = [row.getBoundingClientRect(), tree.getBoundingClientRect()];
+  if (inner.bottom <= outer.top || inner.bottom > outer.bottom)
+    tree.scrollTop += inner.top - outer.top - outer.height / 3;
+}
+
+function Row({ child, count, ...props }: RowProps): VNode {
   const { store, prefix, selected, level } = props;
   const { path, isFolder } = child;
   const isSelected = selected.path === path && selected.isFolder === isFolder;
@@ -31,6 +47,10 @@ function Row({ child, ...props }: LevelProps & { readonly child: Child }): VNode
   useEffect(() => {
     if (holdsSelection && !isSelected) setOpen(true);
   }, [selected.path]);
+  const row = useRef<HTMLAnchorElement>(null);
+  useLayoutEffect(() => {
+    if (isSelected && row.current) reveal(row.current);
+  }, [isSelected]);
   const toggleByArrow = (event: KeyboardEvent): void => {
     if (!isFolder || event.key !== (isOpen ? 'ArrowLeft' : 'ArrowRight')) return;
     event.stopPropagation();
@@ -39,9 +59,10 @@ function Row({ child, ...props }: LevelProps & { readonly child: Child }): VNode
   return (
     <>
       <a
+        ref={row}
         role="treeitem"
         href={link('keys', store.api, isFolder ? { prefix: path } : { key: path })}
-        title={escapeBytes(path)}
+        title={escapeBytes(path) + (count === undefined ? '' : ` (${plural(count, 'key')})`)}
         aria-level={level}
         aria-selected={isSelected}
         aria-expanded={isFolder ? isOpen : undefined}
@@ -51,6 +72,7 @@ function Row({ child, ...props }: LevelProps & { readonly child: Child }): VNode
         <Icon name="chevron" />
         <Icon name={isFolder ? 'folder' : 'key'} />
         <span>{escapeBytes(path.slice(prefix.length) || path)}</span>
+        {count !== undefined && <small aria-hidden="true">{formatCount(count)}</small>}
       </a>
       {isOpen && (
         <div class="branch">
@@ -61,20 +83,73 @@ function Row({ child, ...props }: LevelProps & { readonly child: Child }): VNode
   );
 }
 
-function Level(props: LevelProps): VNode {
-  const { store, prefix, level } = props;
+/** Consecutive children of a folder. */
+interface Run {
+  readonly children: readonly Child[];
+  /** The path of the child after them, if there is one. */
+  readonly next?: Bytes;
+}
+
+/** Loads the children from a path on; none without a path. The function loads a further page. */
+function useRun({ store, prefix }: LevelProps, from: Bytes | undefined): [Loaded<Run>, () => void] {
   const [limit, setLimit] = useState(PAGE_ROWS);
-  const loaded = useLoad<readonly Child[]>(
+  const loaded = useLoad<Run>(
     async (signal, showPartial) => {
       const children: Child[] = [];
-      for await (const child of store.list(prefix, signal)) {
-        if (children.push(child) > limit) break;
-        if (child.isFolder) showPartial([...children]);
+      for await (const child of from === undefined ? [] : store.list(prefix, from, signal)) {
+        if (children.length === limit) return { children, next: child.path };
+        children.push(child);
+        if (child.isFolder) showPartial({ children: [...children] });
       }
-      return children;
+      return { children };
     },
-    [limit],
+    [limit, from],
+    from === undefined ? undefined : 'changes',
+  );
+  return [loaded, () => setLimit(limit + PAGE_ROWS)];
+}
+
+/** Counts one folder at a time, which leaves the browser's other connections to what the user does. */
+function useCounts(store: KeyStore, children: readonly Child[]): ReadonlyMap<Bytes, number> | undefined {
+  // v2 can count keys only by reading them all.
+  const folders = children.filter(({ isFolder }) => isFolder && store.api === 'v3').map(({ path }) => path);
+  return useLoad(
+    async (signal) => {
+      const counts = new Map<Bytes, number>();
+      // While a listing is still growing, this wait is aborted before any request is sent.
+      await sleep(SEARCH_DELAY_MS);
+      for (const path of folders) counts.set(path, await store.count(path, signal));
+      return counts;
+    },
+    [JSON.stringify(folders)],
     'changes',
+  ).data;
+}
+
+function Level(props: LevelProps): VNode {
+  const { store, prefix, level, selected } = props;
+  const [tailStart, setTailStart] = useState<Bytes>();
+  const [head, extendHead] = useRun(props, '');
+  const [tail, extendTail] = useRun(props, tailStart);
+  const { children: first = [], next } = head.data ?? {};
+  const later = tail.data?.children.filter(({ path }) => next !== undefined && path >= next) ?? [];
+  const counts = useCounts(store, [...first, ...later]);
+
+  const wanted = selected.path.startsWith(prefix)
+    ? childOf(prefix, selected.path, separatorOf(store.api)).path
+    : '';
+  const isMissing = next !== undefined && wanted >= next && !later.some(({ path }) => path === wanted);
+  useEffect(() => {
+    if (isMissing) setTailStart(wanted);
+  }, [isMissing, wanted]);
+
+  const row = (child: Child): VNode => (
+    <Row key={child.path} {...props} child={child} count={counts?.get(child.path)} />
+  );
+  const more = (text: string, onClick: () => void): VNode => (
+    <button type="button" role="treeitem" aria-level={level} onClick={onClick}>
+      {text}
+    </button>
   );
   const empty = (
     <Empty icon="folder" title="No keys yet">
@@ -82,25 +157,14 @@ function Level(props: LevelProps): VNode {
     </Empty>
   );
   return (
-    <Show of={loaded}>
-      {(children) => (
-        <>
-          {children.length === 0 && (level === 1 ? empty : <p class="loading">Empty</p>)}
-          {children.slice(0, limit).map((child) => (
-            <Row key={child.path} {...props} child={child} />
-          ))}
-          {children.length > limit && (
-            <button
-              type="button"
-              role="treeitem"
-              aria-level={level}
-              onClick={() => setLimit(limit + PAGE_ROWS)}
-            >
-              Show more
-            </button>
-          )}
-        </>
-      )}
+    <Show of={head}>
+      {() => [
+        first.length === 0 && (level === 1 ? empty : <p class="loading">Empty</p>),
+        ...first.map(row),
+        next !== later[0]?.path && more(later.length > 0 ? 'Show more in between' : 'Show more', extendHead),
+        ...later.map(row),
+        later.length > 0 && tail.data?.next !== undefined && more('Show more', extendTail),
+      ]}
     </Show>
   );
 }
