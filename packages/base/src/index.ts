@@ -6,6 +6,7 @@ export * from './backoff.ts';
 export { hasSyncThread, writeInPool, writeWithin } from './bounded-write.ts';
 export * from './byte-collector.ts';
 export * from './bytes.ts';
+export * from './caller-context.ts';
 export * from './clock.ts';
 export * from './close-on-exec.ts';
 export * from './crc32c.ts';

@@ -8,8 +8,8 @@ import {
   DEFAULT_KEEPALIVE_TIME_MS,
   DEFAULT_KEEPALIVE_TIMEOUT_MS,
 } from './common/limits.ts';
-import { manyListeners } from './common/many-listeners.ts';
 import type { Bytes } from './common/range.ts';
+import { sharedController } from './common/shared-controller.ts';
 import { Auth } from './connection/auth.ts';
 import { Background } from './connection/background.ts';
 import { Caller, type CallSettings } from './connection/caller.ts';
@@ -42,7 +42,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
   readonly #watches: WatchPool;
   readonly #leaderWatches: WatchPool;
   #configuredEndpoints: readonly string[];
-  readonly #end = manyListeners(new AbortController());
+  readonly #end = sharedController();
 
   /** Without `endpoints`, uses 127.0.0.1:2379. Throws EndpointError. */
   constructor(options: Partial<ClientOptions> = {}) {

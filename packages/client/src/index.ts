@@ -45,7 +45,7 @@ export {
   ValidationError,
 } from './keyspace/codec.ts';
 export type { ExpiryOptions } from './keyspace/expiry.ts';
-export type { LiveMap, LiveMapOptions } from './keyspace/live-map.ts';
+export type { LiveMap, LiveMapOptions, PreloadedLiveMapOptions } from './keyspace/live-map.ts';
 export type { Entry, ListOptions, ReadOptions, RequestOptions } from './keyspace/scope.ts';
 export { ConflictError, type Stm, type StmOptions } from './keyspace/stm.ts';
 export type { DelayOption, Transaction, TransactionResult } from './keyspace/transaction.ts';

@@ -11,7 +11,7 @@ import {
   textCodec,
 } from './keyspace/codec.ts';
 import { checkedExpiry, EXPIRY_OPTIONS, type ExpiryOptions, WriteLeases } from './keyspace/expiry.ts';
-import { LiveMap, type LiveMapOptions } from './keyspace/live-map.ts';
+import { LiveMap, type LiveMapOptions, type PreloadedLiveMapOptions } from './keyspace/live-map.ts';
 import {
   type Entry,
   type KeysOnlyOption,
@@ -210,7 +210,10 @@ export class Keyspace<T, Input = T> {
   }
 
   /** Loads a prefix into memory and keeps it up to date. */
-  liveMap(prefix: Bytes = '', options: LiveMapOptions<T> = {}): Promise<LiveMap<T>> {
+  liveMap(
+    prefix: Bytes = '',
+    options: LiveMapOptions<T> | PreloadedLiveMapOptions<T> = {},
+  ): Promise<LiveMap<T>> {
     return LiveMap.open(this.#scope, prefix, options);
   }
 

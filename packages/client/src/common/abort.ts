@@ -2,7 +2,7 @@
 
 import { addAbortListener, removeAbortListener } from '@quorate/base';
 import { CLEANUP_WAIT_MS } from './limits.ts';
-import { manyListeners } from './many-listeners.ts';
+import { sharedController } from './shared-controller.ts';
 
 /** Calls the listener when a signal aborts, at once if one already has. Returns a function that unsubscribes. */
 export function onAbort(
@@ -37,7 +37,7 @@ export function linkedController(signals: readonly (AbortSignal | undefined)[]):
   readonly controller: AbortController;
   readonly unlink: () => void;
 } {
-  const controller = manyListeners(new AbortController());
+  const controller = sharedController();
   return { controller, unlink: onAbort(signals, (reason) => controller.abort(reason)) };
 }
 

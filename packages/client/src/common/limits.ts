@@ -17,6 +17,10 @@ export const RETURN_AFTER_MS = 5_000;
 /** The timeout starts again if this much other data arrived meanwhile. */
 export const HEALTH_CHECK_PROGRESS_BYTES = 16 * 1024;
 
+/** A connection that was not used for this long is checked before a write, and has at least the second time to respond. */
+export const LONG_IDLE_MS = 30_000;
+export const IDLE_CHECK_MIN_MS = 250;
+
 /** An idempotent write is sent again after this time, times the attempt: a follower may have forwarded it to a dead leader. */
 export const RESEND_AFTER_MS = 1_500;
 

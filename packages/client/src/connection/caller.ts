@@ -1,5 +1,5 @@
 /** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
-import { GrpcCode, systemClock } from '@quorate/base';
+import { GrpcCode, inCallerContext, systemClock } from '@quorate/base';
 import { type AnyMethodInfo, type MethodInfo, services } from '@quorate/proto';
 import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
 import {
@@ -14,6 +14,7 @@ import { logIn } from './channel.ts';
 import { type Connection, sleep } from './connection.ts';
 import { hasCode, withNoSpaceAdvice } from './errors.ts';
 import { type RequestTrace, traceRequest } from './events.ts';
+import { IdleCheck } from './idle-check.ts';
 import { isReadOnly } from './methods.ts';
 import {
   asNotApplied,
@@ -71,7 +72,9 @@ export class Caller {
   readonly #noSpaceAdvice: string | undefined;
   /** Frozen and reused, so that the channel encodes it once and HPACK indexes the token. */
   #usualMetadata: Readonly<Record<string, string>> = Object.freeze({});
-  #lastChannel: GrpcChannel | undefined;
+  /** Of the channel that was last used. */
+  #idleCheck: IdleCheck | undefined;
+  readonly #readPassword = inCallerContext(readPassword);
   readonly #streams = new WeakMap<ClientStream, Route>();
 
   constructor(
@@ -262,7 +265,7 @@ export class Caller {
     this.connection.hold.acquire();
     try {
       for (let attempt = 1; ; attempt++) {
-        const route = await this.#route(deadlineMs, settings, dedicated);
+        const route = await this.#route(deadlineMs, settings, dedicated, readOnly ? 'read' : 'write');
         if (settings.signal?.aborted === true) throw new GrpcError(GrpcCode.Canceled, 'context canceled');
         trace.attempts = attempt;
         if (dedicated === undefined) trace.endpoint = this.connection.endpoint;
@@ -382,16 +385,24 @@ export class Caller {
   }
 
   /** Waits for a channel and a token. A login that is interrupted by a failover is repeated. Throws NotAppliedError. */
-  async #route(deadlineMs: number, settings: CallSettings, dedicated?: GrpcChannel): Promise<Route> {
+  async #route(
+    deadlineMs: number,
+    settings: CallSettings,
+    dedicated?: GrpcChannel,
+    kind: 'read' | 'write' = 'read',
+  ): Promise<Route> {
     for (let attempt = 1; ; attempt++) {
       let mayRepeat = false;
       try {
         const channel = dedicated ?? (await this.connection.ready(deadlineMs, settings.signal));
-        mayRepeat = dedicated === undefined && attempt < MAX_LOGINS;
-        if (dedicated === undefined && channel !== this.#lastChannel) {
-          if (this.#lastChannel !== undefined) this.#tokens.renewSoon();
-          this.#lastChannel = channel;
+        if (dedicated === undefined) {
+          const idleCheck = this.#idleCheckOf(channel);
+          if (idleCheck.use(kind)) {
+            await idleCheck.wait(deadlineMs, settings.signal);
+            if (channel !== this.connection.current) continue;
+          }
         }
+        mayRepeat = dedicated === undefined && attempt < MAX_LOGINS;
         const token = await this.#tokens.get(
           (name, password) => this.#login(channel, name, password, deadlineMs),
           deadlineMs,
@@ -405,6 +416,13 @@ export class Caller {
       }
       await pause();
     }
+  }
+
+  #idleCheckOf(channel: GrpcChannel): IdleCheck {
+    if (this.#idleCheck?.channel === channel) return this.#idleCheck;
+    if (this.#idleCheck !== undefined) this.#tokens.renewSoon();
+    this.#idleCheck = new IdleCheck(channel);
+    return this.#idleCheck;
   }
 
   #metadata(settings: CallSettings, token: string | undefined): Readonly<Record<string, string>> {
@@ -425,7 +443,7 @@ export class Caller {
       this.#firstResponse(channel, this.#send({ channel, metadata: {} }, path, request, deadlineMs), []);
     if (typeof password !== 'function') return logIn(send, name, password);
     try {
-      return await logIn(send, name, await readPassword(password));
+      return await logIn(send, name, await this.#readPassword(password));
     } catch (error) {
       if (error instanceof GrpcError && !hasReason(error, 'authFailed')) throw error;
       this.lastOutage = awaitingRotation(

@@ -5,7 +5,9 @@
 import {
   addAbortListener,
   Backoff,
+  CallerContext,
   GrpcCode,
+  inCallerContext,
   removeAbortListener,
   systemClock,
   type Timer,
@@ -27,8 +29,8 @@ import {
   RECONNECT_MIN_MS,
   RETURN_AFTER_MS,
 } from '../common/limits.ts';
-import { manyListeners } from '../common/many-listeners.ts';
 import { isFixedTls, readTls, type TlsSource } from '../common/secrets.ts';
+import { sharedController } from '../common/shared-controller.ts';
 import { type Address, AddressBook, isSameAddress } from './addresses.ts';
 import { openChannel } from './channel.ts';
 import { type Dialed, dialAny, type Search } from './dial-any.ts';
@@ -36,6 +38,7 @@ import { parseEndpoint } from './endpoint.ts';
 import { describeError } from './errors.ts';
 import type { ConnectionEvent } from './events.ts';
 import { ChannelHealth, checkHealth } from './health.ts';
+import { noteOpening } from './idle-check.ts';
 import { ProcessHold } from './process-hold.ts';
 
 /** Opens a channel; replaceable for tests. */
@@ -75,6 +78,7 @@ interface Waiter {
 
 export class Connection {
   readonly #options: ConnectionOptions;
+  readonly #context = new CallerContext();
   readonly #dial: Dial;
   readonly hold = new ProcessHold();
   #book: AddressBook;
@@ -93,7 +97,7 @@ export class Connection {
   readonly #open = new Set<GrpcChannel>();
   /** Called when calls go over another channel while the one before is still open: streams on that one may follow. */
   onExchange: (() => void) | undefined;
-  readonly #end = manyListeners(new AbortController());
+  readonly #end = sharedController();
   /** How many members were left since the round began (performance.now milliseconds). */
   #leftInRound = 0;
   #roundBeganMs = Number.NEGATIVE_INFINITY;
@@ -109,7 +113,7 @@ export class Connection {
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
-    this.#dial = options.dial ?? connectGrpc;
+    this.#dial = inCallerContext(options.dial ?? connectGrpc);
     this.#book = new AddressBook(options.endpoints.map(parseEndpoint));
   }
 
@@ -256,7 +260,7 @@ export class Connection {
   #search(candidates: Candidates): Promise<Dialed | undefined> {
     const addresses: Search['addresses'] = async () => {
       try {
-        this.#tls = await readTls(this.#options.tls);
+        this.#tls = await this.#context.run(() => readTls(this.#options.tls));
       } catch (error) {
         this.#lastError = describeError(error);
         return [];
@@ -287,9 +291,11 @@ export class Connection {
     const { tls } = this.#options;
     this.#tls = isFixedTls(tls)
       ? tls
-      : await readTls(tls).catch((error: unknown) => {
-          throw new GrpcError(GrpcCode.Unavailable, describeError(error));
-        });
+      : await this.#context
+          .run(() => readTls(tls))
+          .catch((error: unknown) => {
+            throw new GrpcError(GrpcCode.Unavailable, describeError(error));
+          });
     const backoff = new Backoff(RECONNECT_MIN_MS, RECONNECT_MAX_MS);
     const connectWaitMs = deadlineMs === Number.POSITIVE_INFINITY ? NO_DEADLINE_CONNECT_MS : 0;
     const giveUpMs = connectWaitMs > 0 ? performance.now() + connectWaitMs : deadlineMs;
@@ -362,6 +368,7 @@ export class Connection {
     this.#home ??= address;
     this.#planReturn();
     this.#monitor(channel);
+    noteOpening(channel);
     this.#settle((waiter) => waiter.resolve(channel));
     this.#report('connected');
     if (left === undefined) return;
@@ -429,7 +436,7 @@ export class Connection {
     if (this.#address === undefined) return;
     const event = { type, endpoint: this.#address.endpoint.text, address: this.#address.ip, reason };
     // Deferred, so that a listener cannot call back into a change of state.
-    queueMicrotask(() => this.#options.onEvent?.(event));
+    queueMicrotask(() => this.#context.run(() => this.#options.onEvent?.(event)));
   }
 
   #settle(action: (waiter: Waiter) => void): void {

@@ -1,5 +1,5 @@
 /** Renews one lease, and reports when it is lost. */
-import { Backoff } from '@quorate/base';
+import { Backoff, CallerContext } from '@quorate/base';
 import type { LeaseKeepAliveResponse } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import {
@@ -30,6 +30,7 @@ interface Line extends Renewer {
 
 export class LeaseKeeper {
   readonly #caller: Caller;
+  readonly #context = new CallerContext();
   readonly #id: bigint;
   readonly #options: KeepAliveOptions;
   #line: Line | undefined;
@@ -149,7 +150,7 @@ export class LeaseKeeper {
       this.#intervalMs = intervalOf(ttlMs);
       this.#timer = setTimeout(() => this.#renew(), this.#intervalMs);
     }
-    callBack(() => this.#options.onRenewed?.(response));
+    this.#context.run(() => callBack(() => this.#options.onRenewed?.(response)));
   }
 
   #watchExpiry(): void {
@@ -183,7 +184,7 @@ export class LeaseKeeper {
 
   #lost(): void {
     this.stop();
-    callBack(() => this.#options.onLost());
+    this.#context.run(() => callBack(() => this.#options.onLost()));
   }
 }
 

@@ -1,5 +1,7 @@
 /** The rule of every background task: it works, or says why not to `onError` or else in a process warning, without flooding. */
+
 import { inspect } from 'node:util';
+import { CallerContext } from '@quorate/base';
 import { callBack } from '@quorate/wire';
 import { MAX_WARNINGS, OBSTACLE_GONE_MS, REPORT_INTERVAL_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
@@ -19,6 +21,7 @@ export function describe(error: unknown): string {
 
 export class Reporter {
   readonly label: string;
+  readonly #context = new CallerContext();
   readonly #client: Services;
   readonly #onError: ((error: unknown) => void) | undefined;
   readonly #checks = new Set<(observation: Observation) => void>();
@@ -48,13 +51,15 @@ export class Reporter {
 
   /** For what happens once, or is limited by its source. */
   report(what: string, error: unknown): void {
-    if (this.#onError !== undefined) callBack(this.#onError, error);
-    else warn(`${what}: ${describe(error)}`);
+    this.#context.run(() => {
+      if (this.#onError !== undefined) callBack(this.#onError, error);
+      else warn(`${what}: ${describe(error)}`);
+    });
   }
 
   /** For what a healthy application may see. It bypasses `onError`, which may exit or page someone. */
   notice(text: string): void {
-    warn(`${this.label}: ${text}`);
+    this.#context.run(() => warn(`${this.label}: ${text}`));
   }
 
   /** A single event, such as a failed job. `onError` receives each, and warnings are limited. */
@@ -97,7 +102,7 @@ export class Reporter {
     if (performance.now() - this.#warnedSinceMs >= REPORT_INTERVAL_MS) this.#summarize();
     const { outage } = observation;
     if (outage === undefined || !this.#isDue(kindOf(outage))) return false;
-    callBack(this.#onError, outage);
+    this.#context.run(() => callBack(this.#onError, outage));
     return this.#onError === undefined;
   }
 

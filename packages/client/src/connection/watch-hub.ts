@@ -12,7 +12,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from '@quorate/proto';
-import { type CallStatus, type ClientStream, callBack, GrpcError } from '@quorate/wire';
+import { type CallStatus, type ClientStream, GrpcError } from '@quorate/wire';
 import {
   COMPACTED_WATCH_POLL_MS,
   COMPACTED_WATCH_SILENT_POLLS,
@@ -26,7 +26,7 @@ import {
 } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
 import { isTransient, ROLLED_BACK } from './request-error.ts';
-import type { Watch } from './watch.ts';
+import { notify, type Watch } from './watch.ts';
 import { WatchCreations } from './watch-creations.ts';
 import { advance, isAnyCompacted, isRolledBack } from './watch-position.ts';
 import { askForOrderedProgress } from './watch-progress.ts';
@@ -348,7 +348,7 @@ export class WatchHub {
     setStale(watch, false);
     if (!watch.created) {
       watch.created = true;
-      callBack(watch.options.onCreated, response);
+      notify(watch, watch.options.onCreated, response);
     }
   }
 
@@ -361,7 +361,7 @@ export class WatchHub {
       this.#watches.delete(watch);
       if (watch.watchId !== undefined) this.#byId.delete(watch.watchId);
     }
-    callBack(watch.options.onResponse, response);
+    notify(watch, watch.options.onResponse, response);
     if (response.canceled && this.#watches.size === 0) this.#dropStream();
   }
 
@@ -404,7 +404,7 @@ function record(watch: Watch, { header, events, fragment, canceled }: WatchRespo
 function setStale(watch: Watch, isStale: boolean): void {
   if (watch.stale === isStale || watch.done) return;
   watch.stale = isStale;
-  callBack(watch.options.onStale, isStale);
+  notify(watch, watch.options.onStale, isStale);
 }
 
 /** Why the server cancelled a watch, as etcd's client tells it. */

@@ -1,5 +1,5 @@
 /** A watch as an async sequence of responses, with bounded memory for a slow consumer. */
-import { GrpcCode, systemClock } from '@quorate/base';
+import { GrpcCode, inCallerContext, systemClock } from '@quorate/base';
 import type { MessageInit, WatchCreateRequest, WatchResponse } from '@quorate/proto';
 import { callBack, GrpcError } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
@@ -49,7 +49,7 @@ export class WatchReader implements AsyncIterable<WatchResponse> {
       timeoutMs = 0,
       onStale,
     } = options;
-    this.#onEnd = options.onEnd;
+    this.#onEnd = options.onEnd && inCallerContext(options.onEnd);
     this.ready = new Promise((resolve, reject) => {
       const expire = (): void =>
         reject(
@@ -74,11 +74,12 @@ export class WatchReader implements AsyncIterable<WatchResponse> {
       } else if (this.#bufferBytes > maxBufferBytes) this.#watch.cancel();
       this.#wake();
     };
-    this.#start = (startRevision, after) =>
+    this.#start = inCallerContext((startRevision, after) =>
       client.watch(
         { ...request, startRevision, fragment: false },
         { requireLeader, after, onStale, onResponse, onCreated: () => this.#settleReady() },
-      );
+      ),
+    );
     this.#watch = this.#start(request.startRevision, options.after);
     this.#unsubscribe = onAbort([signal, client.closeSignal], () => this.close());
   }

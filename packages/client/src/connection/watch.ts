@@ -1,5 +1,7 @@
 /** One watch: its request, its callbacks and how far it has got. */
+import { CallerContext } from '@quorate/base';
 import type { WatchCreateRequest, WatchResponse } from '@quorate/proto';
+import { callBack } from '@quorate/wire';
 import type { WatchPosition } from './watch-position.ts';
 
 export interface WatchOptions {
@@ -17,6 +19,18 @@ export interface WatchOptions {
 
 interface WatchOwner {
   cancel(watch: Watch): void;
+}
+
+/** Keeps these out of a watch's public members. */
+const contexts = new WeakMap<Watch, CallerContext>();
+
+/** Calls one of the watch's callbacks in the async context that created the watch. */
+export function notify<Value>(
+  watch: Watch,
+  callback: ((value: Value) => void) | undefined,
+  value: Value,
+): void {
+  (contexts.get(watch) as CallerContext).run(() => callBack(callback, value));
 }
 
 /** A running watch. */
@@ -37,6 +51,7 @@ export class Watch {
   error: Error | undefined;
 
   constructor(hub: WatchOwner, request: WatchCreateRequest, options: WatchOptions) {
+    contexts.set(this, new CallerContext());
     this.#hub = hub;
     this.request = request;
     this.options = options;

@@ -1,11 +1,12 @@
 /** An in-memory copy of a prefix that follows the cluster. */
+import { inCallerContext } from '@quorate/base';
 import { EventType } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
 import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { SLOW_HANDLER_MS } from '../common/limits.ts';
-import { manyListeners } from '../common/many-listeners.ts';
 import type { Bytes } from '../common/range.ts';
+import { sharedController } from '../common/shared-controller.ts';
 import { labelOf, Reporter } from '../connection/reporter.ts';
 import { ValidationError } from './codec.ts';
 import type { Scope } from './scope.ts';
@@ -18,7 +19,14 @@ export interface LiveMapOptions<T> extends SyncOptions {
   readonly onInvalid?: ((error: ValidationError) => void) | undefined;
 }
 
-const LIVE_MAP_OPTIONS: OptionNames<LiveMapOptions<unknown>> = {
+// A type of its own, so that options for a wider value type still fit a narrower one.
+export interface PreloadedLiveMapOptions<T> extends LiveMapOptions<T> {
+  /** The contents until the first listing replaces them. The map then opens at once, stale and at revision 0, and waits out an outage. */
+  readonly initial: Iterable<readonly [string, T]> | Readonly<Record<string, T>> | undefined;
+}
+
+const LIVE_MAP_OPTIONS: OptionNames<PreloadedLiveMapOptions<unknown>> = {
+  initial: true,
   onChange: true,
   onInvalid: true,
   ...SYNC_OPTIONS,
@@ -31,14 +39,15 @@ type IteratorOf<T, Method extends 'keys' | 'values' | 'entries'> = ReturnType<Re
 export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
   readonly #values = new Map<string, T>();
   readonly #listeners = new Set<() => void>();
-  readonly #end = manyListeners(new AbortController());
+  readonly #end = sharedController();
   #revision = 0;
   #hasFailed = false;
   #isStale = false;
+  #isPreloaded = false;
 
   private constructor() {}
 
-  /** Resolves after the first listing. */
+  /** Resolves after the first listing, or at once if there are initial values. */
   static async open<T>(
     scope: Scope<T, never>,
     prefix: Bytes,
@@ -51,8 +60,13 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
       labelOf('liveMap', scope.key(prefix, 'prefix')),
       options.onError,
     );
+    const { initial } = options as PreloadedLiveMapOptions<T>;
+    if (initial !== undefined) {
+      options.signal?.throwIfAborted();
+      map.#preload(initial);
+    }
     void map.#run(scope, prefix, options, reporter);
-    await map.waitFor(() => map.revision > 0);
+    if (initial === undefined) await map.waitFor(() => map.revision > 0);
     return map;
   }
 
@@ -112,13 +126,13 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
     let unsubscribe = (): void => {};
     try {
       await new Promise<void>((resolve, reject) => {
-        check = () => {
+        check = inCallerContext(() => {
           try {
             if (condition(this)) resolve();
           } catch (error) {
             reject(error);
           }
-        };
+        });
         check();
         this.#listeners.add(check);
         unsubscribe = onAbort([signal, this.signal], reject);
@@ -136,6 +150,19 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.close();
+  }
+
+  #preload(initial: NonNullable<PreloadedLiveMapOptions<T>['initial']>): void {
+    const invalid = new TypeError(
+      'initial must be an object, a Map or a list of [key, value] pairs, with string keys',
+    );
+    if (typeof initial !== 'object' || initial === null || initial instanceof Promise) throw invalid;
+    for (const entry of Symbol.iterator in initial ? initial : Object.entries(initial)) {
+      if (!Array.isArray(entry) || typeof entry[0] !== 'string') throw invalid;
+      this.#values.set(entry[0], entry[1]);
+    }
+    this.#isPreloaded = true;
+    this.#isStale = true;
   }
 
   #current(): ReadonlyMap<string, T> {
@@ -157,7 +184,12 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
       for (const listener of this.#listeners) listener();
     };
     try {
-      const batches = syncPrefix(scope, prefix, { ...options, onStale, signal: this.signal }, reporter);
+      const batches = syncPrefix(
+        scope,
+        prefix,
+        { ...options, onStale, signal: this.signal, startsStale: this.#isPreloaded },
+        reporter,
+      );
       for await (const batch of batches) {
         const returned = reporter.expect('the schema', SLOW_HANDLER_MS);
         // Decoding is asynchronous, so it finishes first: readers must not see half a transaction.
@@ -168,6 +200,7 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
           if (value === undefined) this.#values.delete(key);
           else this.#values.set(key, value);
         }
+        if (this.#revision === 0) this.#isStale = false;
         this.#revision = batch.revision;
         callBack(onChange, this);
         for (const listener of this.#listeners) listener();
@@ -177,7 +210,7 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
       this.#hasFailed = true;
       this.#end.abort(error);
       // Before the first listing, `open` rejects instead.
-      if (this.#revision > 0) reporter.report(`${reporter.label} has stopped`, error);
+      if (this.#revision > 0 || this.#isPreloaded) reporter.report(`${reporter.label} has stopped`, error);
     } finally {
       unsubscribe();
     }

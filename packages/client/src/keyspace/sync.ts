@@ -35,11 +35,16 @@ export const SYNC_OPTIONS: OptionNames<SyncOptions> = {
   onError: true,
 };
 
+interface SyncSettings extends SyncOptions {
+  /** The consumer has contents already, so an outage is waited out from the start. */
+  readonly startsStale?: boolean;
+}
+
 /** Runs until the signal aborts or the client closes. Outages are waited out once the first listing has succeeded. */
 export async function* syncPrefix(
   scope: Scope<unknown, never>,
   prefix: Bytes,
-  options: SyncOptions,
+  options: SyncSettings,
   reporter: Reporter,
 ): AsyncGenerator<Batch, void> {
   reporter.start();
@@ -55,13 +60,13 @@ export async function* syncPrefix(
 async function* batches(
   scope: Scope<unknown, never>,
   prefix: Bytes,
-  options: SyncOptions,
+  options: SyncSettings,
   reporter: Reporter,
 ): AsyncGenerator<Batch, void> {
-  const { signal } = options;
+  const { signal, startsStale = false } = options;
   const isStopped = (): boolean => signal?.aborted === true || scope.client.closeSignal.aborted;
-  let hasListed = false;
-  let isStale = false;
+  let hasContents = startsStale;
+  let isStale = startsStale;
   let failures = 0;
   const onStale = (value: boolean): void => {
     if (isStale !== value) callBack(options.onStale, value);
@@ -70,7 +75,7 @@ async function* batches(
   while (!isStopped()) {
     try {
       const { snapshot, position } = await list(scope, prefix, options);
-      hasListed = true;
+      hasContents = true;
       failures = 0;
       yield snapshot;
       onStale(false);
@@ -85,9 +90,9 @@ async function* batches(
       }
     } catch (error) {
       if (isStopped()) return;
-      if (hasListed) onStale(true);
+      if (hasContents) onStale(true);
       if (isHistoryLost(error)) continue;
-      if (!hasListed || !isTransient(error)) throw error;
+      if (!hasContents || !isTransient(error)) throw error;
       if (++failures > SILENT_ATTEMPTS) reporter.obstacle(error);
       await delay(RELIST_PAUSE_MS);
     }

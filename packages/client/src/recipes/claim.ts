@@ -2,7 +2,7 @@
 
 import { onAbort } from '../common/abort.ts';
 import { RELIST_PAUSE_MS } from '../common/limits.ts';
-import { manyListeners } from '../common/many-listeners.ts';
+import { sharedController } from '../common/shared-controller.ts';
 import { sleep } from '../connection/connection.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
 import type { Codec } from '../keyspace/codec.ts';
@@ -35,7 +35,7 @@ export class Claim<Input = never> implements AsyncDisposable {
   readonly ended: Promise<void>;
   readonly #session: Session;
   readonly #codec: Codec<unknown, Input>;
-  readonly #end = manyListeners(new AbortController());
+  readonly #end = sharedController();
   #released: Promise<void> | undefined;
 
   constructor(session: Session, codec: Codec<unknown, Input>, key: Uint8Array, token: number) {

@@ -1,5 +1,6 @@
 /** Acquires locks, leaderships and registrations. Each has its own lease, so callers in one process exclude each other. */
 
+import { inCallerContext } from '@quorate/base';
 import { CompareTarget, EventType, type KeyValue } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
@@ -177,12 +178,28 @@ export async function holding<Held extends Claim, Result>(
   }
 }
 
-export async function* observeLeader<T>(
+/** A generator runs in the async context of its consumer, so the callbacks are bound first. */
+export function observeLeader<T>(
   scope: Scope<T, never>,
   name: Bytes,
   options: SyncOptions,
 ): AsyncGenerator<Entry<T> | undefined, void> {
+  const { onStale, onError, signal, timeoutMs, pageSize } = options;
   warnOfIgnoredOptions('watchLeader()', options, SYNC_OPTIONS);
+  return leaders(scope, name, {
+    signal,
+    timeoutMs,
+    pageSize,
+    onStale: onStale && inCallerContext(onStale),
+    onError: onError && inCallerContext(onError),
+  });
+}
+
+async function* leaders<T>(
+  scope: Scope<T, never>,
+  name: Bytes,
+  options: SyncOptions,
+): AsyncGenerator<Entry<T> | undefined, void> {
   const candidates = new Map<string, KeyValue>();
   let reportedRevision: number | undefined = -1;
   const prefix = queueOf(name);

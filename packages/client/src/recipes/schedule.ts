@@ -69,6 +69,8 @@ const KNOWN_OPTIONS: Readonly<Record<keyof ScheduleOptions, true>> = {
 };
 
 const STILL_RUNNING = 'an earlier tick was still running, which tickTimeoutMs can limit';
+const UNKNOWN_RECORD =
+  'its record had an unknown outcome, and another replica runs it only if that write failed';
 const NO_REPLICA = 'no replica was ready in time, or the clock jumped ahead';
 
 export function schedule(
@@ -172,7 +174,8 @@ class Runner {
       const tickMs = this.#due(gap?.fromMs ?? last.timeMs, nowMs, NO_REPLICA);
       if (tickMs !== undefined) {
         last = this.#advanced(last, gap, tickMs);
-        this.#running = record.write(last, signal).then(() => this.#run(tickMs, claim, signal));
+        const onUnknown = (): void => this.skipped.add(tickMs - 1, tickMs, UNKNOWN_RECORD);
+        this.#running = record.write(last, signal, onUnknown).then(() => this.#run(tickMs, claim, signal));
         await this.#running;
         continue;
       }

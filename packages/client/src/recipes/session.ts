@@ -1,7 +1,7 @@
 /** A lease kept alive for as long as its holder lives; locks and elections hang on it. */
 
 import { DEFAULT_SESSION_TTL_SECONDS, RELEASE_TIMEOUT_MS } from '../common/limits.ts';
-import { manyListeners } from '../common/many-listeners.ts';
+import { sharedController } from '../common/shared-controller.ts';
 import type { CallSettings } from '../connection/caller.ts';
 import type { LeaseKeeper } from '../connection/lease-keeper.ts';
 import type { Services } from '../connection/services.ts';
@@ -10,8 +10,8 @@ export class Session<Client extends Services = Services> {
   readonly client: Client;
   readonly leaseId: bigint;
   readonly #keeper: LeaseKeeper;
-  readonly #loss = manyListeners(new AbortController());
-  readonly #end = manyListeners(new AbortController());
+  readonly #loss = sharedController();
+  readonly #end = sharedController();
   /** Resolves when the lease is gone without having been given up. */
   readonly expired: Promise<void>;
 

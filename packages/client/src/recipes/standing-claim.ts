@@ -11,6 +11,7 @@ import { waitForEvent } from '../keyspace/watcher.ts';
 import { type BackgroundTask, startTask, TASK_OPTIONS, type TaskOptions } from './background-task.ts';
 import type { Claim } from './claim.ts';
 import { campaign, holding, queueOf, register, registerIfUnchanged } from './coordination.ts';
+import { RegisteredValue } from './registered-value.ts';
 
 export interface StandingClaim<Input> extends BackgroundTask {
   /** The claim while it is held. */
@@ -53,6 +54,9 @@ export function keepRegistered<Input>(
   const key = scope.key(relative);
   const reporter = new Reporter(client, labelOf('keepRegistered', relative), options.onError);
   warnOfIgnoredOptions(reporter.label, options, TASK_OPTIONS);
+  const registered = new RegisteredValue(value, (error) =>
+    reporter.failure(`${reporter.label} returns to its previous value`, error),
+  );
   let last: Claim<Input> | undefined;
   // Taking the key back from a successor would make the two replace each other forever.
   const registerAgain = async (lostLease: bigint, signal: AbortSignal): Promise<Claim<Input>> => {
@@ -61,7 +65,9 @@ export function keepRegistered<Input>(
       const response = await client.kv.range({ key }, { signal });
       const { lease = lostLease, modRevision = 0 } = response.kvs[0] ?? {};
       if (lease === lostLease) {
-        const claim = await registerIfUnchanged(scope, key, value, modRevision, { ttlSeconds, signal });
+        const claim = await registered.publish(signal, (latest) =>
+          registerIfUnchanged(scope, key, latest, modRevision, { ttlSeconds, signal }),
+        );
         if (claim !== undefined) return claim;
       } else {
         reporter.obstacle(new Error('another process has written the key; waiting until it is deleted'));
@@ -76,10 +82,11 @@ export function keepRegistered<Input>(
     }
   };
   const acquire = async (signal: AbortSignal): Promise<Claim<Input>> => {
-    last = await (last === undefined
-      ? register(scope, relative, value, { ttlSeconds, signal })
+    const acquired: Claim<Input> = await (last === undefined
+      ? register(scope, relative, value, { ttlSeconds, signal }).then((claim) => registered.follow(claim))
       : registerAgain(last.lease, signal));
-    return last;
+    last = acquired;
+    return acquired;
   };
   return keepHolding(scope, options, reporter, acquire, () => {});
 }

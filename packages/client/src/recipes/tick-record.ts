@@ -5,7 +5,7 @@
  * Clients of 0.4 read only TIME and drop the gaps, so they cannot repeat a tick either.
  */
 import { CompareTarget } from '@quorate/proto';
-import { isTransient } from '../connection/request-error.ts';
+import { isTransient, OutcomeUnknownError } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 import { ValidationError } from '../keyspace/codec.ts';
 import { revisionOf } from '../keyspace/scope.ts';
@@ -35,6 +35,7 @@ export class TickRecord {
   readonly #claim: Claim;
   readonly #onObstacle: OnObstacle;
   #modRevision = 0;
+  #version = 0;
 
   constructor(client: Services, key: Uint8Array, claim: Claim, onObstacle: OnObstacle) {
     this.#client = client;
@@ -46,6 +47,7 @@ export class TickRecord {
   async read(signal: AbortSignal): Promise<Position> {
     const stored = await this.#client.kv.get(this.#key, { signal });
     this.#modRevision = stored?.modRevision ?? 0;
+    this.#version = stored?.version ?? 0;
     if (stored === undefined) {
       // A new schedule starts now. Recording that lets a successor catch up on the first tick.
       return this.write({ timeMs: Date.now(), gaps: [] }, signal);
@@ -60,8 +62,11 @@ export class TickRecord {
     return { timeMs, gaps: gaps.filter((gap) => !precedesCreation(gap)) };
   }
 
-  /** Throws ClaimLostError unless this leader has recorded the position. */
-  async write(position: Position, signal: AbortSignal): Promise<Position> {
+  /**
+   * Throws ClaimLostError unless this leader has recorded the position.
+   * @param onUnknown called before an error is thrown, if the position may have been recorded all the same
+   */
+  async write(position: Position, signal: AbortSignal, onUnknown?: () => void): Promise<Position> {
     const key = this.#key;
     const claim = this.#claim;
     const gaps = position.gaps.map(({ fromMs, toMs }) => `${fromMs}-${toMs}`);
@@ -73,22 +78,31 @@ export class TickRecord {
       success: [{ requestPut: { key, value } }],
       failure: [{ requestRange: { key } }],
     };
-    const response = await persevere(
-      this.#client,
-      signal,
-      () => this.#client.kv.txn(request, { signal, idempotent: true }),
-      isTransient,
-      this.#onObstacle,
+    let mayBeRecorded = false;
+    const attempt = () =>
+      this.#client.kv.txn(request, { signal, idempotent: true }).catch((error: unknown) => {
+        mayBeRecorded ||= error instanceof OutcomeUnknownError;
+        throw error;
+      });
+    const response = await persevere(this.#client, signal, attempt, isTransient, this.#onObstacle).catch(
+      (error: unknown) => {
+        if (mayBeRecorded) onUnknown?.();
+        throw error;
+      },
     );
     // A resent request finds its own write.
     const stored = response.responses[0]?.responseRange?.kvs[0];
     if (response.succeeded) this.#modRevision = revisionOf(response);
     else if (stored !== undefined && value.equals(stored.value)) this.#modRevision = stored.modRevision;
-    else
+    else {
+      // A successor may have replaced the write of an earlier attempt.
+      if (stored !== undefined && stored.version > this.#version + 1) onUnknown?.();
       throw new ClaimLostError(
         claim.key,
         'it ended, or the last tick was changed, before the next was recorded',
       );
+    }
+    this.#version++;
     return position;
   }
 }

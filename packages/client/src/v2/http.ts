@@ -1,15 +1,25 @@
 /** Plain HTTP requests to any of the endpoints: failover, redirects, basic authentication, deadlines. */
 
+import { type Agent, globalAgent } from 'node:http';
 import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
 import { describeTlsError, TlsAgent } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions, exchange, openRequest } from '@quorate/wire';
 import { abortable, linkedController } from '../common/abort.ts';
+import { LastUse } from '../common/last-use.ts';
 import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../common/limits.ts';
 import { readPassword, readTls, type Secret, type TlsSource } from '../common/secrets.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
 
 /** As in the global agent of Node.js, which plain requests use. */
 const IDLE_CONNECTION_MS = 5000;
+
+const lastUses = new WeakMap<object, LastUse>();
+
+/** The agent's own timeout does not fire while the process is frozen, and a write on a dead connection has an unknown outcome. */
+function closeLongIdle({ freeSockets = {} }: Agent): void {
+  for (const socket of Object.values(freeSockets).flat())
+    if (socket !== undefined && lastUses.get(socket)?.isLongAgo === true) socket.destroy();
+}
 
 export interface V2HttpOptions {
   readonly tls: TlsSource | undefined;
@@ -176,6 +186,7 @@ export class V2Http {
       signal: request.signal,
       autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS,
     };
+    closeLongIdle(url.protocol === 'https:' ? this.#tlsAgent : globalAgent);
     return new Promise((resolve, reject) => {
       const remaining = (request.deadlineMs ?? Number.POSITIVE_INFINITY) - performance.now();
       const sent =
@@ -190,6 +201,7 @@ export class V2Http {
       };
       let connected = false;
       sent.on('socket', (socket) => {
+        lastUses.set(socket, new LastUse());
         // One that served an earlier request is connected already.
         if (!socket.connecting) {
           connected = true;

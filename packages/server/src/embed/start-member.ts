@@ -1,4 +1,5 @@
 // A member inside an application. It installs no signal handlers, sets no V8 flags and never exits the process.
+import { inCallerContext } from '@quorate/base';
 import type { EtcdClient } from '@quorate/client';
 import { isWriterThreadInstalled } from '@quorate/storage';
 import { type ServerConfig, SettingsError } from '../config/index.ts';
@@ -78,6 +79,7 @@ async function run(config: ServerConfig, options: StartOptions): Promise<Running
   });
   let isRunning = true;
   let client: EtcdClient | undefined;
+  const createClient = inCallerContext(() => memberClient(config, options.client));
   const closed = ending.then(() => {
     isRunning = false;
     client?.close();
@@ -100,7 +102,7 @@ async function run(config: ServerConfig, options: StartOptions): Promise<Running
       return isRunning && server.isLeader();
     },
     get client() {
-      client ??= memberClient(config, options.client);
+      client ??= createClient();
       if (!isRunning) client.close();
       return client;
     },

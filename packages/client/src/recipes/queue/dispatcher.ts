@@ -2,9 +2,10 @@
  * Finds jobs for all of a client's waiting `take` calls and consumers on one queue. It first tries to claim what is there.
  * If that leaves a taker without a job, it continues from a place among the idle clients, which bounds the competition.
  */
+import { inCallerContext } from '@quorate/base';
 import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { DEFAULT_CLAIM_TTL_SECONDS, SPARE_CLAIM_ATTEMPTS } from '../../common/limits.ts';
-import { manyListeners } from '../../common/many-listeners.ts';
+import { sharedController } from '../../common/shared-controller.ts';
 import type { Services } from '../../connection/services.ts';
 import { acquireOnce, isRecoverable, type OnObstacle, persevere } from '../acquire.ts';
 import { claimJob, type Delivery } from './delivery.ts';
@@ -20,6 +21,8 @@ interface ConsumerHooks {
 interface Taker {
   readonly onObstacle: OnObstacle | undefined;
   readonly ttlSeconds: number;
+  /** Runs in the taker's async context, which its claim inherits. */
+  readonly serve: (candidates: Candidate[]) => Promise<void>;
   readonly signal: AbortSignal;
   /** Aborts `signal` if the taker is draining, unless it is claiming. */
   readonly leaveIfDraining: () => void;
@@ -58,7 +61,7 @@ class Dispatcher {
   /** In the order of arrival. */
   readonly #takers = new Set<Taker>();
   /** Aborts when the last taker is gone. */
-  readonly #end = manyListeners(new AbortController());
+  readonly #end = sharedController();
   #running: Promise<void> | undefined;
   #place: IdlePlace | undefined;
   #needsPlace = false;
@@ -83,8 +86,9 @@ class Dispatcher {
     const leaveIfDraining = (): void => {
       if (draining?.aborted === true && taker.isClaiming !== true) controller.abort(draining.reason);
     };
+    const serve = inCallerContext((candidates: Candidate[]) => this.#serve(taker, candidates));
     const delivery = new Promise<Delivery>((resolve, reject) => {
-      taker = { onObstacle, ttlSeconds, signal, leaveIfDraining, resolve, reject };
+      taker = { onObstacle, ttlSeconds, serve, signal, leaveIfDraining, resolve, reject };
     });
     this.#takers.add(taker);
     const unsubscribe = onAbort([signal], (reason) => {
@@ -154,7 +158,7 @@ class Dispatcher {
       0,
       this.#place === undefined ? takers.length + SPARE_CLAIM_ATTEMPTS : undefined,
     );
-    for (const taker of takers) taker.attempt = this.#serve(taker, candidates);
+    for (const taker of takers) taker.attempt = taker.serve(candidates);
     const results = await Promise.allSettled(takers.map(({ attempt }) => attempt));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     this.#needsPlace ||= takers.length === 0 || takers.some((taker) => this.#takers.has(taker));

@@ -1,0 +1,10 @@
+import { setMaxListeners } from 'node:events';
+import { inCallerContext } from '@quorate/base';
+
+/** Its signal takes any number of listeners without a warning. They run in the current async context, whoever aborts it. */
+export function sharedController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  controller.abort = inCallerContext(controller.abort.bind(controller));
+  return controller;
+}

@@ -1,0 +1,69 @@
+/**
+ * A NAT or a load balancer may forget an idle connection without closing it. A read on it is simply retried, but a write would
+ * have an unknown outcome. So the first write after a long idle time waits for a health check.
+ */
+import { GrpcCode, systemClock } from '@quorate/base';
+import { type GrpcChannel, GrpcError } from '@quorate/wire';
+import { onAbort } from '../common/abort.ts';
+import { LastUse } from '../common/last-use.ts';
+import { IDLE_CHECK_MIN_MS } from '../common/limits.ts';
+import { checkHealth } from './health.ts';
+
+const openings = new WeakMap<GrpcChannel, LastUse>();
+
+/** A failover can open a channel long before its first request. */
+export function noteOpening(channel: GrpcChannel): void {
+  openings.set(channel, new LastUse());
+}
+
+export class IdleCheck {
+  readonly channel: GrpcChannel;
+  #lastUse: LastUse;
+  #isSuspect = false;
+  #running: Promise<void> | undefined;
+
+  constructor(channel: GrpcChannel) {
+    this.channel = channel;
+    this.#lastUse = openings.get(channel) ?? new LastUse();
+  }
+
+  /** Notes a use of the channel, and returns whether it must `wait`. Reads do so only to stay behind a write that waits. */
+  use(kind: 'read' | 'write'): boolean {
+    this.#isSuspect ||= this.#lastUse.isLongAgo;
+    this.#lastUse = new LastUse();
+    return this.#isSuspect && (kind === 'write' || this.#running !== undefined);
+  }
+
+  /** Resolves when the member has responded or the channel takes no more calls. Rejects at the deadline or on an abort. */
+  wait(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
+    this.#running ??= this.#check();
+    const running = this.#running;
+    return new Promise((resolve, reject) => {
+      const leftMs = Math.max(0, deadlineMs - performance.now());
+      // Half of the time is left for a new connection, if the other half is enough to judge this one.
+      const timer =
+        leftMs / 2 >= IDLE_CHECK_MIN_MS
+          ? systemClock.setTimer(leftMs / 2, () => resolve(this.channel.close()))
+          : systemClock.setTimer(leftMs, () =>
+              reject(new GrpcError(GrpcCode.DeadlineExceeded, 'context deadline exceeded')),
+            );
+      const unsubscribe = onAbort([signal], () =>
+        reject(new GrpcError(GrpcCode.Canceled, 'context canceled')),
+      );
+      void running.then(() => {
+        timer.cancel();
+        unsubscribe();
+        resolve();
+      });
+    });
+  }
+
+  async #check(): Promise<void> {
+    await checkHealth(this.channel).catch((error: unknown) => {
+      // A status comes either from the member, or from a channel that has closed.
+      if (!(error instanceof GrpcError)) this.channel.close();
+    });
+    this.#isSuspect = false;
+    this.#running = undefined;
+  }
+}
