@@ -30,13 +30,22 @@ function refersTo(path: string): (descriptor: number) => boolean {
   };
 }
 
+function loadFcntl(): ReturnType<typeof cFunction> | undefined {
+  try {
+    return cFunction('int fcntl(int, int, ...)');
+  } catch {
+    return undefined; // The file must still open where the addon cannot be loaded.
+  }
+}
+
 /** Calls `open`, and marks the descriptors of `path`. If the process has the file open already, `open` must share that descriptor. */
 export function openCloseOnExec<T>(path: string, open: () => T): T {
   const owner = threadOwner();
   // Windows passes on only the handles that ask for it.
   if (owner === 'command' || process.platform === 'win32') return open();
   if (owner === 'guest' && allDescriptors().some(refersTo(path))) return open();
-  const fcntl = cFunction('int fcntl(int, int, ...)');
+  const fcntl = loadFcntl();
+  if (fcntl === undefined) return open();
   const openAndMark = (): T => {
     const opened = open();
     for (const descriptor of allDescriptors().filter(refersTo(path)))
