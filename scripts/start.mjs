@@ -11,7 +11,8 @@ let asked = false;
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.on(signal, () => {
     asked = true;
-    member.kill(signal);
+    // On Windows the member gets Ctrl+C from the console, and `kill` would end it abruptly.
+    if (process.platform !== 'win32') member.kill(signal);
   });
 }
 member.on('exit', (code) => {

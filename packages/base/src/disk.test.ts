@@ -9,6 +9,7 @@ import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { type DiskCallback, DiskError, makeDirectoryDurable, parentPath, readWholeFile } from './disk.ts';
 import { nodeDisk } from './disk-node.ts';
+import { needsUnix } from './testing/needs-unix.ts';
 
 let root = '';
 beforeEach(() => {
@@ -26,7 +27,7 @@ function fails(code: string, action: () => unknown): void {
   );
 }
 
-test('files are opened in the four modes, new ones private', () => {
+test('files are opened in the four modes, new ones private', needsUnix('file modes'), () => {
   fails('ENOENT', () => nodeDisk.open(at('a'), 'read'));
   fails('ENOENT', () => nodeDisk.open(at('a'), 'update'));
   const made = nodeDisk.open(at('a'), 'createNew');
@@ -87,7 +88,7 @@ test('a directory that cannot be is refused', { skip: process.platform !== 'linu
   assert.throws(() => nodeDisk.makeDirectory('/proc/none/of/it'), DiskError);
 });
 
-test('directories are made, listed, renamed and removed', () => {
+test('directories are made, listed, renamed and removed', needsUnix('file modes'), () => {
   makeDirectoryDurable(nodeDisk, at('x/y/z'));
   makeDirectoryDurable(nodeDisk, at('x/y/z'));
   assert.equal(fs.statSync(at('x/y')).mode & 0o777, 0o700);
@@ -111,38 +112,42 @@ test('directories are made, listed, renamed and removed', () => {
   assert.equal(parentPath('a'), '.');
 });
 
-test('a directory has one owner, in this process and among all; a killed owner leaves it free', () => {
-  const lock = nodeDisk.lockDirectory(root);
-  fails('ELOCKED', () => nodeDisk.lockDirectory(root));
-  if (process.platform === 'linux') assert.deepEqual(fs.readdirSync(root), [], 'the lock is not a file');
-  const other = (body: string, ...wrap: string[]) => {
-    const script = `import { nodeDisk } from ${JSON.stringify(import.meta.resolve('./disk-node.js'))};
+test(
+  'a directory has one owner, in this process and among all; a killed owner leaves it free',
+  needsUnix('signals'),
+  () => {
+    const lock = nodeDisk.lockDirectory(root);
+    fails('ELOCKED', () => nodeDisk.lockDirectory(root));
+    if (process.platform === 'linux') assert.deepEqual(fs.readdirSync(root), [], 'the lock is not a file');
+    const other = (body: string, ...wrap: string[]) => {
+      const script = `import { nodeDisk } from ${JSON.stringify(import.meta.resolve('./disk-node.js'))};
       const lock = () => nodeDisk.lockDirectory(${JSON.stringify(root)});
       ${body}`;
-    const [command, ...args] = [...wrap, process.execPath, '--input-type=module', '-e', script];
-    return spawnSync(command as string, args, { encoding: 'utf8' });
-  };
-  const attempt = `try { lock(); console.log('taken'); } catch (e) { console.log(e.code, e.message); }`;
-  assert.match(other(attempt).stdout, /^ELOCKED .*in use by another process/);
-  // Another network namespace is what another container on the same volume looks like.
-  if (process.platform === 'linux' && spawnSync('unshare', ['-n', 'true']).status === 0) {
-    assert.match(other(attempt, 'unshare', '-n').stdout, /^ELOCKED .*in use by another process/);
+      const [command, ...args] = [...wrap, process.execPath, '--input-type=module', '-e', script];
+      return spawnSync(command as string, args, { encoding: 'utf8' });
+    };
+    const attempt = `try { lock(); console.log('taken'); } catch (e) { console.log(e.code, e.message); }`;
+    assert.match(other(attempt).stdout, /^ELOCKED .*in use by another process/);
+    // Another network namespace is what another container on the same volume looks like.
+    if (process.platform === 'linux' && spawnSync('unshare', ['-n', 'true']).status === 0) {
+      assert.match(other(attempt, 'unshare', '-n').stdout, /^ELOCKED .*in use by another process/);
+      lock.release();
+      const killed = other(`lock(); process.kill(process.pid, 'SIGKILL');`, 'unshare', '-n');
+      assert.equal(killed.signal, 'SIGKILL', killed.stderr);
+    }
     lock.release();
-    const killed = other(`lock(); process.kill(process.pid, 'SIGKILL');`, 'unshare', '-n');
+    lock.release();
+    const killed = other(`lock(); process.kill(process.pid, 'SIGKILL');`);
     assert.equal(killed.signal, 'SIGKILL', killed.stderr);
-  }
-  lock.release();
-  lock.release();
-  const killed = other(`lock(); process.kill(process.pid, 'SIGKILL');`);
-  assert.equal(killed.signal, 'SIGKILL', killed.stderr);
-  nodeDisk.lockDirectory(root).release();
-  assert.deepEqual(fs.readdirSync(root), []);
-  const renamed = at('inner');
-  nodeDisk.makeDirectory(renamed);
-  const held = nodeDisk.lockDirectory(renamed);
-  assert.match(other(attempt).stdout, /^taken/, 'the lock is of the directory, not of its parent');
-  held.release();
-});
+    nodeDisk.lockDirectory(root).release();
+    assert.deepEqual(fs.readdirSync(root), []);
+    const renamed = at('inner');
+    nodeDisk.makeDirectory(renamed);
+    const held = nodeDisk.lockDirectory(renamed);
+    assert.match(other(attempt).stdout, /^taken/, 'the lock is of the directory, not of its parent');
+    held.release();
+  },
+);
 
 test('a directory held by Quorate 0.1 is refused', {
   skip: process.platform !== 'linux' && 'Linux only',

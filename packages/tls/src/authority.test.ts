@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { needsUnix } from '@quorate/base/testing';
 import { Authority, selfSignedFiles, serverTls } from './index.ts';
 import { issueCertificate, writePem } from './issue.ts';
 
@@ -20,7 +21,7 @@ function open(t: TestContext) {
   return { directory, authority, certificate, files };
 }
 
-test('a renewal keeps the CA, the keys and the earlier hosts', async (t) => {
+test('a renewal keeps the CA, the keys and the earlier hosts', needsUnix('file modes'), async (t) => {
   const { authority, certificate, files } = open(t);
   await authority.issue([{ name: 'a', hosts: ['*.a.example', '::1'] }, { name: 'root' }], 1);
   const kept = () => files().filter(([name]) => /^ca\.|\.key$/.test(name!));

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { seededRandom } from '@quorate/base';
-import { FakeClock, until } from '@quorate/base/testing';
+import { FakeClock, needsUnix, until } from '@quorate/base/testing';
 import { connectGrpc } from './client.ts';
 import { PREFIX_BYTES, writeMessagePrefix } from './grpc/packed-messages.ts';
 import { GrpcRouter } from './grpc/router.ts';
@@ -646,7 +646,7 @@ test('a listener that says nothing, and one that speaks something else', async (
   other.close();
 });
 
-test('TLS with ALPN, and a Unix socket', async () => {
+test('TLS with ALPN, and a Unix socket', needsUnix('Unix sockets'), async () => {
   const secure = createServer({ grpc: router, tls: { cert: TEST_CERTIFICATE, key: TEST_KEY } });
   const { port: tlsPort } = await secure.listen({ host: '127.0.0.1', port: 0 });
   const client = connectGrpc({ host: '127.0.0.1', port: tlsPort }, { tls: { ca: TEST_CERTIFICATE } });

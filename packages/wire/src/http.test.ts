@@ -9,7 +9,7 @@ import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { after, before, type TestContext, test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { FakeClock, until } from '@quorate/base/testing';
+import { FakeClock, needsUnix, until } from '@quorate/base/testing';
 import { connectGrpc } from './client.ts';
 import { GrpcRouter } from './grpc/router.ts';
 import { PREFACE } from './h2/frame.ts';
@@ -336,7 +336,7 @@ test('an Upgrade request that its handler leaves alone is a plain one, with its 
   socket.destroy();
 });
 
-test('curl, with prior knowledge of HTTP/2 and without', async (t) => {
+test('curl, with prior knowledge of HTTP/2 and without', needsUnix('a curl with HTTP/2'), async (t) => {
   const curl = (...args: string[]): Promise<string> =>
     new Promise((resolve, reject) => {
       execFile('curl', ['-s', '-w', ' %{http_version}', ...args], (error, stdout) =>

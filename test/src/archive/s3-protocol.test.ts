@@ -8,6 +8,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { needsUnix } from '@quorate/base/testing';
 import { type S3Options, S3Store } from '../../../packages/server/dist/archive/stores/s3-store.js';
 import { CertificateAuthority, type CertificatePaths } from '../harness/certificates.ts';
 import { eventually, sleep } from '../harness/cluster.ts';
@@ -97,7 +98,7 @@ test("a redirect is not followed, and the error names the bucket's region", asyn
   assert.equal(paths.length, 3);
 });
 
-test('AWS_CA_BUNDLE names the CAs to trust', async (t) => {
+test('AWS_CA_BUNDLE names the CAs to trust', needsUnix('openssl'), async (t) => {
   const directory = scratch(t);
   const authority = new CertificateAuthority(directory, 'ca');
   const tls = authority.issue('s3', { commonName: 's3', alternativeNames: ['IP:127.0.0.1'] });

@@ -4,10 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { needsUnix } from '@quorate/base/testing';
 import { freePort, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
 import { consoleExamples, sectionOf } from './console-blocks.ts';
 
-test('the commands of the README print what it shows', async () => {
+test('the commands of the README print what it shows', needsUnix('a POSIX shell'), async () => {
   const page = readFileSync(join(projectRoot, 'README.md'), 'utf8');
   const found = consoleExamples(sectionOf(page, 'Run it'));
   assert.ok(found.length >= 5, 'the README has examples');
@@ -43,7 +44,7 @@ test('a member is embedded from flags as EMBEDDING.md shows', async () => {
     ...{ ETCD_LISTEN_PEER_URLS: peer, ETCD_INITIAL_ADVERTISE_PEER_URLS: peer },
   };
   const program = code
-    .replace('infra0.etcd', join(directory.path, 'data'))
+    .replace("'infra0.etcd'", JSON.stringify(join(directory.path, 'data')))
     .replace(', {});', `, ${JSON.stringify(env)});`);
   const options = { cwd: projectRoot, encoding: 'utf8' } as const;
   const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], options);

@@ -1,29 +1,33 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '@quorate/base/testing';
+import { needsUnix, until } from '@quorate/base/testing';
 import { runCommand } from '../conformance/run-command.ts';
 import { command, freePort, startMember, temporaryDirectory } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
 
-test('a member goes on after signals that mean nothing to etcd, and opens no debugger', async () => {
-  const directory = temporaryDirectory();
-  const member = await startMember({
-    dataDir: directory.path,
-  });
-  try {
-    for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) {
-      process.kill(member.pid, signal);
-      await until(() => member.log.includes(signal), 10_000);
-      assert.ok(await member.isHealthy(), signal);
+test(
+  'a member goes on after signals that mean nothing to etcd, and opens no debugger',
+  needsUnix('signals'),
+  async () => {
+    const directory = temporaryDirectory();
+    const member = await startMember({
+      dataDir: directory.path,
+    });
+    try {
+      for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) {
+        process.kill(member.pid, signal);
+        await until(() => member.log.includes(signal), 10_000);
+        assert.ok(await member.isHealthy(), signal);
+      }
+      assert.doesNotMatch(member.log, /Debugger listening/);
+    } finally {
+      assert.equal(await member.child.end('SIGTERM'), 'SIGTERM');
+      directory.dispose();
     }
-    assert.doesNotMatch(member.log, /Debugger listening/);
-  } finally {
-    assert.equal(await member.child.end('SIGTERM'), 'SIGTERM');
-    directory.dispose();
-  }
-});
+  },
+);
 
-test('a member that was started under nohup survives a hangup', async () => {
+test('a member that was started under nohup survives a hangup', needsUnix('signals'), async () => {
   const directory = temporaryDirectory();
   const member = await startMember({
     dataDir: directory.path,

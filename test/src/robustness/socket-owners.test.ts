@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import { freePort } from '../harness/process.ts';
 import { SocketOwners } from './socket-owners.ts';
 
-test('a connection is known by the process that made it', async (t) => {
+test('a connection is known by the process that made it', {
+  skip: process.platform !== 'linux' && 'needs /proc',
+}, async (t) => {
   const owners = new SocketOwners(new Map([['me', process.pid]]));
   const strangers = new SocketOwners(new Map([['nobody', 2 ** 22]]));
   const port = await freePort();

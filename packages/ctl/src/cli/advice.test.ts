@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { type CommandOptions, etcdctlCommand, shellWord } from '@quorate/admin';
+import { needsUnix } from '@quorate/base/testing';
 import { applyEnvironment, globalFlags } from '../v3/global-flags.ts';
 import { connectionOf } from './advice.ts';
 import { argumentBytes } from './argument-bytes.ts';
@@ -31,67 +32,79 @@ function pasted(command: string, exported: Variables): Flags {
   return parse(args, Object.fromEntries(pairs));
 }
 
-test('a printed command has the same settings, whether they were flags, exported or set for one command', () => {
-  const settings = { endpoints: 'https://a:1,https://b:2', cacert: "/it's a/ca.crt", user: 'root' };
-  for (const fromVariables of [[], ['endpoints'], ['cacert', 'user'], Object.keys(settings)]) {
-    const entries = Object.entries(settings);
-    const env = Object.fromEntries(
-      entries
-        .filter(([name]) => fromVariables.includes(name))
-        .map(([name, value]) => [`ETCDCTL_${name.toUpperCase()}`, value]),
-    );
-    const args = entries
-      .filter(([name]) => !fromVariables.includes(name))
-      .map((pair) => `--${pair.join('=')}`);
-    const command = etcdctlCommand(connectionOf({ flags: parse(args, env) }, env), ['alarm', 'list']);
-    for (const exported of [env, {}]) {
-      const flags = pasted(command, exported);
-      assert.deepEqual(
-        {
-          endpoints: flags.list('endpoints').join(),
-          cacert: flags.string('cacert'),
-          user: flags.string('user'),
-        },
-        settings,
-        command,
+test(
+  'a printed command has the same settings, whether they were flags, exported or set for one command',
+  needsUnix('a POSIX shell'),
+  () => {
+    const settings = { endpoints: 'https://a:1,https://b:2', cacert: "/it's a/ca.crt", user: 'root' };
+    for (const fromVariables of [[], ['endpoints'], ['cacert', 'user'], Object.keys(settings)]) {
+      const entries = Object.entries(settings);
+      const env = Object.fromEntries(
+        entries
+          .filter(([name]) => fromVariables.includes(name))
+          .map(([name, value]) => [`ETCDCTL_${name.toUpperCase()}`, value]),
       );
+      const args = entries
+        .filter(([name]) => !fromVariables.includes(name))
+        .map((pair) => `--${pair.join('=')}`);
+      const command = etcdctlCommand(connectionOf({ flags: parse(args, env) }, env), ['alarm', 'list']);
+      for (const exported of [env, {}]) {
+        const flags = pasted(command, exported);
+        assert.deepEqual(
+          {
+            endpoints: flags.list('endpoints').join(),
+            cacert: flags.string('cacert'),
+            user: flags.string('user'),
+          },
+          settings,
+          command,
+        );
+      }
     }
-  }
-});
+  },
+);
 
-test('a command for one member, or with an output format, overrides the variables', () => {
-  const env = { ETCDCTL_ENDPOINTS: '', ETCDCTL_DISCOVERY_SRV: 'example.test', ETCDCTL_WRITE_OUT: 'json' };
-  const flags = pasted(printed('', env, { at: ['http://b:2'], flags: { 'write-out': 'table' } }), env);
-  assert.deepEqual(
-    [flags.list('endpoints'), flags.string('discovery-srv'), flags.string('write-out')],
-    [['http://b:2'], '', 'table'],
-  );
-  assert.equal(
-    printed('', { ETCDCTL_API: '3' }),
-    'ETCDCTL_API=3 etcdctl --endpoints 127.0.0.1:2379 alarm list',
-  );
-});
+test(
+  'a command for one member, or with an output format, overrides the variables',
+  needsUnix('a POSIX shell'),
+  () => {
+    const env = { ETCDCTL_ENDPOINTS: '', ETCDCTL_DISCOVERY_SRV: 'example.test', ETCDCTL_WRITE_OUT: 'json' };
+    const flags = pasted(printed('', env, { at: ['http://b:2'], flags: { 'write-out': 'table' } }), env);
+    assert.deepEqual(
+      [flags.list('endpoints'), flags.string('discovery-srv'), flags.string('write-out')],
+      [['http://b:2'], '', 'table'],
+    );
+    assert.equal(
+      printed('', { ETCDCTL_API: '3' }),
+      'ETCDCTL_API=3 etcdctl --endpoints 127.0.0.1:2379 alarm list',
+    );
+  },
+);
 
-test('a printed command holds no secret, and uses one that the shell exports', () => {
-  const invocations: [string, Variables?][] = [
-    ['--user root:s3cret'],
-    ['--user root --password s3cret'],
-    ['--auth-jwt-token s3cret'],
-    ['--endpoints http://me:s3cret@a:1,http://me:s3cret,s3cret@b:2'],
-    ['--user root', { ETCDCTL_PASSWORD: 's3cret' }],
-    ['', { ETCDCTL_USER: 'root:s3cret' }],
-    ['', { ETCDCTL_AUTH_JWT_TOKEN: 's3cret' }],
-  ];
-  for (const [args, env] of invocations) assert.doesNotMatch(printed(args, env), /s3cret/);
-  const user = { ETCDCTL_USER: 'root:s3cret' };
-  assert.equal(pasted(printed('', user), user).string('user'), 'root:s3cret');
-  assert.equal(pasted(printed('', user), {}).string('user'), 'root');
-  const withToken = printed('--auth-jwt-token s3cret');
-  assert.equal(pasted(withToken, { ETCDCTL_AUTH_JWT_TOKEN: 'a b' }).string('auth-jwt-token'), 'a b');
-  assert.throws(() => pasted(withToken, {}), /ETCDCTL_AUTH_JWT_TOKEN/);
-});
+test(
+  'a printed command holds no secret, and uses one that the shell exports',
+  needsUnix('a POSIX shell'),
+  () => {
+    const invocations: [string, Variables?][] = [
+      ['--user root:s3cret'],
+      ['--user root --password s3cret'],
+      ['--auth-jwt-token s3cret'],
+      ['--endpoints http://me:s3cret@a:1,http://me:s3cret,s3cret@b:2'],
+      ['--user root', { ETCDCTL_PASSWORD: 's3cret' }],
+      ['', { ETCDCTL_USER: 'root:s3cret' }],
+      ['', { ETCDCTL_AUTH_JWT_TOKEN: 's3cret' }],
+    ];
+    for (const [args, env] of invocations) assert.doesNotMatch(printed(args, env), /s3cret/);
+    const user = { ETCDCTL_USER: 'root:s3cret' };
+    assert.equal(pasted(printed('', user), user).string('user'), 'root:s3cret');
+    assert.equal(pasted(printed('', user), {}).string('user'), 'root');
+    const withToken = printed('--auth-jwt-token s3cret');
+    assert.equal(pasted(withToken, { ETCDCTL_AUTH_JWT_TOKEN: 'a b' }).string('auth-jwt-token'), 'a b');
+    assert.throws(() => pasted(withToken, {}), /ETCDCTL_AUTH_JWT_TOKEN/);
+  },
+);
 
-test('credentials for TLS endpoints do not go to a plain-text member', () => {
+test('credentials for TLS endpoints do not go to a plain-text member', needsUnix('a POSIX shell'), () => {
   const env = { ETCDCTL_USER: 'root:s3cret' };
   const userAt = (url: string): string =>
     pasted(printed('--endpoints https://a:1', env, { at: [url] }), env).string('user');
@@ -105,7 +118,7 @@ test('a v2 command has the v2 names of the TLS flags, and stays at its endpoints
   );
 });
 
-test('any text is one word on one line', () => {
+test('any text is one word on one line', needsUnix('a POSIX shell'), () => {
   const texts = ['', "it's", '$(id) `id` !! *', '~', '=ls', "a\nb\\'\u202e7", 'é\udcff', '{a,b}'];
   const words = texts.map(shellWord).join(' ');
   assert.doesNotMatch(words, /\p{C}/u);

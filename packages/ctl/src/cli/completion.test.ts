@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import { needsUnix } from '@quorate/base/testing';
 import { etcdctl } from '../v3/command-tree.ts';
 import { bashCompletion } from './completion.ts';
 
@@ -12,7 +13,7 @@ COMP_WORDS=(${typed}); COMP_CWORD=${words.length}; __etcdctl_complete; printf '%
   return execFileSync('bash', ['-c', script], { encoding: 'utf8' }).trim().split('\n');
 }
 
-test('bash completes commands, those below them, and flags', () => {
+test('bash completes commands, those below them, and flags', needsUnix('a POSIX shell'), () => {
   assert.deepEqual(offered('mem'), ['member']);
   assert.deepEqual(offered('member', 'p'), ['promote']);
   assert.deepEqual(offered('--endpoints', 'a:1', 'lease', ''), [

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { EtcdError, GrpcCode } from '@quorate/base';
-import { eventually } from '@quorate/base/testing';
+import { eventually, needsUnix } from '@quorate/base/testing';
 import type { AuditSettings } from '../config/observer-settings.ts';
 import { silentLogger } from '../contracts/logger.ts';
 import { basic, startHttpMember } from '../embed/testing/http-member.ts';
@@ -46,73 +46,77 @@ function auditLog(options: Partial<AuditLogOptions>): AuditLog {
   });
 }
 
-test('a member records who did what in both APIs, without values or credentials', async (t) => {
-  const path = join(directory, 'member.log');
-  const { send, expect, enableV3Auth } = await startHttpMember(t, [
-    '--audit-log',
-    path,
-    '--audit-log-level=all',
-  ]);
-  const token = await enableV3Auth();
-  const key = btoa('k');
-  const put = { key, value: btoa('secret') };
-  await expect(200, 'POST /v3/kv/put', put, token);
-  await expect(400, 'POST /v3/kv/put', put);
-  await expect(
-    200,
-    'POST /v3/kv/txn',
-    { success: [{ request_txn: { failure: [{ request_put: put }] } }] },
-    token,
-  );
-  await (
-    await send('POST /v3/watch', { create_request: { key, range_end: btoa('l') } }, token)
-  ).body?.cancel();
-  const index = JSON.parse(await expect(201, 'PUT /v2/keys/k?value=secret')).node.modifiedIndex;
-  await expect(412, 'PUT /v2/keys/k?prevValue=other');
-  await expect(
-    200,
-    'PUT /v2/auth/users/u',
-    { user: 'u', password: 'secret', roles: ['r'] },
-    basic('root:v3-secret'),
-  );
+test(
+  'a member records who did what in both APIs, without values or credentials',
+  needsUnix('file modes'),
+  async (t) => {
+    const path = join(directory, 'member.log');
+    const { send, expect, enableV3Auth } = await startHttpMember(t, [
+      '--audit-log',
+      path,
+      '--audit-log-level=all',
+    ]);
+    const token = await enableV3Auth();
+    const key = btoa('k');
+    const put = { key, value: btoa('secret') };
+    await expect(200, 'POST /v3/kv/put', put, token);
+    await expect(400, 'POST /v3/kv/put', put);
+    await expect(
+      200,
+      'POST /v3/kv/txn',
+      { success: [{ request_txn: { failure: [{ request_put: put }] } }] },
+      token,
+    );
+    await (
+      await send('POST /v3/watch', { create_request: { key, range_end: btoa('l') } }, token)
+    ).body?.cancel();
+    const index = JSON.parse(await expect(201, 'PUT /v2/keys/k?value=secret')).node.modifiedIndex;
+    await expect(412, 'PUT /v2/keys/k?prevValue=other');
+    await expect(
+      200,
+      'PUT /v2/auth/users/u',
+      { user: 'u', password: 'secret', roles: ['r'] },
+      basic('root:v3-secret'),
+    );
 
-  const text = readFileSync(path, 'utf8');
-  for (const hidden of ['secret', put.value, token, '$2']) assert.ok(!text.includes(hidden), hidden);
-  assert.equal(statSync(path).mode & 0o777, 0o600);
-  const records = parseLines(text).map(({ time, address, ...rest }) => {
-    assert.match(`${time} ${address}`, /^\d{4}-.*Z 127\.0\.0\.1:\d+$/);
-    return rest;
-  });
-  const byRoot = { user: 'root', result: 'OK' };
-  assert.deepEqual(records.slice(4), [
-    { ...byRoot, method: 'etcdserverpb.KV/Put', key: 'k', revision: 2 },
-    {
-      user: '',
-      method: 'etcdserverpb.KV/Put',
-      key: 'k',
-      result: 'InvalidArgument',
-      error: 'etcdserver: user name is empty',
-    },
-    {
-      ...byRoot,
-      method: 'etcdserverpb.KV/Txn',
-      operations: [{ op: 'put', branch: 'success.failure', key: 'k' }],
-      revision: 2,
-      succeeded: true,
-    },
-    { ...byRoot, method: 'etcdserverpb.Watch/Watch', key: 'k', range_end: 'l' },
-    { user: '', method: 'PUT /v2/keys', key: '/k', revision: index, result: 'OK' },
-    {
-      user: '',
-      method: 'PUT /v2/keys',
-      key: '/k',
-      revision: index,
-      result: 'HTTP 412',
-      error: 'Precondition Failed',
-    },
-    { ...byRoot, method: 'PUT /v2/auth/users', target: { name: 'u', grant: 'r', sets_password: true } },
-  ]);
-});
+    const text = readFileSync(path, 'utf8');
+    for (const hidden of ['secret', put.value, token, '$2']) assert.ok(!text.includes(hidden), hidden);
+    assert.equal(statSync(path).mode & 0o777, 0o600);
+    const records = parseLines(text).map(({ time, address, ...rest }) => {
+      assert.match(`${time} ${address}`, /^\d{4}-.*Z 127\.0\.0\.1:\d+$/);
+      return rest;
+    });
+    const byRoot = { user: 'root', result: 'OK' };
+    assert.deepEqual(records.slice(4), [
+      { ...byRoot, method: 'etcdserverpb.KV/Put', key: 'k', revision: 2 },
+      {
+        user: '',
+        method: 'etcdserverpb.KV/Put',
+        key: 'k',
+        result: 'InvalidArgument',
+        error: 'etcdserver: user name is empty',
+      },
+      {
+        ...byRoot,
+        method: 'etcdserverpb.KV/Txn',
+        operations: [{ op: 'put', branch: 'success.failure', key: 'k' }],
+        revision: 2,
+        succeeded: true,
+      },
+      { ...byRoot, method: 'etcdserverpb.Watch/Watch', key: 'k', range_end: 'l' },
+      { user: '', method: 'PUT /v2/keys', key: '/k', revision: index, result: 'OK' },
+      {
+        user: '',
+        method: 'PUT /v2/keys',
+        key: '/k',
+        revision: index,
+        result: 'HTTP 412',
+        error: 'Precondition Failed',
+      },
+      { ...byRoot, method: 'PUT /v2/auth/users', target: { name: 'u', grant: 'r', sets_password: true } },
+    ]);
+  },
+);
 
 test('each level includes the one before it', () => {
   const categories = ['admin', 'write', 'read'] as const;
@@ -308,7 +312,7 @@ test('the refusal of a request that was never decoded waits for its record', asy
   assert.deepEqual([early?.status, (await response).status], [undefined, 400]);
 });
 
-test('no record is dropped, however many wait', async () => {
+test('no record is dropped, however many wait', needsUnix('/dev/null'), async () => {
   const file = openAuditFile({ path: '/dev/null', rotation: {} } as AuditSettings);
   const counters = { written: 0, dropped: 0 };
   const log = auditLog({ file, counters });

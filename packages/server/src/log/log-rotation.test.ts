@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { needsUnix } from '@quorate/base/testing';
 import { RotatingFile, type RotationSettings } from './log-rotation.ts';
 
 const settings: RotationSettings = {
@@ -29,7 +30,7 @@ const open = (changes: Partial<RotationSettings> = {}): RotatingFile =>
   new RotatingFile(join(directory, 'etcd.log'), { ...settings, ...changes }, wallMs);
 const names = (): string[] => readdirSync(directory).sort();
 
-test('a file that would grow too large is put aside under its time', async () => {
+test('a file that would grow too large is put aside under its time', needsUnix('file modes'), async () => {
   const file = open();
   await file.write(Buffer.from('first\n'));
   await file.write(half);

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { needsUnix } from '@quorate/base/testing';
 
 const LINES = 20_000;
 
@@ -19,36 +20,44 @@ const program = `
   });
 `;
 
-test('a log that nobody reads does not hold the process up, and says what was lost when it is read again', async (t) => {
-  const child = spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: 'pipe' });
-  t.after(() => child.kill('SIGKILL'));
-  await once(child.stdout, 'data', { signal: AbortSignal.timeout(20_000) });
+test(
+  'a log that nobody reads does not hold the process up, and says what was lost when it is read again',
+  needsUnix('pipes that do not block'),
+  async (t) => {
+    const child = spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: 'pipe' });
+    t.after(() => child.kill('SIGKILL'));
+    await once(child.stdout, 'data', { signal: AbortSignal.timeout(20_000) });
 
-  let log = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    log += text;
-  });
-  // Until there is room again.
-  while (log === '') await once(child.stderr, 'data');
-  child.stdin.write('go on');
-  await once(child, 'close');
-  const entries = log
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as { readonly msg: string; readonly lines?: number });
-  const told = entries.filter(({ msg }) => msg.startsWith('x')).length;
-  assert.ok(told > 0 && told < LINES);
-  const [loss, last] = entries.slice(-2);
-  assert.equal(loss?.lines, LINES - told);
-  assert.equal(last?.msg, 'last');
-});
+    let log = '';
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      log += text;
+    });
+    // Until there is room again.
+    while (log === '') await once(child.stderr, 'data');
+    child.stdin.write('go on');
+    await once(child, 'close');
+    const entries = log
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as { readonly msg: string; readonly lines?: number });
+    const told = entries.filter(({ msg }) => msg.startsWith('x')).length;
+    assert.ok(told > 0 && told < LINES);
+    const [loss, last] = entries.slice(-2);
+    assert.equal(loss?.lines, LINES - told);
+    assert.equal(last?.msg, 'last');
+  },
+);
 
-test('what a process says last is waited for while nobody reads', async (t) => {
-  const child = spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: 'pipe' });
-  t.after(() => child.kill('SIGKILL'));
-  await once(child.stdout, 'data', { signal: AbortSignal.timeout(20_000) });
-  child.stdin.write('end');
-  await new Promise((resolve) => setTimeout(resolve, 300));
-  const log = await text(child.stderr);
-  assert.equal((JSON.parse(log.trim().split('\n').at(-1) ?? '') as { readonly msg: string }).msg, 'last');
-});
+test(
+  'what a process says last is waited for while nobody reads',
+  needsUnix('pipes that do not block'),
+  async (t) => {
+    const child = spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: 'pipe' });
+    t.after(() => child.kill('SIGKILL'));
+    await once(child.stdout, 'data', { signal: AbortSignal.timeout(20_000) });
+    child.stdin.write('end');
+    await new Promise((resolve) => setTimeout(resolve, 300));
+    const log = await text(child.stderr);
+    assert.equal((JSON.parse(log.trim().split('\n').at(-1) ?? '') as { readonly msg: string }).msg, 'last');
+  },
+);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { crc32c, latin1Key, systemClock } from '@quorate/base';
-import { until } from '@quorate/base/testing';
+import { needsUnix, until } from '@quorate/base/testing';
 import { encodeKeyValue } from '../mvcc/key-value.ts';
 import { ManualClock } from '../mvcc/testing/fixtures.ts';
 import { pageBytes } from '../testing/page-size.ts';
@@ -415,27 +415,31 @@ test('memory: what is written while a commit takes longer than the interval is c
   assert.equal(backend.pendingBytes, 0);
 });
 
-test('LMDB: a commit that finds no room is reported, nothing of it is stored, later ones are refused', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-backend-'));
-  const path = join(directory, 'db.lmdb');
-  const shell = `trap '' XFSZ; ulimit -f 4096; exec "$0" --input-type=module -e "$1" "$2"`;
-  const { stdout, stderr } = await promisify(execFile)('/bin/sh', [
-    '-c',
-    shell,
-    process.execPath,
-    fullDiskScript,
-    path,
-  ]);
-  assert.notEqual(stdout, '', stderr);
-  const { results, errors } = JSON.parse(stdout) as { results: (string | number)[]; errors: string[] };
-  assert.equal(errors.length, 1);
-  assert.match(errors[0] as string, /^commit failed: .+ \(\d+ bytes are free on the disk\)$/);
-  assert.deepEqual(results, [errors[0], 1000, errors[0], errors[0], errors[0]]);
-  const backend = new LmdbBackend({ clock: systemClock, onError: fail, directory: path });
-  assert.deepEqual(revisions(backend).length, 1);
-  await backend.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+test(
+  'LMDB: a commit that finds no room is reported, nothing of it is stored, later ones are refused',
+  needsUnix('a POSIX shell'),
+  async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'quorate-backend-'));
+    const path = join(directory, 'db.lmdb');
+    const shell = `trap '' XFSZ; ulimit -f 4096; exec "$0" --input-type=module -e "$1" "$2"`;
+    const { stdout, stderr } = await promisify(execFile)('/bin/sh', [
+      '-c',
+      shell,
+      process.execPath,
+      fullDiskScript,
+      path,
+    ]);
+    assert.notEqual(stdout, '', stderr);
+    const { results, errors } = JSON.parse(stdout) as { results: (string | number)[]; errors: string[] };
+    assert.equal(errors.length, 1);
+    assert.match(errors[0] as string, /^commit failed: .+ \(\d+ bytes are free on the disk\)$/);
+    assert.deepEqual(results, [errors[0], 1000, errors[0], errors[0], errors[0]]);
+    const backend = new LmdbBackend({ clock: systemClock, onError: fail, directory: path });
+    assert.deepEqual(revisions(backend).length, 1);
+    await backend.close();
+    rmSync(directory, { recursive: true, force: true });
+  },
+);
 
 test('LMDB: a defragmentation that would leave too little of the disk is not begun', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-backend-'));

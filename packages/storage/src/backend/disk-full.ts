@@ -10,6 +10,9 @@ import {
   removalSpaceShare,
 } from './limits.ts';
 
+/** ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL and ERROR_DISK_QUOTA_EXCEEDED. LMDB passes on Win32's codes. */
+const WINDOWS_DISK_FULL = [39, 112, 1295];
+
 /** Infinity if the file system does not report it. */
 export function freeDiskBytes(directory: string): number {
   try {
@@ -26,6 +29,7 @@ export function isDiskFull(error: unknown, directory: string): boolean {
   const { ENOSPC, EDQUOT, EIO } = constants.errno;
   const { code } = error as { code?: unknown };
   if (typeof code !== 'number') return false;
+  if (process.platform === 'win32' && WINDOWS_DISK_FULL.includes(code)) return true;
   return code === ENOSPC || code === EDQUOT || (code === EIO && freeDiskBytes(directory) < fullDiskBytes);
 }
 

@@ -174,7 +174,8 @@ export class LmdbEnvironment {
       noMemInit: true,
       // A commit flushes its data pages before it writes the page that makes them valid, as LMDB always does; only
       // that page's own flush is left to the next commit. A crash may lose the last commit, never tear one: see DESIGN.md.
-      noMetaSync: true,
+      // On Windows LMDB writes data pages through and flushes nothing, so no later commit would persist that page.
+      noMetaSync: process.platform !== 'win32',
       overlappingSync: false,
     });
     try {

@@ -195,6 +195,8 @@ export class LmdbWriter {
   private dropUncommittedPages(): boolean {
     try {
       const { bytes } = this.environment.size();
+      // Windows cannot truncate a file that is mapped.
+      if (process.platform === 'win32') return true;
       if (fstatSync(this.fileDescriptor).size > bytes) ftruncateSync(this.fileDescriptor, bytes);
       return true;
     } catch {

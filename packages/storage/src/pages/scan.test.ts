@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { seededRandom, systemClock } from '@quorate/base';
+import { needsUnix } from '@quorate/base/testing';
 import {
   LmdbBackend,
   type LmdbBackendOptions,
@@ -274,20 +275,26 @@ test('a newer format is refused by name and left unchanged', async (t) => {
   assert.ok(before.equals(readFileSync(file)));
 });
 
-test('the map grows under an open snapshot, and files stay private through a defragmentation', async (t) => {
-  const { directory } = await createStore(t);
-  const backend = open(directory, { mapSizeBytes: 2 ** 20 });
-  const snapshot = await backend.snapshot();
-  for (let main = 100; main < 112; main++) {
-    const value = Buffer.alloc(2 ** 20, main);
-    backend.appendRevision(main, 0, false, value, 0, value.length);
-    await backend.forceCommit();
-    assert.deepEqual(backend.getRevision(main, 0, false), value);
-  }
-  assert.equal(snapshot.read('key', undefined, 1e9).length, 98);
-  snapshot.close();
-  await backend.defragment();
-  await backend.close();
-  const modes = ['.', ...readdirSync(directory)].map((name) => statSync(join(directory, name)).mode & 0o777);
-  assert.deepEqual(modes, [0o700, 0o600, 0o600]);
-});
+test(
+  'the map grows under an open snapshot, and files stay private through a defragmentation',
+  needsUnix('file modes'),
+  async (t) => {
+    const { directory } = await createStore(t);
+    const backend = open(directory, { mapSizeBytes: 2 ** 20 });
+    const snapshot = await backend.snapshot();
+    for (let main = 100; main < 112; main++) {
+      const value = Buffer.alloc(2 ** 20, main);
+      backend.appendRevision(main, 0, false, value, 0, value.length);
+      await backend.forceCommit();
+      assert.deepEqual(backend.getRevision(main, 0, false), value);
+    }
+    assert.equal(snapshot.read('key', undefined, 1e9).length, 98);
+    snapshot.close();
+    await backend.defragment();
+    await backend.close();
+    const modes = ['.', ...readdirSync(directory)].map(
+      (name) => statSync(join(directory, name)).mode & 0o777,
+    );
+    assert.deepEqual(modes, [0o700, 0o600, 0o600]);
+  },
+);

@@ -6,6 +6,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { type Disk, DiskError, FatalError, nodeDisk, seededRandom, systemClock } from '@quorate/base';
+import { needsUnix } from '@quorate/base/testing';
 import { type Entry, EntryType } from '@quorate/proto';
 import { WalError, type WalErrorCode } from './errors.ts';
 import type { WalContents, WalOptions, WalPosition } from './types.ts';
@@ -67,25 +68,37 @@ function reopened(from = START): ReturnType<typeof Wal.openAndRead> {
   return Wal.openAndRead(nodeDisk, directory, from, options());
 }
 
-test('create makes a preallocated first segment, private to the user, and refuses to make a second log', () => {
-  const wal = Wal.create(nodeDisk, directory, METADATA, options());
-  assert.deepEqual(files(), ['0000000000000000-0000000000000000.wal']);
-  assert.equal(fs.statSync(path.join(directory, files()[0] as string)).size, 64_000);
-  assert.equal(fs.statSync(directory).mode & 0o777, 0o700);
-  assert.equal(fs.existsSync(`${directory}.tmp`), false);
-  assert.throws(() => Wal.create(nodeDisk, directory, METADATA, options()), code('EXISTS'));
-  wal.close();
-});
+test(
+  'create makes a preallocated first segment, private to the user, and refuses to make a second log',
+  needsUnix('file modes'),
+  () => {
+    const wal = Wal.create(nodeDisk, directory, METADATA, options());
+    assert.deepEqual(files(), ['0000000000000000-0000000000000000.wal']);
+    assert.equal(fs.statSync(path.join(directory, files()[0] as string)).size, 64_000);
+    assert.equal(fs.statSync(directory).mode & 0o777, 0o700);
+    assert.equal(fs.existsSync(`${directory}.tmp`), false);
+    assert.throws(() => Wal.create(nodeDisk, directory, METADATA, options()), code('EXISTS'));
+    wal.close();
+  },
+);
 
-test('create keeps the directory that it is given, what is in it and what is beside it', () => {
-  const real = `${directory}.tmp`;
-  fs.mkdirSync(path.join(real, 'lost+found'), { recursive: true });
-  fs.writeFileSync(path.join(real, 'precious'), 'x');
-  fs.symlinkSync(real, directory);
-  Wal.create(nodeDisk, directory, METADATA, options()).close();
-  assert.ok(fs.lstatSync(directory).isSymbolicLink());
-  assert.deepEqual(fs.readdirSync(real), ['0000000000000000-0000000000000000.wal', 'lost+found', 'precious']);
-});
+test(
+  'create keeps the directory that it is given, what is in it and what is beside it',
+  needsUnix('symbolic links'),
+  () => {
+    const real = `${directory}.tmp`;
+    fs.mkdirSync(path.join(real, 'lost+found'), { recursive: true });
+    fs.writeFileSync(path.join(real, 'precious'), 'x');
+    fs.symlinkSync(real, directory);
+    Wal.create(nodeDisk, directory, METADATA, options()).close();
+    assert.ok(fs.lstatSync(directory).isSymbolicLink());
+    assert.deepEqual(fs.readdirSync(real), [
+      '0000000000000000-0000000000000000.wal',
+      'lost+found',
+      'precious',
+    ]);
+  },
+);
 
 test('entries that break the order of the log are refused before any is written', () => {
   const wal = Wal.create(nodeDisk, directory, METADATA, options());
@@ -459,28 +472,32 @@ test('damage to the type of a record, which no sum is made of, does not pass', (
   assert.deepEqual(missed, []);
 });
 
-test('a process that has the log keeps others out, and lets go when it is killed', () => {
-  const held = Wal.create(nodeDisk, directory, METADATA, options());
-  held.save(undefined, [entry(1)]);
-  held.sync();
-  const base = import.meta.resolve('@quorate/base');
-  const script = (body: string): string =>
-    `import { nodeDisk, systemClock } from ${JSON.stringify(base)};
+test(
+  'a process that has the log keeps others out, and lets go when it is killed',
+  needsUnix('signals'),
+  () => {
+    const held = Wal.create(nodeDisk, directory, METADATA, options());
+    held.save(undefined, [entry(1)]);
+    held.sync();
+    const base = import.meta.resolve('@quorate/base');
+    const script = (body: string): string =>
+      `import { nodeDisk, systemClock } from ${JSON.stringify(base)};
      import { Wal } from ${JSON.stringify(import.meta.resolve('./wal.js'))};
      const open = () => Wal.openAndRead(nodeDisk, ${JSON.stringify(directory)}, { index: 0, term: 0 }, { clock: systemClock });
      ${body}`;
-  const run = (body: string) =>
-    spawnSync(process.execPath, ['--input-type=module', '-e', script(body)], { encoding: 'utf8' });
-  const refused = run(`try { open(); } catch (e) { console.log(e.code, e.message); }`);
-  assert.match(refused.stdout, /DISK .*in use by another process/, refused.stderr);
-  assert.throws(() => Wal.open(nodeDisk, directory, START, options()), /in use/);
-  held.close();
-  const killed = run(`open(); process.kill(process.pid, 'SIGKILL');`);
-  assert.equal(killed.signal, 'SIGKILL', killed.stderr);
-  const { contents, wal } = reopened();
-  assert.equal(contents.entries.length, 1);
-  wal.close();
-});
+    const run = (body: string) =>
+      spawnSync(process.execPath, ['--input-type=module', '-e', script(body)], { encoding: 'utf8' });
+    const refused = run(`try { open(); } catch (e) { console.log(e.code, e.message); }`);
+    assert.match(refused.stdout, /DISK .*in use by another process/, refused.stderr);
+    assert.throws(() => Wal.open(nodeDisk, directory, START, options()), /in use/);
+    held.close();
+    const killed = run(`open(); process.kill(process.pid, 'SIGKILL');`);
+    assert.equal(killed.signal, 'SIGKILL', killed.stderr);
+    const { contents, wal } = reopened();
+    assert.equal(contents.entries.length, 1);
+    wal.close();
+  },
+);
 
 test('a failed operation poisons the log: reported once, refused ever after, also off the loop', async () => {
   let failing = false;

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { FatalError, nodeDisk } from '@quorate/base';
+import { needsUnix } from '@quorate/base/testing';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
 import { homeUrls, identifyDirectory, isCopy, recordHome } from './home.ts';
@@ -58,7 +59,7 @@ test('a restart does not confirm a peer that was only listed', (t) => {
   assert.deepEqual(knownPeers(parts), { confirmed: [['own'], ['staging']], candidates: [['production']] });
 });
 
-test('a record that cannot be read stops the start with a plain error', (t) => {
+test('a record that cannot be read stops the start with a plain error', needsUnix('symbolic links'), (t) => {
   const { paths, seen } = setUp(t);
   // Permissions would not stop root.
   symlinkSync('home', join(paths.memberDir, 'home'));
