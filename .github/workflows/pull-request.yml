@@ -20,3 +20,20 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: ./.github/actions/setup
       - run: .ci/run quick
+  other-systems:
+    # Quorate is untested on these systems, so a failure does not block a change.
+    continue-on-error: true
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/setup-node@v4
+        with: {node-version: "24"}
+      - run: node test/package/platforms.test.mjs
+      - run: npm test
+        if: ${{ !cancelled() }}
