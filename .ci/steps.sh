@@ -116,7 +116,7 @@ release_tests() { npm run --silent test:release; }
 cluster_tests() {
   use_archive_runtime
   # node:http differs between releases of Node.js, so its tests run here again.
-  npm test -- wire/src/http.test test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}"
+  npm test -- wire/src/{http,server/node-http}.test test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}"
 }
 
 slow_tests() {

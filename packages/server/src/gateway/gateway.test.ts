@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, before, type TestContext, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { systemClock } from '@quorate/base';
 import {
   fromJson,
@@ -242,7 +243,7 @@ function rawPost(t: TestContext, path: string, body: string | readonly string[])
     return complete;
   };
   return {
-    closed: new Promise((resolve) => socket.on('close', resolve)),
+    socket,
     text: () => received,
     async chunks(count: number): Promise<string[]> {
       while (chunks().length < count) await once(socket, 'data');
@@ -282,7 +283,13 @@ test('watch: many requests in one read are all answered in order, but a flood of
 
 test('a client that sends its body a byte at a time is disconnected', async (t) => {
   for (const path of ['kv/range', 'watch']) {
-    const request = rawPost(t, path, [...' '.repeat(20_000)]);
-    await request.closed;
+    const { socket } = rawPost(t, path, [...' '.repeat(20_000)]);
+    socket.setNoDelay();
+    // Node.js 26 merges the chunks of one read, so there only those that arrive one by one count.
+    for (let sent = 0; !socket.destroyed; sent++) {
+      assert.ok(sent < 200_000, 'still connected');
+      socket.write('1\r\n \r\n');
+      await nextTurn();
+    }
   }
 });

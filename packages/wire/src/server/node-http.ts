@@ -37,7 +37,7 @@ class NodeResponse extends ServerResponse implements HttpResponse {
     return super.emit(event, ...args);
   }
 
-  /** node:http makes a chunk of every write, so its framing is off until this one is complete. */
+  /** Turns off node:http's own framing until this chunk is complete. */
   beginChunk(bytes: number): void {
     if (!this.chunkedEncoding) return;
     this.chunkedEncoding = false;
@@ -46,6 +46,9 @@ class NodeResponse extends ServerResponse implements HttpResponse {
   }
 
   override write(chunk: string | Uint8Array): boolean {
+    if (!this.headersSent) this.writeHead(this.statusCode);
+    // Node.js 26 would merge the writes of one turn into one chunk, and hold them back until the turn ends.
+    if (this.#chunkBytesLeft === 0 && chunk.length > 0) this.beginChunk(Buffer.byteLength(chunk));
     const hasRoom = super.write(chunk);
     if (this.#chunkBytesLeft === 0) return hasRoom;
     this.#chunkBytesLeft -= Buffer.byteLength(chunk);
