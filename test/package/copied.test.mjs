@@ -138,6 +138,11 @@ test('the console, the workers and the addons load even after an upgrade has del
   const page = async (path) => (await fetch(`${member.clientURL}${path}`)).text();
   assert.match(await page('/ui/'), /<!doctype html>/i);
   assert.match(await page('/metrics'), /^process_resident_memory_bytes \d/m);
+  const main = await page(`/ui/${/main-\w+\.js/.exec(await page('/ui/'))}`);
+  assert.match(await page(`/ui/${/codemirror-\w+\.js/.exec(main)}`), /cm-content/);
+  assert.match(await page(`/ui/${/decode-\w+\.js/.exec(main)}`), /DeploymentSpec/);
+  await etcdctl('put', 'note', '{"apiVersion":"x.test/v1","kind":"Note"}');
+  assert.match(await etcdctl('get', '--decode', 'note'), /^kind: Note$/m);
   await etcdctl('put', 'greeting', 'hello');
   await etcdctl('defrag');
   await etcdctl('user', 'add', 'root:secret');

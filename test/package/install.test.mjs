@@ -95,6 +95,7 @@ function withMember(cwd, path, script, start = 'quorate') {
 function assertCommandsWork(cwd, path, start) {
   const script = `etcd --version; etcdctl put greeting hello; etcdctl get greeting
     etcdctl user add alice:secret; etcdctl snapshot save backup.db; etcdutl snapshot status backup.db
+    etcdctl put note '{"apiVersion":"x.test/v1","kind":"Note"}'; etcdctl get --decode note | grep -x 'kind: Note'
     curl -sf http://127.0.0.1:2379/ui/ http://127.0.0.1:2379/metrics`;
   const printed = withMember(cwd, path, script, start);
   for (const text of [`Quorate Version: ${version}\n`, 'OK\ngreeting\nhello\n', '<title>', 'process_cpu']) {
