@@ -10,5 +10,22 @@ if (port === null) throw new Error('lmdb-worker is the entry of a worker thread'
 const writer = new LmdbWriter(workerData as WriterSettings, (reply, memory) =>
   port.postMessage(reply, memory),
 );
-port.on('message', parkIfAsked);
-port.on('message', (request: WriterRequest) => writer.handle(request));
+
+/** The first has been handled in this turn of the event loop, and the others wait. */
+const requests: WriterRequest[] = [];
+
+/** One request a turn. Node.js delivers up to 1,000 messages in a row, so slow commits would starve the sliced work. */
+function handleFirst(): void {
+  const [request] = requests;
+  if (request === undefined) return;
+  parkIfAsked();
+  setImmediate(() => {
+    requests.shift();
+    handleFirst();
+  });
+  writer.handle(request);
+}
+
+port.on('message', (request: WriterRequest) => {
+  if (requests.push(request) === 1) handleFirst();
+});
