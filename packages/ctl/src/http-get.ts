@@ -1,8 +1,7 @@
 /** One HTTP GET to a member, for pages that have no RPC, with what the exchange reveals about its clock and certificate. */
 import type { OnReadOpts, Socket } from 'node:net';
 import { unescape as percentDecode } from 'node:querystring';
-import { TLSSocket } from 'node:tls';
-import { joinHostPort } from '@quorate/base';
+import { isTlsSocket, joinHostPort } from '@quorate/base';
 import { parseEndpoint } from '@quorate/client';
 import { type ClientTlsOptions, dialHttp1, fetchHttp1, Http1Pool } from '@quorate/wire';
 
@@ -38,7 +37,7 @@ export async function httpGet(
     const socket = dialHttp1(target, secure ? { ...tls } : undefined, onread);
     if (onConnect !== undefined) socket.once('connect', onConnect);
     return socket.once('secureConnect', () => {
-      if (socket instanceof TLSSocket) certificateExpiryMs = Date.parse(socket.getPeerCertificate().valid_to);
+      if (isTlsSocket(socket)) certificateExpiryMs = Date.parse(socket.getPeerCertificate().valid_to);
     });
   };
   const authority = 'port' in target ? joinHostPort(host, target.port) : host;

@@ -2,7 +2,7 @@
 import { type ClientTlsOptions, clientContext, hostMismatch } from './connect.ts';
 import { type FileSettings, reloading } from './files.ts';
 import { type AllowedNames, disallowedName, matchesHost } from './names.ts';
-import { type ProtocolSettings, protocolOptions } from './protocol.ts';
+import { configuredProtocol, type ProtocolSettings, protocolOptions } from './protocol.ts';
 
 export interface ClientTlsSettings extends FileSettings, ProtocolSettings, AllowedNames {
   /** The name that the server's certificate must carry, in place of the host that is dialled. */
@@ -13,12 +13,12 @@ export interface ClientTlsSettings extends FileSettings, ProtocolSettings, Allow
 }
 
 /**
- * Options for `connectTls` and `TlsAgent`. Changes to the files apply to the next connection.
+ * Options for `connectTls` and `createTlsAgent`. Changes to the files apply to the next connection.
  * @throws TlsError naming the file or flag that cannot be used
  */
 export function clientTls(settings: ClientTlsSettings): ClientTlsOptions {
   const { serverName, domain, logger } = settings;
-  const protocol = protocolOptions(settings);
+  const protocol = configuredProtocol(settings);
   const rejectUnauthorized = settings.insecureSkipVerify !== true;
   const current = reloading(settings, ({ pair, ca }) => ({
     ...protocol,
@@ -34,7 +34,7 @@ export function clientTls(settings: ClientTlsSettings): ClientTlsOptions {
     rejectUnauthorized,
     currentContext: () => {
       const options = current();
-      const context = contexts.get(options) ?? clientContext(options);
+      const context = contexts.get(options) ?? clientContext({ ...protocolOptions(settings), ...options });
       contexts.set(options, context);
       return context;
     },

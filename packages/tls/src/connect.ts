@@ -1,6 +1,6 @@
 // Outgoing TLS connections, with the server's certificate verified by Go's rules.
 import { X509Certificate } from 'node:crypto';
-import { Agent } from 'node:https';
+import { Agent, type AgentOptions } from 'node:https';
 import { isIP } from 'node:net';
 import {
   type ConnectionOptions,
@@ -113,8 +113,7 @@ function refusal(reason: string | undefined, code: string): Error | undefined {
 }
 
 /** An agent for `node:https` that connects with `connectTls` and never resumes a session. */
-export class TlsAgent extends Agent {
-  override createConnection(options: object): TLSSocket {
-    return connectTls(options);
-  }
+export function createTlsAgent(options?: AgentOptions): Agent {
+  // A subclass would make every command load `node:https`.
+  return Object.assign(new Agent(options), { createConnection: connectTls });
 }

@@ -1,7 +1,7 @@
 // Certificate loading and verification for the server, the proxies, the client and etcdctl. See docs/SECURITY.md.
 export { Authority, type Identity, MEMBER_COMMON_NAME } from './authority.ts';
 export { type ClientTlsSettings, clientTls } from './client-tls.ts';
-export { type ClientTlsOptions, connectTls, TlsAgent } from './connect.ts';
+export { type ClientTlsOptions, connectTls, createTlsAgent } from './connect.ts';
 export { describeTlsError, TlsError, type TlsLogger } from './errors.ts';
 export { earliestExpiry } from './files.ts';
 export { alternativeNames, commonName, matchesHost, verifiedCommonName } from './names.ts';

@@ -1,7 +1,8 @@
 // The names in a certificate, read and matched by Go's rules.
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { type PeerCertificate, TLSSocket } from 'node:tls';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
+import { isTlsSocket } from '@quorate/base';
 
 /** Restricts which certificates are accepted. An absent or empty list allows any name. */
 export interface AllowedNames {
@@ -22,7 +23,7 @@ const verifiedNames = new WeakMap<TLSSocket, string | undefined>();
 
 /** The common name of a socket's verified peer certificate; undefined without TLS, verification or a name. */
 export function verifiedCommonName(socket: object): string | undefined {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
+  if (!isTlsSocket(socket) || !socket.authorized) return undefined;
   if (!verifiedNames.has(socket) && !socket.destroyed) {
     verifiedNames.set(socket, lastCommonName(socket.getPeerCertificate()));
   }

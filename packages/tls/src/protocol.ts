@@ -56,6 +56,11 @@ function secureVersion(flag: string, text: string): SecureVersion {
 
 /** @throws TlsError naming the flag if no handshake could succeed */
 export function protocolOptions(settings: ProtocolSettings): SecureContextOptions {
+  return { ciphers: defaultCiphers(), ...configuredProtocol(settings) };
+}
+
+/** Like `protocolOptions` without the default cipher suites, for which a command would have to load `node:tls`. */
+export function configuredProtocol(settings: ProtocolSettings): SecureContextOptions {
   const minVersion = secureVersion('tls-min-version', settings.minVersion || 'TLS1.2');
   const maxVersion = secureVersion('tls-max-version', settings.maxVersion || 'TLS1.3');
   if (minVersion > maxVersion) {
@@ -64,7 +69,7 @@ export function protocolOptions(settings: ProtocolSettings): SecureContextOption
     );
   }
   const { cipherSuites = [] } = settings;
-  if (cipherSuites.length === 0) return { minVersion, maxVersion, ciphers: defaultCiphers() };
+  if (cipherSuites.length === 0) return { minVersion, maxVersion };
   const ciphers = cipherSuites.filter(isUsableCipherSuite).map((name) => CIPHERS[name]);
   if (ciphers.length === 0) {
     throw new TlsError(

@@ -1,8 +1,7 @@
 // The dialling side: a socket, one HTTP/2 connection, gRPC calls over it.
 
 import { connect as connectNet, isIP, type LookupFunction, type Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
-import { type Clock, GrpcCode, joinHostPort, systemClock, type Timer } from '@quorate/base';
+import { type Clock, GrpcCode, isTlsSocket, joinHostPort, systemClock, type Timer } from '@quorate/base';
 import { connectTls, describeTlsError } from '@quorate/tls';
 import { ClientCall } from './client/client-call.ts';
 import { ClientConnection } from './client/client-connection.ts';
@@ -233,10 +232,9 @@ class Channel implements GrpcChannel {
     if (this.#connected) {
       const hungUp = failure === undefined || code === 'ECONNRESET' || code === 'EPIPE';
       if (!hungUp || this.state !== 'connecting') return new Error(describeTlsError(error));
-      const hint =
-        this.#socket instanceof TLSSocket
-          ? 'it may have rejected the client certificate; see its log'
-          : 'if it serves TLS, use https://';
+      const hint = isTlsSocket(this.#socket)
+        ? 'it may have rejected the client certificate; see its log'
+        : 'if it serves TLS, use https://';
       return new Error(
         `connection error: desc = "error reading server preface: ${this.#target} closed the connection (${hint})"`,
       );

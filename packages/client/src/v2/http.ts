@@ -2,7 +2,7 @@
 
 import { type Agent, globalAgent } from 'node:http';
 import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
-import { describeTlsError, TlsAgent } from '@quorate/tls';
+import { createTlsAgent, describeTlsError } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions, exchange, openRequest } from '@quorate/wire';
 import { abortable, linkedController } from '../common/abort.ts';
 import { LastUse } from '../common/last-use.ts';
@@ -84,7 +84,7 @@ export class V2Http {
   #endpoints: readonly URL[];
   /** The endpoint that answered last; tried first. */
   #preferred = 0;
-  readonly #tlsAgent = new TlsAgent({ keepAlive: true, timeout: IDLE_CONNECTION_MS });
+  readonly #tlsAgent = createTlsAgent({ keepAlive: true, timeout: IDLE_CONNECTION_MS });
   readonly #options: V2HttpOptions;
 
   /** Throws TypeError for an endpoint that is no URL. */

@@ -3,7 +3,7 @@
 import { type Agent, type ClientRequest, type RequestOptions, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { ByteCollector } from '@quorate/base';
-import { type ClientTlsOptions, TlsAgent } from '@quorate/tls';
+import { type ClientTlsOptions, createTlsAgent } from '@quorate/tls';
 import { HTTP1_WRITE_BYTES } from '../limits.ts';
 import type { BufferedResponse } from './client-fetch.ts';
 
@@ -34,7 +34,7 @@ export function openRequest({ url, tls, agent, ...rest }: OpenRequestOptions): C
   const options: RequestOptions = { ...rest, ...tls };
   // Any agent would make a connection of its own, in place of the caller's.
   if (agent !== 'global' && rest.createConnection === undefined)
-    options.agent = agent ?? (tls === undefined ? false : new TlsAgent());
+    options.agent = agent ?? (tls === undefined ? false : createTlsAgent());
   const request = tls === undefined ? requestHttp : requestHttps;
   return url === undefined ? request(options) : request(url, options);
 }

@@ -2,7 +2,7 @@
 // policy, drains.
 
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
+import { isTlsSocket } from '@quorate/base';
 import { verifiedCommonName } from '@quorate/tls';
 import { Http2Connection } from '../h2/connection.ts';
 import { writeGoAway, writePing, writeReset } from '../h2/control-frames.ts';
@@ -305,7 +305,7 @@ export class ServerConnection extends Http2Connection {
       return;
     }
     // etcd serves a TLS port that also carries HTTP with Go's HTTP/2 server, which has no keepalive policy.
-    const isEnforced = this.#serve === 'grpc' || !(this.socket instanceof TLSSocket);
+    const isEnforced = this.#serve === 'grpc' || !isTlsSocket(this.socket);
     const policyMs = this.streams.size === 0 ? IDLE_PING_INTERVAL_MS : this.limits.keepaliveMinTimeMs;
     if (now - this.#lastPingMs < (isEnforced ? policyMs : PING_FLOOD_GAP_MS)) this.#pingStrikes++;
     else if (!isEnforced) this.#pingStrikes = 0;
@@ -429,7 +429,7 @@ function peerInfo(socket: Socket): PeerInfo {
   return {
     remoteAddress: socket.remoteAddress ?? '',
     remotePort: socket.remotePort ?? 0,
-    encrypted: socket instanceof TLSSocket,
+    encrypted: isTlsSocket(socket),
     tlsCommonName: verifiedCommonName(socket),
   };
 }
