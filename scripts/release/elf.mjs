@@ -37,6 +37,16 @@ export class Elf {
     return this.#versionNeeds().flatMap(({ versions }) => versions.map(({ name }) => name));
   }
 
+  /** @returns a section's address and a view of its bytes, if it exists */
+  content(name) {
+    const section = this.#sections().find((one) => one.name === name);
+    if (section === undefined) return undefined;
+    return {
+      address: section.address,
+      bytes: this.bytes.subarray(section.offset, section.offset + section.size),
+    };
+  }
+
   removeLibrary(name) {
     const at = this.#dynamicEntries(DT_NEEDED)[this.libraries().indexOf(name)];
     const { offset, size } = this.#section('.dynamic');

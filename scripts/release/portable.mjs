@@ -1,6 +1,7 @@
 // Makes prebuilt code run with only the libraries of a minimal Enterprise Linux 8. Node.js imports one function from
 // libatomic, and LMDB's addon was linked against glibc 2.34. Editing their imports keeps the code that npm installs and
 // the tests run, and needs no cross-compiler. Any import that is not known here fails the build.
+import { requireEightByteAtomics, requireNoBranchProtection } from './assumptions.mjs';
 import { Elf } from './elf.mjs';
 import { FUNCTIONS } from './machine-code.mjs';
 
@@ -25,8 +26,11 @@ export function makePortable(bytes, cpu) {
   const elf = new Elf(bytes);
   for (const name of elf.removeVersions(elf.versions().filter(isTooNew))) {
     const code = FUNCTIONS[cpu][name];
-    if (code) elf.define(name, (address) => code(address, elf));
-    else if (!AVAILABLE_WITHOUT_VERSION.some((pattern) => pattern.test(name)))
+    if (code) {
+      requireNoBranchProtection(elf, cpu);
+      if (name === '__atomic_compare_exchange') requireEightByteAtomics(elf, cpu);
+      elf.define(name, (address) => code(address, elf));
+    } else if (!AVAILABLE_WITHOUT_VERSION.some((pattern) => pattern.test(name)))
       throw new Error(`Enterprise Linux 8 lacks ${name}; see scripts/release/portable.mjs`);
   }
   if (elf.libraries().includes('libatomic.so.1')) elf.removeLibrary('libatomic.so.1');
