@@ -28,6 +28,27 @@ function licenseText(directory) {
     .join('\n');
 }
 
+const supplement = (name) => readFileSync(new URL(`licenses/${name}.txt`, import.meta.url), 'utf8');
+
+/** Rust leaves the paths of source files in an addon. They name only some crates, but show when the list is out of date. */
+function crateLicenses(directory) {
+  const text = supplement('node-rs');
+  const listed = new Set(text.match(/[\w-]+/g));
+  for (const file of filesUnder(directory).filter((one) => one.endsWith('.node'))) {
+    for (const [, crate] of readFileSync(file, 'latin1').matchAll(/\/([\w-]+)-\d+\.\d+\.\d+\/src\//g))
+      if (!listed.has(crate))
+        throw new Error(`scripts/release/licenses/node-rs.txt lacks the crate ${crate}`);
+  }
+  return text;
+}
+
+/** For a package without a license file. `owner` is the package whose addon it holds. */
+function missingLicense(name, directory, owner) {
+  if (owner === undefined) return supplement(name);
+  const crates = name.startsWith('@node-rs/') ? `\n${crateLicenses(directory)}` : '';
+  return `A prebuilt part of ${owner.name}, under its license.\n${crates}`;
+}
+
 /** @throws Error if an addon for `cpu` is missing: npm skips an optional package that it fails to download. */
 export function installedLibraries(lib, cpu) {
   const locked = lockedPackages();
@@ -38,11 +59,11 @@ export function installedLibraries(lib, cpu) {
   const missing = locked.find((entry) => fits(entry) && ownerOf(entry) && !installed.includes(entry));
   if (missing) throw new Error(`npm did not install ${missing.name}`);
   return installed.map((entry) => {
-    const owner = ownerOf(entry);
-    const declared = owner
-      ? `A prebuilt part of ${owner.name}, under its license.`
-      : `It declares the license ${entry.license}, and has no license file.`;
-    return { ...entry, text: licenseText(join(lib, entry.path)) || `${declared}\n` };
+    const directory = join(lib, entry.path);
+    return {
+      ...entry,
+      text: licenseText(directory) || missingLicense(entry.name, directory, ownerOf(entry)),
+    };
   });
 }
 

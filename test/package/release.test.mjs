@@ -82,7 +82,13 @@ for (const [architecture, machine] of Object.entries(ELF_MACHINES)) {
     }
     for (const name of ['node-linux-', 'age-encryption', 'preact', '@fontsource-variable/inter'])
       assert.ok(notices.includes(`===== ${name}`) && listed.some((id) => id.startsWith(name)), name);
-    for (const text of ['Node.js is licensed for use', 'The OpenLDAP Public License'])
+    for (const text of [
+      'Node.js is licensed for use',
+      'The OpenLDAP Public License',
+      'Daan Leijen',
+      '--- napi, napi-sys',
+      'names Kris Zyp',
+    ])
       assert.ok(notices.includes(text), text);
     for (const name of ['LICENSE', 'NOTICE'])
       assert.equal(readFileSync(join(lib, '..', name), 'utf8'), readFileSync(join(root, name), 'utf8'));
