@@ -99,8 +99,15 @@ long_tests() {
   npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade} "${slow_files[@]/#/--except=}"
 }
 
+# The release runs arm64's Node.js to make its code caches.
+arm64_emulator() {
+  local packages=(qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross)
+  dpkg -s "${packages[@]}" >/dev/null 2>&1 || apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
+}
+
 # Writes release/, and unpacks the archive whose Node.js the steps below use.
 release_files() {
+  [ "$*" = amd64 ] || arm64_emulator
   npm run --silent release -- "$@"
   rm -rf .cache/archive
   mkdir -p .cache/archive
@@ -206,8 +213,8 @@ large_pages() {
 }
 
 arm64() {
-  local packages=(qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross) addons
-  dpkg -s "${packages[@]}" >/dev/null 2>&1 || apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
+  local addons
+  arm64_emulator
   addons=$(node -p "['lmdb', 'koffi', '@node-rs/bcrypt', '@node-rs/crc32']
     .map((name) => name + '@' + require('./package.json').dependencies[name]).join(' ')")
   # npm checks the architecture of a direct dependency against the host's, unless forced.

@@ -13,8 +13,12 @@ COPY --from=build /usr/src/quorate/release/ /
 FROM $BASE AS unpack
 COPY --from=archives /quorate-v0.5.0-linux-*.tar.gz /archives/
 # /usr/local/bin is where etcd's image has the commands. The links are hard links, so that either path can be copied out.
+# All are one file, which `*` tells to choose the command by its name. Of lib/, only the addons can still be needed.
 RUN mkdir -p /image/opt/quorate /image/usr/local/bin && cd /image/opt/quorate \
   && tar -xzf /archives/*-"$(dpkg --print-architecture)".tar.gz --strip-components=1 \
+  && LC_ALL=C sed -i 's/QUORATE_COMMAND=etcd/QUORATE_COMMAND=*   /' etcd \
+  && ln -f etcd etcdctl && ln -f etcd etcdutl \
+  && find lib \( -type f ! -name '*.node' -o -type d -empty \) -delete \
   && ln etcd etcdctl etcdutl /image/usr/local/bin/
 
 FROM $BASE

@@ -18,8 +18,9 @@ jobs:
       - uses: ./.github/actions/setup
       - name: Check that the tag names the version
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - run: .ci/run system_packages arm64_emulator
       - run: npm run release
-      - run: .ci/run system_packages old_glibc release_tests
+      - run: .ci/run old_glibc release_tests
       - uses: actions/upload-artifact@v4
         with: {name: release, path: release/, if-no-files-found: error}
   draft:

@@ -1,7 +1,7 @@
 // Which libraries from the registry are compiled into dist/, and their licenses. All others are dependencies of the
 // root package.
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { root } from '../setup.mjs';
 
 /**
@@ -14,7 +14,7 @@ export const externalLibraries = {
   name: 'external-libraries',
   setup({ onResolve }) {
     onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
-      kind === 'entry-point' || INLINED.test(path) ? undefined : { path, external: true },
+      kind === 'entry-point' || isAbsolute(path) || INLINED.test(path) ? undefined : { path, external: true },
     );
   },
 };

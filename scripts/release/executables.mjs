@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { collectAssets, LOADER } from './assets.mjs';
+import { collectAssets } from './assets.mjs';
 import { Elf } from './elf.mjs';
 import { makePortable } from './portable.mjs';
 import { localRuntime } from './runtime.mjs';
@@ -13,7 +13,9 @@ import { run } from './tools.mjs';
 
 export const COMMANDS = ['etcd', 'etcdctl', 'etcdutl'];
 
-const NAME_PLACEHOLDER = "'QUORATE_COMMAND_NAME'";
+/** deploy/Dockerfile edits this too. */
+const marker = (name) => `QUORATE_COMMAND=${name}`;
+const PLACEHOLDER = marker('unnamed');
 /** Node.js runs the embedded application if this is followed by 1, and is an ordinary Node.js with 0. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2:';
 
@@ -27,7 +29,7 @@ async function embed(assets, runtime, scratch) {
   };
   for (const [path, content] of [
     ...assets,
-    [config.main, `${assets.get('loader.cjs')}${LOADER}.runCommand(${NAME_PLACEHOLDER});\n`],
+    [config.main, `${assets.get('loader.js')}loader.runCommand('${PLACEHOLDER}');\n`],
     ['config.json', JSON.stringify(config)],
   ]) {
     mkdirSync(dirname(join(scratch, path)), { recursive: true });
@@ -51,8 +53,8 @@ function writeVariant(file, application, text, replacement) {
 /** Writes the commands into an archive's folder, from its lib/, and makes lib/node portable. */
 export async function buildExecutables(folder, cpu) {
   const runtime = join(folder, 'lib', 'node');
-  const assets = await collectAssets(join(folder, 'lib'), COMMANDS, cpu);
+  const assets = await collectAssets(join(folder, 'lib'), cpu);
   const application = makePortable(await embed(assets, runtime, `${folder}.assets`), cpu);
-  for (const name of COMMANDS) writeVariant(join(folder, name), application, NAME_PLACEHOLDER, `'${name}'`);
+  for (const name of COMMANDS) writeVariant(join(folder, name), application, PLACEHOLDER, marker(name));
   writeVariant(runtime, application, `${FUSE}1`, `${FUSE}0`);
 }

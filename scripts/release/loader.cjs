@@ -1,27 +1,23 @@
-// Runs first in every thread of a single-file command, and serves modules and addons from the executable's assets.
-// An asset has its path in the archive's lib/, and appears below the executable's own path, where no real file can be.
+// Runs first in every thread of a single-file command, and serves scripts and addons from the executable's assets.
+// The bundler supplies `ADDONS`, which has each addon's path in the archive's lib/. That is also the name of its asset.
 const { readFileSync, writeFileSync } = require('node:fs');
-const { createRequire, isBuiltin, registerHooks } = require('node:module');
-const { join } = require('node:path');
+const { basename, join } = require('node:path');
 const { getAssetKeys, getRawAsset } = require('node:sea');
-const { pathToFileURL } = require('node:url');
+const { createLoader } = require('../bundle/runtime/loader.cjs');
 
-const ROOT = `${pathToFileURL(process.execPath)}/`;
 const DESCRIPTORS = 'quorate.addonDescriptors';
 const MFD_CLOEXEC = 1;
 
 /** A view of the mapped executable, so an upgrade that replaces the file does not change it. */
 const asset = (path) => Buffer.from(getRawAsset(path));
-const addonPaths = () =>
-  getAssetKeys()
-    .filter((path) => path.endsWith('.node'))
-    .sort();
+const assetPaths = getAssetKeys();
+const addonPaths = Object.values(ADDONS);
 
 /** Each addon's memory file, or 0. The threads that start after the first call share the array. */
 function sharedDescriptors() {
   const { getEnvironmentData, setEnvironmentData } = require('node:worker_threads');
   if (getEnvironmentData(DESCRIPTORS) === undefined)
-    setEnvironmentData(DESCRIPTORS, new Int32Array(new SharedArrayBuffer(4 * addonPaths().length)));
+    setEnvironmentData(DESCRIPTORS, new Int32Array(new SharedArrayBuffer(4 * addonPaths.length)));
   return getEnvironmentData(DESCRIPTORS);
 }
 
@@ -45,7 +41,7 @@ function cFunctions() {
  */
 function memoryFile(path) {
   const descriptors = sharedDescriptors();
-  const slot = addonPaths().indexOf(path);
+  const slot = addonPaths.indexOf(path);
   if (Atomics.load(descriptors, slot) === 0) {
     const c = cFunctions();
     const descriptor = c.memfd_create(path, MFD_CLOEXEC);
@@ -82,37 +78,35 @@ function loadAddon(path) {
   return addon.exports;
 }
 
+function findScript(name) {
+  const [script, cache] = [`${name}.script.js`, `${name}.cache`];
+  if (!assetPaths.includes(script)) return undefined;
+  return {
+    // No real file can be below the executable's path.
+    filename: join(process.execPath, script),
+    source: asset(script).toString(),
+    cachedData: assetPaths.includes(cache) ? asset(cache) : undefined,
+  };
+}
+
+const load = createLoader(findScript, (name) => (name in ADDONS ? loadAddon(ADDONS[name]) : require(name)));
+
 function workerUrl(name) {
   sharedDescriptors();
   // A new thread looks up the executable's path again, and gets another one if an upgrade has replaced the file.
   const source = `process.execPath = ${JSON.stringify(process.execPath)};
-    const { getAsset } = process.getBuiltinModule('node:sea');
-    new Function('require', getAsset('loader.cjs', 'utf8'))(process.getBuiltinModule);
-    await import(${JSON.stringify(`${ROOT}dist/${name}.js`)});`;
+    const loader = Buffer.from(process.getBuiltinModule('node:sea').getRawAsset('loader.js'));
+    new Function('require', loader + 'return loader')(process.getBuiltinModule).load('${name}');`;
   return new URL(`data:text/javascript,${encodeURIComponent(source)}`);
 }
 
-function runCommand(name) {
+/** @param marker has the command's name, or `*` in the image, whose commands are links to one file */
+function runCommand(marker) {
+  const name = marker.split('=')[1].trim();
   process.argv[1] = process.execPath;
-  // The executable's main script cannot import an ES module itself.
-  createRequire(ROOT)('./import.cjs')(`./bin/${name}`);
+  load(name === '*' ? `etcd${/[cu]tl/.exec(basename(process.execPath).toLowerCase())?.[0] ?? ''}` : name);
 }
 
-registerHooks({
-  resolve(specifier, context, next) {
-    if (specifier.startsWith(ROOT)) return { url: specifier, shortCircuit: true };
-    if (isBuiltin(specifier) || !context.parentURL?.startsWith(ROOT)) return next(specifier, context);
-    const url = specifier.startsWith('.')
-      ? new URL(specifier, context.parentURL).href
-      : `${ROOT}libraries/${specifier}.cjs`;
-    return { url, shortCircuit: true };
-  },
-  load(url, context, next) {
-    if (!url.startsWith(ROOT)) return next(url, context);
-    const format = url.endsWith('.cjs') ? 'commonjs' : 'module';
-    return { format, source: asset(url.slice(ROOT.length)).toString(), shortCircuit: true };
-  },
-});
-
 // packages/base/src/single-file.ts is the product's side of this.
-globalThis[Symbol.for('quorate.singleFile')] = { loadAddon, workerUrl, runCommand };
+globalThis[Symbol.for('quorate.singleFile')] = { workerUrl, load };
+module.exports = { load, runCommand };

@@ -1,6 +1,7 @@
 // The arm64 archive's commands as single files, under qemu-user. `.ci/run arm64` installs it and runs this.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { root } from '../../scripts/setup.mjs';
 import { EXERCISE, extractCommands, isolated, pathThrough, run } from './release-tools.mjs';
 
 test('copies of the arm64 commands serve, back up and restore', async () => {
@@ -13,4 +14,6 @@ test('copies of the arm64 commands serve, back up and restore', async () => {
     ETCDCTL_DIAL_TIMEOUT: '2m',
   };
   assert.match(await run(...isolated('sh', ['-ec', EXERCISE, '-', 'etcd']), { env }), /greeting\nhello\n/);
+  env.NODE_OPTIONS = `--require=${root}/test/package/startup-probe.cjs`;
+  assert.match(await run('sh', ['-ec', 'etcd --version 2>&1'], { env }), /^script: etcd accepted$/m);
 });

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { requireEightByteAtomics, requireNoBranchProtection } from '../../scripts/release/assumptions.mjs';
+import { Elf } from '../../scripts/release/elf.mjs';
 import { makePortable } from '../../scripts/release/portable.mjs';
-import { filesUnder } from '../../scripts/setup.mjs';
-import { EXERCISE, extractCommands, newFolder, run, runInRoot, scratch } from './release-tools.mjs';
+import { filesUnder, root } from '../../scripts/setup.mjs';
+import { COMMANDS, EXERCISE, extractCommands, newFolder, run, runInRoot, scratch } from './release-tools.mjs';
 
 const { eventually, TestCluster } = await import('../dist/harness/cluster.js');
 const { missing, tool } = await import('../dist/harness/tools.js');
@@ -56,6 +58,43 @@ test('the build refuses code that needs a newer glibc', () => {
   assert.throws(() => makePortable(readFileSync('/bin/true'), 'x64'), /Enterprise Linux 8 lacks \w+/);
 });
 
+test('the build refuses to patch code with other atomics or with branch protection', async () => {
+  const compiled = async (size, ...flags) => {
+    const cwd = newFolder();
+    writeFileSync(
+      join(cwd, 'a.c'),
+      `int swap(long, void *) __asm__("__atomic_compare_exchange");
+      int getpid(void);
+      int use(void *object) { return getpid() + swap(8, object) + swap(${size}, object); }`,
+    );
+    await run('gcc', ['-shared', '-fPIC', ...flags, 'a.c'], { cwd });
+    return new Elf(readFileSync(join(cwd, 'a.out')));
+  };
+  const [plain, wide, guarded] = await Promise.all([
+    compiled(8, '-fcf-protection=none'),
+    compiled(16, '-fcf-protection=none'),
+    compiled(8, '-Wl,-z,ibt'),
+  ]);
+  requireEightByteAtomics(plain, 'x64');
+  requireNoBranchProtection(plain, 'x64');
+  assert.throws(() => requireEightByteAtomics(wide, 'x64'), /its calls pass \[8,16\]/);
+  assert.throws(() => requireNoBranchProtection(guarded, 'x64'), /landing pads/);
+});
+
+test("V8 accepts the code caches, also with the chart's heap limit, and a rejected one is harmless", async () => {
+  const script = '{ "$0"/etcd --version; "$0"/etcdctl version; "$0"/etcdutl version; } 2>&1';
+  for (const [flag, verdict] of [
+    ['', 'accepted'],
+    ['--max-old-space-size=256', 'accepted'],
+    ['--jitless', 'rejected'],
+  ]) {
+    const env = { NODE_OPTIONS: `${flag} --require=${root}/test/package/startup-probe.cjs` };
+    const printed = await run('sh', ['-ec', script, copies], { env });
+    for (const name of COMMANDS)
+      assert.match(printed, new RegExp(`${name} ${verdict}\n${name} version`, 'i'));
+  }
+});
+
 test('a renamed command stays what it is, and takes no argument for a flag of Node.js', async () => {
   assert.match(await run(renamed('etcd'), ['--version']), /^etcd Version/);
   assert.match(await run(renamed('etcdutl'), ['version']), /^etcdutl version/);
@@ -91,19 +130,20 @@ test('the commands work in a working directory that has been deleted', async (t)
 });
 
 test('every embedded library loads, and has the exports that the code imports', async () => {
+  const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const probe = join(scratch, 'probe.cjs');
   writeFileSync(
     probe,
-    String.raw`const { getAsset, getAssetKeys } = require('node:sea');
-    const load = (path) => import(require('node:url').pathToFileURL(process.execPath) + '/' + path);
-    setImmediate(async () => {
-      for (const path of getAssetKeys().filter((one) => one.startsWith('libraries/')).sort().reverse()) await load(path);
-      for (const path of getAssetKeys().filter((one) => one.startsWith('dist/')))
-        for (const [, names, from] of getAsset(path, 'utf8').matchAll(/^import \{([^}]*)\} from "([^.][^"]*)"/gm)) {
-          if (require('node:module').isBuiltin(from)) continue;
-          const library = await load('libraries/' + from + '.cjs');
-          for (const name of names.match(/(?<=(^|,)\s*)\w+/g)) console.log(from, name, name in library);
-        }
+    String.raw`const { getAsset } = require('node:sea');
+    setImmediate(() => {
+      const { load } = globalThis[Symbol.for('quorate.singleFile')];
+      for (const name of ${JSON.stringify(Object.keys(dependencies).sort().reverse())}) load(name);
+      for (const command of ${JSON.stringify(COMMANDS)}) {
+        const source = getAsset(command + '.script.js', 'utf8').replace(/\\?\n/g, '');
+        for (const [, from] of source.matchAll(/__toESM\(require\("([^":]+)"\)/g)) load(from);
+        for (const [, local, from] of source.matchAll(/(import_\w+)=require\("([^":]+)"\)/g))
+          for (const [, name] of source.matchAll(new RegExp(local + '\\.(\\w+)', 'g'))) console.log(from, name, load(from)[name] !== undefined);
+      }
     });`,
   );
   const printed = await run(join(copies, 'etcd'), ['--version'], {

@@ -2,7 +2,7 @@
 // base is a stand-in that mmdebstrap makes from this machine's apt sources. Needs root, on Debian.
 // If an argument names a new folder, the image's files and configuration are left there, for the chart's pods.
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, linkSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { parse } from 'yaml';
@@ -107,6 +107,23 @@ test("the commands are files at etcd's paths, and their copies run on a minimal 
   }
   assert.doesNotMatch(await run('tar', ['-xvf', 'base.tar', '-C', system]), /libatomic/);
   assert.match(await runInRoot(system, copies, EXERCISE), /greeting\nhello\n/);
+});
+
+test('the image holds the runtime once, and a copy chooses its command by its name', async () => {
+  const [megabytes] = (
+    await run('du', ['-s', '--apparent-size', '-BMB', join(imageRoot, 'opt/quorate')])
+  ).split('MB');
+  assert.ok(Number(megabytes) <= 170, `${megabytes} MB`);
+  for (const [command, name, argument] of [
+    ['etcd', 'etcd-3.7', '--version'],
+    ['etcd', 'quorate', '--version'],
+    ['etcdctl', 'etcdctl-3.7', 'version'],
+    ['etcdutl', 'new_etcdutl', 'version'],
+  ]) {
+    const copy = join(newFolder(), name);
+    linkSync(join(imageRoot, 'usr/local/bin', command), copy);
+    assert.match(await run(copy, [argument]), new RegExp(`^${command} version`, 'i'));
+  }
 });
 
 test("the Bitnami guide's service takes over Go etcd's volume, with its passwords", async () => {

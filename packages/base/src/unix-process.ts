@@ -1,6 +1,7 @@
 // What init systems, containers and monitors expect of a command's process. Only the commands use this, not the libraries.
 import { closeSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
+import { isatty } from 'node:tty';
 import { cAddress, cErrorCode, cFunction, isCLibraryLoaded } from './c-library.ts';
 import { singleFile } from './single-file.ts';
 import { limitParkingWait, markAsCommand } from './thread-parking.ts';
@@ -18,6 +19,14 @@ export function nameProcess(name: string): void {
   } catch {
     // Without a writable /proc, the command line still starts with the name.
   }
+}
+
+/**
+ * Lets a command outlive its terminal under nohup. Node.js resets the ignored SIGHUP that nohup passes on. nohup also redirects
+ * all output away from the terminal, so that is taken as the sign to survive a hangup.
+ */
+export function ignoreHangupUnderNohup(): void {
+  if (!isatty(1) && !isatty(2)) process.on('SIGHUP', () => {});
 }
 
 const TERMINATING_SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const;

@@ -4,11 +4,13 @@ import {
   exitOnSignalsAsPid1,
   exitProcess,
   FatalError,
+  ignoreHangupUnderNohup,
   nameProcess,
   tolerateDeletedDirectory,
 } from '@quorate/base';
 import { createLogger, type LogLevel, loadCommand, type ServerConfig, SettingsError } from '@quorate/server';
 import { helpText, usage } from '@quorate/server/internal';
+import { preloadMemberModules } from './preload.ts';
 import { startMemberOrProxy } from './role.ts';
 import { exitCodeOf, logEarlyFailure, runService } from './service.ts';
 import { versionText } from './version.ts';
@@ -24,6 +26,7 @@ function serve(config: ServerConfig, warnings: readonly string[]): Promise<void>
     rotation: config.logRotation,
   });
   for (const warning of warnings) logger.warn(warning);
+  preloadMemberModules(config);
   return runService(logger, (onFatal) => startMemberOrProxy(config, logger, onFatal));
 }
 
@@ -50,6 +53,7 @@ function describe(error: unknown): string {
 }
 
 nameProcess('etcd');
+ignoreHangupUnderNohup();
 exitOnSignalsAsPid1();
 main(process.argv.slice(2)).catch((error: unknown) => {
   logEarlyFailure(error);

@@ -1,12 +1,21 @@
 /** The `etcdutl` command. */
-import { exitOnSignalsAsPid1, exitProcess, nameProcess, tolerateDeletedDirectory } from '@quorate/base';
+import {
+  exitOnSignalsAsPid1,
+  exitProcess,
+  ignoreHangupUnderNohup,
+  nameProcess,
+  tolerateDeletedDirectory,
+} from '@quorate/base';
 import { commandArguments } from './cli/argument-bytes.ts';
 import { runEtcdutl } from './etcdutl/run.ts';
 
 // The raw arguments must be read before the name replaces them.
 const args = commandArguments();
 nameProcess('etcdutl');
+ignoreHangupUnderNohup();
 exitOnSignalsAsPid1();
 tolerateDeletedDirectory([...args, ...Object.values(process.env)].join(' '));
 // Threads of a store that was opened would keep the process alive after the command is done.
-exitProcess(await runEtcdutl(args));
+// As with a top-level `await`, a command that can never finish must not exit with 0.
+process.exitCode = 13;
+void runEtcdutl(args).then(exitProcess);

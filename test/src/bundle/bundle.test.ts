@@ -30,7 +30,9 @@ test("the package declares its version and exactly the workspaces' libraries", (
 test('the sources in the bundle take one byte a character', () => {
   const dist = join(projectRoot, 'dist');
   const isWide = (name: string): boolean => /[\u0100-\uffff]/.test(readFileSync(join(dist, name), 'utf8'));
-  const sources = readdirSync(dist).filter((name) => name.endsWith('.js'));
+  const sources = ['', 'commands']
+    .flatMap((folder) => readdirSync(join(dist, folder)).map((name) => join(folder, name)))
+    .filter((name) => name.endsWith('.js'));
   assert.deepEqual(sources.filter(isWide), []);
 });
 

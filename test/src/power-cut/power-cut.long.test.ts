@@ -37,8 +37,8 @@ function buildThatSyncsIf(condition: string, directory: string): string {
   for (const path of ['bin', 'dist', 'package.json'])
     cpSync(join(projectRoot, path), join(directory, path), { recursive: true });
   symlinkSync(join(projectRoot, 'node_modules'), join(directory, 'node_modules'));
-  const files = readdirSync(join(directory, 'dist'))
-    .map((name) => join(directory, 'dist', name))
+  const files = readdirSync(join(directory, 'dist', 'commands'))
+    .map((name) => join(directory, 'dist', 'commands', name))
     .filter((file) => file.endsWith('.js') && readFileSync(file, 'utf8').includes(SYNC));
   assert.notEqual(files.length, 0, 'sync-thread.ts has changed; update SYNC in this test');
   for (const file of files)

@@ -12,7 +12,7 @@ import { needs, type Release, released, releasesSince } from '../harness/tools.t
 import { utl } from '../snapshot/tools.ts';
 import { storeFile } from './store-file.ts';
 
-const needsRelease = (release: Release) => needs(released(release, 'dist/etcd.js'));
+const needsRelease = (release: Release) => needs(released(release, 'dist'));
 
 async function stateOf(member: TestMember) {
   return {

@@ -1,4 +1,4 @@
-/** Hangups (SIGHUP) under nohup: bin/nohup.js ignores them, but Node.js resets that in every child process. */
+/** Hangups (SIGHUP) under nohup: the command ignores them, but Node.js resets that in every child process. */
 import { spawnSync } from 'node:child_process';
 
 /** The command line that makes a command ignore hangups if etcdctl does. */
