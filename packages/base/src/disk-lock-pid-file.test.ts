@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import childProcess, { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -27,4 +28,29 @@ test('a pid file blocks a start only if its process may be Quorate', {
   assert.throws(() => lockOver(reused, false), { code: 'ELOCKED' }, 'no kernel lock can tell');
   for (const stale of [reused, `${unrelated.pid}\n`, '']) lockOver(stale);
   assert.deepEqual(readdirSync(directory), []);
+});
+
+test('a process whose name cannot be found out keeps its lock, as does this one until it releases it', (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-pid-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const lock = () => lockPidFile(directory, { hasKernelLock: false });
+  let code = 'EPERM';
+  t.mock.method(process, 'kill', () => assert.fail(Object.assign(new Error(code), { code })));
+  const { mock } = t.mock.method(childProcess, 'spawnSync', () => ({ status: 1, stdout: '' }));
+  syncBuiltinESMExports();
+  t.after(() => {
+    mock.restore();
+    syncBuiltinESMExports();
+  });
+  writeFileSync(join(directory, '.lock'), `${process.ppid}\n`);
+  assert.throws(lock, { code: 'ELOCKED' });
+  code = 'ESRCH';
+  lock().release();
+  code = 'EPERM';
+  for (const stale of [0, process.pid]) {
+    writeFileSync(join(directory, '.lock'), `${stale}\n`);
+    const held = lock();
+    assert.throws(lock, { code: 'ELOCKED' });
+    held.release();
+  }
 });

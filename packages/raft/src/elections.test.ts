@@ -97,3 +97,11 @@ test('a split vote is repeated early even if a voter that is down could still de
   node.turn((core) => core.campaign());
   assert.deepEqual(node.sent(Type.MsgVote, 'term'), [3, 4]);
 });
+
+test('a candidate of an earlier term learns the current one', () => {
+  const node = new Driver();
+  node.receive(Type.MsgVote, { term: 1, index: 12, logTerm: 1 });
+  assert.deepEqual(node.sent(Type.MsgPreVoteResp, 'term'), [2]);
+  node.receive(Type.MsgPreVote, { term: 1, index: 12, logTerm: 1 });
+  assert.deepEqual(node.sent(Type.MsgPreVoteResp, 'reject'), [true]);
+});

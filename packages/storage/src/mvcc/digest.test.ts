@@ -37,3 +37,11 @@ test("a record's digest depends on every bit, and not on where the record lies",
     }
   }
 });
+
+test("a record's digest never changes, because members of different releases compare it", () => {
+  const record = Buffer.alloc(3000, 'abcde');
+  assert.deepEqual(
+    [0, 7, 8, 45, 2047, 2048].map((length) => recordDigest(record, 3, 3 + length)),
+    [0, 1631493757, -1566604185, 2017897016, 336141735, -2120925960],
+  );
+});

@@ -191,8 +191,7 @@ export class KeyValueReader {
       else if (shift === 28) {
         low = (low | (bits << 28)) >>> 0;
         high = bits >>> 4;
-      } else if (shift < 63) high |= bits << (shift - 32);
-      else high |= (bits & 1) << 31;
+      } else high |= bits << (shift - 32);
     }
     this.at = at;
     this.low = low >>> 0;

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { defaultCompactionSleepIntervalMs as SLEEP_MS } from './limits.ts';
+import { openTestStore } from './testing/fixtures.ts';
+import { smallStore } from './testing/small-store.ts';
+import { MvccErrorKind } from './types.ts';
+
+test('compactions run one at a time, in batches, and report their work', async () => {
+  const reports: number[][] = [];
+  const { clock, store, put } = await smallStore({
+    compactionBatchLimit: 2,
+    onCompacted: (...report) => reports.push(report),
+  });
+  const observed = new Set<string>();
+  const observer = (name: string) => (durationMs: number) => observed.add(`${name} ${durationMs}`);
+  store.setObserver({
+    indexSlice: observer('index'),
+    removalSlice: observer('removal'),
+    compacted: observer('all'),
+    hashedByRevision: observer('hash'),
+  });
+  for (const keys of ['abc', 'abc', 'abc']) put(keys);
+  const finished = [3, 4].map((revision) => store.compact(revision).then(() => reports.length));
+  for (const removed of [0, 2, 3, 5]) {
+    assert.deepEqual([store.counters.compactedRevisions, store.compacting], [removed, true]);
+    await clock.advance(SLEEP_MS);
+  }
+  assert.deepEqual([store.counters.lastCompactionMs, store.compacting], [clock.wallMs(), false]);
+  assert.deepEqual(await clock.until(Promise.all(finished)), [1, 2]);
+  assert.deepEqual(reports, [
+    [3, 2 * SLEEP_MS],
+    [4, 2 * SLEEP_MS],
+  ]);
+  await clock.until(store.hashByRevision(0));
+  assert.deepEqual([...observed], ['index 0', 'removal 0', `all ${2 * SLEEP_MS}`, 'hash 0']);
+});
+
+test('closing interrupts a compaction without a failure, and each start resumes it until it is complete', async (t) => {
+  const { clock, backend, store, put } = await smallStore();
+  for (const key of 'aa') put(key);
+  const interrupted = store.compact(3);
+  store.close();
+  await assert.rejects(interrupted, { kind: MvccErrorKind.closed });
+  const [onError, releaseMemory] = [t.mock.fn(() => {}), t.mock.method(backend, 'releaseMemory')];
+  for (const [isCompacting, runMs] of [
+    [true, 0],
+    [true, SLEEP_MS],
+    [false, 0],
+  ] as const) {
+    await clock.advance(1000);
+    const reopened = await openTestStore(clock, backend, { onError });
+    assert.deepEqual([reopened.compacting, reopened.compactRevision], [isCompacting, 3]);
+    await clock.advance(runMs);
+    reopened.close();
+  }
+  assert.equal(onError.mock.callCount(), 0);
+  assert.equal(releaseMemory.mock.callCount(), 0, 'a small store keeps its pages');
+});
+
+test('a failure of the backend during a compaction is reported', async () => {
+  const error = new Error('EIO');
+  for (const [fault, outcome] of [
+    [{ deleteRevision: () => assert.fail(error) }, []],
+    [{ forceCommit: () => Promise.reject(error) }, [error]],
+  ] as const) {
+    const { clock, backend, store, failures, put } = await smallStore();
+    for (const key of 'aa') put(key);
+    Object.assign(backend, fault);
+    const rejections: unknown[] = [];
+    store.compact(3).catch((thrown) => rejections.push(thrown));
+    await clock.advance(SLEEP_MS);
+    assert.deepEqual([failures, rejections], [[error], outcome]);
+  }
+});
