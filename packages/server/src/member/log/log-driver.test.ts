@@ -205,3 +205,65 @@ test('the commit of a removal is sent at once, because applying it closes the co
   receive(MessageType.MsgAppResp, { index: 3 });
   assert.deepEqual(modes, ['now']);
 });
+
+test('the driver keeps one timer, replaces it only with an earlier one, and cancels it when it stops', () => {
+  const { node, driver, clock } = follower({}, {});
+  const effects = node.endTurn();
+  let turns = 0;
+  const wakeIn = (delayMs: number): number[] => {
+    node.endTurn = () => {
+      turns++;
+      return { ...effects, wakeAtMs: clock.nowMs() + delayMs };
+    };
+    driver.pump();
+    return [clock.timersSet, clock.pendingTimers];
+  };
+  assert.equal([Number.POSITIVE_INFINITY, 50, 50, 60, 40].map(wakeIn).join(' '), '0,0 1,1 1,1 1,1 2,1');
+  clock.step(Number.POSITIVE_INFINITY);
+  assert.deepEqual([turns, clock.nowMs(), clock.pendingTimers], [6, 1040, 1]);
+  driver.stop();
+  assert.equal(clock.pendingTimers, 0);
+});
+
+test('a sync and a write of the commit index are timed while they last', () => {
+  const { wal, endSync } = slowWal();
+  let resumed = 0;
+  const { driver, clock, receive, append } = follower(wal, { resumed: () => resumed++ });
+  for (const write of [append, () => driver.flushCommit()]) {
+    write();
+    clock.skip(30);
+    assert.equal(driver.stalledMs(clock.nowMs()), 30);
+    wal.lastSyncMs += 50;
+    endSync();
+    assert.equal(driver.stalledMs(clock.nowMs()), 0);
+    receive(MessageType.MsgHeartbeat, { commit: 2 });
+  }
+  driver.flushCommit();
+  assert.deepEqual([resumed, driver.isSyncing, driver.averageSyncMs > 0], [2, false, true]);
+});
+
+test('after any WAL call has failed, nothing is written or sent', () => {
+  for (const method of ['save', 'flushWithin', 'appendSnapshot', 'syncWithin']) {
+    const events: unknown[] = [];
+    const wal = {
+      lastSyncMs: 0,
+      save() {},
+      appendSnapshot() {},
+      flushWithin: () => true,
+      syncWithin: () => true,
+    };
+    const { driver, receive, append } = follower(
+      wal,
+      { failed: () => events.push('failed') },
+      { send: () => events.push('sent') },
+    );
+    append();
+    receive(MessageType.MsgHeartbeat, { commit: 2 });
+    events.length = 0;
+    Object.assign(wal, { [method]: () => assert.fail('EIO') });
+    driver.flushCommit();
+    driver.recordSnapshot({ index: 2, term: 2, confState }, (isDurable) => events.push(isDurable));
+    append();
+    assert.deepEqual(events, ['failed', false], method);
+  }
+});
