@@ -53,7 +53,8 @@ await forEach(testFiles(), async (sandbox, file) => {
   else tests.push({ args: [file], durationMs: reach.durationMs, ids: new Set(reach.ids) });
 });
 const simulation = {
-  args: ['scripts/simulate.mjs', '--jobs=1', '--no-shrink', `--seeds=${options.seeds}`],
+  // Seeds 12 and 15 use the API densely.
+  args: ['scripts/simulate.mjs', '--jobs=1', '--no-shrink', '--seed=12', `--seeds=${options.seeds}`],
   durationMs: 15_000 * options.seeds,
 };
 
@@ -61,8 +62,12 @@ const simulation = {
 function checksOf({ id, file }) {
   const distance = ({ args: [test] }) =>
     [file.replace(/js$/, ''), dirname(file), 'test/', ''].findIndex((prefix) => test.startsWith(prefix));
+  // Its line may be newer than the recorded coverage. The tests that reach its file then stand in.
+  const near = tests.some((test) => test.ids.has(id))
+    ? [{ id }]
+    : mutants.filter((other) => other.file === file);
   const reaching = tests
-    .filter((test) => test.ids.has(id))
+    .filter((test) => near.some((other) => test.ids.has(other.id)))
     .sort((a, b) => distance(a) - distance(b) || a.durationMs - b.durationMs);
   return [...reaching.slice(0, options.tests), ...(options.seeds > 0 ? [simulation] : [])];
 }

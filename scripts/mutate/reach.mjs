@@ -43,7 +43,9 @@ export async function reachOf(sandbox, test, mutants) {
   const reports = join(sandbox.path, 'coverage');
   rmSync(reports, { recursive: true, force: true });
   const startedMs = performance.now();
-  if ((await sandbox.run([test], TIMEOUT_MS, { NODE_V8_COVERAGE: reports })) !== 'passed') return undefined;
+  // Cached code has no block coverage.
+  const env = { NODE_V8_COVERAGE: reports, NODE_COMPILE_CACHE: undefined };
+  if ((await sandbox.run([test], TIMEOUT_MS, env)) !== 'passed') return undefined;
   const durationMs = performance.now() - startedMs;
   const ids = new Set();
   for (const report of filesUnder(reports)) {
