@@ -82,6 +82,9 @@ test('listing leases needs read access to the keys of each', () => {
   assert.deepEqual(list(), [undefined, undefined, userEmpty]);
   auth.addLease(1n, 'read');
   assert.deepEqual(list(), [undefined, undefined, userEmpty]);
+  const replaced = auth.identity('ann');
+  auth.setPassword('ann', 'new');
+  assert.equal(auth.access.checkLeaseList(replaced), invalidAuthToken);
   auth.addLease(2n, 'write');
   auth.addLease(3n, 'both');
   assert.deepEqual(list(), [undefined, permissionDenied, userEmpty]);

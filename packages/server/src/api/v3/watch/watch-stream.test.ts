@@ -95,7 +95,9 @@ test('a blocked stream reports its lag, and reads no request until it has draine
     .block()
     .watch('c', { startRevision: 100 })
     .watch('d');
-  for (const key of 'aaa') await put(key);
+  for (const key of 'aa') await put(key);
+  // An event that is about to be delivered is no lag.
+  const delivered = put('ab');
   const open = [...server.activity.watcherSources].flatMap((source) => [...source.openWatchers()]);
   assert.deepEqual(
     open.map(({ key, lag, caller }) => [`${Buffer.from(key)}`, lag, caller.peer]),
@@ -105,12 +107,13 @@ test('a blocked stream reports its lag, and reads no request until it has draine
       ['c', 0, client.peer],
     ],
   );
+  await delivered;
   assert.equal(client.read().length, 3);
   client.drain();
   assert.deepEqual(client.read(), ['0 a2']);
   client.unblock();
   await settle();
-  assert.deepEqual(client.read(), ['3 created', '0 a3,a4']);
+  assert.deepEqual(client.read(), ['1 b4', '3 created', '0 a3,a4']);
 });
 
 test('requests beyond the read budget of a turn wait for a later one', async (t) => {
