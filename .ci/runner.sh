@@ -82,6 +82,7 @@ use_archive_runtime() {
   [ -x .cache/archive/lib/node ] || { echo 'run the step release_files first' >&2; exit 1; }
   export PATH=$PWD/.cache/archive/lib:$PATH
   echo "Node.js $(node --version)"
+  node dist/commands/compile.js
 }
 
 # A seed has the same run on every Node.js, and is about a third cheaper on that of the release archive, if it has been built.
