@@ -51,7 +51,8 @@ const CONTROLS = [
   {
     fault: 'skips the sync of an overdue write',
     speed: 'slow writes and syncs',
-    condition: `Atomics.load(shared, \${STATE}) !== \${State.overdue}`,
+    // `STATE` and `State.overdue`, whose names the bundler may change.
+    condition: 'Atomics.load(shared, 0) !== 3',
   },
 ] as const;
 
