@@ -1,6 +1,6 @@
 // A second cluster that is made from a copy of the first one's data. The simulator's runbooks cover the other orders of these steps.
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
+import { cpSync, renameSync } from 'node:fs';
 import { test } from 'node:test';
 import { services } from '@quorate/proto';
 import { passwordOf } from '../auth/session.ts';
@@ -83,4 +83,33 @@ test("production outlasts the copy's `member update`, and its empty member joins
   for (const member of production)
     assert.equal((await asRoot(member, (root) => root.call(services.KV.Range, { key }))).count, 1);
   assert.equal(await voters(copy), 'm4');
+});
+
+test('old members never serve beside a survivor that was recovered in the middle of a move', async (t) => {
+  const { cluster, start, asRoot, roster } = await setUp(t, ['ours', 'ours', 'ours', 'ours']);
+  const [survivor, second, third, moved] = cluster.members as [
+    TestMember,
+    TestMember,
+    TestMember,
+    TestMember,
+  ];
+  const others = [second, third];
+  for (const member of [survivor, ...others]) start(member);
+  for (const member of [survivor, ...others]) await logs(member, READY);
+  await enableAuth(survivor);
+  const ID = (await roster(survivor)).find(({ name }) => name === survivor.name)?.ID ?? 0n;
+  await survivor.end('SIGTERM');
+  await asRoot(second, (root) => root.call(services.Cluster.MemberUpdate, { ID, peerURLs: [moved.peerURL] }));
+  for (const member of others) await roster(member);
+  for (const member of others) await member.end('SIGTERM');
+  renameSync(survivor.dataDir, moved.dataDir);
+  cluster.startMember(moved, 'new', [moved], ['--force-new-cluster']);
+  await logs(moved, READY);
+
+  for (const member of others) start(member);
+  for (const member of others) {
+    await logs(member, 'Otherwise the cluster was recovered without this member');
+    await member.ended();
+    assert.ok(!member.log.includes(READY), member.log);
+  }
 });

@@ -166,7 +166,7 @@ export function survivorHash(peerURLs: readonly string[]): string {
 
 /**
  * Whether `other`, which responds at a member's listed URLs, was recovered from data in which that member had other URLs. This cluster
- * has then committed a `member update` since. It went on, and the recovery was not ordered for it.
+ * has then committed a `member update` since. The recovery may thus not have been ordered for it.
  */
 export function isRecoveredCopy(
   own: History | undefined,

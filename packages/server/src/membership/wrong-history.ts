@@ -102,3 +102,16 @@ export function duplicate(id: bigint): WrongHistoryError {
     `member ${hex64(id)} is already running at its peer URL, so this data directory is a copy. To add a member, start it empty with --join`,
   );
 }
+
+export function setUrlBack(id: bigint): string {
+  return `run "etcdctl member update ${hex64(id)} --peer-urls=URL" with the URL of the original`;
+}
+
+export function copiedOrRecovered(id: bigint, urls: readonly string[]): WrongHistoryError {
+  return new WrongHistoryError(
+    'duplicate',
+    `member ${hex64(id)} at ${urls} has another history, which was recovered from data in which it had another peer URL. This member's data is unchanged. ` +
+      `If that process runs on a copy, stop it or start the original, restart this member, and ${setUrlBack(id)}. ` +
+      `Otherwise the cluster was recovered without this member. ${REJOIN}`,
+  );
+}

@@ -14,6 +14,7 @@ import {
 import { type Claim, objectionTo, type Step } from '../../evidence/gate.ts';
 import { areSiblings } from '../../evidence/history-rules.ts';
 import { shellWord } from '../../membership/replacement.ts';
+import { setUrlBack } from '../../membership/wrong-history.ts';
 import {
   type Decision,
   type Observation,
@@ -227,6 +228,8 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
   for (const { id, peerURLs } of formerIdentities(seen, members)) {
     const asked = seen.peers.filter(({ urls }) => sharesUrl(urls, peerURLs));
     if (asked.length === 0) return AGAIN;
+    if (hasSuccessor(history, asked.filter(isRunning)))
+      return wait(`a copy of member ${hex64(id)} runs at its listed URL ${peerURLs}; ${setUrlBack(id)}`);
     if (asked.some((peer) => peer.standing.kind !== 'silent' && !isSelf(seen, peer))) {
       return wait(`member ${hex64(id)} at ${peerURLs} is running and has this member's name; change --name`);
     }

@@ -1,8 +1,9 @@
 // Which addresses lead to the cluster that this member's settings name. A cluster that was made from a copy of another one's data
 // has that cluster's IDs, and lists its addresses until they are updated. It may dial its source, and an operator may list it there by mistake.
 import { hex64 } from '@quorate/base';
-import { lists, sharesUrl } from '../../evidence/authority.ts';
+import { lists, overrules, sharesUrl } from '../../evidence/authority.ts';
 import { shellWord } from '../../membership/replacement.ts';
+import { setUrlBack } from '../../membership/wrong-history.ts';
 import type { Peer, RunningPeer } from './observation.ts';
 
 export class Trust {
@@ -71,6 +72,14 @@ export function misplacement({ urls, standing }: RunningPeer, peers: readonly Pe
   const isThere = respondsWhereListed(standing, peers);
   if (isThere) return undefined;
   const id = hex64(listed.id);
+  const isCopyListed = peers.some(
+    (peer) =>
+      sharesUrl(peer.urls, listed.peerURLs) &&
+      peer.standing.kind === 'member' &&
+      overrules(peer.standing, standing),
+  );
+  if (isCopyListed)
+    return `the member at ${urls} is listed at ${listed.peerURLs}, where a copy of it runs; ${setUrlBack(listed.id)}`;
   return (
     `the member at ${urls} is listed at ${listed.peerURLs}, which does not lead to it, so it may run on a copy of another cluster's data. ` +
     (members.some((one) => one !== listed && !one.isLearner)

@@ -15,7 +15,13 @@ import {
   verdictOnUnknown,
 } from '../../evidence/history-rules.ts';
 import { storedMembers } from '../../membership/cluster.ts';
-import { duplicate, rescueAdvice, type WrongHistoryError } from '../../membership/wrong-history.ts';
+import {
+  copiedOrRecovered,
+  duplicate,
+  rescueAdvice,
+  setUrlBack,
+  type WrongHistoryError,
+} from '../../membership/wrong-history.ts';
 import {
   DUPLICATE_EXIT_MS,
   REJECTION_REPORT_INTERVAL_MS,
@@ -27,6 +33,7 @@ import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { CommittedLog } from './committed-log.ts';
 import { HeldMessages } from './held-messages.ts';
+import { SuspectedCopies } from './suspected-copies.ts';
 import { VoteGuard } from './vote-guard.ts';
 
 /** What responded to the last request at a member's peer URLs. */
@@ -59,6 +66,7 @@ export class HistoryWatch {
   /** Notified when a peer has responded that its disk is full. */
   readonly peerDiskFilled = new Listeners<[]>();
   readonly #guard: VoteGuard;
+  readonly #copies = new SuspectedCopies();
   readonly #held: HeldMessages;
   readonly #context: MemberContext;
   readonly #loop: Pick<ApplyLoop, 'appliedIndex' | 'appliedTerm'>;
@@ -85,7 +93,7 @@ export class HistoryWatch {
     );
     this.committed = new CommittedLog(log, loop);
     this.#guard = new VoteGuard(context);
-    context.node.setEligibility({ mayElect: (last) => this.#guard.mayElect(last) });
+    context.node.setEligibility({ mayElect: (last) => this.#copies.isSettled && this.#guard.mayElect(last) });
     const { localId } = context.cluster;
     this.#hasDataAtStake =
       this.#startedBefore.includes(localId) && context.transport?.askReport !== undefined;
@@ -174,6 +182,8 @@ export class HistoryWatch {
       peer.dueMs = Math.min(peer.dueMs, peer.askedMs + REPORT_RETRY_MS);
     }
     if (rejection === undefined) {
+      if (compareHistories(own.history, sender.history) === 'same')
+        this.#copies.heardOriginal(sender.memberId);
       if (peer !== undefined) this.#vet(peer, sender);
       // A request may be older than the last response, so it only prompts a new one.
       if (
@@ -223,6 +233,7 @@ export class HistoryWatch {
     for (const id of this.#peers.keys()) {
       if (cluster.member(id) !== undefined) continue;
       this.#peers.delete(id);
+      this.#copies.forget(id);
       this.#guard.forget(id);
       digests.received(id, undefined);
       // The removed member may have passed on an ID since the others reported.
@@ -238,6 +249,7 @@ export class HistoryWatch {
         peer.response = undefined;
         peer.isForeign = false;
         digests.received(id, undefined);
+        this.#copies.forget(id);
         this.#guard.forget(id);
         this.#held.release(id);
       } else this.#ask(id, peer, nowMs);
@@ -280,9 +292,9 @@ export class HistoryWatch {
       if (!lifecycle.isRunning || this.#peers.get(id) !== peer) return;
       if (report?.rejection === 'duplicate') peer.duplicateSinceMs ??= nowMs;
       else peer.duplicateSinceMs = undefined;
-      // A copy says nothing about the member itself, whose messages may be needed to correct the URL.
       const isCopy = report?.memberId === id && isRecoveredCopy(history.current, report.history, askedUrls);
-      if (isCopy) this.#warn(own, report, 'copy');
+      if (isCopy) this.#foundCopy(peer, own, report, askedUrls);
+      else this.#copies.forget(id);
       if (isCopy || report?.clusterId !== cluster.clusterId) peer.response = undefined;
       else this.#guarded(() => this.#responded(id, peer, own, report));
       const isOurs =
@@ -299,6 +311,15 @@ export class HistoryWatch {
       if (report !== undefined && !isCopy) peer.instance = peer.responder = report.instance;
       this.#held.release(id);
     });
+  }
+
+  #foundCopy(peer: Peer, own: PeerReport, report: PeerReport, urls: readonly string[]): void {
+    const { memberId, history } = report;
+    // The original's messages may be needed to correct the URL.
+    peer.isForeign = false;
+    if (this.#copies.suspect(memberId, history?.id ?? '', peer.askedMs))
+      this.#stop(copiedOrRecovered(memberId, urls), [memberId]);
+    else if (this.#copies.isSettled) this.#warn(own, report, 'copy', `; ${setUrlBack(memberId)}`);
   }
 
   #responded(id: bigint, peer: Peer, asked: PeerReport, report: PeerReport): void {
@@ -401,11 +422,11 @@ export class HistoryWatch {
     }
   }
 
-  #warn(own: PeerReport, peer: PeerReport, rejection: keyof typeof REASONS): void {
+  #warn(own: PeerReport, peer: PeerReport, rejection: keyof typeof REASONS, advice = ''): void {
     const { clock, logger } = this.#context;
     if (clock.nowMs() < (this.#nextWarningMs.get(rejection) ?? 0)) return;
     this.#nextWarningMs.set(rejection, clock.nowMs() + REJECTION_REPORT_INTERVAL_MS);
-    logger.warn(`rejected a peer: ${REASONS[rejection]}`, {
+    logger.warn(`rejected a peer: ${REASONS[rejection]}${advice}`, {
       'remote-peer-id': hex64(peer.memberId),
       'remote-history-id': peer.history?.id,
       'local-history-id': own.history?.id,
@@ -414,10 +435,11 @@ export class HistoryWatch {
 }
 
 const REASONS: Readonly<Record<Rejection | 'copy', string>> = {
-  copy: `the process at its peer URL runs on a copy of its data; set the URL back with "etcdctl member update"`,
+  copy: 'the process at its peer URL runs on a copy of its data',
   'own-data-lost':
     'it has data from before this member was restored or wiped; stop it, and restore or replace it too',
-  predecessor: 'it has data from before the cluster was restored or recovered; restore or replace it',
+  predecessor:
+    'it has data from before the cluster was restored or recovered; restore or replace it, unless this cluster was copied from it',
   successor: 'it was restored or recovered without this member',
   unrelated: 'it has another history; restore all members from one file, or replace it',
   forked: 'it has committed other entries; a majority of the disks was rolled back',
