@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { root } from './setup.mjs';
 
+process.env.QUORATE_OVERWRITE_RELEASED ??= '1';
+
 // Bundles lie in the project, to find the libraries.
 mkdirSync(join(root, '.cache'), { recursive: true });
 const scratch = mkdtempSync(join(root, '.cache', 'simulator-'));

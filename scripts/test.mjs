@@ -46,6 +46,7 @@ if (unmatched.length > 0) {
 }
 // The tests bring their own CAs, and Node.js would parse these in each of the many processes that they start.
 delete process.env.NODE_EXTRA_CA_CERTS;
+process.env.QUORATE_OVERWRITE_RELEASED ??= '1';
 process.env.TEST_TIMEOUT_SECONDS ??= '600';
 // The guard's timer cannot fire in a blocked event loop; the runner's own, slightly later, can.
 const timeoutMs = (Number(process.env.TEST_TIMEOUT_SECONDS) + 10) * 1000;

@@ -29,6 +29,7 @@ export * from './probes.ts';
 export * from './queue.ts';
 export * from './random.ts';
 export * from './redact.ts';
+export * from './reused-memory.ts';
 export * from './scratch-directory.ts';
 export type { WriteFailure } from './sync-thread.ts';
 export * from './task-thread.ts';

@@ -90,7 +90,7 @@ export interface ServerStream extends CallContext {
   onHalfClose: (() => void) | undefined;
   /** `bufferedBytes` fell below the high-water mark again. */
   onDrain: (() => void) | undefined;
-  /** Message bytes queued and not yet given to the socket. */
+  /** Message bytes queued and not yet given to the socket. At zero, the stream refers to no part of any message. */
   readonly bufferedBytes: number;
   /** Queues one message; false: past the high-water mark, wait for onDrain (the message is queued nevertheless). */
   send(message: MessageBytes): boolean;

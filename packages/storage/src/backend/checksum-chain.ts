@@ -3,7 +3,7 @@
 //
 // Records are copied side by side as key, value and checksum XOR `RESET`. Those last four bytes return the CRC to its
 // initial value, zero, exactly if the record is intact. A difference is carried through all later records.
-import { assert, crc32c } from '@quorate/base';
+import { type Allocator, assert, crc32c, emptyBytes } from '@quorate/base';
 import { checksumChainBytes } from './limits.ts';
 import { checksumBytes } from './store-format.ts';
 
@@ -19,12 +19,18 @@ export function closeRecord(bytes: Uint8Array, at: number): void {
 }
 
 export class ChecksumChain {
-  /** Never overwritten, since callers keep views of it. */
-  #bytes: Buffer = Buffer.alloc(0);
+  /** Where the copies are made. Without it, callers may keep them. */
+  readonly memory: Allocator | undefined;
+  #bytes = emptyBytes;
   #end = 0;
   /** The CRC of this chain up to `#summed`. */
   #crc = 0;
   #summed = 0;
+
+  /** A chain must not be used after its `memory` is released. */
+  constructor(memory?: Allocator) {
+    this.memory = memory;
+  }
 
   /** Starts a new chain. */
   begin(): void {
@@ -63,7 +69,8 @@ export class ChecksumChain {
 
   #renew(neededBytes: number): void {
     this.#sum();
-    this.#bytes = Buffer.allocUnsafeSlow(Math.max(checksumChainBytes, neededBytes));
+    const bytes = Math.max(checksumChainBytes, neededBytes);
+    this.#bytes = this.memory?.take(bytes) ?? Buffer.allocUnsafeSlow(bytes);
     this.#end = 0;
     this.#summed = 0;
   }

@@ -1,7 +1,8 @@
 // The two hashes of etcd's Maintenance service over stored records, shared by all backends.
-import { crc32c } from '@quorate/base';
-import { isTombstoneKey, mainOf, subOf } from './revision-key.ts';
-import type { BucketName, HashRevisionsQuery } from './types.ts';
+import { crc32c, latin1Key } from '@quorate/base';
+import type { EntryRun } from '../entry-run.ts';
+import { readUint64, tombstoneKeyBytes } from './revision-key.ts';
+import { type BucketName, bucketNames, type HashRevisionsQuery } from './types.ts';
 
 /** CRC-32C of "key", then key and value of every revision asked for; records must come in ascending order. */
 export class RevisionHasher {
@@ -16,12 +17,35 @@ export class RevisionHasher {
 
   /** @returns false when the record lies above the revision asked for, so that none can follow */
   add(key: Uint8Array, value: Uint8Array, length: number): boolean {
-    const main = mainOf(key);
-    const { revision, compactRevision, skip } = this.query;
-    if (main > revision) return false;
-    if (main === compactRevision && isTombstoneKey(key)) return true;
+    if (readUint64(key, 0) > this.query.revision) return false;
+    if (!this.skips(key, 0, key.length)) this.crc = crc32c(value, crc32c(key, this.crc), 0, length);
+    return true;
+  }
+
+  /** Like `add` for each record. Adjacent records are hashed in one call, which can use the processor's CRC instruction. */
+  addRun({ count, sizes, bytes }: EntryRun): boolean {
+    let start = 0;
+    let end = 0;
+    let index = 0;
+    for (; index < count && readUint64(bytes, end) <= this.query.revision; index++) {
+      const keyBytes = sizes[2 * index] as number;
+      const next = end + keyBytes + (sizes[2 * index + 1] as number);
+      if (this.skips(bytes, end, keyBytes)) {
+        this.crc = crc32c(bytes, this.crc, start, end);
+        start = next;
+      }
+      end = next;
+    }
+    this.crc = crc32c(bytes, this.crc, start, end);
+    return index === count;
+  }
+
+  private skips(bytes: Uint8Array, keyStart: number, keyBytes: number): boolean {
+    const main = readUint64(bytes, keyStart);
+    const { compactRevision, skip } = this.query;
+    if (main === compactRevision && keyBytes === tombstoneKeyBytes) return true;
     if (this.skipAt < skip.length) {
-      const sub = subOf(key);
+      const sub = readUint64(bytes, keyStart + 9);
       while (
         this.skipAt < skip.length &&
         ((skip[this.skipAt] as number) < main ||
@@ -31,13 +55,52 @@ export class RevisionHasher {
       }
       if (skip[this.skipAt] === main && skip[this.skipAt + 1] === sub) return true;
     }
-    this.crc = crc32c(value, crc32c(key, this.crc), 0, length);
-    return true;
+    return false;
   }
 
   hash(): number {
     return this.crc;
   }
+}
+
+export type BucketReader = (bucket: BucketName) => Iterable<EntryRun>;
+
+/** Maintenance.HashKV. Each step yields the number of bytes that it has read. */
+export function* hashRevisionsSteps(
+  read: BucketReader,
+  query: HashRevisionsQuery,
+): Generator<number, number> {
+  const hasher = new RevisionHasher(query);
+  for (const run of read('key')) {
+    if (!hasher.addRun(run)) break;
+    yield run.bytes.length;
+  }
+  return hasher.hash();
+}
+
+/** Maintenance.Hash, in the same kind of steps. */
+export function* hashAllSteps(read: BucketReader): Generator<number, number> {
+  let hash = 0;
+  for (const bucket of bucketNames) {
+    hash = crc32c(Buffer.from(bucket), hash);
+    for (const run of read(bucket)) {
+      hash = bucket === 'meta' ? hashMeta(run, hash) : crc32c(run.bytes, hash);
+      yield run.bytes.length;
+    }
+  }
+  return hash;
+}
+
+function hashMeta({ count, sizes, bytes }: EntryRun, initial: number): number {
+  let hash = initial;
+  for (let index = 0, start = 0; index < count; index++) {
+    const keyEnd = start + (sizes[2 * index] as number);
+    const end = keyEnd + (sizes[2 * index + 1] as number);
+    if (includeInHashAll('meta', latin1Key(bytes.subarray(start, keyEnd))))
+      hash = crc32c(bytes, hash, start, end);
+    start = end;
+  }
+  return hash;
 }
 
 /** Subs below this and mains below 2^53 / this fit into one number, main × this + sub. */

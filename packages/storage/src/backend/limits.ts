@@ -4,6 +4,14 @@
 export const defaultCommitIntervalMs = 100;
 /** A commit is due when this many records wait, as etcd's backend-batch-limit. */
 export const defaultCommitRecords = 10_000;
+/** A new buffer for a commit has this multiple of the size needed, so that the next commits fit too, */
+export const commitBufferGrowth = 1.5;
+/** and at least this size. */
+export const minCommitBufferBytes = 128 * 1024;
+/** It is dropped when it is more than this many times as large as a new one would be. */
+export const maxCommitBufferSlack = 8;
+/** As many commits as are usually under way. */
+export const maxFreeCommitBuffers = 2;
 /** Longest key LMDB takes with 4 KiB pages. */
 export const maxKeyBytes = 1978;
 /** The smallest map of the data file where address space is unlimited: twice the default quota. It grows with the file. */
@@ -18,9 +26,7 @@ export const defragmentSpareShare = 0.1;
 export const maxLmdbReaders = 254;
 /** Named databases in the environment: the buckets and some room. */
 export const maxLmdbDatabases = 32;
-/** Records a worker hashes before it looks at its messages again, */
-export const hashSliceRecords = 5_000;
-/** or bytes of them. */
+/** Bytes that the writer hashes before it looks at its messages again. */
 export const hashSliceBytes = 2 ** 20;
 /** Revisions in one portion while the index is rebuilt, */
 export const indexPortionRecords = 8192;

@@ -3,8 +3,9 @@
 // written. Several commits may be under way; they are done in the order in which they were cut.
 
 import { dirname, join } from 'node:path';
-import { assert, type Clock, makeMappingPrivate, nodeDisk } from '@quorate/base';
+import { type Allocator, assert, type Clock, makeMappingPrivate, nodeDisk } from '@quorate/base';
 import { checkStoreFile } from '../pages/scan.ts';
+import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { freeDiskBytes, removalsThatFit } from './disk-full.ts';
 import type { IndexPortion } from './index-portion.ts';
@@ -63,6 +64,7 @@ export class LmdbBackend implements Backend {
   private readonly writer: WriterThread;
   private readonly settings: WriterSettings;
   private readonly layers: StoreLayers;
+  private readonly commitMemory = new CommitMemory();
   private spare: Batch | undefined;
   private beforeCommit: () => void = () => {};
   private failure: Error | undefined;
@@ -185,6 +187,12 @@ export class LmdbBackend implements Backend {
     this.scheduler.noteWrite(count);
   }
 
+  get oldestBorrowedRevision(): number {
+    const { inFlight, current } = this.layers;
+    const oldest = [...inFlight, current].find(({ revisions }) => revisions.count > 0);
+    return oldest?.revisions.main(0) ?? Number.POSITIVE_INFINITY;
+  }
+
   deleteRevision(main: number, sub: number, tombstone: boolean): void {
     assert(!this.closed, 'the backend is closed');
     this.layers.current.removed.add(revisionKeyText(main, sub, tombstone));
@@ -192,12 +200,12 @@ export class LmdbBackend implements Backend {
     this.scheduler.noteWrite();
   }
 
-  getRevision(main: number, sub: number, tombstone: boolean): Uint8Array | undefined {
-    return this.layers.getRevision(main, sub, tombstone);
+  getRevision(main: number, sub: number, tombstone: boolean, memory?: Allocator): Uint8Array | undefined {
+    return this.layers.getRevision(main, sub, tombstone, memory);
   }
 
-  getPuts(revisions: readonly number[]): (Uint8Array | undefined)[] {
-    return this.layers.getPuts(revisions);
+  getPuts(revisions: readonly number[], memory?: Allocator): (Uint8Array | undefined)[] {
+    return this.layers.getPuts(revisions, memory);
   }
 
   readRevisions(
@@ -378,9 +386,8 @@ export class LmdbBackend implements Backend {
   }
 
   private send(batch: Batch, flush: boolean): void {
-    const packed = batch.pack();
-    const memory = [packed.bytes, packed.appends, packed.removals, packed.changes].map((part) => part.buffer);
-    this.writer.ask({ kind: 'commit', flush, ...packed }, memory).then(
+    const packed = batch.pack(this.commitMemory);
+    this.writer.ask({ kind: 'commit', flush, ...packed }, [packed.bytes.buffer]).then(
       (reply) => this.committed(batch, reply),
       (error: Error) => this.fail(error),
     );
@@ -398,6 +405,8 @@ export class LmdbBackend implements Backend {
     // From here on these records are read from LMDB, by a read transaction that sees the commit.
     this.layers.environment.refresh();
     for (const waiter of batch.waiters) waiter.resolve();
+    if (reply.memory !== undefined) this.commitMemory.give(reply.memory);
+    if (this.pendingBytes === 0) this.commitMemory.shrink();
     batch.clear();
     this.spare = batch;
   }

@@ -4,7 +4,7 @@
 
 import { closeSync, existsSync, fchmodSync, fstatSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { crc32c, requireParking } from '@quorate/base';
+import { type Allocator, copyBytes, crc32c, requireParking } from '@quorate/base';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
 import type { ChecksumChain } from './checksum-chain.ts';
@@ -262,9 +262,9 @@ export class LmdbEnvironment {
   }
 
   /** The value under a key, as a copy: a cheaper getBinary. */
-  get(name: BucketName, key: Uint8Array): Uint8Array | undefined {
+  get(name: BucketName, key: Uint8Array, memory?: Allocator): Uint8Array | undefined {
     const shared = this.lookUp(name, key);
-    return shared === undefined ? undefined : this.verifiedCopy(name, key, shared);
+    return shared === undefined ? undefined : this.verifiedCopy(name, key, shared, memory);
   }
 
   /** The stored value, valid until the next read. @throws StoreDamageError */
@@ -281,11 +281,9 @@ export class LmdbEnvironment {
   }
 
   /** The value of a stored record. @throws StoreDamageError */
-  verifiedCopy(name: BucketName, key: Uint8Array, shared: Uint8Array): Uint8Array {
+  verifiedCopy(name: BucketName, key: Uint8Array, shared: Uint8Array, memory?: Allocator): Uint8Array {
     const length = this.verify(name, key, shared);
-    const copy = Buffer.allocUnsafe(length);
-    copy.set(new Uint8Array(shared.buffer, shared.byteOffset, length));
-    return copy;
+    return copyBytes(new Uint8Array(shared.buffer, shared.byteOffset, length), memory);
   }
 
   /** Like `get`, but may leave the verification to `chain`. */
@@ -294,7 +292,7 @@ export class LmdbEnvironment {
     if (shared === undefined) return undefined;
     const { length } = shared;
     if (this.format === 1 || length < checksumBytes || length > maxChainedRecordBytes) {
-      return this.verifiedCopy(name, key, shared);
+      return this.verifiedCopy(name, key, shared, chain.memory);
     }
     return chain.add(key, new Uint8Array(shared.buffer, shared.byteOffset, length));
   }

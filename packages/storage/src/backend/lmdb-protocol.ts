@@ -9,13 +9,13 @@ export interface WriterSettings {
   readonly mapSizeBytes: number;
 }
 
-/** One transaction. */
+/** One transaction. Its arrays share one buffer, which the reply returns. */
 export interface CommitRequest {
   readonly kind: 'commit';
   readonly id: number;
   /** Whether the commit must be on stable storage when it is reported. */
   readonly flush: boolean;
-  readonly bytes: Uint8Array;
+  readonly bytes: Uint8Array<ArrayBuffer>;
   /** Revisions to append: main, subMark, offset, length. */
   readonly appends: Float64Array;
   /** Revisions to remove, after the appends: main, subMark. */
@@ -59,6 +59,8 @@ export type WriterReply =
       readonly durationMs: number;
       readonly size: BackendSize | undefined;
       readonly portion: IndexPortion | undefined;
+      /** The buffer of a commit. */
+      readonly memory: ArrayBuffer | undefined;
     }
   | {
       readonly kind: 'failed';

@@ -4,6 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { PageFile } from '../pages/page-file.ts';
 import { defaultMapSizeBytes, defragmentSliceBytes, hashSliceBytes } from './limits.ts';
 import { LmdbEnvironment } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest } from './lmdb-protocol.ts';
@@ -33,22 +35,30 @@ test('large records are hashed and carried over a few at a time', async (t) => {
     return reply.hash;
   };
   const reads = t.mock.method(LmdbEnvironment.prototype, 'read').mock;
-  const scans = t.mock.method(LmdbEnvironment.prototype, 'scanRevisions').mock;
+  const longReads = t.mock.method(PageFile.prototype, 'readLong').mock;
+  const hashInSlices = async (request: WriterRequest): Promise<number> => {
+    let isDone = false;
+    const hash = ask(request).finally(() => {
+      isDone = true;
+    });
+    const records: number[] = [];
+    while (!isDone) {
+      await nextTurn();
+      if (longReads.callCount() > 0) records.push(longReads.callCount());
+      longReads.resetCalls();
+    }
+    assert.deepEqual(records, [1, 1, 1, 1]);
+    return hash;
+  };
   const mostRead = (): number =>
     Math.max(
       ...reads.calls.map(({ result = [] }) => result.reduce((sum, { value }) => sum + value.length, 0)),
     );
   try {
-    await ask(commitOf(1, [2, 3, 4, 5], MIB));
+    await ask(commitOf(1, [2, 3, 4, 5], hashSliceBytes));
     const query = { revision: 9, compactRevision: 0, skip: new Float64Array(0) };
-    const hash = await ask({ kind: 'hashRevisions', id: 2, query });
-    assert.deepEqual(
-      scans.calls.map(({ result }) => result),
-      [1, 1, 1, 1, 0],
-    );
-
-    await ask({ kind: 'hashAll', id: 3 });
-    assert.ok(mostRead() <= hashSliceBytes, `${mostRead()}`);
+    const hash = await hashInSlices({ kind: 'hashRevisions', id: 2, query });
+    await hashInSlices({ kind: 'hashAll', id: 3 });
 
     // What comes while the copy is made is carried over afterwards.
     const copied = ask({ kind: 'defragment', id: 4, directory: join(directory, 'copy') });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
-import { defaultMapSizeBytes, hashSliceRecords } from './limits.ts';
+import { defaultMapSizeBytes, hashSliceBytes } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import type { WriterReply } from './lmdb-protocol.ts';
 import { LmdbWriter } from './lmdb-writer.ts';
@@ -28,8 +28,8 @@ async function createWriter(t: TestContext): Promise<Subject> {
     throw error;
   };
   const backend = new LmdbBackend({ clock: systemClock, onError, directory });
-  const value = Buffer.from('value');
-  for (let main = 2; main < 2.5 * hashSliceRecords; main++) {
+  const value = Buffer.alloc(256, 'value');
+  for (let main = 2; main < (2.5 * hashSliceBytes) / value.length; main++) {
     backend.appendRevision(main, 0, false, value, 0, value.length);
   }
   const hash = await backend.hashAll();

@@ -2,16 +2,16 @@
 
 import { closeSync, fdatasyncSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, crc32c, FatalError, latin1Key, nodeDisk } from '@quorate/base';
+import { assert, FatalError, nodeDisk } from '@quorate/base';
+import { bucketRuns } from '../pages/bucket-runs.ts';
 import { readNewestMeta } from '../pages/packer.ts';
-import { checkPinnedPages } from '../pages/scan.ts';
+import { checkPinnedPages, isDamage } from '../pages/scan.ts';
 import { freeDiskBytes, isDiskFull } from './disk-full.ts';
-import { includeInHashAll, RevisionHasher } from './hash.ts';
+import { type BucketReader, hashAllSteps, hashRevisionsSteps } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter, memoryOfPortion } from './index-portion.ts';
 import {
   fullDiskBytes,
   hashSliceBytes,
-  hashSliceRecords,
   indexPortionRecords,
   spacePollMs,
   spacePollsPerRetry,
@@ -19,16 +19,10 @@ import {
 import { LmdbCopy } from './lmdb-copy.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
-import { encodeRevisionKey, revisionKeyBytes, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
+import { encodeRevisionKey, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
 import { checkRoomForCopy } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
-import {
-  type BackendSize,
-  type BucketName,
-  bucketNames,
-  closedText,
-  type HashRevisionsQuery,
-} from './types.ts';
+import { type BackendSize, type BucketName, bucketNames, closedText } from './types.ts';
 
 function endsWaiting(request: WriterRequest): boolean {
   return request.kind === 'adopt' || request.kind === 'release' || request.kind === 'reopen';
@@ -76,8 +70,10 @@ export class LmdbWriter {
     const startedMs = performance.now();
     const done = (hash = 0, size?: BackendSize, portion?: IndexPortion): void => {
       const durationMs = performance.now() - startedMs;
-      const memory = portion === undefined ? [] : memoryOfPortion(portion);
-      this.reply({ kind: 'done', id: request.id, hash, durationMs, size, portion }, memory);
+      const memory = request.kind === 'commit' ? request.bytes.buffer : undefined;
+      const transfer = portion === undefined ? [] : memoryOfPortion(portion);
+      if (memory !== undefined) transfer.push(memory);
+      this.reply({ kind: 'done', id: request.id, hash, durationMs, size, portion, memory }, transfer);
     };
     const failed = (error: unknown): void => {
       const message = error instanceof Error ? error.message : String(error);
@@ -95,10 +91,10 @@ export class LmdbWriter {
           done();
           break;
         case 'hashRevisions':
-          this.keepOpenFor(this.hashRevisions(request.query)).then(done, failed);
+          this.keepOpenFor(this.hash((read) => hashRevisionsSteps(read, request.query))).then(done, failed);
           break;
         case 'hashAll':
-          this.keepOpenFor(this.hashAll()).then(done, failed);
+          this.keepOpenFor(this.hash(hashAllSteps)).then(done, failed);
           break;
         case 'indexPortion':
           done(0, undefined, this.indexPortion(request.first));
@@ -272,69 +268,35 @@ export class LmdbWriter {
     return writer.finish();
   }
 
-  private async hashRevisions(query: HashRevisionsQuery): Promise<number> {
+  /** Hashes the last commit with plain file reads. The read transaction only keeps its pages from being reused. */
+  private async hash(stepsOf: (read: BucketReader) => Iterator<number, number>): Promise<number> {
     const { environment } = this;
-    const hasher = new RevisionHasher(query);
-    const key = Buffer.alloc(tombstoneKeyBytes);
-    const shortKey = key.subarray(0, revisionKeyBytes);
-    let start: Uint8Array = encodeRevisionKey(0, 0, false);
-    let more = true;
+    const path = join(this.settings.directory, dataFileName);
     environment.refresh();
     const transaction = environment.root.useReadTransaction();
+    let file: number | undefined;
     try {
-      await this.checkPages();
-      while (more) {
-        let last = 0;
-        let bytes = 0;
-        const visit: ScanVisitor = (main, sub, tombstone, value, length) => {
-          last = writeRevisionKey(key, main, sub, tombstone);
-          more = hasher.add(tombstone ? key : shortKey, value, length);
-          bytes += length;
-          return more && bytes < hashSliceBytes;
-        };
-        if (environment.scanRevisions(start, hashSliceRecords, visit, transaction) === 0) break;
-        start = Buffer.concat([key.subarray(0, last), Buffer.alloc(1)]);
+      // A descriptor of its own, since a defragmentation may replace the file meanwhile.
+      const opened = openSync(path, 'r');
+      file = opened;
+      const meta = readNewestMeta(opened);
+      const steps = stepsOf((bucket) =>
+        bucketRuns(opened, meta, { bucket, format: environment.format, withValues: true }),
+      );
+      for (;;) {
         await this.nextTurn();
-      }
-    } finally {
-      transaction.done();
-    }
-    return hasher.hash();
-  }
-
-  private async hashAll(): Promise<number> {
-    const { environment } = this;
-    let hash = 0;
-    environment.refresh();
-    // One snapshot for all buckets.
-    const transaction = environment.root.useReadTransaction();
-    try {
-      await this.checkPages();
-      for (const name of bucketNames) {
-        hash = crc32c(Buffer.from(name), hash);
-        let start: Uint8Array | undefined;
-        for (;;) {
-          const entries = environment.read(
-            name,
-            start,
-            undefined,
-            hashSliceRecords,
-            hashSliceBytes,
-            transaction,
-          );
-          for (const { key, value } of entries) {
-            if (includeInHashAll(name, latin1Key(key))) hash = crc32c(value, crc32c(key, hash));
-          }
-          const last = entries[entries.length - 1];
-          if (last === undefined) break;
-          start = Buffer.concat([last.key, Buffer.alloc(1)]);
-          await this.nextTurn();
+        for (let bytes = 0; bytes < hashSliceBytes; ) {
+          const step = steps.next();
+          if (step.done === true) return step.value;
+          bytes += step.value;
         }
       }
+    } catch (error) {
+      throw isDamage(error) ? new StoreDamageError(path, error.message) : error;
     } finally {
+      if (file !== undefined) closeSync(file);
       transaction.done();
     }
-    return hash;
   }
 
   private async makeCopy(copy: LmdbCopy, spareBytes: number | undefined): Promise<void> {

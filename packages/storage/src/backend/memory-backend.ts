@@ -1,5 +1,14 @@
 // The backend in memory, for tests and simulations: what was committed survives `crash`, the rest does not.
-import { assert, type Clock, crc32c, keyFromLatin1, latin1Key } from '@quorate/base';
+import {
+  type Allocator,
+  assert,
+  type Clock,
+  copyBytes,
+  crc32c,
+  keyFromLatin1,
+  latin1Key,
+  Scratch,
+} from '@quorate/base';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { includeInHashAll, RevisionHasher } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter } from './index-portion.ts';
@@ -55,6 +64,8 @@ function copyBuckets(from: Buckets): Buckets {
 }
 
 export class MemoryBackend implements Backend {
+  readonly oldestBorrowedRevision: number = Number.POSITIVE_INFINITY;
+  private readonly records = new Scratch();
   readonly counters = { commits: 0, recordsCommitted: 0, lastCommitDurationMs: 0 } satisfies BackendCounters;
   private readonly clock: Clock;
   private readonly options: MemoryBackendOptions;
@@ -134,15 +145,22 @@ export class MemoryBackend implements Backend {
     start: number,
     end: number,
   ): void {
-    this.write('key', revisionKeyText(main, sub, tombstone), bytes.subarray(start, end));
+    this.write(
+      'key',
+      revisionKeyText(main, sub, tombstone),
+      copyBytes(bytes.subarray(start, end), this.records),
+    );
+    this.records.keep();
   }
 
   deleteRevision(main: number, sub: number, tombstone: boolean): void {
     this.write('key', revisionKeyText(main, sub, tombstone), undefined);
   }
 
-  getRevision(main: number, sub: number, tombstone: boolean): Uint8Array | undefined {
-    return this.live.key.get(revisionKeyText(main, sub, tombstone));
+  getRevision(main: number, sub: number, tombstone: boolean, memory?: Allocator): Uint8Array | undefined {
+    const record = this.live.key.get(revisionKeyText(main, sub, tombstone));
+    // The copy gives the result the same lifetime as with LMDB, so that simulations find stale views.
+    return record === undefined || memory === undefined ? record : copyBytes(record, memory);
   }
 
   readRevisions(

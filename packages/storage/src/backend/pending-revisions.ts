@@ -51,6 +51,7 @@ export class PendingRevisions {
   subMark(at: number): number {
     return this.subMarks[at] as number;
   }
+  /** Valid only while the revision is pending. */
   view(at: number): Uint8Array {
     return (this.buffers[at] as Uint8Array).subarray(this.starts[at] as number, this.ends[at] as number);
   }
@@ -76,33 +77,20 @@ export class PendingRevisions {
     return at < this.count && this.mains[at] === main && this.subMarks[at] === subMark ? at : -1;
   }
 
-  /**
-   * All records in one piece of memory, with `extraBytes` of room behind them. Runs of records that lie in one buffer
-   * are copied at once, gaps between them included.
-   * @returns the memory, where the room begins, and for each record main, subMark, offset and length
-   */
-  pack(extraBytes: number): {
-    bytes: Uint8Array<ArrayBuffer>;
-    table: Float64Array<ArrayBuffer>;
-    end: number;
-  } {
-    const { count } = this;
-    const table = new Float64Array(count * 4);
+  /** The size of what `packInto` writes. */
+  get packedBytes(): number {
     let total = 0;
-    const runs: number[] = [];
-    for (let from = 0; from < count; ) {
-      const buffer = this.buffers[from];
-      let to = from + 1;
-      while (to < count && this.buffers[to] === buffer && this.starts[to]! >= this.ends[to - 1]!) to++;
-      runs.push(from, to);
-      total += this.ends[to - 1]! - this.starts[from]!;
-      from = to;
+    for (let from = 0, to = 0; from < this.count; from = to) {
+      to = this.endOfRun(from);
+      total += (this.ends[to - 1] as number) - (this.starts[from] as number);
     }
-    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(total + extraBytes).buffer);
-    let end = 0;
-    for (let run = 0; run < runs.length; run += 2) {
-      const from = runs[run] as number;
-      const to = runs[run + 1] as number;
+    return total;
+  }
+
+  /** Copies all records to `bytes`, and the main, subMark, offset and length of each to `table`. */
+  packInto(bytes: Uint8Array, table: Float64Array): void {
+    for (let from = 0, to = 0, end = 0; from < this.count; from = to) {
+      to = this.endOfRun(from);
       const first = this.starts[from] as number;
       bytes.set((this.buffers[from] as Uint8Array).subarray(first, this.ends[to - 1]), end);
       for (let at = from; at < to; at++) {
@@ -113,7 +101,22 @@ export class PendingRevisions {
       }
       end += (this.ends[to - 1] as number) - first;
     }
-    return { bytes, table, end };
+  }
+
+  /** @deprecated Use `packInto`. This one allocates, and leaves `extraBytes` of room after `end`. */
+  pack(extraBytes: number): { bytes: Uint8Array<ArrayBuffer>; table: Float64Array<ArrayBuffer>; end: number } {
+    const end = this.packedBytes;
+    const packed = { bytes: new Uint8Array(end + extraBytes), table: new Float64Array(this.count * 4), end };
+    this.packInto(packed.bytes, packed.table);
+    return packed;
+  }
+
+  /** Records that follow each other in one buffer are copied at once, with the gaps between them. */
+  private endOfRun(from: number): number {
+    const { buffers, starts, ends } = this;
+    let to = from + 1;
+    while (to < this.count && buffers[to] === buffers[from] && starts[to]! >= ends[to - 1]!) to++;
+    return to;
   }
 
   /** Appends all records to a backend, without copying them. */

@@ -1,5 +1,5 @@
 // What a read of the LMDB backend sees: the batch being gathered, over the batches being committed, over the file.
-import { compareBytes, keyFromLatin1, latin1Key } from '@quorate/base';
+import { type Allocator, compareBytes, copyBytes, keyFromLatin1, latin1Key } from '@quorate/base';
 import { ChecksumChain } from './checksum-chain.ts';
 import { readChunkRecords } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
@@ -67,17 +67,18 @@ export class StoreLayers {
     return limit > 0 ? entries.slice(0, limit) : entries;
   }
 
-  getRevision(main: number, sub: number, tombstone: boolean): Uint8Array | undefined {
+  getRevision(main: number, sub: number, tombstone: boolean, memory?: Allocator): Uint8Array | undefined {
     if (this.isRemoved(main, sub, tombstone)) return undefined;
     return (
-      this.pendingRevision(main, sub, tombstone) ??
-      this.environment.get('key', this.keyOf(main, sub, tombstone))
+      this.pendingRevision(main, sub, tombstone, memory) ??
+      this.environment.get('key', this.keyOf(main, sub, tombstone), memory)
     );
   }
 
   /** See Backend.getPuts. */
-  getPuts(revisions: readonly number[]): (Uint8Array | undefined)[] {
-    const { environment, chain } = this;
+  getPuts(revisions: readonly number[], memory?: Allocator): (Uint8Array | undefined)[] {
+    const { environment } = this;
+    const chain = memory === undefined ? this.chain : new ChecksumChain(memory);
     const records: (Uint8Array | undefined)[] = [];
     chain.begin();
     for (let at = 0; at < revisions.length; at += 2) {
@@ -86,7 +87,7 @@ export class StoreLayers {
       records.push(
         this.isRemoved(main, sub, false)
           ? undefined
-          : (this.pendingRevision(main, sub, false) ??
+          : (this.pendingRevision(main, sub, false, memory) ??
               environment.getChained('key', this.keyOf(main, sub, false), chain)),
       );
     }
@@ -134,7 +135,7 @@ export class StoreLayers {
           main: revisions.main(at),
           sub: subMark >> 1,
           tombstone: (subMark & 1) === 1,
-          value: revisions.view(at),
+          value: copyBytes(revisions.view(at)),
         };
         if (!add(entry)) return entries;
       }
@@ -142,13 +143,19 @@ export class StoreLayers {
     return entries;
   }
 
-  private pendingRevision(main: number, sub: number, tombstone: boolean): Uint8Array | undefined {
+  /** A copy, because the appended bytes are reused after their commit. */
+  private pendingRevision(
+    main: number,
+    sub: number,
+    tombstone: boolean,
+    memory: Allocator | undefined,
+  ): Uint8Array | undefined {
     const subMark = (sub << 1) | (tombstone ? 1 : 0);
     let at = this.current.revisions.find(main, subMark);
-    if (at >= 0) return this.current.revisions.view(at);
+    if (at >= 0) return copyBytes(this.current.revisions.view(at), memory);
     for (const batch of this.inFlight) {
       at = batch.revisions.find(main, subMark);
-      if (at >= 0) return batch.revisions.view(at);
+      if (at >= 0) return copyBytes(batch.revisions.view(at), memory);
     }
     return undefined;
   }

@@ -1,6 +1,7 @@
 // What the rest of the server needs of the place where data lies: named buckets of byte keys and values, written in
 // batches that are committed as one transaction, readable at once.
 
+import type { Allocator } from '@quorate/base';
 import type { IndexPortion } from './index-portion.ts';
 import type { PendingRevisions } from './pending-revisions.ts';
 import type { StoreDamageError } from './store-format.ts';
@@ -105,7 +106,7 @@ export interface Backend {
 
   /**
    * Appends a revision to the bucket `key`: `bytes[start, end)` is the encoded KeyValue. Revisions must be given in
-   * ascending order. `bytes` must not change below `end` afterwards. The fast path of every put.
+   * ascending order. These bytes must not change until `oldestBorrowedRevision` is above `main`. The fast path of every put.
    */
   appendRevision(
     main: number,
@@ -117,12 +118,14 @@ export interface Backend {
   ): void;
   /** Like `appendRevision` for each, without work per record. They begin a new main revision, and are moved out of `revisions`. */
   appendRevisions?(revisions: PendingRevisions): void;
+  /** The backend no longer refers to the bytes that were appended for revisions below this one. Absent: it always does. */
+  readonly oldestBorrowedRevision?: number;
   /** Removes a revision (compaction). */
   deleteRevision(main: number, sub: number, tombstone: boolean): void;
-  /** The encoded KeyValue of a revision, or undefined. */
-  getRevision(main: number, sub: number, tombstone: boolean): Uint8Array | undefined;
+  /** The encoded KeyValue of a revision, or undefined. It is the caller's to keep, unless it is in `memory`. */
+  getRevision(main: number, sub: number, tombstone: boolean, memory?: Allocator): Uint8Array | undefined;
   /** Like `getRevision` for each pair (main, sub) of `revisions`, none a tombstone. Verifying them together is cheaper. */
-  getPuts?(revisions: readonly number[]): (Uint8Array | undefined)[];
+  getPuts?(revisions: readonly number[], memory?: Allocator): (Uint8Array | undefined)[];
   /**
    * Revisions from (main, sub) on, ascending, below `endMain`, until `maxRecords` or about `maxBytes` of values are
    * gathered (at least one if there is one).

@@ -1,5 +1,6 @@
 // Writes of one commit: gathered, read from until the commit is reported, and packed for the writer thread.
 import { keyFromLatin1, latin1Key } from '@quorate/base';
+import type { CommitMemory } from './commit-memory.ts';
 import { PendingRevisions } from './pending-revisions.ts';
 import { isTombstoneKey, mainOf, subOf } from './revision-key.ts';
 import { type BucketName, bucketNames } from './types.ts';
@@ -35,15 +36,22 @@ export class Batch {
   }
 
   /** All writes in the form in which they go to the writer. */
-  pack(): PackedBatch {
+  pack(memory: CommitMemory): PackedBatch {
     let extra = 0;
     let count = 0;
     for (const changes of this.changes.values()) {
       count += changes.size;
       for (const [key, value] of changes) extra += key.length + (value?.length ?? 0);
     }
-    const { bytes, table, end } = this.revisions.pack(extra);
-    const changes = new Float64Array(count * 5);
+    const { revisions, removed } = this;
+    const end = revisions.packedBytes;
+    const tableBytes = (revisions.count * 4 + removed.size * 2 + count * 5) * Float64Array.BYTES_PER_ELEMENT;
+    const buffer = memory.take(tableBytes + end + extra);
+    const appends = new Float64Array(buffer, 0, revisions.count * 4);
+    const removals = new Float64Array(buffer, appends.byteLength, removed.size * 2);
+    const changes = new Float64Array(buffer, appends.byteLength + removals.byteLength, count * 5);
+    const bytes = new Uint8Array(buffer, tableBytes, end + extra);
+    revisions.packInto(bytes, appends);
     let at = 0;
     let offset = end;
     for (const [name, records] of this.changes) {
@@ -62,14 +70,13 @@ export class Batch {
         }
       }
     }
-    const removals = new Float64Array(this.removed.size * 2);
     at = 0;
-    for (const text of this.removed) {
+    for (const text of removed) {
       const key = keyFromLatin1(text);
       removals[at++] = mainOf(key);
       removals[at++] = (subOf(key) << 1) | (isTombstoneKey(key) ? 1 : 0);
     }
-    return { bytes, appends: table, removals, changes };
+    return { bytes, appends, removals, changes };
   }
 
   clear(): void {

@@ -1,13 +1,10 @@
 // The events of a revision that is too large for one turn of the event loop. They are matched against the watchers and
 // encoded portion by portion, then delivered together: a watcher never sees a part of a revision.
 import { varintSize, writeVarint } from '@quorate/proto';
-import type { StoredEvent } from './events.ts';
+import { eventFieldSize, type StoredEvent, writeEventField } from './events.ts';
 import { eventRunBytes, minEventRunLength } from './limits.ts';
 import type { WatchEvent } from './types.ts';
 import type { WatcherGroup, WatcherSet, Watching } from './watcher-set.ts';
-
-/** WatchResponse.events = 11 */
-const TAG_EVENTS = 0x5a;
 
 export class LargeRevision<W extends Watching> {
   readonly #watchers: WatcherSet<W>;
@@ -24,7 +21,7 @@ export class LargeRevision<W extends Watching> {
     for (const event of events) {
       this.#watchers.visit(event.key, (group) => {
         // Read now: a compaction may remove the previous value before the delivery.
-        if (group.wantPrevious > 0) void event.encodedWithPrev;
+        if (group.wantPrevious > 0) void event.prevKv;
         listOf(matches, group).push(event);
       });
     }
@@ -61,20 +58,12 @@ function* runsOf(
     const { type, modRevision, version, kv } = events[from] as StoredEvent;
     for (let bytes = 0; to < events.length; to++) {
       const event = events[to] as StoredEvent;
-      bytes += (withPrev ? event.encodedWithPrev : event.encoded).length;
+      bytes += eventFieldSize(event, withPrev);
       if (to > from && (event.type !== type || bytes > eventRunBytes)) break;
     }
     const run = events.slice(from, to);
-    const encoded = repeatedField(
-      TAG_EVENTS,
-      run.map((event) => event.encoded),
-    );
-    const encodedWithPrev = withPrev
-      ? repeatedField(
-          TAG_EVENTS,
-          run.map((event) => event.encodedWithPrev),
-        )
-      : encoded;
+    const encoded = encodeRun(run, false);
+    const encodedWithPrev = withPrev ? encodeRun(run, true) : encoded;
     yield {
       type,
       modRevision,
@@ -85,6 +74,15 @@ function* runsOf(
       runLength: run.length,
     };
   }
+}
+
+function encodeRun(events: readonly StoredEvent[], withPrev: boolean): Uint8Array {
+  const bytes = Buffer.allocUnsafeSlow(
+    events.reduce((size, event) => size + eventFieldSize(event, withPrev), 0),
+  );
+  let at = 0;
+  for (const event of events) at = writeEventField(event, withPrev, bytes, at);
+  return bytes;
 }
 
 /** Encodes values as a repeated, length-delimited protobuf field with a one-byte tag. */

@@ -7,6 +7,10 @@ export const recordCacheBytes = 64 * 2 ** 20;
 export const initialRecordCacheBytes = 4 * 2 ** 20;
 /** The segment size of the record cache. */
 export const recordSegmentBytes = 2 ** 20;
+/** A record above this share of a segment would leave too much of it unused, so it gets a segment that is cut to fit. */
+export const maxPooledRecordShare = 1 / 4;
+/** Reads copy records out of a segment until they have copied this share of it. Then they get views, and it is not reused. */
+export const maxCopiedSegmentShare = 1 / 4;
 /** The size of a key slab. A longer key gets its own slab. */
 export const keySlabBytes = 2 ** 20;
 /** Ranges with more keys than this do not populate the record cache. */

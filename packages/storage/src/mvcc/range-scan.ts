@@ -1,5 +1,5 @@
 // Reads a large range in batches at one revision. Compaction waits for an open scan, up to a grace period.
-import { assert, emptyBytes } from '@quorate/base';
+import { type Allocator, assert, emptyBytes, Scratch } from '@quorate/base';
 import { keyOf } from './key-value.ts';
 import type { RangeReader } from './range.ts';
 import { rangeBound } from './range.ts';
@@ -18,6 +18,8 @@ export interface ScanSource {
 /** Keys looked at by one step of `next` before the bytes are counted. */
 const STEP_KEYS = 64;
 const COUNT_STEP_KEYS = 65_536;
+
+const scratch = /* @__PURE__ */ new Scratch();
 
 const ONE_KEY = {
   rangeEnd: emptyBytes,
@@ -112,11 +114,23 @@ export class StoreRangeScan implements RangeScan {
   }
 
   next(maxKeys: number, maxBytes: number): Uint8Array[] {
+    return this.read(maxKeys, maxBytes, undefined);
+  }
+
+  borrowNext(maxKeys: number, maxBytes: number): Uint8Array[] {
+    scratch.release();
+    const kvs = this.read(maxKeys, maxBytes, scratch);
+    // What was read ahead is needed in a later step.
+    if (this.held.length > 0) scratch.keep();
+    return kvs;
+  }
+
+  private read(maxKeys: number, maxBytes: number, memory: Allocator | undefined): Uint8Array[] {
     this.finishCount();
     const out: Uint8Array[] = [];
     let bytes = 0;
     while (!this.ended && out.length < maxKeys && (out.length === 0 || bytes < maxBytes)) {
-      if (this.held.length === 0) this.fetch(Math.min(STEP_KEYS, this.left));
+      if (this.held.length === 0) this.fetch(Math.min(STEP_KEYS, this.left), memory);
       const kv = this.held.pop() as Uint8Array;
       out.push(kv);
       bytes += kv.length;
@@ -154,11 +168,18 @@ export class StoreRangeScan implements RangeScan {
   }
 
   /** Reads ahead a little; what was read is held in reverse. */
-  private fetch(keys: number): void {
+  private fetch(keys: number, memory: Allocator | undefined): void {
     this.checkOutrun();
     const { revision, source } = this;
     const live = revision === source.indexRevision;
-    const found = source.ranges.page(this.nextKey, this.rangeEnd, live ? 0 : revision, keys, this.keysOnly);
+    const found = source.ranges.page(
+      this.nextKey,
+      this.rangeEnd,
+      live ? 0 : revision,
+      keys,
+      this.keysOnly,
+      memory,
+    );
     const last = found[found.length - 1] as Uint8Array;
     if (rangeBound(this.rangeEnd) !== null) {
       const lastKey = keyOf(last);

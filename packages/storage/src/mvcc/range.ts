@@ -2,6 +2,7 @@
 // The common case (key order, no filter) never looks at more than it returns; sorting and filtering at the current
 // revision work on the index and fetch only what is left.
 
+import type { Allocator } from '@quorate/base';
 import { IntList, type KeyIndex } from './key-index.ts';
 import { encodeKeyValue, KeyValueReader } from './key-value.ts';
 import { maxCachedRangeKeys } from './limits.ts';
@@ -144,6 +145,7 @@ export class RangeReader {
     revision: number,
     limit: number,
     keysOnly: boolean,
+    memory?: Allocator,
   ): Uint8Array[] {
     const { index, slots, records } = this;
     const out: Uint8Array[] = [];
@@ -155,7 +157,7 @@ export class RangeReader {
     }
     if (revision === 0) {
       index.rangeLive(key, end, limit, slots);
-      if (!keysOnly) return records.currentAll(slots.values, slots.length);
+      if (!keysOnly) return records.currentAll(slots.values, slots.length, memory);
       for (let at = 0; at < slots.length; at++) out.push(this.keyRecord(slots.values[at] as number));
       return out;
     }
@@ -167,7 +169,7 @@ export class RangeReader {
           found.push(index.foundMain, index.foundSubMark >> 1);
       }
       if (found.length === 2 * limit || slots.length < limit) {
-        const stored = records.storedAll(found);
+        const stored = records.storedAll(found, memory);
         return keysOnly ? stored.map((record) => this.withoutValue(record, false)) : stored;
       }
       const last = index.keyOf(slots.values[slots.length - 1] as number);

@@ -1,7 +1,7 @@
 // The MVCC store: an in-memory index, records in the backend, a single writer, and watchers that are notified after
 // each txn. Compaction, hashing, scans and watches each split their own long work into time slices.
 
-import { assert, type Clock } from '@quorate/base';
+import { type Allocator, assert, type Clock } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { Compaction } from './compaction.ts';
 import { CompactionHashes } from './compaction-hashes.ts';
@@ -84,7 +84,9 @@ class Store implements MvccStore, ScanSource, WatchSource {
     this.clock = clock;
     this.builder = options.index ?? new IndexBuilder(options.random);
     this.index = this.builder.index;
-    const arena = new RecordArena(this.index.slots, options.recordCacheBytes ?? defaultRecordCacheBytes);
+    const arena = new RecordArena(this.index.slots, options.recordCacheBytes ?? defaultRecordCacheBytes, () =>
+      Math.min(backend.oldestBorrowedRevision ?? 0, this.hub.oldestBorrowedRevision),
+    );
     this.records = new RecordReader(backend, this.index, arena);
     this.ranges = new RangeReader(this.index, this.records);
     this.hub = new StoreWatchHub(this, clock, options.random, options.onError);
@@ -326,13 +328,17 @@ class Store implements MvccStore, ScanSource, WatchSource {
     return this.backend.readRevisions(main, sub, endMain, maxRecords, maxBytes);
   }
 
-  readonly previous = (key: Uint8Array, beforeRevision: number): Uint8Array | undefined => {
+  readonly previous = (
+    key: Uint8Array,
+    beforeRevision: number,
+    memory?: Allocator,
+  ): Uint8Array | undefined => {
     const { index } = this;
     // As in etcd, there is no previous value if the preceding revision is compacted.
     if (beforeRevision - 1 < this.compactedRevision) return undefined;
     const slot = index.find(key);
     if (slot === none || !index.locate(slot, beforeRevision - 1)) return undefined;
-    return this.records.stored(index.foundMain, index.foundSubMark >> 1);
+    return this.records.stored(index.foundMain, index.foundSubMark >> 1, memory);
   };
 
   close(): void {

@@ -116,6 +116,8 @@ export interface RangeScan {
    * @throws MvccError compacted, when the scan was so slow that a compaction no longer waited for it
    */
   next(maxKeys: number, maxBytes: number): Uint8Array[];
+  /** Like `next`, but the bytes are valid only until this is called again, on any scan. */
+  borrowNext?(maxKeys: number, maxBytes: number): Uint8Array[];
   close(): void;
 }
 
@@ -271,6 +273,8 @@ export interface Watcher {
 export interface WatchSink {
   /** Whether events of a very large revision may arrive packed into runs, which take far less memory and time. */
   readonly acceptsRuns?: boolean;
+  /** Whether the sink is done with the events' bytes when `events` returns true. Otherwise the hub copies them for it. */
+  readonly borrowsEvents?: boolean;
   /**
    * Delivers the events of one or more whole revisions, in order, to each of these watchers. `revision` is for the
    * response header: all events up to it have been delivered.

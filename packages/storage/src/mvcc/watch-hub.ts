@@ -2,9 +2,9 @@
 // - synced: receives events in the next event loop turn, so writers get responses first and events are batched;
 // - unsynced: lags, and catches up from history in time slices, sharing each read with other watchers;
 // - paused: its sink is full; nothing is buffered, and only the revision to resume from is kept.
-import { assert, type Clock, clearTimer, latin1Key, type Random, type Timer } from '@quorate/base';
+import { assert, type Clock, clearTimer, latin1Key, type Random, Scratch, type Timer } from '@quorate/base';
 import { EventReader, type WatchSource } from './event-reader.ts';
-import type { StoredEvent } from './events.ts';
+import { StoredEvent } from './events.ts';
 import { countEvents, LargeRevision } from './large-revision.ts';
 import { maxWatchersPerSync, watchBatchBytes, watchResyncMs, watchSyncMs, watchTurnMs } from './limits.ts';
 import {
@@ -102,6 +102,11 @@ export class StoreWatchHub implements WatchHub {
   private touched: WatcherGroup<HubWatcher>[] = [];
   /** First revision of which events were gathered and not delivered; 0 while there are none. */
   private firstGathered = 0;
+  /** The events of each txn that is not delivered yet. They borrow their records from the cache and from `previousRecords`. */
+  private borrowing: StoredEvent[][] = [];
+  private readonly previousRecords = new Scratch();
+  /** A sink may start another delivery. */
+  private deliveryDepth = 0;
   // The event being matched. It is a field so that the visitor closure is allocated only once.
   private gathering: StoredEvent | undefined;
   private readonly gatherOne = (group: WatcherGroup<HubWatcher>): void => this.gatherFor(group);
@@ -165,6 +170,11 @@ export class StoreWatchHub implements WatchHub {
     return this.firstGathered > 0 ? this.firstGathered : this.source.revision + 1;
   }
 
+  /** No event borrows a record of an earlier revision. This also covers the open txn. */
+  get oldestBorrowedRevision(): number {
+    return this.borrowing[0]?.[0]?.modRevision ?? this.source.revision + 1;
+  }
+
   progress(watchers: Iterable<Watcher>): number | undefined {
     this.deliverGathered();
     const { revision } = this.source;
@@ -178,7 +188,13 @@ export class StoreWatchHub implements WatchHub {
   /** Queues all events of a finished txn. The synced watchers receive them in a later turn. */
   notify(events: StoredEvent[], revision: number): void {
     const before = this.touched.length;
-    this.gather(this.syncedSet, events);
+    for (const event of events) event.beginBorrowing(this.previousRecords);
+    try {
+      this.gather(this.syncedSet, events);
+    } finally {
+      // Reading a damaged record throws after earlier events were gathered.
+      if (this.touched.length > 0) this.borrowing.push(events);
+    }
     if (before > 0 || this.touched.length === 0) return;
     this.firstGathered = revision;
     this.clock.defer(this.deliverLater);
@@ -227,7 +243,7 @@ export class StoreWatchHub implements WatchHub {
   private gatherFor(group: WatcherGroup<HubWatcher>): void {
     const event = this.gathering as StoredEvent;
     // Read now: a compaction may take the previous value away before the delivery.
-    if (group.wantPrevious > 0) void event.encodedWithPrev;
+    if (group.wantPrevious > 0) void event.prevKv;
     if (group.gathered.length === 0) this.touched.push(group);
     group.gathered.push(event);
   }
@@ -239,7 +255,18 @@ export class StoreWatchHub implements WatchHub {
     const { touched } = this;
     this.touched = [];
     const { revision } = this.source;
-    for (const group of touched) this.deliverToGroup(group, revision + 1);
+    this.deliveryDepth++;
+    try {
+      for (const group of touched) this.deliverToGroup(group, revision + 1);
+    } finally {
+      if (--this.deliveryDepth === 0 && this.touched.length === 0) this.endBorrowing();
+    }
+  }
+
+  private endBorrowing(): void {
+    for (const events of this.borrowing) for (const event of events) event.endBorrowing();
+    this.borrowing = [];
+    this.previousRecords.release();
   }
 
   /** Everything below `next` has been gathered for the group. */
@@ -291,7 +318,9 @@ export class StoreWatchHub implements WatchHub {
   ): void {
     for (const watcher of watchers) watcher.next = through + 1;
     this.eventsSent += watchers.length * countEvents(events);
+    if (sink.borrowsEvents !== true) keepAll(events);
     if (sink.events(watchers, events, through)) return;
+    keepAll(events);
     for (const watcher of watchers) {
       // The sink may have ended it in the call.
       if (!watcher.open) continue;
@@ -424,6 +453,10 @@ export class StoreWatchHub implements WatchHub {
       }
     }
   }
+}
+
+function keepAll(events: readonly WatchEvent[]): void {
+  for (const event of events) if (event instanceof StoredEvent) event.keep();
 }
 
 /** The exclusive end index of the batch that starts at `from`: whole revisions of about `watchBatchBytes` in total. */

@@ -1,7 +1,7 @@
 // The writes of one log entry. The index, the record cache and the backend are updated immediately, and the store's
 // revision advances when the txn ends. A sliced txn stages its records, and passes them to the backend only then.
 
-import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
+import { assert, copyBytes, keyFromLatin1, latin1Key } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { PendingRevisions } from '../backend/pending-revisions.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
@@ -119,21 +119,15 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     const start = arena.begin(keyValueSizeBound(key.length, value.length));
     const bytes = arena.buffer;
     const end = writeKeyValue(bytes, start, key, slots.create(slot), main, version, value, lease);
-    arena.finish(start, end, slot);
+    arena.finish(start, end, slot, main);
     slots.setChecksum(slot, recordDigest(bytes, start, end));
     this.append(sub << 1, bytes, start, end);
     if (lease !== 0n || slots.hasLease(slot)) this.changeLease(slot, key, lease);
     if (this.watched) {
-      this.addEvent(
-        new StoredEvent(
-          EventType.put,
-          latin1Key(key),
-          main,
-          version,
-          bytes.subarray(start, end),
-          this.parts.previous,
-        ),
-      );
+      const record = bytes.subarray(start, end);
+      // The hub keeps the events of a sliced txn for many turns, so it does not borrow them.
+      const kv = this.sliced ? copyBytes(record) : record;
+      this.addEvent(new StoredEvent(EventType.put, latin1Key(key), main, version, kv, this.parts.previous));
     }
     return previous;
   }
@@ -296,7 +290,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     const start = arena.begin(keyValueSizeBound(key.length, 0));
     const bytes = arena.buffer;
     const end = writeKeyValue(bytes, start, key, 0, 0, 0, noBytes, 0n);
-    arena.finish(start, end, none);
+    arena.finish(start, end, none, main);
     this.append((sub << 1) | 1, bytes, start, end);
     if (index.slots.hasLease(slot)) this.changeLease(slot, key, 0n);
     if (this.watched) {

@@ -2,6 +2,7 @@
 // socket in one write. Buffers come from a pool and return to it when the kernel took everything at once.
 
 import type { Socket } from 'node:net';
+import { markReleased } from '@quorate/base';
 import { OUTPUT_BUFFER_BYTES, OUTPUT_POOL_BUFFERS } from '../limits.ts';
 
 const pool: Buffer[] = [];
@@ -37,7 +38,7 @@ export class Output {
     }
     const grown = Buffer.allocUnsafeSlow(Math.max(this.buffer.length * 2, this.length + bytes));
     this.buffer.copy(grown, 0, 0, this.length);
-    release(this.buffer);
+    release(this.buffer, this.length);
     this.buffer = grown;
   }
 
@@ -102,24 +103,25 @@ export class Output {
     this.buffer = none;
     this.length = 0;
     if (this.#socket.destroyed || this.#socket.writableEnded) {
-      release(buffer);
+      release(buffer, length);
       return;
     }
     this.bytesSent += length;
     const bytes = length === buffer.length ? buffer : buffer.subarray(0, length);
     if (this.#asynchronous) {
       this.#socket.write(bytes, (error) => {
-        if (error === undefined || error === null) release(buffer);
+        if (error === undefined || error === null) release(buffer, length);
       });
       return;
     }
     this.#socket.write(bytes);
     // Nothing left in the socket's queue: the kernel has a copy, the buffer is ours again.
-    if (this.#socket.writableLength === 0) release(buffer);
+    if (this.#socket.writableLength === 0) release(buffer, length);
     else this.#asynchronous = true;
   }
 }
 
-function release(buffer: Buffer): void {
+function release(buffer: Buffer, usedBytes: number): void {
+  markReleased(buffer, 0, usedBytes);
   if (buffer.length === OUTPUT_BUFFER_BYTES && pool.length < OUTPUT_POOL_BUFFERS) pool.push(buffer);
 }

@@ -33,8 +33,6 @@ export const maxRangeRestarts = 3;
 
 /** Size of the pooled chunks that hold large responses. */
 export const responseChunkBytes = 256 * 1024;
-/** Pooled chunks that go unused for this long are freed. */
-export const spareChunksIntervalMs = 1_000;
 
 /** Responses from this size count against the memory budget. The wire layer bounds how many smaller ones wait. */
 export const countedResponseBytes = 64 * 1024;

@@ -71,7 +71,7 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     slices,
     rangeQueue: new RangeQueue(resolved.clock, slices),
     answers,
-    chunks: new ChunkPool(resolved.clock, answers),
+    chunks: new ChunkPool(answers),
     predecessors: new PredecessorFinder(member, resolved.clock),
     waits: new LongRunningCalls(),
   };
@@ -100,7 +100,6 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     context.waits.endAll(carry);
     endHealth(carry);
     context.admission.close();
-    context.chunks.close();
   };
   unsubscribe = member.onStopping(close);
   return {

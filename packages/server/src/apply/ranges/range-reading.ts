@@ -87,7 +87,10 @@ export class RangeReading {
 
   #read(): boolean {
     const rows = this.#rows;
-    for (const kv of this.#scan.next(this.#options.stepKeys, RANGE_STEP_BYTES)) {
+    const { stepKeys } = this.#options;
+    const kvs =
+      this.#scan.borrowNext?.(stepKeys, RANGE_STEP_BYTES) ?? this.#scan.next(stepKeys, RANGE_STEP_BYTES);
+    for (const kv of kvs) {
       if (rows !== undefined) rows.add(kv);
       else {
         this.body.append(kv);

@@ -1,10 +1,8 @@
 // `repeated Event events = 11` of a WatchResponse, encoded once for all watchers that receive the same events.
-import { varintSize, writeVarint } from '@quorate/proto';
-import { plainEventSize, type WatchEvent, writePlainEvent } from '@quorate/storage';
+import { type Allocator, emptyBytes, Scratch } from '@quorate/base';
+import { eventFieldSize, type WatchEvent, writeEventField } from '@quorate/storage';
+import type { ServerStream } from '@quorate/wire';
 import { answerTooLarge } from '../../../apply/range.ts';
-import { bytesTag } from '../encoding/protobuf-bytes.ts';
-
-const eventsTag = bytesTag(11);
 
 /** The encoded fields of events[from, to). @throws EtcdError answerTooLarge if they exceed `maxBytes` */
 export function layOutEvents(
@@ -13,34 +11,16 @@ export function layOutEvents(
   from = 0,
   to = events.length,
   maxBytes = Number.POSITIVE_INFINITY,
+  memory?: Allocator,
 ): Uint8Array {
   let size = 0;
   for (let i = from; i < to; i++) {
     size += eventFieldSize(events[i]!, withPrev);
     if (size > maxBytes) throw answerTooLarge;
   }
-  const out = Buffer.allocUnsafe(size);
-  let at = 0;
-  for (let i = from; i < to; i++) {
-    const event = events[i]!;
-    if (!isRun(event)) {
-      out[at++] = eventsTag;
-      at = writeVarint(out, at, eventSize(event, withPrev));
-      if (!withPrev) {
-        at = writePlainEvent(event, out, at);
-        continue;
-      }
-    }
-    const encoded = withPrev ? event.encodedWithPrev : event.encoded;
-    out.set(encoded, at);
-    at += encoded.length;
-  }
+  const out = memory?.take(size) ?? Buffer.allocUnsafe(size);
+  for (let i = from, at = 0; i < to; i++) at = writeEventField(events[i]!, withPrev, out, at);
   return out;
-}
-
-function eventSize(event: WatchEvent, withPrev: boolean): number {
-  if (withPrev) return event.encodedWithPrev.length;
-  return isRun(event) ? event.encoded.length : plainEventSize(event);
 }
 
 function isRun(event: WatchEvent): boolean {
@@ -54,10 +34,10 @@ export function takeAtLeast(events: readonly WatchEvent[], withPrev: boolean, by
   return size >= bytes;
 }
 
-/** Bytes one event takes in the response. */
-export function eventFieldSize(event: WatchEvent, withPrev: boolean): number {
-  const length = eventSize(event, withPrev);
-  return event.runLength === undefined ? 1 + varintSize(length) + length : length;
+class EncodedBatch {
+  events: readonly WatchEvent[] | undefined = undefined;
+  bytes = emptyBytes;
+  readonly memory = new Scratch();
 }
 
 /**
@@ -66,29 +46,40 @@ export function eventFieldSize(event: WatchEvent, withPrev: boolean): number {
  */
 export class EventsPartCache {
   readonly #maxBytes: number;
-  #plainEvents: readonly WatchEvent[] | undefined;
-  #plain: Uint8Array = new Uint8Array(0);
-  #prevEvents: readonly WatchEvent[] | undefined;
-  #prev: Uint8Array = new Uint8Array(0);
+  #plain = new EncodedBatch();
+  #withPrev = new EncodedBatch();
+  /** Sending to one stream may let another drain, and so encode another batch. */
+  #sendDepth = 0;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /** @throws EtcdError answerTooLarge */
+  /** Valid until another batch is encoded, so copy it or pass it to `send`. @throws EtcdError answerTooLarge */
   get(events: readonly WatchEvent[], withPrev: boolean): Uint8Array {
-    if (withPrev) {
-      if (!isSame(events, this.#prevEvents)) {
-        this.#prev = layOutEvents(events, true, 0, events.length, this.#maxBytes);
-        this.#prevEvents = events;
-      }
-      return this.#prev;
+    const batch = withPrev ? this.#withPrev : this.#plain;
+    if (isSame(events, batch.events)) return batch.bytes;
+    batch.events = undefined;
+    if (this.#sendDepth === 0) batch.memory.release();
+    batch.bytes = layOutEvents(events, withPrev, 0, events.length, this.#maxBytes, batch.memory);
+    batch.events = events;
+    return batch.bytes;
+  }
+
+  /** Like `stream.send`. If the stream queues the message, the memory of its events is not reused. */
+  send(
+    stream: Pick<ServerStream, 'send' | 'bufferedBytes'>,
+    message: readonly Uint8Array[],
+    withPrev: boolean,
+  ): boolean {
+    const { memory } = withPrev ? this.#withPrev : this.#plain;
+    this.#sendDepth++;
+    try {
+      return stream.send(message);
+    } finally {
+      this.#sendDepth--;
+      if (stream.bufferedBytes > 0) memory.keep();
     }
-    if (!isSame(events, this.#plainEvents)) {
-      this.#plain = layOutEvents(events, false, 0, events.length, this.#maxBytes);
-      this.#plainEvents = events;
-    }
-    return this.#plain;
   }
 
   /** The same bytes as `get`, but runs are not copied: a large revision may take gigabytes. @throws EtcdError answerTooLarge */
@@ -103,10 +94,8 @@ export class EventsPartCache {
 
   /** Releases the cached batch, which may be large. Called when the last watch stream closes. */
   clear(): void {
-    this.#plainEvents = undefined;
-    this.#plain = new Uint8Array(0);
-    this.#prevEvents = undefined;
-    this.#prev = new Uint8Array(0);
+    this.#plain = new EncodedBatch();
+    this.#withPrev = new EncodedBatch();
   }
 }
 

@@ -3,13 +3,13 @@
 // A blocked stream holds at most one more batch per watcher, by reference to the shared events, and tells the hub to
 // pause those watchers. They catch up from history once the stream has drained.
 import type { EtcdError } from '@quorate/base';
-import { countEvents, type WatchEvent, type Watcher } from '@quorate/storage';
+import { countEvents, eventFieldSize, type WatchEvent, type Watcher } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import type { Caller } from '../../../dispatch/caller.ts';
 import type { V3Context } from '../context.ts';
 import { requestOverheadBytes } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
-import { type EventsPartCache, eventFieldSize, layOutEvents, takeAtLeast } from './encoded-events.ts';
+import { type EventsPartCache, layOutEvents, takeAtLeast } from './encoded-events.ts';
 import { RepeatedMessage } from './repeated-message.ts';
 import type { StreamWatcher } from './stream-watcher.ts';
 
@@ -207,7 +207,8 @@ export class WatchSender {
     let bytes = 0;
     for (const part of parts) bytes += part.length;
     this.#countSent(state, bytes);
-    if (!this.#stream.send([header, state.idField, ...parts]) && !this.#blocked) this.#block();
+    const isOpen = this.#parts.send(this.#stream, [header, state.idField, ...parts], prevKv);
+    if (!isOpen && !this.#blocked) this.#block();
   }
 
   /** The encoded events, or undefined if the stream has ended. As in etcd, an oversized message ends it. */

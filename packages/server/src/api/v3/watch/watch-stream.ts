@@ -38,6 +38,7 @@ export interface CarriedWatches {
 
 export class WatchStream implements WatchSink, LeaderBound, WatcherSource, WaitingRead {
   readonly acceptsRuns = true;
+  readonly borrowsEvents = true;
   readonly #context: V3Context<'kv'>;
   readonly #stream: ServerStream;
   readonly #access: WatchAccess;
