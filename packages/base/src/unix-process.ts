@@ -81,15 +81,35 @@ export function restartProcess(nodeFlags: readonly string[]): never {
   throw new Error(`execv ${process.execPath}: ${cErrorCode()}`);
 }
 
-/** Returns the C allocator's free memory to the system. Does nothing unless the C library is glibc. */
-export function releaseFreeMemory(): void {
+function callGlibc(prototype: string, ...parameters: number[]): void {
   // Loading the addon now could block on a hung disk, or fail after an upgrade has replaced it.
   if (process.platform !== 'linux' || !isCLibraryLoaded()) return;
   try {
-    cFunction('int malloc_trim(size_t)')(0);
+    cFunction(prototype)(...parameters);
   } catch {
-    // musl lacks the function, and returns memory by itself.
+    // musl lacks these functions, and returns memory by itself.
   }
+}
+
+/** Returns the C allocator's free memory to the system. Does nothing unless the C library is glibc. */
+export function releaseFreeMemory(): void {
+  callGlibc('int malloc_trim(size_t)', 0);
+}
+
+const M_TRIM_THRESHOLD = -1;
+const M_MMAP_THRESHOLD = -3;
+
+export interface AllocatorThresholds {
+  /** The free memory that may stay at the end of each thread's arena, where `releaseFreeMemory` does not reach. */
+  readonly trimBytes: number;
+  /** An allocation of this size gets a mapping of its own. */
+  readonly mmapBytes: number;
+}
+
+/** By itself, glibc only ever raises these thresholds. Does nothing with another C library. */
+export function setAllocatorThresholds({ trimBytes, mmapBytes }: AllocatorThresholds): void {
+  callGlibc('int mallopt(int, int)', M_TRIM_THRESHOLD, trimBytes);
+  callGlibc('int mallopt(int, int)', M_MMAP_THRESHOLD, mmapBytes);
 }
 
 const AF_UNIX = 1;

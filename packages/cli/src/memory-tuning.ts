@@ -1,23 +1,26 @@
 // Keeps the resident memory of the `etcd` command close to what it uses. These measures affect the whole process, so an
 // embedded member does not take them.
-import { constants, type PerformanceEntry, PerformanceObserver, performance } from 'node:perf_hooks';
-import { getHeapSpaceStatistics } from 'node:v8';
+import { performance } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { releaseFreeMemory } from '@quorate/base';
+import { type AllocatorThresholds, releaseFreeMemory, setAllocatorThresholds } from '@quorate/base';
+
+const MIB = 2 ** 20;
 
 /** The young generation is collected this often, */
 const SCAVENGE_INTERVAL_MS = 200;
 /** if it holds this much. */
-const MIN_SCAVENGE_BYTES = 3 * 2 ** 20;
+const MIN_SCAVENGE_BYTES = 3 * MIB;
 
-/** V8 frees buffers on another thread after a collection has ended. */
-const RELEASE_DELAY_MS = 2000;
 /** A main thread that is busier than this would soon need the memory again. Waiting for the WAL's sync counts as busy. */
-const MAX_UTILIZATION_FOR_RELEASE = 0.5;
-/** A member that stays busy releases memory after this many delays. */
-const MAX_RELEASE_DELAYS = 5;
-
-type Collection = PerformanceEntry & { readonly detail: { readonly kind: number } };
+const BUSY_UTILIZATION = 0.9;
+const BUSY_ALLOCATOR: AllocatorThresholds = { trimBytes: 64 * MIB, mmapBytes: 32 * MIB };
+const QUIET_ALLOCATOR: AllocatorThresholds = { trimBytes: MIB / 8, mmapBytes: 2 * MIB };
+const RELEASE_CHECK_MS = 1000;
+/** A member that is not busy releases free memory as soon as its buffers have shrunk by this much, */
+const MIN_RELEASE_BYTES = MIB;
+/** and any member does after this many checks, because compilers and other threads free memory too. */
+const MAX_CHECKS_PER_RELEASE = 10;
 
 /**
  * V8 doubles the young generation whenever enough objects have survived in it, however long that took. Every write leaves
@@ -25,43 +28,40 @@ type Collection = PerformanceEntry & { readonly detail: { readonly kind: number 
  * the clock, only the pages that one interval needs become resident.
  */
 function scavengePeriodically(): void {
-  // Only contexts that are created after `setV8Flags` have the function.
-  const collect = runInNewContext('globalThis.gc') as ((options: { type: 'minor' }) => void) | undefined;
-  if (collect === undefined) return;
+  let collect: ((options: { type: 'minor' }) => void) | undefined;
   setInterval(() => {
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
-    if ((young?.space_used_size ?? 0) >= MIN_SCAVENGE_BYTES) collect({ type: 'minor' });
+    if ((young?.space_used_size ?? 0) < MIN_SCAVENGE_BYTES) return;
+    // Only contexts that are created after `setV8Flags` have the function.
+    collect ??= runInNewContext('globalThis.gc ?? (() => {})');
+    collect?.({ type: 'minor' });
   }, SCAVENGE_INTERVAL_MS).unref();
 }
 
-/**
- * Buffers come from the C allocator, which keeps their memory after V8 has freed them. V8 also collects when it has been idle
- * for some seconds, so this returns the memory of a burst.
- */
-function releaseMemoryAfterFullCollections(): void {
-  let isScheduled = false;
-  const schedule = (delays: number): void => {
-    const before = performance.eventLoopUtilization();
-    isScheduled = true;
-    setTimeout(() => {
-      isScheduled = false;
-      const isBusy = performance.eventLoopUtilization(before).utilization > MAX_UTILIZATION_FOR_RELEASE;
-      if (isBusy && delays < MAX_RELEASE_DELAYS) schedule(delays + 1);
-      else releaseFreeMemory();
-    }, RELEASE_DELAY_MS).unref();
-  };
-  const isFull = (entry: PerformanceEntry): boolean =>
-    (entry as Collection).detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
-  new PerformanceObserver((list) => {
-    if (!isScheduled && list.getEntries().some(isFull)) schedule(1);
-  }).observe({ type: 'gc' });
-  // Reading the WAL and building the index have left free memory too.
-  schedule(1);
+/** Buffers come from the C allocator, which keeps their memory after V8 has freed them. */
+function releaseMemoryPeriodically(): void {
+  let before = performance.eventLoopUtilization();
+  let checksSinceRelease = 0;
+  // The most memory in use since the last release. Reading the WAL and building the index have left free memory too.
+  let peakBytes = Number.POSITIVE_INFINITY;
+  setInterval(() => {
+    const isBusy = performance.eventLoopUtilization(before).utilization > BUSY_UTILIZATION;
+    before = performance.eventLoopUtilization();
+    setAllocatorThresholds(isBusy ? BUSY_ALLOCATOR : QUIET_ALLOCATOR);
+    const usedBytes = getHeapStatistics().external_memory;
+    peakBytes = Math.max(peakBytes, usedBytes);
+    checksSinceRelease++;
+    const hasShrunk = peakBytes - usedBytes >= MIN_RELEASE_BYTES;
+    if ((isBusy || !hasShrunk) && checksSinceRelease < MAX_CHECKS_PER_RELEASE) return;
+    releaseFreeMemory();
+    peakBytes = usedBytes;
+    checksSinceRelease = 0;
+  }, RELEASE_CHECK_MS).unref();
 }
 
 /** Call when the service has started. */
 export function tuneMemory(): void {
   if ('bun' in process.versions || 'deno' in process.versions) return;
   scavengePeriodically();
-  releaseMemoryAfterFullCollections();
+  releaseMemoryPeriodically();
 }

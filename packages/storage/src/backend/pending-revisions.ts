@@ -104,7 +104,11 @@ export class PendingRevisions {
   }
 
   /** @deprecated Use `packInto`. This one allocates, and leaves `extraBytes` of room after `end`. */
-  pack(extraBytes: number): { bytes: Uint8Array<ArrayBuffer>; table: Float64Array<ArrayBuffer>; end: number } {
+  pack(extraBytes: number): {
+    bytes: Uint8Array<ArrayBuffer>;
+    table: Float64Array<ArrayBuffer>;
+    end: number;
+  } {
     const end = this.packedBytes;
     const packed = { bytes: new Uint8Array(end + extraBytes), table: new Float64Array(this.count * 4), end };
     this.packInto(packed.bytes, packed.table);
