@@ -42,6 +42,17 @@ for (const fate of ['reset', 'silent', 'intact'] as const) {
   });
 }
 
+test('writes keep their order when the deadline of another request cuts the check short', async (t) => {
+  const { endpoints, suspend } = await network(t);
+  await using etcd = new EtcdClient({ endpoints });
+  await etcd.get('ordered');
+  suspend('silent');
+  const first = etcd.put('ordered', 'first');
+  await Promise.allSettled([etcd.put('hurried', '', { timeoutMs: 600 })]);
+  await Promise.all([first, etcd.put('ordered', 'second')]);
+  assert.equal(await etcd.get('ordered'), 'second');
+});
+
 test('a write that ends during the check was not applied', async (t) => {
   const { endpoints, suspend } = await network(t);
   await using etcd = new EtcdClient({ endpoints });

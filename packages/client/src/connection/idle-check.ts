@@ -21,6 +21,7 @@ export class IdleCheck {
   #lastUse: LastUse;
   #isSuspect = false;
   #running: Promise<void> | undefined;
+  #releaseWaiters = (): void => {};
 
   constructor(channel: GrpcChannel) {
     this.channel = channel;
@@ -36,14 +37,17 @@ export class IdleCheck {
 
   /** Resolves when the member has responded or the channel takes no more calls. Rejects at the deadline or on an abort. */
   wait(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
-    this.#running ??= this.#check();
+    this.#running ??= new Promise((resolve) => {
+      this.#releaseWaiters = resolve;
+      void this.#check();
+    });
     const running = this.#running;
     return new Promise((resolve, reject) => {
       const leftMs = Math.max(0, deadlineMs - performance.now());
       // Half of the time is left for a new connection, if the other half is enough to judge this one.
       const timer =
         leftMs / 2 >= IDLE_CHECK_MIN_MS
-          ? systemClock.setTimer(leftMs / 2, () => resolve(this.channel.close()))
+          ? systemClock.setTimer(leftMs / 2, () => this.#abandon())
           : systemClock.setTimer(leftMs, () =>
               reject(new GrpcError(GrpcCode.DeadlineExceeded, 'context deadline exceeded')),
             );
@@ -58,6 +62,12 @@ export class IdleCheck {
     });
   }
 
+  /** All waiting requests move to the next channel together, or later ones would overtake them. */
+  #abandon(): void {
+    this.channel.close();
+    this.#releaseWaiters();
+  }
+
   async #check(): Promise<void> {
     await checkHealth(this.channel).catch((error: unknown) => {
       // A status comes either from the member, or from a channel that has closed.
@@ -65,5 +75,6 @@ export class IdleCheck {
     });
     this.#isSuspect = false;
     this.#running = undefined;
+    this.#releaseWaiters();
   }
 }
