@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { hostProcess, parkWorkers } from '@quorate/base';
 
-const SHELL_CLEANER = 'read line; command -p rm -rf -- "$0"';
+/** Supervisors such as systemd signal every process of a job, including this one. */
+const SHELL_CLEANER = 'trap "" HUP INT TERM; read line; command -p rm -rf -- "$0"';
 const NODE_CLEANER = `process.stdin.resume().on('close', () =>
   require('node:fs').rmSync(process.argv[1], { recursive: true, force: true, maxRetries: 10 }))`;
 
@@ -24,7 +25,7 @@ export async function removeDirectory(path: string): Promise<void> {
   const cleaner = cleaners.get(path);
   cleaners.delete(path);
   if (cleaners.size === 0) hostProcess().off('exit', removeAll);
-  if (cleaner?.pid === undefined || !cleaner.kill()) return;
+  if (cleaner?.pid === undefined || !cleaner.kill('SIGKILL')) return;
   cleaner.ref();
   await new Promise((closed) => cleaner.once('close', closed));
 }

@@ -33,8 +33,9 @@ const prelude = (thread: boolean): string => `
   const start = (flags) => startMember({ dataDir: 'data', clientPort: 0, thread: ${thread}, flags });
   const eachTurn = (action) => setInterval(action, 1);`;
 
+const skip = process.platform !== 'linux' && 'needs /proc';
+
 for (const thread of [false, true]) {
-  const skip = process.platform !== 'linux' && 'needs /proc';
   test(`a child process inherits no descriptor, with thread: ${thread}`, { skip }, (t) => {
     const { ending, stdout, stderr } = runApplication(
       t,
@@ -85,3 +86,22 @@ for (const [how, ends, expected] of [
     await until(() => readdirSync(directory).length === 0, 10_000);
   });
 }
+
+test('a test member leaves no directory when a supervisor terminates every process', { skip }, async (t) => {
+  const { directory, ending, stderr } = runApplication(
+    t,
+    `import { subscribe } from 'node:diagnostics_channel';
+    import fs from 'node:fs';
+    import { setTimeout as delay } from 'node:timers/promises';
+    import { startTestMember } from ${bundle('testing')};
+    const children = [];
+    subscribe('child_process', (event) => children.push(event.process));
+    await startTestMember();
+    const [cleaner] = children;
+    while (!fs.readFileSync('/proc/' + cleaner.pid + '/stat', 'utf8').includes(') S ')) await delay(10);
+    cleaner.kill();
+    process.kill(process.pid);`,
+  );
+  assert.equal(ending, 'SIGTERM', stderr);
+  await until(() => readdirSync(directory).length === 0, 10_000);
+});
