@@ -162,6 +162,29 @@ describe('data in the web console', { skip: withoutBrowser }, () => {
     }
   });
 
+  test('Indent JSON keeps a byte order mark', async () => {
+    await put('/bom', '\xef\xbb\xbf{"a":1}');
+    await open('/bom');
+    for (const name of ['Edit', 'Indent JSON', 'Save']) await ui.click(name);
+    await ui.sees(/^Modified$/);
+    assert.equal(Buffer.from((await client.kv.get('/bom'))!.value).toString(), '\ufeff{\n  "a": 1\n}');
+  });
+
+  test('Ctrl+Enter saves an object although the editor and the decoder cannot be downloaded', async (t) => {
+    const { value } = recorded('ConfigMap');
+    await put('/object', value);
+    const tab = await ConsolePage.open(browser, `${cluster.members[0]!.clientURL}/ui/#/keys?key=/object`);
+    t.after(() => tab.page.close());
+    await tab.page.route(/\/(codemirror|decode)-\w+\.js$/, (route) => route.abort());
+    await tab.submit({ User: 'root', Password: passwordOf('root') });
+    await tab.click('Edit raw');
+    for (const name of ['Control+End', 'f', 'f', 'Control+Enter'])
+      await tab.page.locator('textarea').press(name);
+    await tab.sees('Save without a check?');
+    await tab.submit();
+    assert.equal(Buffer.from((await client.kv.get('/object'))!.value).toString('latin1'), `${value}\xff`);
+  });
+
   test('copy, rename and a new TTL take one revision each, and lose to another writer', async () => {
     const { ID: lease } = await client.lease.grant(3600);
     await client.kv.put('/app/a', 'first', { lease });

@@ -42,6 +42,7 @@ export function CodeEditor(props: CodeEditorProps): VNode {
         spellcheck={false}
         value={text}
         onInput={(event) => props.onChange(event.currentTarget.value)}
+        onKeyDown={({ key, ctrlKey, metaKey }) => key === 'Enter' && (ctrlKey || metaKey) && props.onSubmit()}
       />
     );
   return <div class="editor" ref={host} />;

@@ -1,30 +1,22 @@
 // Asks before a value is saved that parsed before the edit and no longer does.
 import { type Bytes, recognizeKubernetes, toText } from '@quorate/admin';
 import { syntaxError, syntaxOf } from '../../../src/model/syntax.ts';
-import { ask } from '../../ui/dialog.tsx';
+import { ask, type Form } from '../../ui/dialog.tsx';
 
-async function findBreakage(
-  before: Bytes,
-  after: Bytes,
-): Promise<[format?: string | undefined, error?: string | undefined]> {
-  if (recognizeKubernetes(before)?.encoding === 'protobuf') {
-    const { decodeKubernetes } = await import('@quorate/admin/kubernetes');
-    if (decodeKubernetes(before)?.problem) return [];
-    const decoded = decodeKubernetes(after);
-    return ['Kubernetes data', decoded ? decoded.problem : 'The value is not a Kubernetes object'];
-  }
-  const [syntax, text] = [syntaxOf(toText(before) ?? ''), toText(after)];
-  return [
-    syntax,
-    syntax && (text === undefined ? 'The value is not valid UTF-8' : syntaxError(text, syntax)),
-  ];
-}
+type Warning = Pick<Form, 'title' | 'body'>;
 
-/** Calls `save` at once if the edit broke nothing, and otherwise when the user has confirmed it. */
-export async function confirmSyntax(before: Bytes, after: Bytes, save: () => Promise<void>): Promise<void> {
-  const [format, error] = before === after ? [] : await findBreakage(before, after);
-  if (error === undefined) return save();
-  ask({
+const UNCHECKED: Warning = {
+  title: 'Save without a check?',
+  body: (
+    <p>
+      The Kubernetes decoder could not be downloaded, so the console cannot tell if the object is still valid.
+    </p>
+  ),
+};
+
+function warningOf(format: string, error: string | undefined): Warning | undefined {
+  if (error === undefined) return undefined;
+  return {
     title: `Save invalid ${format}?`,
     body: (
       <>
@@ -32,8 +24,25 @@ export async function confirmSyntax(before: Bytes, after: Bytes, save: () => Pro
         <pre class="value">{error}</pre>
       </>
     ),
-    verb: 'Save anyway',
-    isDestructive: true,
-    submit: save,
-  });
+  };
+}
+
+async function checkEdit(before: Bytes, after: Bytes): Promise<Warning | undefined> {
+  if (recognizeKubernetes(before)?.encoding === 'protobuf') {
+    const decoder = await import('@quorate/admin/kubernetes').catch(() => undefined);
+    if (decoder === undefined) return UNCHECKED;
+    if (decoder.decodeKubernetes(before)?.problem) return undefined;
+    const decoded = decoder.decodeKubernetes(after);
+    return warningOf('Kubernetes data', decoded ? decoded.problem : 'The value is not a Kubernetes object');
+  }
+  const [syntax, text] = [syntaxOf(toText(before) ?? ''), toText(after)];
+  if (syntax === undefined) return undefined;
+  return warningOf(syntax, text === undefined ? 'The value is not valid UTF-8' : syntaxError(text, syntax));
+}
+
+/** Calls `save` at once if the edit broke nothing, and otherwise when the user has confirmed it. */
+export async function confirmSyntax(before: Bytes, after: Bytes, save: () => Promise<void>): Promise<void> {
+  const warning = before === after ? undefined : await checkEdit(before, after);
+  if (warning === undefined) return save();
+  ask({ ...warning, verb: 'Save anyway', isDestructive: true, submit: save });
 }

@@ -4,6 +4,7 @@
 import { type Bytes, fromHex, toEditableText, toHex, toText } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { indentJson } from '../../../src/model/json.ts';
 import { guessSyntax, syntaxError, syntaxOf } from '../../../src/model/syntax.ts';
 import { fromEditedText, mergeValues } from '../../../src/model/text-edit.ts';
 import type { Entry, Expiry, KeyStore } from '../../api/key-store.ts';
@@ -18,8 +19,8 @@ import { ActionError, ask, toast } from '../../ui/dialog.tsx';
 import { Badge, Notice } from '../../ui/layout.tsx';
 import { confirmSyntax } from './confirm-syntax.tsx';
 import { Diff } from './diff.tsx';
+import { textOf } from './tokens.tsx';
 import { readTtl, TtlField } from './ttl.tsx';
-import { indented } from './value.tsx';
 
 interface EditorProps {
   readonly store: KeyStore;
@@ -166,7 +167,8 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
     action.run(async () => {
       const error = syntaxError(draft.text, 'JSON');
       if (error !== undefined) throw new Error(error);
-      edit(indented(toValue(draft)));
+      const bom = draft.text.startsWith('\ufeff') ? '\ufeff' : '';
+      edit(bom + textOf(indentJson(draft.text.slice(bom.length))));
     });
 
   return (
