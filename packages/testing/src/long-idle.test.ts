@@ -59,12 +59,23 @@ test('a write that ends during the check was not applied', async (t) => {
   await etcd.get('unsent');
   suspend('silent');
   await Promise.all([
+    assert.rejects(etcd.put('unsent', '', { signal: AbortSignal.timeout(20) }), { name: 'NotAppliedError' }),
     assert.rejects(etcd.put('unsent', '', { timeoutMs: 20 }), {
       name: 'NotAppliedError',
       reason: 'deadlineExceeded',
     }),
-    assert.rejects(etcd.put('unsent', '', { signal: AbortSignal.timeout(20) }), { name: 'NotAppliedError' }),
   ]);
+});
+
+test('on a slow link, a write whose deadline leaves no room for a check is sent at once', async (t) => {
+  const { endpoints, sockets, suspend } = await network(t);
+  await using etcd = new EtcdClient({ endpoints });
+  await new Promise((onCreated) => etcd.watch({ key: 'connected' }, { onCreated, onResponse() {} }));
+  const socket = (sockets[0] as Socket).pause();
+  setImmediate(() => setTimeout(() => socket.resume(), 300));
+  await etcd.put('slow', '1');
+  suspend('reset');
+  await assert.rejects(etcd.put('slow', '2', { timeoutMs: 800 }), { name: 'OutcomeUnknownError' });
 });
 
 test('a v2 write takes a new connection', async (t) => {

@@ -271,6 +271,7 @@ export class Caller {
         if (dedicated === undefined) trace.endpoint = this.connection.endpoint;
         const mayMove = dedicated === undefined && this.connection.hasAlternative;
         try {
+          const sentMs = performance.now();
           const sent = this.#send(
             mayMove ? offeringRetry(route) : route,
             method.path,
@@ -282,6 +283,8 @@ export class Caller {
           const response = await (repeatable
             ? this.#firstResponse(route.channel, sent, overdue, resendAfterMs)
             : sent);
+          if (this.#idleCheck?.channel === route.channel)
+            this.#idleCheck.noteCall(performance.now() - sentMs);
           if (attempt > 1) this.hasRecovered = true;
           if (overdue.length > 0 && method.path === services.Lease.LeaseGrant.path)
             this.#revokeSurplusLeases(response, [...overdue, sent], settings);
@@ -397,7 +400,7 @@ export class Caller {
         const channel = dedicated ?? (await this.connection.ready(deadlineMs, settings.signal));
         if (dedicated === undefined) {
           const idleCheck = this.#idleCheckOf(channel);
-          if (idleCheck.use(kind)) {
+          if (idleCheck.use(kind, deadlineMs)) {
             await idleCheck.wait(deadlineMs, settings.signal);
             if (channel !== this.connection.current) continue;
           }

@@ -6,8 +6,11 @@ import { GrpcCode, systemClock } from '@quorate/base';
 import { type GrpcChannel, GrpcError } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
 import { LastUse } from '../common/last-use.ts';
-import { IDLE_CHECK_MIN_MS } from '../common/limits.ts';
+import { HEALTH_CHECK_TIMEOUT_MS, IDLE_CHECK_MIN_MS } from '../common/limits.ts';
 import { checkHealth } from './health.ts';
+
+/** The round trips of a check and a write with a margin, and of both with a new connection between them. */
+const ROUND_TRIPS = { checked: 3, reconnected: 8 };
 
 const openings = new WeakMap<GrpcChannel, LastUse>();
 
@@ -19,6 +22,7 @@ export function noteOpening(channel: GrpcChannel): void {
 export class IdleCheck {
   readonly channel: GrpcChannel;
   #lastUse: LastUse;
+  #fastestCallMs: number | undefined;
   #isSuspect = false;
   #running: Promise<void> | undefined;
   #releaseWaiters = (): void => {};
@@ -29,10 +33,23 @@ export class IdleCheck {
   }
 
   /** Notes a use of the channel, and returns whether it must `wait`. Reads do so only to stay behind a write that waits. */
-  use(kind: 'read' | 'write'): boolean {
+  use(kind: 'read' | 'write', deadlineMs: number): boolean {
     this.#isSuspect ||= this.#lastUse.isLongAgo;
     this.#lastUse = new LastUse();
-    return this.#isSuspect && (kind === 'write' || this.#running !== undefined);
+    return (
+      this.#isSuspect && (this.#running !== undefined || (kind === 'write' && this.#fitsBefore(deadlineMs)))
+    );
+  }
+
+  noteCall(durationMs: number): void {
+    this.#fastestCallMs = Math.min(this.#fastestCallMs ?? durationMs, durationMs);
+  }
+
+  /** On a slow link, the check must not make a write miss a deadline that it would meet without it. */
+  #fitsBefore(deadlineMs: number): boolean {
+    const callMs = this.#fastestCallMs ?? 0;
+    const roundTrips = 2 * callMs < HEALTH_CHECK_TIMEOUT_MS ? ROUND_TRIPS.checked : ROUND_TRIPS.reconnected;
+    return performance.now() + roundTrips * callMs <= deadlineMs;
   }
 
   /** Resolves when the member has responded or the channel takes no more calls. Rejects at the deadline or on an abort. */
