@@ -182,3 +182,14 @@ test('a sole voter has forked from a peer that has applied an entry that it lack
   assert.deepEqual([rejection(13, 2), rejection(12, 3)], ['forked', 'forked']);
   assert.deepEqual([rejection(12, 2), rejection(13, 3, false)], [undefined, undefined]);
 });
+
+test('a follower is not counted with a forked leader that has never known it', () => {
+  const position = { leaderId: 1n, term: 3 };
+  const verdictIf = (started: bigint[]) =>
+    verdict(
+      member(3n, first),
+      member(1n, first, { ...position, started, rejection: 'forked' }),
+      member(2n, first, position),
+    );
+  assert.deepEqual([verdictIf([1n]), verdictIf([1n, 2n, 3n])], [undefined, 'forked']);
+});

@@ -103,7 +103,9 @@ export function verdictOf(
     // Followers trim their logs earlier than their leader, which may be the only one that can still tell.
     const leader = responses.get(report.leaderId);
     const isLed = leader?.report.leaderId === report.leaderId && leader.report.term === report.term;
-    const hasForked = showsFork({ report, rejection }) || (isLed && showsFork(leader));
+    // A reverted founder can lead alone in the very term in which it led the others.
+    const isLedByFork = isLed && leader.report.started.includes(id) && showsFork(leader);
+    const hasForked = showsFork({ report, rejection }) || isLedByFork;
     if (isOther || hasForked || report.rejection === 'stranger') against.push(id);
     isFork ||= hasForked && compareHistories(own.history, report.history) === 'same';
   }
