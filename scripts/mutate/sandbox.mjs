@@ -55,6 +55,7 @@ export class Sandbox {
         NODE_COMPILE_CACHE: join(this.path, 'compiled'),
         NODE_EXTRA_CA_CERTS: undefined,
         QUORATE_BUILT: this.path,
+        QUORATE_OVERWRITE_RELEASED: '1',
         QUORATE_TOOLS: process.env.QUORATE_TOOLS ?? join(root, '.cache/tools'),
         TMPDIR: join(this.path, 'tmp'),
         ...env,
