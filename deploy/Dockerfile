@@ -1,4 +1,4 @@
-# From the root of a checkout: docker build -f deploy/Dockerfile -t quorate:0.5.0 .
+# From the root of a checkout: docker build -f deploy/Dockerfile --build-arg VARIANT=slim -t quorate:0.5.0 .
 # With --build-context archives=FOLDER, it takes the release archive from that folder instead of building it.
 ARG BASE=debian:bookworm-slim
 
@@ -11,14 +11,19 @@ FROM scratch AS archives
 COPY --from=build /usr/src/quorate/release/ /
 
 FROM $BASE AS unpack
+ARG VARIANT=full
 COPY --from=archives /quorate-v0.5.0-linux-*.tar.gz /archives/
 # /usr/local/bin is where etcd's image has the commands. The links are hard links, so that either path can be copied out.
-# All are one file, which `*` tells to choose the command by its name. Of lib/, only the addons can still be needed.
+# In the slim variant all are one file, which `*` tells to choose the command by its name, and lib/ keeps only the addons.
 RUN mkdir -p /image/opt/quorate /image/usr/local/bin && cd /image/opt/quorate \
   && tar -xzf /archives/*-"$(dpkg --print-architecture)".tar.gz --strip-components=1 \
-  && LC_ALL=C sed -i 's/QUORATE_COMMAND=etcd/QUORATE_COMMAND=*   /' etcd \
-  && ln -f etcd etcdctl && ln -f etcd etcdutl \
-  && find lib \( -type f ! -name '*.node' -o -type d -empty \) -delete \
+  && case "$VARIANT" in \
+    full) ;; \
+    slim) LC_ALL=C sed -i 's/QUORATE_COMMAND=etcd/QUORATE_COMMAND=*   /' etcd \
+      && ln -f etcd etcdctl && ln -f etcd etcdutl \
+      && find lib \( -type f ! -name '*.node' -o -type d -empty \) -delete ;; \
+    *) echo 'VARIANT must be full or slim' >&2; exit 1 ;; \
+  esac \
   && ln etcd etcdctl etcdutl /image/usr/local/bin/
 
 FROM $BASE

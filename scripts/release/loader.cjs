@@ -100,7 +100,7 @@ function workerUrl(name) {
   return new URL(`data:text/javascript,${encodeURIComponent(source)}`);
 }
 
-/** @param marker has the command's name, or `*` in the image, whose commands are links to one file */
+/** @param marker has the command's name, or `*` in the slim image, whose commands are links to one file */
 function runCommand(marker) {
   const name = marker.split('=')[1].trim();
   process.argv[1] = process.execPath;

@@ -45,23 +45,21 @@ async function createBase() {
   await buildah('commit', '--rm', container, 'localhost/base');
 }
 
+/** @returns a container of the new image */
+async function build(tag, ...flags) {
+  const inputs = ['--build-arg=BASE=localhost/base', `--build-context=archives=${release}`, ...flags];
+  await buildah('build', '--pull-never', ...inputs, `--tag=${tag}`, `--file=${root}/deploy/Dockerfile`, root);
+  return buildah('from', '--pull-never', tag);
+}
+
 let config;
 let container;
 let imageRoot;
 
 before(async () => {
   await createBase();
-  const inputs = ['--build-arg=BASE=localhost/base', `--build-context=archives=${release}`];
-  await buildah(
-    'build',
-    '--pull-never',
-    ...inputs,
-    '--tag=localhost/quorate',
-    `--file=${root}/deploy/Dockerfile`,
-    root,
-  );
+  container = await build('localhost/quorate', '--build-arg=VARIANT=slim');
   config = JSON.parse(await buildah('inspect', '--type=image', 'localhost/quorate')).OCIv1.config;
-  container = await buildah('from', '--pull-never', 'localhost/quorate');
   imageRoot = await buildah('mount', container);
   const kept = process.argv[2];
   if (kept === undefined) return;
@@ -109,7 +107,18 @@ test("the commands are files at etcd's paths, and their copies run on a minimal 
   assert.match(await runInRoot(system, copies, EXERCISE), /greeting\nhello\n/);
 });
 
-test('the image holds the runtime once, and a copy chooses its command by its name', async () => {
+test('by default the image has the whole archive, and a copied command takes any name', async () => {
+  const full = await build('localhost/full');
+  const script = `cp /usr/local/bin/etcdctl /tmp/client; /tmp/client version
+    /opt/quorate/lib/node /opt/quorate/lib/bin/etcdutl version; ${EXERCISE}`;
+  const command = ['run', full, '--', 'sh', '-ec', script, '-', ...config.Cmd];
+  assert.match(
+    await run(...isolated('buildah', [...STORAGE, ...command]), { env }),
+    /^etcdctl version.*\netcdutl version.*greeting\nhello\n/s,
+  );
+});
+
+test('the slim image holds the runtime once, and a copy chooses its command by its name', async () => {
   const [megabytes] = (
     await run('du', ['-s', '--apparent-size', '-BMB', join(imageRoot, 'opt/quorate')])
   ).split('MB');
