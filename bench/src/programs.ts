@@ -20,10 +20,10 @@ export function nodeVersionOf(node: string): string {
 const built = new Map<string, string>();
 
 /** Builds a Go module of this repository. Returns undefined if Go is not installed. */
-export function buildGo(directory: string, name: string): string | undefined {
+export function buildGo(directory: string, name: string, goPackage = '.'): string | undefined {
   if (built.has(name)) return built.get(name);
   const path = tool(name);
-  const { error, status } = spawnSync('go', ['build', '-buildvcs=false', '-o', path, '.'], {
+  const { error, status } = spawnSync('go', ['build', '-buildvcs=false', '-o', path, goPackage], {
     cwd: join(root, directory),
     stdio: 'inherit',
   });
@@ -37,6 +37,12 @@ export function programOf(contender: Contender): string {
   if (contender === 'quorate') return process.env['BENCH_QUORATE'] ?? join(root, 'bin', 'etcd');
   if (contender === 'go-etcd-v2') return find(tool('etcd-v2')) ?? GO_ETCD;
   return find(NEWER_GO_ETCD) ?? buildGo('test/peers/go', 'etcd-newest') ?? programOf('go-etcd-v2');
+}
+
+export function etcdctlOf(contender: Contender, node: string): [string, ...string[]] {
+  if (contender === 'quorate') return [node, join(programOf(contender), '..', 'etcdctl')];
+  const goPackage = 'go.etcd.io/etcd/etcdctl/v3';
+  return [find(tool('etcdctl')) ?? buildGo('test/peers/go-suites', 'etcdctl', goPackage) ?? `${GO_ETCD}ctl`];
 }
 
 /** The version of a Go etcd, or undefined if it is not installed. */

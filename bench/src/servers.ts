@@ -71,9 +71,10 @@ const diagnosticFlags = [
 ];
 
 /** User and system time of all threads. */
-export function cpuSecondsOf(pid: number | undefined): number {
+export function cpuSecondsOf(pid: number | undefined, of: 'itself' | 'ended children' = 'itself'): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-  return (Number(fields[11]) + Number(fields[12])) / CLOCK_TICKS_PER_SECOND;
+  const [user, system] = fields.slice(of === 'itself' ? 11 : 13);
+  return (Number(user) + Number(system)) / CLOCK_TICKS_PER_SECOND;
 }
 
 export function canConnect(port: number): Promise<boolean> {
