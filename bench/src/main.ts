@@ -32,7 +32,7 @@ Those marked * run only when named. New rounds are added to the stored rounds of
 
   --seconds S, --rounds R   Length of a timed run (2), and number of rounds (${MIN_ROUNDS})
   --show                    Print every stored figure of the sections without measuring
-  --render                  Regenerate docs/reference/BENCHMARKS.md and the README's tables without measuring
+  --render                  Regenerate docs/reference/BENCHMARKS.md and the README's table without measuring
   BENCH_GIGABYTES           Store size of huge-store (20), which needs 2.5 times that on disk, and of archive (2)
   BENCH_MILLIONS            Store sizes of scale, separated by commas (5)
   BENCH_PORT                First port (27100)

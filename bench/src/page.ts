@@ -9,7 +9,7 @@ const SUMMARY = `# Benchmarks
 share one machine, so throughput mostly reflects CPU cost. With many cores, Go etcd's keeps growing after Quorate's has stopped.
 
 Figures are medians of the rounds, with their range in parentheses. A ratio is Quorate ÷ Go etcd within one round. It is **bold** if
-Go etcd was better in every round, and "about equal" if its range includes 1. That says only that the rounds disagree, so read the median too.
+Go etcd was better in every round. If the rounds disagree, it is "about equal" when its median is within 15 % of 1, and otherwise it "varies".
 Even under the same conditions, one round in three falls outside the range of five others.`;
 
 const METHOD = `## Method
@@ -27,7 +27,7 @@ of the release archives. Most sections take 3 to 30 minutes, \`incidents\` takes
 
 | Command, on Linux | Effect |
 |---|---|
-| \`npm run bench -- SECTION...\` | Measures, prints its own rounds, and regenerates this page and the README's tables. On another machine than the one below, it saves only the rounds of changed code. |
+| \`npm run bench -- SECTION...\` | Measures, prints its own rounds, and regenerates this page and the README's table. On another machine than the one below, it saves only the rounds of changed code. |
 | \`npm run bench -- SECTION... --no-write\` | Measures, and saves nothing. |
 | \`npm run bench -- SECTION... --against PATH\` | Compares with another Quorate's \`bin/etcd\`, and saves nothing. |
 | \`npm run bench -- --show\` | Prints every stored figure, including those of proxies, authentication and Node.js 20. |

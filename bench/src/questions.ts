@@ -67,6 +67,13 @@ The ceiling is the inverse of the time that the leader's main thread spends on a
     ],
   },
   {
+    title: 'Start-up',
+    text: `How quickly does a member start? A restart runs from the start of the process until \`/health\` succeeds. Most of Go etcd's time
+is a wait for its election timer, so on a slow or throttled CPU it starts sooner than Quorate.`,
+    render: figureTable,
+    figures: [['single', /^empty member:/]],
+  },
+  {
     title: 'What the memory consists of',
     text: `How much memory does a member need? This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
 Each figure is one sample. Under load it is often higher than the peak for 5000 nodes in the Kubernetes table, so plan with the higher figure.

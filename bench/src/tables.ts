@@ -4,6 +4,7 @@ import { brief, median } from './statistics.ts';
 
 /** One of two equal systems wins all of five rounds once in 16 runs, and all of three once in 4. */
 export const MIN_ROUNDS = 5;
+const ABOUT_EQUAL_PERCENT = 15;
 
 export function table(head: readonly string[], rows: readonly string[][]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
@@ -25,16 +26,31 @@ function formatRatio(ratio: number): string {
   return ratio.toFixed(ratio < 2 ? 2 : ratio < 10 ? 1 : 0);
 }
 
-/** Quorate ÷ the other system, round by round. Bold if the other was better in every round. */
-export function comparison({ quorate, go, unit }: Series): string {
-  if (quorate.length === 0 || go.length !== quorate.length) return '–';
-  const ratios = quorate.map((own, round) => (own === go[round] ? 1 : own / (go[round] as number)));
-  const text = `${formatRatio(median(ratios))}×${range(ratios, formatRatio)}`;
+/** Quorate ÷ the other system, round by round. */
+function ratiosOf({ quorate, go }: Series): number[] {
+  return quorate.map((own, round) => (own === go[round] ? 1 : own / (go[round] as number)));
+}
+
+/** Quorate is better or worse only if it was in every round. */
+export function outcomeOf(series: Series): 'equal' | 'about equal' | 'varies' | 'better' | 'worse' {
+  const ratios = ratiosOf(series);
   if (ratios.every((ratio) => ratio === 1)) return 'equal';
   // As printed, so that 1.00× is neither a win nor a loss.
-  if (Math.min(...ratios) < 1.005 && Math.max(...ratios) > 0.995) return `about equal: ${text}`;
-  const isHigherBetter = unit.endsWith('/s') || unit === '% of anonymous';
-  return median(ratios) > 1 === isHigherBetter ? text : `**${text}**`;
+  const percent = ratios.map((ratio) => Math.round(100 * ratio));
+  if (Math.min(...percent) <= 100 && Math.max(...percent) >= 100)
+    return Math.abs(median(percent) - 100) <= ABOUT_EQUAL_PERCENT ? 'about equal' : 'varies';
+  const isHigherBetter = series.unit.endsWith('/s') || series.unit === '% of anonymous';
+  return median(ratios) > 1 === isHigherBetter ? 'better' : 'worse';
+}
+
+/** The median ratio and its range, in bold if Quorate is worse. */
+export function comparison(series: Series): string {
+  if (series.quorate.length === 0 || series.go.length !== series.quorate.length) return '–';
+  const [ratios, outcome] = [ratiosOf(series), outcomeOf(series)];
+  if (outcome === 'equal') return outcome;
+  const text = `${formatRatio(median(ratios))}×${range(ratios, formatRatio)}`;
+  if (outcome === 'better') return text;
+  return outcome === 'worse' ? `**${text}**` : `${outcome}: ${text}`;
 }
 
 function tooFewRounds(series: readonly Series[]): number[] {

@@ -45,23 +45,31 @@ test("the README's figures match the recorded results, and new results replace t
       quorate: [0.01, 9, 0.0996],
       go: [30.4, 30, 31],
     }),
-    'cold-start': run(rate([704], [1000])),
+    production: run({ ...rate([704], [1000]), row: 'put 256 B to a follower (1 × 1)' }),
   });
-  assert.match(rendered, /\|---\|\n\| [^|]+ new members \| \*\*0\.70×\*\* † \| – \|\n\n/);
-  assert.match(
-    rendered,
-    /\| The leader's disk hangs † \| 0\.1 % \| 30 % \|\n\| The leader is killed \| not measured /,
-  );
+  for (const row of [
+    'through a follower † | 704/s | 1000/s | worse |',
+    "the leader's disk hangs † | 0.0996 % | 30.4 % | better |",
+    'the leader is cut off | not measured |',
+  ])
+    assert.ok(rendered.includes(row), row);
   assert.equal(renderReadme(rendered, readResults()), readme);
 });
 
-test('a lower rate or a higher cost in every round is a loss, and a range that includes 1 is about equal', () => {
+test('a lower rate or a higher cost in every round is a loss, and only a median near 1 is about equal', () => {
   const cost = (quorate: number[], go: number[]): Series => ({ ...rate(quorate, go), unit: 'ms' });
   assert.equal(comparison(rate([1, 3, 20], [4, 4, 40])), '**0.50× (0.25–0.75)**');
   assert.equal(comparison(cost([1, 3, 20], [4, 4, 40])), '0.50× (0.25–0.75)');
   assert.equal(comparison(rate([2, 4], [1, 1])), '3.0× (2.0–4.0)');
   assert.equal(comparison(cost([2, 4], [1, 1])), '**3.0× (2.0–4.0)**');
-  assert.equal(comparison(rate([9, 17, 18], [10, 10, 10])), 'about equal: 1.70× (0.90–1.80)');
+  assert.equal(comparison(rate([9, 17, 18], [10, 10, 10])), 'varies: 1.70× (0.90–1.80)');
+  for (const [middle, outcome] of [
+    [84, 'varies'],
+    [85, 'about equal'],
+    [115, 'about equal'],
+    [116, 'varies'],
+  ] as const)
+    assert.equal(comparison(rate([50, middle, 200], [100, 100, 100])).split(':')[0], outcome);
   assert.equal(comparison(cost([1001], [1000])), 'about equal: 1.00×');
   assert.equal(comparison(cost([0, 0], [0, 0])), 'equal');
   assert.equal(comparison(cost([1], [0])), '**∞×**');
