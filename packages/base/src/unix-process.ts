@@ -50,12 +50,19 @@ export function exitOnSignalsAsPid1(): void {
 
 /**
  * Like `process.exit`, but a failure skips C's exit handlers. The one of `koffi` syncs standard output, which never
- * returns if that is on a disk that hangs, and a member would keep its ports.
+ * returns if that is on a disk that hangs, and a member would keep its ports. They are also skipped during a DNS
+ * lookup, for which libuv's would wait.
  */
 export function exitProcess(code: number): never {
-  if (code !== 0 && process.platform !== 'win32' && isCLibraryLoaded()) {
-    limitParkingWait();
-    process.once('exit', () => cFunction('void _exit(int)')(code));
+  const isResolving = process.getActiveResourcesInfo?.().includes('GetAddrInfoReqWrap');
+  if (process.platform !== 'win32' && (isResolving || (code !== 0 && isCLibraryLoaded()))) {
+    try {
+      const exitNow = cFunction('void _exit(int)');
+      limitParkingWait();
+      process.once('exit', () => exitNow(code));
+    } catch {
+      // Without the addon, the exit is only slower.
+    }
   }
   process.exit(code);
 }

@@ -42,7 +42,7 @@ export function exitCodeOf(error: unknown): number {
 
 /** Exits by the signal, as etcd does, so that the parent sees the cause. As pid 1 it exits with 0. */
 function exitBySignal(signal: NodeJS.Signals): void {
-  if (process.pid === 1) process.exit(0);
+  if (process.pid === 1) exitProcess(0);
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
 }

@@ -1,7 +1,7 @@
 // Turns a DNS name for several members into one endpoint for each address.
 import type { LookupAddress } from 'node:dns';
-import { lookup as systemLookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { resolveHost } from '@quorate/wire';
 import type { PoolEndpoint } from './endpoint-pool.ts';
 
 export type Lookup = (host: string) => Promise<readonly LookupAddress[]>;
@@ -12,10 +12,7 @@ export class AddressBook {
   readonly #lookup: Lookup;
   readonly #pending = new Set<PoolEndpoint>();
 
-  constructor(
-    endpoints: readonly PoolEndpoint[],
-    lookup: Lookup = (host) => systemLookup(host, { all: true }),
-  ) {
+  constructor(endpoints: readonly PoolEndpoint[], lookup: Lookup = resolveHost) {
     this.#resolved = new Map(endpoints.map((endpoint) => [endpoint, [endpoint]]));
     this.#lookup = lookup;
   }
@@ -24,9 +21,9 @@ export class AddressBook {
     return [...this.#resolved.values()].flat();
   }
 
-  /** Resolves every name again. A name that does not resolve keeps its addresses. */
-  async refresh(): Promise<void> {
-    await Promise.all([...this.#resolved.keys()].map((endpoint) => this.#resolve(endpoint)));
+  /** Resolves every name again. A name that does not resolve keeps its addresses. `onResolved` follows each lookup. */
+  async refresh(onResolved?: () => void): Promise<void> {
+    await Promise.all([...this.#resolved.keys()].map((endpoint) => this.#resolve(endpoint).then(onResolved)));
   }
 
   async #resolve(endpoint: PoolEndpoint): Promise<void> {

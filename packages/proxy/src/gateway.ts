@@ -1,6 +1,7 @@
 // The gateway forwards TCP connections to members. It does not interpret the bytes, so TLS ends at the member.
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { lookupHost } from '@quorate/wire';
 import { AddressBook } from './addresses.ts';
 import { EndpointPool, type PoolEndpoint } from './endpoint-pool.ts';
 import { GatewayProbe } from './health/gateway-probe.ts';
@@ -43,8 +44,8 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const probe = new GatewayProbe();
   const health = new PoolHealth({ pool, probe: probe.check, intervalMs: options.healthIntervalMs });
   const resolver = repeat(async () => {
-    await addresses.refresh();
-    pool.set(addresses.endpoints);
+    // Not awaited, so that a name without a response does not delay the next round.
+    void addresses.refresh(() => pool.set(addresses.endpoints));
     return RESOLVE_INTERVAL_MS;
   });
   const clients = new Set<Socket>();
@@ -83,7 +84,12 @@ async function connectClient(client: Socket, pool: EndpointPool, health: PoolHea
       continue;
     }
     tried.push(endpoint);
-    const member = connect({ ...SOCKET_OPTIONS, ...endpoint.target, timeout: DIAL_TIMEOUT_MS });
+    const member = connect({
+      ...SOCKET_OPTIONS,
+      ...endpoint.target,
+      lookup: lookupHost,
+      timeout: DIAL_TIMEOUT_MS,
+    });
     member.once('timeout', () => member.destroy(new Error('dial timeout')));
     try {
       await once(member, 'connect');

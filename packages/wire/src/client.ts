@@ -5,6 +5,7 @@ import { type Clock, GrpcCode, isTlsSocket, joinHostPort, systemClock, type Time
 import { connectTls, describeTlsError } from '@quorate/tls';
 import { ClientCall } from './client/client-call.ts';
 import { ClientConnection } from './client/client-connection.ts';
+import { lookupHost } from './dns/host-lookup.ts';
 import { DeadlineWheel } from './grpc/deadline-wheel.ts';
 import { encodeMetadata } from './grpc/metadata.ts';
 import { SocketStallTimer } from './h2/stall-timer.ts';
@@ -266,7 +267,7 @@ function dial(target: Target, options: ConnectOptions): Socket {
   const address = {
     ...target,
     autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS,
-    ...(options.address !== undefined && { lookup: resolvingTo(options.address) }),
+    lookup: options.address === undefined ? lookupHost : resolvingTo(options.address),
   };
   const socket =
     options.tls === undefined

@@ -3,6 +3,9 @@
 export { systemRoots } from '@quorate/tls';
 export { callBack } from './client/callbacks.ts';
 export { ADDRESS_ATTEMPT_MS, connectGrpc, type Target } from './client.ts';
+export { addressesOf, lookupHost, resolveHost } from './dns/host-lookup.ts';
+export { namesInHostsFile } from './dns/hosts-file.ts';
+export { resolveSrv } from './dns/resolve-srv.ts';
 export { PREFIX_BYTES, packedMessages, writeMessagePrefix } from './grpc/packed-messages.ts';
 export { GrpcRouter, type Route, RouteCounters } from './grpc/router.ts';
 export { messageLength } from './h2/message-queue.ts';
@@ -24,6 +27,5 @@ export { ResponseError, type ResponseEvents, ResponseReader } from './http1/resp
 export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, isFragmented, type WireLimits } from './limits.ts';
 export { peerCommonName } from './peer-common-name.ts';
 export { dropRequest, REQUEST_BUFFER_FULL, readBody } from './read-body.ts';
-export { resolveSrv } from './resolve-srv.ts';
 export { createServer, type ServerOptions, type WireServer } from './server.ts';
 export * from './types.ts';

@@ -221,3 +221,11 @@ export const QUIET_PING_MS = 20_000;
  */
 export const RECONNECT_DELAY_MS = 2000;
 export const RECONNECT_WINDOW_MS = 100;
+
+/** A name is also looked up directly after this long in the queue for the system resolver, or this long in the resolver. */
+export const LOOKUP_TURN_MS = 50;
+export const SLOW_LOOKUP_MS = 250;
+/** The pause between direct lookups that find nothing. */
+export const LOOKUP_RETRY_MS = 1000;
+/** A lookup fails after this long in the queue. */
+export const LOOKUP_QUEUE_TIMEOUT_MS = 20_000;

@@ -1,7 +1,7 @@
 /** Expands endpoints into addresses, because each address of a host name can be a different member. */
-import dns from 'node:dns';
 import { isIP } from 'node:net';
 import { systemClock } from '@quorate/base';
+import { addressesOf } from '@quorate/wire';
 import { LOOKUP_WAIT_MS } from '../common/limits.ts';
 import type { Endpoint } from './endpoint.ts';
 
@@ -20,7 +20,6 @@ export class AddressBook {
   readonly #names: ReadonlySet<string>;
   /** The last successful lookup of each name, which bridges a DNS outage. */
   readonly #ips = new Map<string, readonly string[]>();
-  readonly #lookups = new Map<string, Promise<void>>();
 
   constructor(endpoints: readonly Endpoint[]) {
     this.endpoints = endpoints;
@@ -49,18 +48,8 @@ export class AddressBook {
     });
   }
 
-  /** One lookup per name at a time, because each occupies a thread of the process's pool. */
-  #lookUp(name: string): Promise<void> {
-    const lookup =
-      this.#lookups.get(name) ??
-      new Promise<void>((resolve) => {
-        dns.lookup(name, { all: true }, (error, results) => {
-          if (!error && results.length > 0)
-            this.#ips.set(name, [...new Set(results.map(({ address }) => address))]);
-          resolve();
-        });
-      }).finally(() => this.#lookups.delete(name));
-    this.#lookups.set(name, lookup);
-    return lookup;
+  async #lookUp(name: string): Promise<void> {
+    const ips = await addressesOf(name);
+    if (ips.length > 0) this.#ips.set(name, [...new Set(ips)]);
   }
 }

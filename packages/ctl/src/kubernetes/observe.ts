@@ -1,8 +1,7 @@
 // What a pod of the chart can learn about the members without the Kubernetes API and without a login.
 
-import { lookup } from 'node:dns/promises';
 import { joinHostPort } from '@quorate/base';
-import type { ClientTlsOptions } from '@quorate/wire';
+import { type ClientTlsOptions, resolveHost } from '@quorate/wire';
 import { httpGet } from '../http-get.ts';
 import type { Voter } from './pre-stop.ts';
 
@@ -51,7 +50,7 @@ export async function observeVoter(member: ListedMember, tls: Tls): Promise<Vote
 
 /** Whether DNS states that the name does not exist. A failure to reach DNS proves nothing. */
 export function isUnknownHost(host: string): Promise<boolean> {
-  return lookup(host).then(
+  return resolveHost(host).then(
     () => false,
     (error: NodeJS.ErrnoException) => error.code === 'ENOTFOUND',
   );

@@ -1,7 +1,7 @@
 // Compares lists of member URLs by the addresses that they stand for.
 import { isIP } from 'node:net';
+import { addressesOf } from '@quorate/wire';
 import { type Retrying, retryWhileUnresolved } from '../discovery/unresolved.ts';
-import { addressesOf } from '../peer/http/host-lookup.ts';
 
 /** The canonical spelling of a URL, and the same with each address of its host. */
 async function meanings(text: string): Promise<string[]> {

@@ -1,8 +1,8 @@
 // `--discovery-srv`: the initial cluster out of DNS SRV records.
 
-import { lookup, Resolver } from 'node:dns/promises';
+import { Resolver } from 'node:dns/promises';
 import { joinHostPort } from '@quorate/base';
-import { resolveSrv } from '@quorate/wire';
+import { resolveHost, resolveSrv } from '@quorate/wire';
 import type { Logger } from '../contracts/logger.ts';
 import { DiscoveryFailure } from './failures.ts';
 
@@ -39,7 +39,7 @@ export function dnsResolver(servers: readonly string[] = []): DnsResolver {
   return {
     srv: (name) => resolveSrv(name, resolver),
     address: async (host) => {
-      const found = await lookup(host, { all: true });
+      const found = await resolveHost(host);
       const best = found.find(({ family }) => family === 4) ?? found[0];
       if (best === undefined) throw new Error(`lookup ${host}: no such host`);
       return best.address;
@@ -90,15 +90,17 @@ export async function srvMembers(options: SrvOptions): Promise<SrvMembers> {
   ] as const) {
     const members: string[] = [];
     const failures: string[] = [];
-    for (const record of await records(options.resolver, service, domain, failures)) {
+    const lookups = (await records(options.resolver, service, domain, failures)).map(async (record) => {
       const host = record.name.replace(/\.$/, '');
+      return { record, host, address: await options.resolver.address(host).catch((error: Error) => error) };
+    });
+    for (const { record, host, address } of await Promise.all(lookups)) {
       const url = `${scheme}://${joinHostPort(host, record.port)}`;
-      const address = await options.resolver.address(host).catch((error: Error) => {
-        failures.push(reasonOf(error, host));
+      if (typeof address !== 'string') {
+        failures.push(reasonOf(address, host));
         unknownHosts.push(host);
-        return undefined;
-      });
-      if (address === undefined) continue;
+        continue;
+      }
       const ours = own.get(joinHostPort(address, record.port));
       if (ours === undefined) members.push(`${unnamed++}=${url}`);
       else if (ours.scheme === scheme) members.push(`${name}=${url}`);

@@ -1,19 +1,28 @@
 // etcd's check of incoming peer connections: a certificate that names any host must name the connection's source.
 import type { X509Certificate } from 'node:crypto';
 import { reverse } from 'node:dns/promises';
+import { setTimeout } from 'node:timers/promises';
 import { alternativeNames, matchesHost } from '@quorate/tls';
-import { addressesOf } from '../peer/http/host-lookup.ts';
-import { namesInHostsFile } from './hosts-file.ts';
+import { addressesOf, namesInHostsFile } from '@quorate/wire';
 
-/** Whether a forward or reverse DNS look-up links one of the names to the address. */
+/** The forward lookups get this head start, which usually saves the reverse one. */
+const REVERSE_LOOKUP_DELAY_MS = 500;
+
+/** Whether a forward or reverse lookup links one of the names to the address. A slow lookup does not delay a match. */
 async function resolvesTo(hosts: readonly string[], address: string): Promise<boolean> {
-  for (const host of hosts) {
-    if (!host.startsWith('*') && (await addressesOf(host)).includes(address)) return true;
-  }
   const isCovered = (name: string): boolean =>
     hosts.some((host) => (host.startsWith('*.') ? name.endsWith(host.slice(1)) : name === host));
-  if ((await namesInHostsFile(address)).some(isCovered)) return true;
-  return (await reverse(address).catch(() => [])).some(isCovered);
+  const forward = hosts
+    .filter((host) => !host.startsWith('*'))
+    .map(async (host) => (await addressesOf(host)).includes(address));
+  if (await Promise.race([anyTrue(forward), setTimeout(REVERSE_LOOKUP_DELAY_MS, false, { ref: false })]))
+    return true;
+  if (namesInHostsFile(address).some(isCovered)) return true;
+  return anyTrue([...forward, reverse(address).then((names) => names.some(isCovered))]);
+}
+
+function anyTrue(checks: readonly Promise<boolean>[]): Promise<boolean> {
+  return Promise.any(checks.map(async (check) => (await check) || Promise.reject())).catch(() => false);
 }
 
 /** Why the certificate may not be used from this address, in etcd's words. A Unix socket has no address to check. */

@@ -2,7 +2,6 @@
 import { isIP, type OnReadOpts, type Socket, type TcpSocketConnectOpts } from 'node:net';
 import type { ClientTlsOptions } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, dialHttp1 } from '@quorate/wire';
-import { lookupHost } from './host-lookup.ts';
 
 const MAX_PORT = 65_535;
 const HTTP1_ALPN = { ALPNProtocols: ['http/1.1'] };
@@ -40,7 +39,7 @@ export function tcpTarget(
   localAddress: string | undefined,
 ): TcpSocketConnectOpts {
   const source = localAddress === undefined ? {} : { localAddress, family: isIP(localAddress) };
-  return { host, port, lookup: lookupHost, autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS, ...source };
+  return { host, port, autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS, ...source };
 }
 
 /** Opens a connection for HTTP/1.1. */

@@ -105,6 +105,8 @@ test('connections aborted during a hung DNS lookup leave no further lookups queu
     questions.push(done);
   };
   t.mock.method(dns, 'lookup', lookup as typeof dns.lookup);
+  for (const query of ['resolve4', 'resolve6'] as const)
+    t.mock.method(dns.promises.Resolver.prototype, query, () => new Promise(() => {}));
   const client = new PeerHttpClient();
   t.after(() => client.close());
   const question = { method: 'GET', url, path: '/', timeoutMs: 20 } as const;

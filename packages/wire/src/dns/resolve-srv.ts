@@ -1,7 +1,7 @@
 // SRV look-ups with the resolver's search list, which Node.js applies only to addresses. In Kubernetes it lets the
 // domain `etcd` stand for `etcd.default.svc.cluster.local`.
 import { promises as dns, type SrvRecord } from 'node:dns';
-import { readFile } from 'node:fs/promises';
+import { readSystemFile } from './hosts-file.ts';
 
 /** The names to try for `name`, in the order that resolv.conf(5) gives. */
 export function searchNames(name: string, resolvConf: string): string[] {
@@ -27,7 +27,7 @@ export async function resolveSrv(
   resolvConfPath = '/etc/resolv.conf',
 ): Promise<SrvRecord[]> {
   let failure: unknown;
-  for (const candidate of searchNames(name, await readFile(resolvConfPath, 'utf8').catch(() => ''))) {
+  for (const candidate of searchNames(name, readSystemFile(resolvConfPath))) {
     try {
       return await resolver.resolveSrv(candidate);
     } catch (error) {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { namesInHostsFile } from './hosts-file.ts';
 
-test('an address has every name of every line that lists it', async (t) => {
+test('an address has every name of every line that lists it', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-hosts-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const path = join(directory, 'hosts');
@@ -17,7 +17,7 @@ test('an address has every name of every line that lists it', async (t) => {
     'FD00:0:0::1 f.peers.test',
   ];
   writeFileSync(path, lines.join('\r\n'));
-  assert.deepEqual(await namesInHostsFile('10.0.0.1', path), ['a.peers.test', 'a', 'e.peers.test']);
-  assert.deepEqual(await namesInHostsFile('fd00::1', path), ['f.peers.test']);
-  assert.deepEqual(await namesInHostsFile('10.0.0.1', join(directory, 'missing')), []);
+  assert.deepEqual(namesInHostsFile('10.0.0.1', path), ['a.peers.test', 'a', 'e.peers.test']);
+  assert.deepEqual(namesInHostsFile('fd00::1', path), ['f.peers.test']);
+  assert.deepEqual(namesInHostsFile('10.0.0.1', join(directory, 'missing')), []);
 });
