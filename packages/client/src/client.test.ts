@@ -346,7 +346,7 @@ test('a snapshot is read piece by piece, and may be left early', async () => {
   for await (const _ of maintenance.snapshot()) break;
 });
 
-test('what the dial gives up on is retried by a call for one member', async () => {
+test('a call for one member is retried after its dial has failed', async () => {
   const server = await member();
   await assert.rejects(client([server.endpoint]).maintenance.status(NOWHERE, { timeoutMs: 150 }), (error) =>
     hasCode(error, GrpcCode.DeadlineExceeded),

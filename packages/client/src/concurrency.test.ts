@@ -191,7 +191,7 @@ test('giving up waiting gives up the place in the queue', async () => {
   assert.equal(server.store.keys.size, 1);
 });
 
-test('who gives up asking for a lock or an election is told at once, and the place is given up when it is there', async () => {
+test('a cancelled lock or campaign rejects at once, and its key is deleted once it exists', async () => {
   const { server, client } = await setUp();
   const lock = new Mutex(await Session.open(client), 'lock');
   const election = new Election(await Session.open(client), 'vote');
@@ -210,7 +210,7 @@ test('who gives up asking for a lock or an election is told at once, and the pla
   assert.equal(server.store.keys.size, 0);
 });
 
-test('what was sent to give a lock or an election up does not take it from who has it again, however late', async () => {
+test('a late unlock or resignation does not release a lock or leadership that was acquired again', async () => {
   const { server } = await setUp();
   const client = new EtcdClient({ endpoints: [server.endpoint], timeoutMs: 1000 });
   running.push({ stop: () => client.close() });
@@ -292,7 +292,7 @@ test('a place whose answer was lost can be given up, or be taken again', async (
   assert.equal(server.store.keys.size, 1);
 });
 
-test('who waits in vain is told why, also when the place cannot be given up', async () => {
+test('a failed wait reports its cause, even if its key cannot be deleted', async () => {
   const { server, client } = await setUp();
   await new Mutex(await Session.open(client), 'name').lock();
   const lock = new Mutex(await Session.open(client), 'name');
@@ -335,7 +335,7 @@ test('an election has one leader; observers see every leader and every proposal'
   await observing;
 });
 
-test('who waits for a lock or an election learns that the own place is gone, not that it won', async () => {
+test('a waiter whose key is deleted fails instead of winning the lock or election', async () => {
   const { server, client } = await setUp();
   const first = new Mutex(await Session.open(client), 'name');
   await first.lock();
@@ -356,7 +356,7 @@ test('who waits for a lock or an election learns that the own place is gone, not
   assert.equal(server.store.keys.size, 1, 'the later candidacy stays');
 });
 
-test('who waits for a lock or an election is told when the lease is lost or given up, or the client closed', async () => {
+test('a wait for a lock or an election ends when the lease is lost or revoked, or the client closes', async () => {
   const { server, client } = await setUp();
   await new Mutex(await Session.open(client), 'name').lock();
   const other = new EtcdClient({ endpoints: [server.endpoint] });
@@ -393,7 +393,7 @@ test('an observer of an election is told nothing more once its signal has fired'
   await observing;
 });
 
-test('what an observer of an election throws ends the observing, whichever report it was', async () => {
+test('an exception in any callback of an election observer ends the observation', async () => {
   const { client } = await setUp();
   const leader = new Election(await Session.open(client), 'vote');
   await leader.campaign('first');

@@ -47,7 +47,7 @@ test('no text is an empty message', () => {
   assert.deepEqual(fromJson(RangeRequest, 'null'), RangeRequest.create());
 });
 
-test('what does not fit is refused', () => {
+test('JSON that does not match the message is rejected', () => {
   const refused: [string, { decode(bytes: Uint8Array): unknown }][] = [
     ['{"key":5}', RangeRequest],
     ['{"key":"a"}', RangeRequest],

@@ -346,7 +346,7 @@ test('a failed operation is reported once, poisons the log, and nothing acknowle
   }
 });
 
-test('what a member has read of its log is there after a loss of power, also if the process before was killed', () => {
+test('replayed entries survive a power loss, even if the previous process was killed', () => {
   for (let steps = 1; steps <= script.length; steps++) {
     const disk = new SimDisk({ random: seededRandom(steps) });
     const run = new Run(disk, 7);
@@ -360,7 +360,7 @@ test('what a member has read of its log is there after a loss of power, also if 
   }
 });
 
-test('what a member has read of its log is there after a loss of power, also if the last sync before had failed', () => {
+test('replayed entries survive a power loss, even if the previous sync failed', () => {
   const disk = new SimDisk({ random: seededRandom(2) });
   const run = new Run(disk, 7);
   run.create();

@@ -21,7 +21,7 @@ test('a store saved by Go etcd 3.4.23 is read, and saved again byte for byte', (
   assert.equal(version.node.value, '3.4.0');
 });
 
-test('what is not a saved store is refused with the place that is wrong, and changes nothing', () => {
+test('an invalid saved store is rejected with the position of the fault, and changes nothing', () => {
   const store = new V2Store();
   store.set('/1/a', false, 'v', permanent, now);
   const good = JSON.parse(Buffer.from(store.save()).toString()) as Record<string, unknown>;

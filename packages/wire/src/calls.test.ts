@@ -265,7 +265,7 @@ test('a reader that pauses holds the writer back within the windows', async () =
   assert.equal(received, 1000);
 });
 
-test('who pauses and goes on amid what was held back is told the end after it, not before', async () => {
+test('a reader that pauses and resumes gets the buffered messages before the end', async () => {
   const stream = channel.stream('/t.T/HoldStream');
   await channel.unary('/t.T/Echo', Buffer.alloc(0));
   const handler = heldStream as ServerStream;
@@ -576,7 +576,7 @@ test('the last call of a connection that the server leaves ends with the status 
   leaving.close();
 });
 
-test('what a callback throws is thrown on its own, and no other call misses an answer', async () => {
+test('an exception in a callback is rethrown separately, and other calls still get their responses', async () => {
   const client = connectGrpc({ host: '127.0.0.1', port });
   await client.ready();
   const thrown: string[] = [];

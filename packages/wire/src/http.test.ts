@@ -441,7 +441,7 @@ test('idle clients are asked whether they are there, with TLS and without', { sk
   }
 });
 
-test('who takes nothing of an answer is cut, also when it has sent its last byte, or is served by node:http', async (t) => {
+test('a client that reads nothing is disconnected, also when half-closed or served by node:http', async (t) => {
   const clock = new FakeClock();
   let asked = 0;
   const body = Buffer.alloc(40_000_000, 'x');

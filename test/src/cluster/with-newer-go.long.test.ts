@@ -27,7 +27,7 @@ for (const kinds of [
   });
 }
 
-test('what only API 2 knows is refused while a member has none, and harms nobody', { skip }, async (t) => {
+test('v2-only requests are refused without harm while a member lacks the v2 API', { skip }, async (t) => {
   const cluster = await TestCluster.start({ kinds: ['newer-go', 'newer-go', 'ours'] });
   t.after(() => cluster.dispose());
   const ours = cluster.members[2] as TestMember;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseGoDuration } from '../../../packages/server/dist/config/go-values.js';
 import { BlockCoverage } from './coverage.ts';
 
-test('what inputs reach together is new only where none of them has been, and is found again in the one that was there', () => {
+test('the coverage of a batch counts only new code, and is traced to the input that reached it', () => {
   const coverage = new BlockCoverage();
   try {
     for (const known of ['1h', 'x']) {

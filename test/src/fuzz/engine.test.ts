@@ -18,7 +18,7 @@ function run(target: FuzzTarget, changes: Partial<typeof order> = {}): Promise<F
   return new Engine(target, { ...order, ...changes, shared }).run();
 }
 
-test('what fails only after other inputs is reported as one input made of them', async () => {
+test('a failure that needs earlier inputs is reported as one combined input', async () => {
   let bytes = 0;
   let subjects = 0;
   const target: FuzzTarget = {

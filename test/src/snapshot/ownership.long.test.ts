@@ -10,7 +10,7 @@ import { utl } from './tools.ts';
 
 const USER = 4321;
 
-test('what root restores, defragments or recovers belongs to the owner of the directory', {
+test('files that root restores, defragments or recovers belong to the owner of the directory', {
   skip: process.geteuid?.() !== 0 && 'needs root',
 }, async (t) => {
   const directory = scratch(t);

@@ -64,7 +64,7 @@ test('strings are quoted as Go quotes them', () => {
   assert.equal(quote('\u{e0001}'), '"\\U000e0001"');
 });
 
-test('what is quoted is unquoted to the same bytes', () => {
+test('quoting and unquoting returns the same bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const quoted = quote(bytes);

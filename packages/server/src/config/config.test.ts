@@ -52,7 +52,7 @@ test('flags take every form of the Go flag package', () => {
   assert.equal(config.initialCluster, 'a=http://localhost:2380');
 });
 
-test('whoever listens on all addresses advertises one that others reach', () => {
+test('a member that listens on all addresses advertises a reachable one', () => {
   const routes = `Iface Destination Gateway Flags RefCnt Use Metric Mask MTU Window IRTT
 eth1 00000000 010200C0 0003 0 0 200 00000000 0 0 0
 eth0 00000000 010200C0 0003 0 0 100 00000000 0 0 0

@@ -219,7 +219,7 @@ test('rounds are made by the leader only, one after the other, and a failed one 
   await cluster.close();
 });
 
-test('what the settings turn off is not done', async () => {
+test('disabled checks do not run', async () => {
   const cluster = await openCluster(2);
   const clock = new TestClock();
   for (const [at, store] of cluster.stores.entries()) put(store, 'a', `${at}`);

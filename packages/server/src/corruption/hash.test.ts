@@ -32,7 +32,7 @@ test("a hash is answered in the form of Go's encoding/json", async () => {
   assert.equal((await ask('null', undefined, 'abc')).status, 200);
 });
 
-test('what is no question, or cannot be answered, has etcd’s status and words', async () => {
+test('an invalid or impossible hash request gets etcd’s status and message', async () => {
   const bad = { status: 400, body: 'error unmarshalling request' };
   for (const body of ['', '{', '[]', '7', '{"revision":"5"}', '{"revision":1.5}']) {
     assert.deepEqual(await ask(body), bad, body);

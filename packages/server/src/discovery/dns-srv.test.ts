@@ -92,7 +92,7 @@ test('a member with several URLs is found by each of them', async () => {
   );
 });
 
-test('what is missing is said in etcd’s words', async () => {
+test('missing records are reported with etcd’s messages', async () => {
   await assert.rejects(find(table({}), ['http://10.0.0.1:1']), {
     name: 'DiscoveryFailure',
     message: `error querying DNS SRV records for _etcd-server-ssl lookup ${secure}: no such host; error querying DNS SRV records for _etcd-server lookup ${plain}: no such host`,

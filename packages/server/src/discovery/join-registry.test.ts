@@ -64,7 +64,7 @@ test('sizes that are no number of members are refused', async () => {
   }
 });
 
-test('what the others registered is checked', async () => {
+test('the registrations of other members are validated', async () => {
   assert.equal(await refusal(registryOf('2', 'b=nonsense')), 'discovery: invalid URL');
   assert.equal(await refusal(registryOf('2', '')), 'discovery: found duplicate name');
   assert.equal(await refusal(registryOf('2', 'a=http://h:2')), 'discovery: found duplicate name');

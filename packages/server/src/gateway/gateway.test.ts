@@ -176,7 +176,7 @@ test('a request of very many values is refused before they are read', async () =
   wide.destroy();
 });
 
-test('who has sent the last byte gets the answer of a put, but no lock that it would have to wait for', async () => {
+test('a half-closed connection gets the response to a put, but does not wait for a lock', async () => {
   const ask = async (path: string, body: string): Promise<string> => {
     const socket = connect(Number(new URL(url).port), '127.0.0.1');
     const head = `POST /v3/${path} HTTP/1.1\r\nHost: h\r\nContent-Length: ${body.length}\r\n\r\n`;

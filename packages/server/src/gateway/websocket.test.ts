@@ -104,7 +104,7 @@ test('the token may come as a subprotocol', async (t) => {
   assert.equal(socket.protocol, 'Bearer');
 });
 
-test('who reads slowly is waited for, on both sides', async (t) => {
+test('a slow reader applies backpressure in both directions', async (t) => {
   t.after(() => {
     handler = gateway;
   });

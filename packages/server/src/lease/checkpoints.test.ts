@@ -59,7 +59,7 @@ test('a renewal waits for a checkpoint that is still on its way to be gone', () 
   assert.equal(lessor.get(1n)?.mayBeShortened, false);
 });
 
-test('what another leader has written down is reset by renewals, whoever makes checkpoints', () => {
+test('a renewal resets the checkpoint of an earlier leader, even if checkpoints are off', () => {
   const { bucket, lessor, checkpoints } = setUp();
   lessor.grant(1n, 1000);
   lessor.checkpoint(1n, 700, true);

@@ -291,7 +291,7 @@ test('a promotion goes through many leases in later turns, and renews any of the
   assert.deepEqual(expired, [[last]]);
 });
 
-test('what another epoch has left to be done is not done in this one', async () => {
+test('pending work of an earlier epoch is dropped', async () => {
   const { lessor, clock, expired, last } = setUpMany();
   clock.skip(4000);
   lessor.demote();

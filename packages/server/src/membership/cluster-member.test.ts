@@ -47,7 +47,7 @@ test('members are written as Go writes them', () => {
   );
 });
 
-test('what is written is read back, 64-bit ids included', () => {
+test('a member survives encoding and decoding, including its 64-bit ID', () => {
   const member = { ...newMember('"id":7', ['http://h:1'], 't'), clientURLs: ['http://c:1'], isLearner: true };
   assert.deepEqual(parseMemberContext(encodeMember(member)), { member, isPromote: false });
   const promotion = parseMemberContext(encodePromotion(18446744073709551615n));

@@ -154,7 +154,7 @@ test('an intake that is given up leaves nothing, whenever that is', async () => 
   assert.deepEqual(readdirSync(late.snap), ['db.lmdb']);
 });
 
-test('what a process that ended has left of an intake is removed by the next start', async () => {
+test('the next start removes the files of an interrupted snapshot transfer', async () => {
   const { snap, store, intake, write } = await scene('ended');
   await write(bytes.subarray(0, bytes.length >> 1), 65_536);
   await until(

@@ -102,7 +102,7 @@ test('the imported database stays when a Go etcd was started since and got nowhe
   assert.ok(readFileSync(`${snap}/db${BACKUP_SUFFIX}`).equals(original));
 });
 
-test('what is no database is not imported, and stays', async () => {
+test('a file that is not a database is neither imported nor removed', async () => {
   const { dataDir, snap } = goDirectory('damaged');
   writeFileSync(`${snap}/db`, Buffer.alloc(70_000, 7));
   await assert.rejects(prepare(dataDir), {

@@ -14,7 +14,7 @@ test('activity goes on in bursts, and is slow in the rests between them', () => 
   assert.equal(afterActivity(PHASES, 250, 2000 * 1000), 250 + 1000 * 501_000);
 });
 
-test('what is added up in steps is the same as at once', () => {
+test('adding in steps gives the same sum as adding at once', () => {
   let at = 0;
   for (let step = 1; step <= 1000; step++) {
     at = afterActivity(PHASES, at, 7);

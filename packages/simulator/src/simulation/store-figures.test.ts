@@ -52,7 +52,7 @@ test('hash and size are those found anew, over appends, removals, replacements a
   }
 });
 
-test('what is changed while a hash is on its way is in the next one', async () => {
+test('a change during a hash is included in the next hash', async () => {
   const deferred: (() => void)[] = [];
   const clock: Clock = { ...systemClock, defer: (fn) => void deferred.push(fn) };
   const one = backend(clock);

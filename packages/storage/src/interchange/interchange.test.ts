@@ -206,7 +206,7 @@ test('a store that begins another log leaves members and configuration behind', 
   file.close();
 });
 
-test('what is no store of etcd is refused with a reason', async () => {
+test('a file that is not an etcd store is rejected with a reason', async () => {
   const key = (records: [Uint8Array, Uint8Array][]) =>
     writeFile((bucket) => (bucket === 'key' ? records : []));
   await assert.rejects(load(key([[Buffer.from('x'), keyValue(2)]])), /invalid revision 78 in the key bucket/);

@@ -58,7 +58,7 @@ test(`hashes of a long history equal those of etcd ${vectors.etcd}`, () => repla
 
 test('a compaction that is still removing revisions makes no difference to the hash', () => replay(false));
 
-test('what a compaction is about to remove of one key does not count, however far it has come', async () => {
+test('the hash excludes the revisions that a running compaction will remove, at any stage', async () => {
   const clock = new ManualClock();
   const store = await openTestStore(clock, memoryBackend(clock), { compactionBatchLimit: 1 });
   for (let n = 0; n < 10; n++) {
@@ -96,7 +96,7 @@ test('a hash below the compact revision or above the current one is refused', as
   assert.equal(atCompact.hashRevision, 3);
 });
 
-test('who asks for a hash that is being made waits for that one', async () => {
+test('concurrent requests for one hash share its computation', async () => {
   const clock = new ManualClock();
   const store = await openTestStore(clock, memoryBackend(clock));
   let made = 0;

@@ -111,7 +111,7 @@ test('entries that break the order of the log are refused before any is written'
   assert.equal(Wal.read(nodeDisk, directory, START).entries.length, 3);
 });
 
-test('what was saved is read again; appending goes on; an overwritten tail stays overwritten', () => {
+test('a reopened WAL has its entries, accepts more, and keeps an overwritten tail overwritten', () => {
   let wal = Wal.create(nodeDisk, directory, METADATA, options());
   wal.save({ term: 1, vote: 0xfedcba9876543210n, commit: 0 }, entries(1, 10));
   wal.save({ term: 2, vote: 2n, commit: 5 }, entries(8, 9, 2));
@@ -172,7 +172,7 @@ test('the next segment is prepared ahead of time and taken by an asynchronous cu
   again.close();
 });
 
-test('what an ended process had prepared is gone once its log is opened', () => {
+test('opening a WAL removes the files that the previous process had prepared', () => {
   written(50);
   for (const name of ['0.tmp', '1.tmp']) fs.writeFileSync(path.join(directory, name), 'zeros');
   reopened().wal.close();

@@ -230,7 +230,7 @@ test('a later answer to a body that nobody read: the rest is dropped, the connec
   ]);
 });
 
-test('who has sent the last byte still gets the answers, however late, also from node:http', async () => {
+test('a half-closed connection still gets late responses, also from node:http', async () => {
   const get = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: h\r\n\r\n`;
   const put = 'PUT /slow HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\nhi';
   for (const rest of ['', 'GET /half HTT', 'GET /old HTTP/1.0\r\n\r\n']) {
@@ -383,7 +383,7 @@ test('fuzz: mutated requests never throw and always end', async () => {
   await Promise.all(peers);
 });
 
-test('whoever ends an answer is not called with the next request meanwhile', async () => {
+test('ending a response does not call the handler of the next request synchronously', async () => {
   const client = open(0);
   client.socket.write(
     'GET /held HTTP/1.1\r\nHost: h\r\n\r\nGET /next HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n',

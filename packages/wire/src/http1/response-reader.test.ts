@@ -128,7 +128,7 @@ test('bytes that are no response are refused', () => {
   }
 });
 
-test('what node:http writes is read as it was meant', async () => {
+test('responses written by node:http are parsed correctly', async () => {
   const server = createServer((_request, response) => {
     response.writeHead(200, { 'X-Twice': ['a', 'b'] });
     response.write('one');

@@ -332,7 +332,7 @@ for (const [kind, request] of Object.entries(requests)) {
   });
 }
 
-test('who takes nothing of too many answers is cut, who takes a little is not', async (t) => {
+test('a client with too many unread responses is disconnected, unless it is reading slowly', async (t) => {
   const pair = await connect(t, { maxUntakenAnswerBytes: 300_000 });
   const { connection, peer, clock } = pair;
   await askWithoutTaking(pair, requests.gRPC);

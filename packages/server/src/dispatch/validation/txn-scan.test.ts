@@ -44,7 +44,7 @@ test('the ranges of a txn may cover so many keys together', () => {
   assert.equal(refused({ failure: [nested] }), true);
 });
 
-test('what ends at the first keys costs nothing, and the whole store may be looked at once', () => {
+test('a scan that ends at the first keys is free, and the whole store may be scanned once', () => {
   assert.equal(refused({ compare: compared(128, { result: CompareResult.EQUAL }) }), false);
   assert.equal(refused({ compare: compared(128, { rangeEnd: Buffer.alloc(0) }) }), false);
   assert.equal(refused({ success: read(128, { countOnly: true }) }), false);

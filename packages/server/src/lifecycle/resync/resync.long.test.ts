@@ -253,7 +253,7 @@ test('the process ends at any write to the log: nothing is named as committed th
   }
 });
 
-test('what the majority does not hold is not taken, and the next source is asked', async () => {
+test('a store that differs from the majority is rejected, and the next source is tried', async () => {
   const paths = await makeMember(15);
   const asked: string[] = [];
   const options = optionsFor(paths, { index: 30, matching: ['two'], asked });
