@@ -150,7 +150,8 @@ function normalise({ code, stdout, stderr }: CommandResult, server: Server): str
       .replace(new RegExp(`\\b${server.port}\\b`, 'g'), 'PORT')
       .replace(/"(cluster_id|member_id|raft_term|ID)":\d+/g, '"$1":N')
       .replace(/"(ClusterID|MemberID|RaftTerm)" : \d+/g, '"$1" : N')
-      .replace(/\b[0-9a-f]{15,16}\b/g, 'ID')
+      // IDs are printed without leading zeros, so one in 256 is shorter than 15 digits.
+      .replace(/\b([0-9a-f]{15,16}|(?=\d*[a-f])[0-9a-f]{11,14})\b/g, 'ID')
       // A field of etcd 3.6 and later.
       .replace(/,"hash_revision":\d+/g, '')
       .replace(/took = [\d.]+\w+/g, 'took = T')
