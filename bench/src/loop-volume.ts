@@ -1,8 +1,12 @@
 // A file system on a loop image of the benchmark's own. Nothing else is ever frozen.
 import { execFileSync, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
+
+const SECTOR_BYTES = 512;
+/** In /sys/block/DEVICE/stat. */
+const WRITTEN_SECTORS_FIELD = 6;
 
 const run = (program: string, ...args: string[]): string =>
   execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
@@ -17,13 +21,26 @@ export class LoopVolume {
     mkdirSync(mountPoint);
     this.#mountPoint = realpathSync(mountPoint);
     this.#image = `${this.#mountPoint}.img`;
-    run('mkfs.ext4', '-q', this.#image, '1G');
+    // Lazy initialization would write to the device during a measurement.
+    run('mkfs.ext4', '-q', '-E', 'lazy_itable_init=0', this.#image, '1G');
     run('mount', '-o', 'loop', this.#image, this.#mountPoint);
   }
 
+  /** Flushes the file system, and reads the device's counter. */
+  writtenBytes(): number {
+    run('sync', '--file-system', this.#mountPoint);
+    const fields = readFileSync(`/sys/block/${basename(this.#device())}/stat`, 'utf8')
+      .trim()
+      .split(/\s+/);
+    return Number(fields[WRITTEN_SECTORS_FIELD]) * SECTOR_BYTES;
+  }
+
+  #device(): string {
+    return run('findmnt', '-no', 'SOURCE', '--mountpoint', this.#mountPoint);
+  }
+
   freeze(): void {
-    const device = run('findmnt', '-no', 'SOURCE', '--mountpoint', this.#mountPoint);
-    if (run('losetup', '-nO', 'BACK-FILE', device) !== this.#image)
+    if (run('losetup', '-nO', 'BACK-FILE', this.#device()) !== this.#image)
       throw new Error(`${this.#mountPoint} is not the benchmark's image`);
     // Thaws if this process is killed, because a process that writes to a frozen file system cannot even be killed.
     const guard = spawn('sh', ['-c', 'read _; fsfreeze -u "$0"', this.#mountPoint], {

@@ -95,6 +95,14 @@ the last row: the Raft log, the record cache, the key index, dead buffers that a
     ],
   },
   {
+    title: 'Disk wear',
+    text: `How much does a light load write to flash storage? One member, alone on ext4, takes 20 puts a second of 256 bytes to 1000 keys. The loop device's own
+counter is read around a window of five times \`--seconds\`, and scaled to a day. The store is new, and the window has no compaction. The section needs root.
+[Small devices](../operations/SMALL-DEVICES.md) explains the second row.`,
+    render: figureTable,
+    figures: [['wear', /: written$/]],
+  },
+  {
     title: 'The archive',
     text: 'What does a continuous backup cost? One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.',
     render: figureTable,

@@ -20,6 +20,7 @@ import { stalls } from './workloads/stalls.ts';
 import { start } from './workloads/start.ts';
 import { v2Get, v2Put } from './workloads/v2.ts';
 import { watch } from './workloads/watch.ts';
+import { wear } from './workloads/wear.ts';
 
 export interface Section {
   /** The name on the command line. */
@@ -58,6 +59,7 @@ export const sections: readonly Section[] = [
   { id: 'proxies', baseline, workloads: proxyWorkloads },
   { id: 'auth', workloads: [authV3, authV2] },
   { id: 'archive', onDemand: true, workloads: archive },
+  { id: 'wear', baseline, needs: 'mkfs.ext4', onDemand: true, workloads: wear },
   { id: 'idle', baseline, onDemand: true, workloads: [clusterIdle] },
   {
     id: 'node-20',
