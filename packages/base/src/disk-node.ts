@@ -15,7 +15,7 @@ import {
   parentPath,
 } from './disk.ts';
 import { lockNodeDirectory } from './disk-lock.ts';
-import { usableSpace } from './disk-space.ts';
+import { unreportedSpace, usableSpace } from './disk-space.ts';
 import { withPoolThread } from './pool-share.ts';
 
 const DIRECTORY_MODE = 0o700;
@@ -249,8 +249,11 @@ class NodeDisk implements Disk {
   }
 
   space(path: string): DiskSpace {
-    const found = attempt('statfs', path, () => fs.statfsSync(path));
-    return usableSpace(path, found);
+    try {
+      return usableSpace(path, fs.statfsSync(path));
+    } catch (error) {
+      return attempt('statfs', path, () => unreportedSpace(error));
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 // Turns the result of statfs(2) into the space that this process may use.
-import { readlinkSync, type StatsFs, statSync } from 'node:fs';
+import { readlinkSync, type StatsFs, statfs, statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { promisify } from 'node:util';
 import { cFunction } from './c-library.ts';
 import type { DiskSpace } from './disk.ts';
 import { type ReadKernelFile, readKernelFile } from './kernel-files.ts';
@@ -78,4 +79,15 @@ export function ext4WithheldBlocks(device: string, read: ReadKernelFile): number
   return isPrivileged && isInHostNamespace && forMetadata !== ''
     ? Number(forMetadata)
     : Number.POSITIVE_INFINITY;
+}
+
+/** Where a sandbox or the file system refuses statfs(2), work goes ahead until a write fails. @throws any other error of that call */
+export function unreportedSpace(error: unknown): DiskSpace {
+  if (!['EPERM', 'ENOSYS'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  return { freeBytes: Number.POSITIVE_INFINITY, totalBytes: 0, freeInodes: Number.POSITIVE_INFINITY };
+}
+
+/** The usable space, without blocking the thread. */
+export function measureSpace(path: string): Promise<DiskSpace> {
+  return promisify(statfs)(path).then((found) => usableSpace(path, found), unreportedSpace);
 }

@@ -3,10 +3,14 @@
 import { totalmem } from 'node:os';
 import { type ReadKernelFile, readKernelFile } from './kernel-files.ts';
 
+/** For a sandbox that hides /proc/meminfo and denies `sysinfo`. */
+const ASSUMED_MEMORY_BYTES = 2 ** 30;
+
 /** The machine's memory or the lowest limit of this process's cgroups, whichever is less. */
 export function memoryLimitBytes(): number {
   const limitBytes = cgroupLimitBytes(readKernelFile) ?? process.constrainedMemory();
-  return Math.min(totalmem(), limitBytes || Number.POSITIVE_INFINITY);
+  const known = [totalmem(), limitBytes].filter((bytes) => bytes > 0 && bytes < Number.MAX_SAFE_INTEGER);
+  return known.length > 0 ? Math.min(...known) : ASSUMED_MEMORY_BYTES;
 }
 
 /** Infinity if there is no limit, and undefined if no cgroup can be read. */

@@ -2,7 +2,9 @@
 import { AssertionError, exitProcess, FatalError } from '@quorate/base';
 import { createLogger, SettingsError } from '@quorate/server';
 import { notifySystemd } from '@quorate/server/internal';
+import { logForeignOutput } from './foreign-output.ts';
 import { tuneMemory } from './memory-tuning.ts';
+import { sandboxHint } from './sandbox-hint.ts';
 import { setV8Flags } from './v8-tuning.ts';
 
 /** A member, a proxy or the discovery service, once it is ready. */
@@ -20,20 +22,23 @@ export type OnFatal = (error: FatalError) => void;
 type RootLogger = ReturnType<typeof createLogger>;
 
 let hasLoggedFailure = false;
+let flushForeignOutput: (() => void) | undefined;
 
 function logFailure(logger: RootLogger, error: unknown): void {
   const isKnown = error instanceof FatalError || error instanceof SettingsError;
   hasLoggedFailure = true;
   logger.end();
-  logger.fatal(isKnown ? error.message : 'unexpected failure', {
-    error: isKnown ? String(error.cause ?? error.message) : String((error as Error)?.stack ?? error),
-  });
+  flushForeignOutput?.();
+  const message = isKnown ? error.message : 'unexpected failure';
+  const cause = isKnown ? String(error.cause ?? error.message) : String((error as Error)?.stack ?? error);
+  const hint = sandboxHint(`${message} ${cause}`);
+  logger.fatal(message, { error: cause, ...(hint && { hint }) });
 }
 
 /** Logs a failure from before the log was opened, such as a bad setting. On a terminal the plain message is enough. */
 export function logEarlyFailure(error: unknown): void {
   if (hasLoggedFailure || process.stderr.isTTY) return;
-  logFailure(createLogger({ level: 'fatal', outputs: ['stderr'], format: 'json' }), error);
+  logFailure(createLogger({ level: 'fatal', outputs: ['systemd/journal'], format: 'json' }), error);
 }
 
 export function exitCodeOf(error: unknown): number {
@@ -52,6 +57,7 @@ export async function runService(
   logger: RootLogger,
   start: (onFatal: OnFatal) => Promise<Service>,
 ): Promise<void> {
+  flushForeignOutput = logForeignOutput(logger);
   setV8Flags();
   const die = (error: unknown): void => {
     logFailure(logger, error);
@@ -75,6 +81,7 @@ export async function runService(
     logger.info('received signal; shutting down', { signal });
     service.stop().then(() => {
       logger.end();
+      flushForeignOutput?.();
       logger.info(`closed ${name}`, logFields);
       exitBySignal(signal);
     }, die);

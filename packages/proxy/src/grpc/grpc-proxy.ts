@@ -1,5 +1,5 @@
 // The gRPC proxy (`etcd grpc-proxy start`): gives every v3 RPC its handler, and serves health and metrics over HTTP.
-import { GrpcCode, systemClock } from '@quorate/base';
+import { GrpcCode, residentBytes, systemClock } from '@quorate/base';
 import { parseEndpoint } from '@quorate/client';
 import { type AnyMethodInfo, MemberListResponse, services } from '@quorate/proto';
 import {
@@ -155,12 +155,7 @@ export class GrpcProxy {
         this.#coalescedEvents,
         'Events saved by coalescing.',
       ),
-      metric(
-        'process_resident_memory_bytes',
-        'gauge',
-        process.memoryUsage.rss(),
-        'Resident memory in bytes.',
-      ),
+      metric('process_resident_memory_bytes', 'gauge', residentBytes(), 'Resident memory in bytes.'),
     ].join('');
   }
 }

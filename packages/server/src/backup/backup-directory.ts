@@ -1,8 +1,8 @@
 // One member's backups in a directory that others may share. All I/O is asynchronous, so a slow backup disk does not
 // stall the member, and a file gets its final name only after it has been verified.
-import { type FileHandle, mkdir, readdir, rm, stat, statfs } from 'node:fs/promises';
+import { type FileHandle, mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { TaskThread, usableSpace, workerUrl, writeFileDurablyAsync } from '@quorate/base';
+import { measureSpace, TaskThread, workerUrl, writeFileDurablyAsync } from '@quorate/base';
 import type { StoreFile } from '../snapshot/store-source.ts';
 import type { VerifyTasks } from './backup-verify-worker.ts';
 import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
@@ -70,7 +70,7 @@ export class BackupDirectory {
       [this.#path, ...this.#dataDirectories].map(async (path) => (await stat(path)).dev),
     );
     const neededBytes = sizeBytes + (others.some((device) => device === own) ? SHARED_DISK_SPARE_BYTES : 0);
-    const { freeBytes } = usableSpace(this.#path, await statfs(this.#path));
+    const { freeBytes } = await measureSpace(this.#path);
     if (freeBytes >= neededBytes) return;
     throw new Error(
       `not enough disk space in ${this.#path}: ${neededBytes} bytes are needed, ${freeBytes} are free`,

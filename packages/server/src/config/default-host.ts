@@ -1,6 +1,6 @@
 // The address under which other machines reach this one, as far as the system tells.
 import { readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { hostInterfaces } from '@quorate/base';
 
 /** The IPv4 address of the interface behind which the default route begins; empty where that is not known. */
 export function defaultHost(): string {
@@ -10,7 +10,7 @@ export function defaultHost(): string {
   } catch {
     return '';
   }
-  const addresses = networkInterfaces()[interfaceOfDefaultRoute(routes)];
+  const addresses = hostInterfaces()[interfaceOfDefaultRoute(routes)];
   return addresses?.find(({ family }) => family === 'IPv4')?.address ?? '';
 }
 

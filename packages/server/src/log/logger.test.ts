@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
@@ -59,5 +59,27 @@ test(
     await new Promise((resolve) => setTimeout(resolve, 300));
     const log = await text(child.stderr);
     assert.equal((JSON.parse(log.trim().split('\n').at(-1) ?? '') as { readonly msg: string }).msg, 'last');
+  },
+);
+
+test(
+  'systemd/journal gives each line its priority, if standard error is the journal',
+  needsUnix('a journal'),
+  () => {
+    const script = `
+    import { fstatSync } from 'node:fs';
+    import { createLogger } from ${JSON.stringify(new URL('./logger.js', import.meta.url).href)};
+    const open = (output, format) => createLogger({ level: 'debug', outputs: [output], format });
+    const { dev, ino } = fstatSync(2, { bigint: true });
+    process.env.JOURNAL_STREAM = dev + ':' + (ino + 1n);
+    open('systemd/journal').error('redirected');
+    process.env.JOURNAL_STREAM = dev + ':' + ino;
+    open('stderr').error('not asked for');
+    for (const level of ['debug', 'info', 'warn', 'error', 'fatal']) open('systemd/journal')[level]('');
+    open('systemd/journal', 'console').warn('two\\nlines');`;
+    const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+      encoding: 'utf8',
+    });
+    assert.equal(stderr.match(/^(<\d>|.)/gm)?.join(''), '{{<7><6><4><3><2><4><4>');
   },
 );

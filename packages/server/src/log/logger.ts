@@ -18,6 +18,16 @@ const COLOURS: Readonly<Record<LogLevel, string>> = {
   fatal: '\u001b[35m',
 };
 
+/** The priorities of syslog(3). */
+const PRIORITIES: Readonly<Record<LogLevel, number>> = {
+  debug: 7,
+  info: 6,
+  warn: 4,
+  error: 3,
+  panic: 2,
+  fatal: 2,
+};
+
 /** Writes log lines; made for one part of the program by `named`. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
@@ -73,6 +83,8 @@ function consoleLine(
 interface Shape {
   readonly format: 'json' | 'console';
   readonly colour: boolean;
+  /** Each line starts with `<PRIORITY>`, which the journal removes; see sd-daemon(3). */
+  readonly hasPriority?: boolean;
 }
 
 interface Target extends Shape {
@@ -83,15 +95,17 @@ interface Target extends Shape {
 }
 
 function formatLine(
-  { format, colour }: Shape,
+  { format, colour, hasPriority }: Shape,
   level: LogLevel,
   caller: string,
   message: string,
   fields: LogFields,
 ): string {
-  return format === 'json'
-    ? jsonLine(level, caller, message, fields)
-    : consoleLine(level, caller, message, fields, colour);
+  const text =
+    format === 'json'
+      ? jsonLine(level, caller, message, fields)
+      : consoleLine(level, caller, message, fields, colour);
+  return hasPriority ? text.replace(/[^\n]+/g, `<${PRIORITIES[level]}>$&`) : text;
 }
 
 function lossLine(lines: number, shape: Shape): string {
@@ -105,6 +119,16 @@ function isFile(fd: number): boolean {
     return fstatSync(fd).isFile();
   } catch {
     // The standard streams of a worker thread have no descriptor.
+    return false;
+  }
+}
+
+/** A process inherits JOURNAL_STREAM even if its output is redirected, so the variable identifies the stream. */
+function isJournal(fd: number): boolean {
+  try {
+    const { dev, ino } = fstatSync(fd, { bigint: true });
+    return process.env['JOURNAL_STREAM'] === `${dev}:${ino}`;
+  } catch {
     return false;
   }
 }
@@ -142,7 +166,11 @@ function openTarget(output: string, { format, rotation }: LogOptions): Target {
   if (output === 'stdout' || output === 'stderr' || output === 'default' || output === 'systemd/journal') {
     const stream = output === 'stdout' ? process.stdout : process.stderr;
     const isTerminal = stream.isTTY === true;
-    const shape = { format: format ?? (isTerminal ? 'console' : 'json'), colour: isTerminal } as const;
+    const shape = {
+      format: format ?? (isTerminal ? 'console' : 'json'),
+      colour: isTerminal,
+      hasPriority: output === 'systemd/journal' && isJournal(stream.fd),
+    } as const;
     return { ...lineTarget(stream.fd, shape), close: () => {} };
   }
   try {

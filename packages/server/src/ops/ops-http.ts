@@ -1,5 +1,6 @@
 // The HTTP pages of operations: /version, /health, /livez, /readyz, /metrics; and /debug/vars, for the client port alone.
-import { API_LEVEL } from '@quorate/base';
+import { getHeapStatistics } from 'node:v8';
+import { API_LEVEL, residentBytes } from '@quorate/base';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import { publicArguments } from '../config/index.ts';
 import { type LifecycleView, lifecycleLine } from '../contracts/lifecycle.ts';
@@ -153,11 +154,11 @@ export function serveDebugVars(member: MemberApi, request: HttpRequest, response
 }
 
 function debugVars(member: MemberApi): string {
-  const memory = process.memoryUsage();
+  const heap = getHeapStatistics();
   return `${JSON.stringify({
     cmdline: [...process.argv.slice(0, 2), ...publicArguments(process.argv.slice(2))],
     file_descriptor_limit: limitOf('Max open files'),
-    memstats: { Sys: memory.rss, HeapAlloc: memory.heapUsed, HeapSys: memory.heapTotal },
+    memstats: { Sys: residentBytes(), HeapAlloc: heap.used_heap_size, HeapSys: heap.total_heap_size },
     'raft.status': {
       id: member.memberId.toString(16),
       term: member.term(),

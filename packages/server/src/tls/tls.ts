@@ -1,6 +1,7 @@
 // A member's TLS, from its settings: the client listeners, the peer listeners, and connections to peers.
-import { networkInterfaces } from 'node:os';
+
 import { join } from 'node:path';
+import { hostInterfaces } from '@quorate/base';
 import {
   type ClientTlsOptions,
   clientTls,
@@ -25,7 +26,7 @@ export interface MemberTls {
 
 /** The hosts that a generated certificate names. */
 function ownHosts(urls: readonly ListenUrl[]): string[] {
-  const addresses = Object.values(networkInterfaces()).flatMap((list) =>
+  const addresses = Object.values(hostInterfaces()).flatMap((list) =>
     (list ?? []).map(({ address }) => address),
   );
   return ['localhost', '127.0.0.1', ...urls.map(({ host }) => host), ...addresses].filter(

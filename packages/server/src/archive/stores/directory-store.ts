@@ -1,8 +1,8 @@
 // An archive in a directory, which several members may share. All I/O is asynchronous.
 import { randomUUID } from 'node:crypto';
-import { mkdir, opendir, readdir, readFile, rm, rmdir, stat, statfs, writeFile } from 'node:fs/promises';
+import { mkdir, opendir, readdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { nodeDisk, renameDurablyAsync, syncDirectoryAsync, usableSpace } from '@quorate/base';
+import { measureSpace, nodeDisk, renameDurablyAsync, syncDirectoryAsync } from '@quorate/base';
 import { ArchiveError } from '../archive-error.ts';
 import { ABANDONED_FILE_MS, LIST_PAGE_NAMES, SPARE_DISK_BYTES } from '../limits.ts';
 import type { ObjectStore } from './object-store.ts';
@@ -23,7 +23,7 @@ export class DirectoryStore implements ObjectStore {
     try {
       await makeDirectory(dirname(temporary));
       await this.#removeAbandonedFiles();
-      const { freeBytes } = usableSpace(this.#root, await statfs(this.#root));
+      const { freeBytes } = await measureSpace(this.#root);
       if (freeBytes < bytes.length + SPARE_DISK_BYTES) {
         throw new Error(`less than ${SPARE_DISK_BYTES / 1e6} MB would be left free`);
       }

@@ -1,7 +1,7 @@
 // Credentials from the AWS_* variables, the credentials file or a web identity token. No metadata service is ever asked.
 import { readFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { homeDirectory } from '@quorate/base';
 import { type Environment, PermanentError } from './aws-request.ts';
 import type { WebIdentity } from './web-identity.ts';
 
@@ -18,7 +18,7 @@ export async function findCredentials(
 ): Promise<S3Credentials> {
   const given = credentialsIn(environment);
   if (given !== undefined) return given;
-  const path = environment['AWS_SHARED_CREDENTIALS_FILE'] || join(homedir(), '.aws', 'credentials');
+  const path = environment['AWS_SHARED_CREDENTIALS_FILE'] || join(homeDirectory(), '.aws', 'credentials');
   const profile = environment['AWS_PROFILE'] || 'default';
   const stored = credentialsIn(readProfile(await readFile(path, 'utf8').catch(() => ''), profile));
   if (stored !== undefined) return stored;

@@ -5,9 +5,14 @@ const flag = section('Logging');
 
 export const loggingFlags = [
   flag.choice('logger', ['zap', 'capnslog'], 'zap', 'Logs are always structured; see --log-format.', noop),
-  flag.list('log-outputs', 'default', "Log destinations: 'default', 'stderr', 'stdout' or file paths.", {
-    aliases: ['log-output'],
-  }),
+  flag.list(
+    'log-outputs',
+    'default',
+    "Log destinations: 'default', 'stderr', 'stdout', 'systemd/journal' or file paths.",
+    {
+      aliases: ['log-output'],
+    },
+  ),
   flag.choice(
     'log-level',
     ['debug', 'info', 'warn', 'error', 'panic', 'fatal'],

@@ -26,7 +26,13 @@ export function addProcessMetrics(page: Exposition): () => Promise<string> {
   );
   return async () => {
     collected ??= startCollecting();
-    return (await collected).metrics();
+    try {
+      return await (await collected).metrics();
+    } catch (error) {
+      // A system call that a sandbox denies must not cost the member's own metrics.
+      if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+      return '';
+    }
   };
 }
 

@@ -1,0 +1,25 @@
+// Turns what native libraries and Node.js print into log records. LMDB prints some errors without a newline, which would
+// corrupt the next record on standard error.
+import { collectNativeOutput } from '@quorate/base';
+import type { Logger } from '@quorate/server';
+
+const INTERVAL_MS = 1000;
+
+/** @returns a function that logs what is pending, to call before the last record */
+export function logForeignOutput(logger: Logger): () => void {
+  // Node.js prints warnings from a listener of its own, unless they are turned off.
+  const printer = process.listeners('warning').find(({ name }) => name === 'onWarning');
+  if (printer !== undefined) {
+    process.off('warning', printer);
+    process.on('warning', (warning) => logger.warn('Node.js warning', { warning: warning.stack }));
+  }
+  const take = collectNativeOutput();
+  if (take === undefined) return () => {};
+  const flush = (): void => {
+    const output = take().trim();
+    if (output !== '') logger.error('a native library printed a message', { output });
+  };
+  setInterval(flush, INTERVAL_MS).unref();
+  process.on('exit', flush);
+  return flush;
+}
