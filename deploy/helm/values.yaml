@@ -31,7 +31,7 @@ tls:
 # Enables v3 authentication before the first client connects, and disables the v2 API, which it would not protect.
 # To undo it, clear secretName and, after the rollout, run `etcdctl auth disable`. Clearing alone only reopens the v2 API.
 auth:
-  # A Secret with root's password, without a line break. To change it, run `etcdctl user passwd root`,
+  # A Secret with root's password. To change it, run `etcdctl user passwd root`,
   # update the Secret and restart the pods.
   secretName: ""
   secretKey: password

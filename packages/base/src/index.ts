@@ -37,6 +37,7 @@ export type { WriteFailure } from './sync-thread.ts';
 export * from './task-thread.ts';
 export * from './thread-parking.ts';
 export * from './tls-socket.ts';
+export * from './typed-password.ts';
 export * from './unix-process.ts';
 export * from './unix-url.ts';
 export * from './version.ts';

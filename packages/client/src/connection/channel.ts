@@ -1,4 +1,5 @@
 /** Dialing one endpoint and logging in. The client does both, and so does a member that looks for its cluster. */
+import { typedPassword } from '@quorate/base';
 import { services } from '@quorate/proto';
 import type { ClientTlsOptions, ConnectOptions, Target } from '@quorate/wire';
 import { KEEPALIVE_TIME_MIN_MS } from '../common/limits.ts';
@@ -37,8 +38,14 @@ export async function logIn(
   password: string,
 ): Promise<string | undefined> {
   const { path, request, response } = services.Auth.Authenticate;
+  const typed = typedPassword(password);
   try {
-    return response.decode(await send(path, request.encode({ name, password }))).token;
+    const bytes = await send(path, request.encode({ name, password: typed })).catch((error: unknown) => {
+      if (typed === password || !hasReason(error, 'authFailed')) throw error;
+      // The password may have been stored with its file's byte order mark or line break.
+      return send(path, request.encode({ name, password }));
+    });
+    return response.decode(bytes).token;
   } catch (error) {
     if (hasReason(error, 'authNotEnabled')) return undefined;
     throw error;

@@ -1,7 +1,7 @@
 /** Plain HTTP requests to any of the endpoints: failover, redirects, basic authentication, deadlines. */
 
 import { type Agent, globalAgent } from 'node:http';
-import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
+import { clearTimer, HIDDEN, systemClock, type Timer, typedPassword } from '@quorate/base';
 import { createTlsAgent, describeTlsError } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions, exchange, openRequest } from '@quorate/wire';
 import { abortable, linkedController } from '../common/abort.ts';
@@ -107,11 +107,20 @@ export class V2Http {
    * repeatable. Throws V2ClusterError, V2UncertainError, V2DeadlineError.
    */
   async send(request: V2Request): Promise<V2Response> {
-    const repeatable = request.repeatable ?? request.method === 'GET';
     const [tls, password] = await abortable(
       request.signal,
       Promise.all([readTls(this.#options.tls), readPassword(this.#options.password ?? '')]),
     );
+    const typed = typedPassword(password);
+    const response = await this.#sendToAny({ ...request, tls, password: typed });
+    // The password may have been stored with its file's byte order mark or line break.
+    return response.status === 401 && typed !== password
+      ? this.#sendToAny({ ...request, tls, password })
+      : response;
+  }
+
+  async #sendToAny(request: PreparedRequest): Promise<V2Response> {
+    const repeatable = request.repeatable ?? request.method === 'GET';
     const reasons: string[] = [];
     let unreachable = true;
     for (let i = 0; i < this.#endpoints.length; i++) {
@@ -125,8 +134,6 @@ export class V2Http {
         const { controller, unlink } = linkedController([request.signal]);
         response = await this.#follow(new URL(path, endpoint), {
           ...request,
-          tls,
-          password,
           signal: controller.signal,
         }).finally(unlink);
       } catch (error) {

@@ -1,9 +1,10 @@
 /** Standard input: whole, by lines, by words, and passwords without echo. */
 import { readSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { passwordWarning, typedPassword } from '@quorate/base';
 import { MAX_STDIN_BYTES } from '../limits.ts';
 import { badArgs } from './exit.ts';
-import { stdout } from './output.ts';
+import { stderr, stdout } from './output.ts';
 
 const STDIN = 0;
 const CHUNK_BYTES = 64 * 1024;
@@ -82,9 +83,11 @@ export class LineReader {
     }
   }
 
-  /** What is left of an unfinished last line. */
-  get rest(): Buffer {
-    return this.#buffer;
+  /** Takes what is left of an unfinished last line. */
+  takeRest(): Buffer {
+    const rest = this.#buffer;
+    this.#buffer = Buffer.alloc(0);
+    return rest;
   }
 
   /** Stops reading, so that the process may end. */
@@ -97,6 +100,24 @@ export class LineReader {
 /** The first word of the next line of input; empty if there is none. */
 export function readWord(): string {
   return /^\s*(\S*)/.exec(readLine().toString('utf8'))?.[1] ?? '';
+}
+
+/** The first word of the next line, which is all that etcd's etcdctl reads of a new password. */
+export function readPasswordWord(): string {
+  const line = typedPassword(readLine());
+  const [word = ''] = line.trim().split(/\s/);
+  if (word !== line)
+    stderr.write(
+      'warning: the password is only the first word of the line, without leading or trailing spaces\n',
+    );
+  return warnIfOdd(word);
+}
+
+/** Returns the password, after a warning if it is probably not the intended one. */
+export function warnIfOdd(password: string): string {
+  const warning = passwordWarning(typedPassword(password));
+  if (warning !== undefined) stderr.write(`warning: ${warning}\n`);
+  return password;
 }
 
 const CTRL_C = 3;

@@ -19,6 +19,7 @@ import type { Upstream, Upstreams } from './upstreams.ts';
 export interface RelayOptions {
   readonly upstreams: Upstreams;
   readonly credentials: UserAndPassword | undefined;
+  readonly v2Credentials: UserAndPassword | undefined;
   /** `--auth-jwt-token`. */
   readonly authToken: string | undefined;
 }
@@ -87,7 +88,7 @@ function relayGrpc(
 function relayHttp(
   path: string,
   { request, body, response, upstream }: Exchange,
-  { credentials }: RelayOptions,
+  { v2Credentials: credentials }: RelayOptions,
 ): void {
   const {
     endpoint: { target },

@@ -1,8 +1,9 @@
 /** auth, user and role commands. */
 import { posix } from 'node:path';
+import { typedPassword } from '@quorate/base';
 import type { V2Access, V2Auth, V2Role } from '@quorate/client';
 import { stdout } from '../cli/output.ts';
-import { askSecret } from '../cli/stdin.ts';
+import { askSecret, warnIfOdd } from '../cli/stdin.ts';
 import { plainFailure, plainly, splitUser, type V2Context } from './context.ts';
 
 async function authOf(context: V2Context): Promise<V2Auth> {
@@ -43,6 +44,7 @@ export async function userAdd(context: V2Context): Promise<void> {
   let user: { username: string; password: string };
   try {
     user = await splitUser(argument, 'New password: ');
+    if (!argument.includes(':')) user.password = typedPassword(user.password);
   } catch (error) {
     throw plainFailure(`Error reading password: ${(error as Error).message}`);
   }
@@ -61,7 +63,7 @@ export async function userPasswd(context: V2Context): Promise<void> {
   const auth = await authOf(context);
   let password: string;
   try {
-    password = await askSecret('New password: ');
+    password = typedPassword(warnIfOdd(await askSecret('New password: ')));
   } catch (error) {
     throw plainFailure(`Error reading password: ${(error as Error).message}`);
   }

@@ -6,7 +6,7 @@ import type { ClientTlsOptions } from '@quorate/wire';
 import { printableEndpoints, programOf } from '../cli/advice.ts';
 import { ExitError } from '../cli/exit.ts';
 import { stderr } from '../cli/output.ts';
-import { askSecret } from '../cli/stdin.ts';
+import { askSecret, warnIfOdd } from '../cli/stdin.ts';
 import { commandTls } from '../cli/tls.ts';
 import { discoverEndpoints } from '../v3/discovery.ts';
 import type { GoFlags } from './go-flags.ts';
@@ -186,5 +186,5 @@ export async function splitUser(
 ): Promise<{ username: string; password: string }> {
   const colon = text.indexOf(':');
   if (colon !== -1) return { username: text.slice(0, colon), password: text.slice(colon + 1) };
-  return { username: text, password: await askSecret(prompt) };
+  return { username: text, password: warnIfOdd(await askSecret(prompt)) };
 }

@@ -1,10 +1,11 @@
 /** Clients as the global flags ask for: endpoints, TLS, credentials. */
 
+import { typedPassword } from '@quorate/base';
 import { type ClientOptions, EndpointError, EtcdClient } from '@quorate/client';
 import type { ClientTlsOptions } from '@quorate/wire';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
-import { askSecret } from '../cli/stdin.ts';
+import { askSecret, warnIfOdd } from '../cli/stdin.ts';
 import { commandTls } from '../cli/tls.ts';
 import { dialWithLimits } from './message-limits.ts';
 
@@ -84,13 +85,35 @@ export async function credentialsOf(flags: Flags): Promise<UserAndPassword | und
   return splitCredentials(flags.string('user'), flags.string('password'), () => askSecret('Password: '));
 }
 
+/** For credentials that are passed on without a client, which would try the password both as typed and as saved in its file. */
+export async function asStored(
+  saved: UserAndPassword,
+  logIn: (typed: UserAndPassword) => Promise<unknown>,
+): Promise<UserAndPassword> {
+  const typed = { ...saved, password: typedPassword(saved.password) };
+  return typed.password === saved.password
+    ? saved
+    : logIn(typed).then(
+        () => typed,
+        () => saved,
+      );
+}
+
+export function asStoredInV2(saved: UserAndPassword, flags: Flags): Promise<UserAndPassword> {
+  return asStored(saved, async (typed) => {
+    const { openV2Client } = await import('./v2-client.ts');
+    return openV2Client(await endpointsOf(flags), { tls: tlsOf(flags), ...typed }).auth.users();
+  });
+}
+
 /** The request metadata for `--v2-user`. */
 export async function v2Credentials(flags: Flags): Promise<Record<string, string>> {
   const given = flags.string('v2-user') || (process.env['QUORATE_V2_USER'] ?? '');
   const user = await splitCredentials(given, '', () => askSecret('v2 password: '));
   if (user === undefined) return {};
+  const { password } = await asStoredInV2(user, flags);
   return {
-    'v2-authorization': `Basic ${Buffer.from(`${user.username}:${user.password}`).toString('base64')}`,
+    'v2-authorization': `Basic ${Buffer.from(`${user.username}:${password}`).toString('base64')}`,
   };
 }
 
@@ -105,7 +128,7 @@ export async function splitCredentials(
   const colon = user.indexOf(':');
   if (colon !== -1) return { username: user.slice(0, colon), password: user.slice(colon + 1) };
   try {
-    return { username: user, password: await ask() };
+    return { username: user, password: warnIfOdd(await ask()) };
   } catch (error) {
     throw new ExitError(ExitCode.Error, (error as Error).message);
   }

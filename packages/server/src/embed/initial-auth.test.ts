@@ -19,9 +19,14 @@ test('--root-password-file enables authentication when it is off, and otherwise 
     t.after(() => client.close());
     return client;
   };
+  const warnings: string[] = [];
+  const logger = {
+    ...silentLogger,
+    warn: (text: string) => text.startsWith('--root') && warnings.push(text),
+  };
   const startedWith = async (password: string, use: () => Promise<unknown>): Promise<void> => {
     writeFileSync(rootPasswordFile, password);
-    const server = await startServer({ ...config, rootPasswordFile }, silentLogger, onFatal);
+    const server = await startServer({ ...config, rootPasswordFile }, logger, onFatal);
     try {
       await assert.rejects(clientWith().kv.put('key', 'value'), /user name is empty/);
       await use();
@@ -32,6 +37,12 @@ test('--root-password-file enables authentication when it is off, and otherwise 
   await startedWith('first: $ö', () => clientWith('first: $ö').kv.put('key', 'value'));
   await startedWith('ignored', () => clientWith('first: $ö').auth.disable());
   await startedWith('second', () => clientWith('second').kv.put('key', 'value'));
+  assert.deepEqual(warnings, []);
+  await startedWith('spaces \n', () => clientWith('second').auth.disable());
+  assert.match(warnings.join(), /trailing spaces/);
+  await startedWith('\ufeffthird\r\n', async () => {
+    for (const password of ['third', '\ufeffthird\r\n']) await clientWith(password).kv.put('key', 'value');
+  });
 });
 
 test('an unusable --root-password-file ends the start before anything is written', async (t) => {
@@ -39,7 +50,7 @@ test('an unusable --root-password-file ends the start before anything is written
   const rootPasswordFile = `${config.dataDir}.password`;
   const start = () => startServer({ ...config, rootPasswordFile }, silentLogger, onFatal);
   await assert.rejects(start(), { name: 'FatalError', message: /cannot read --root-password-file/ });
-  for (const content of ['', 'secret\n']) {
+  for (const content of ['', '\n', 'two\nlines']) {
     writeFileSync(rootPasswordFile, content);
     await assert.rejects(start(), { name: 'FatalError', message: /must hold a password/ });
   }

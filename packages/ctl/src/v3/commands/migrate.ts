@@ -1,6 +1,6 @@
 /** migrate v2-to-v3: copies the v2 tree to v3 keys in passes, until a comparison finds nothing left to copy. */
 import { posix } from 'node:path';
-import { V2Client } from '@quorate/client';
+import type { V2Client } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
@@ -10,6 +10,7 @@ import { type Plan, type PlanOptions, planMigration } from '../../migrate/plan.t
 import { readSource, type Source } from '../../migrate/source.ts';
 import { splitCredentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
+import { openV2Client } from '../v2-client.ts';
 
 const MAX_COPY_PASSES = 5;
 /** A member builds a whole recursive listing before it responds. */
@@ -21,16 +22,10 @@ async function openSource(context: CommandContext): Promise<V2Client> {
   const { flags } = context;
   const tls = context.tls();
   const given = flags.changed('v2-endpoints') ? flags.list('v2-endpoints') : await context.endpoints();
-  const endpoints = given.map((endpoint) =>
-    endpoint.includes('://') ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`,
-  );
-  const invalid = endpoints.find((endpoint) => !URL.canParse(endpoint));
-  if (invalid !== undefined) throw badArgs(`the v2 endpoint ${quote(invalid)} is not a URL`);
   const own = await splitCredentials(flags.string('v2-user'), '', () => askSecret('v2 password: '));
   // The password of one cluster is not sent to another.
   const credentials = own ?? (flags.changed('v2-endpoints') ? undefined : await context.credentials());
-  return new V2Client({
-    endpoints,
+  return openV2Client(given, {
     tls,
     ...credentials,
     headerTimeoutMs: Math.max(V2_READ_TIMEOUT_MS, flags.durationMs('command-timeout')),

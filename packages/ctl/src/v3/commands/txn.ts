@@ -1,4 +1,5 @@
 /** txn: reads compares, then the requests of either branch, each part ended by an empty line. */
+import { isatty } from 'node:tty';
 import { Compare, CompareResult, CompareTarget, RequestOp, TxnRequest } from '@quorate/proto';
 import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
 import { type Command, findCommand, flagsOf, type Invocation } from '../../cli/command.ts';
@@ -27,18 +28,26 @@ export async function txn(invocation: Invocation): Promise<void> {
   prompt('success requests (get, put, del):');
   const success = await readPart(reader, parseRequest);
   prompt('failure requests (get, put, del):');
-  const failure = await readPart(reader, parseRequest);
+  // On a terminal, the end of input cancels the transaction.
+  const failure = await readPart(reader, parseRequest, { mayEndInput: !isatty(0) });
   reader.close();
   const response = await context.call(client.kv.txn(TxnRequest.create({ compare, success, failure })));
   context.printer.txn(response);
 }
 
-/** Reads lines up to an empty one. */
-async function readPart<T>(reader: LineReader, parse: (line: string) => T): Promise<T[]> {
+/** Reads lines up to an empty one. Input that ends before the last part may have been truncated. */
+async function readPart<T>(
+  reader: LineReader,
+  parse: (line: string) => T,
+  { mayEndInput = false } = {},
+): Promise<T[]> {
   const items: T[] = [];
   for (;;) {
-    const bytes = await reader.next();
-    if (bytes === undefined) throw invalid('EOF');
+    const bytes = (await reader.next()) ?? (mayEndInput ? reader.takeRest() : undefined);
+    if (bytes === undefined)
+      throw invalid('EOF: nothing was sent; end the compares and each list of requests with an empty line');
+    if (['fffe', 'feff'].includes(bytes.toString('hex', 0, 2)))
+      throw invalid('the input is UTF-16; save it as UTF-8');
     const line = bytesArgument(bytes).trim();
     if (line === '') return items;
     items.push(parse(line));

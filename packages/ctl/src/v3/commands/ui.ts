@@ -9,6 +9,7 @@ import { fired, interruption } from '../../cli/interruption.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { createUiServer } from '../../ui/server.ts';
 import { Upstreams } from '../../ui/upstreams.ts';
+import { asStored, asStoredInV2, openClient } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
 
 const TOKEN_BYTES = 24;
@@ -22,11 +23,19 @@ export async function ui(invocation: Invocation): Promise<void> {
   // Reports a wrong endpoint or password here instead of in the browser.
   await context.client();
   context.close();
+  const saved = await context.credentials();
+  const credentials =
+    saved &&
+    (await asStored(saved, async (typed) => {
+      const client = openClient(await context.endpoints(), context.tls(), typed, flags);
+      return client.authenticate(context.limited).finally(() => client.close());
+    }));
   const upstreams = new Upstreams(await context.endpoints(), context.tls(), flags.durationMs('dial-timeout'));
   const token = randomBytes(TOKEN_BYTES).toString('hex');
   const server = createUiServer(token, connectionOf(context), {
     upstreams,
-    credentials: await context.credentials(),
+    credentials,
+    v2Credentials: saved && (await asStoredInV2(saved, flags)),
     authToken: flags.string('auth-jwt-token') || undefined,
   });
   try {

@@ -1,9 +1,10 @@
 /** user add, delete, get, list, passwd, grant-role, revoke-role. */
+import { typedPassword } from '@quorate/base';
 import { UserAddOptions } from '@quorate/proto';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs } from '../../cli/exit.ts';
 import { stdout } from '../../cli/output.ts';
-import { askSecret, readWord } from '../../cli/stdin.ts';
+import { askSecret, readPasswordWord, warnIfOdd } from '../../cli/stdin.ts';
 import { CommandContext } from '../context.ts';
 
 function nameArgument({ args }: Invocation, command: string): string {
@@ -38,10 +39,10 @@ async function newUser({ args: [argument = ''], flags }: Invocation): Promise<Ne
 
 /** Asks twice on a terminal; otherwise the first word of standard input. */
 async function newPassword(user: string, interactive: boolean): Promise<string> {
-  if (!interactive) return readWord();
+  if (!interactive) return readPasswordWord();
   const ask = async (prompt: string): Promise<string> => {
     try {
-      return await askSecret(prompt);
+      return typedPassword(await askSecret(prompt));
     } catch (error) {
       throw badArgs(`failed to ask password: ${(error as Error).message}`);
     }
@@ -50,7 +51,7 @@ async function newPassword(user: string, interactive: boolean): Promise<string> 
   if (first === '') throw badArgs('empty password');
   const second = await ask(`Type password of ${user} again for confirmation: `);
   if (first !== second) throw badArgs('given passwords are different');
-  return first;
+  return warnIfOdd(first);
 }
 
 export async function userAdd(invocation: Invocation): Promise<void> {

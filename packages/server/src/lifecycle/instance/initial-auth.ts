@@ -1,6 +1,6 @@
 // --root-password-file: enables v3 authentication before the client port opens, so that it is never open without it.
 import { readFileSync } from 'node:fs';
-import { type Clock, errors, FatalError } from '@quorate/base';
+import { type Clock, errors, FatalError, passwordWarning, typedPassword } from '@quorate/base';
 import { ROOT } from '../../auth/auth-store.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
@@ -11,17 +11,18 @@ const RETRY_INTERVAL_MS = 500;
 type WithoutEnvelope<Op> = Op extends RaftOp ? Pick<Op, 'kind' | 'request'> : never;
 
 /** Undefined if no file is named. @throws FatalError */
-export function readRootPassword(file: string): string | undefined {
+export function readRootPassword(file: string, logger: Logger): string | undefined {
   if (file === '') return undefined;
   let password: string;
   try {
-    password = readFileSync(file, 'utf8');
+    password = typedPassword(readFileSync(file));
   } catch (cause) {
     throw new FatalError(`cannot read --root-password-file: ${(cause as Error).message}`, { cause });
   }
-  // Not trimmed: other readers of the same file or Secret would keep the line break, and then fail to log in.
   if (!/^[^\r\n]+$/.test(password))
-    throw new FatalError(`--root-password-file ${file} must hold a password without a line break`);
+    throw new FatalError(`--root-password-file ${file} must hold a password on a single line`);
+  const warning = passwordWarning(password);
+  if (warning !== undefined) logger.warn(`--root-password-file: ${warning}`, { file });
   return password;
 }
 

@@ -77,7 +77,7 @@ export class RunningInstance implements Instance {
     this.#parts = parts;
     this.#events = events;
     this.#paths = dataPaths(config.dataDir, config.walDir);
-    this.#rootPassword = readRootPassword(config.rootPasswordFile);
+    this.#rootPassword = readRootPassword(config.rootPasswordFile, logger);
     this.#ports = platform.createPorts(config, logger, state);
     this.#gate = new ClientGate(parts);
     this.#network = platform.createNetwork(config, logger);

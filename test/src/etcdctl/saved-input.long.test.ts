@@ -1,0 +1,80 @@
+// Passwords and transactions in files, as editors save them.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { runCommand } from '../conformance/run-command.ts';
+import { command, READY_MESSAGE, startMember, temporaryDirectory } from '../harness/process.ts';
+import { needs, released } from '../harness/tools.ts';
+
+async function start(t: TestContext, ...args: string[]) {
+  const { path, dispose } = temporaryDirectory();
+  const member = await startMember({ dataDir: join(path, 'data'), args: ['--bcrypt-cost=4', ...args] });
+  t.after(() => member.end('SIGKILL').then(dispose));
+  const run = (line: string, input = '', api = '3') =>
+    runCommand(command('etcdctl'), [`--endpoints=${member.clientURL}`, ...line.split(' ')], {
+      input,
+      env: { ETCDCTL_API: api },
+    });
+  const succeed: typeof run = async (...args) => {
+    const result = await run(...args);
+    assert.equal(result.code, 0, `${args[0]}: ${result.stderr}`);
+    return result;
+  };
+  return { path, member, run, succeed };
+}
+
+test('txn reads a file without its last newline, and sends nothing of one that ends earlier', async (t) => {
+  const { run, succeed } = await start(t);
+  const truncated = await run('txn', '\nput a 0\n');
+  assert.deepEqual([truncated.code, /EOF: nothing was sent/.test(truncated.stderr)], [3, true]);
+  assert.match((await succeed('txn', 'version("a") = "0"\n\nput a 1\n\n')).stdout, /^SUCCESS/);
+  for (const end of ['', '\r\n'])
+    assert.equal(
+      (await succeed('txn', `\ufeffvalue("a") = "2"\r\n\r\n\r\nget a${end}`)).stdout,
+      'FAILURE\n\na\n1\n',
+    );
+});
+
+test('a new password is the one that was typed, and its file logs in', async (t) => {
+  const { path, run, succeed } = await start(t, '--enable-v2');
+  const file = '\ufeffsecret\r\n';
+  await succeed('user add root', file, '2');
+  await succeed('user add old:\ufeffsecret', '', '2');
+  await succeed('user grant --roles root old', '', '2');
+  await succeed('auth enable', '', '2');
+  await succeed('--username root:secret user list', '', '2');
+  for (const user of ['root', 'old']) {
+    await succeed(`--username ${user} user list`, file, '2');
+    await succeed(`snapshot save --v2-user ${user} ${path}/${user}.db`, file);
+  }
+  await succeed('--username root:secret auth disable', '', '2');
+
+  assert.match((await succeed('user add a', 'secret \nsecret \n')).stderr, /warning.*trailing spaces/);
+  assert.match((await succeed('user add b --interactive=false', 'secret \n')).stderr, /warning.*first word/);
+  assert.equal((await succeed('user add root', `${file}secret`)).stderr, '');
+  await succeed('auth enable');
+  await succeed('--user root:secret user list');
+  await succeed('--user root user list', file);
+  assert.match(
+    (await run('--user root user list', '\ufeffsecret \n')).stderr,
+    /trailing spaces.*authentication failed/s,
+  );
+});
+
+test(
+  'a password that 0.5 stored with its byte order mark logs in with the same file',
+  needs(released('0.5', 'bin/etcd')),
+  async (t) => {
+    const { path, member, succeed } = await start(t);
+    writeFileSync(join(path, 'password'), '\ufeffsecret');
+    for (const etcd of [released('0.5', 'bin/etcd'), command('etcd')]) {
+      await member.end('SIGTERM');
+      member.program = [etcd];
+      member.start([`--data-dir=${path}/old`, '--bcrypt-cost=4', `--root-password-file=${path}/password`]);
+      await member.child.prints(READY_MESSAGE);
+    }
+    await succeed('--user root user list', '\ufeffsecret');
+    await succeed('--user root:\ufeffsecret user list');
+  },
+);
