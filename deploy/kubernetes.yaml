@@ -242,7 +242,10 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorate}
   volumeClaimTemplates:
-    - metadata:
+    # The API server adds these two fields, so Argo CD would report a difference without them.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]

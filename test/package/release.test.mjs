@@ -51,6 +51,18 @@ test('the checksums cover every file, and the documented commands verify and ins
   assert.match(await run(...isolated('sh', ['-ec', script]), { cwd: download }), /Quorate Version/);
 });
 
+test("the documented commands repack the archive in etcd's layout", async () => {
+  const cwd = join(scratch, 'repack');
+  mkdirSync(cwd);
+  symlinkSync(join(release, `${nameOf('amd64')}.tar.gz`), join(cwd, `${nameOf('amd64')}.tar.gz`));
+  const script = `${documented('name=etcd-')}
+    tar -xzf $name.tar.gz $name/etcd $name/etcdctl $name/etcdutl; $name/etcd --version`;
+  assert.match(
+    await run('sh', ['-ec', script], { cwd }),
+    /^\w{64} {2}etcd-v[\d.]+-linux-amd64.*Quorate Version/s,
+  );
+});
+
 for (const [architecture, machine] of Object.entries(ELF_MACHINES)) {
   test(`the ${architecture} archive has only that machine's code, in the locked versions, with licenses`, async () => {
     const lib = join(unpacked, nameOf(architecture), 'lib');

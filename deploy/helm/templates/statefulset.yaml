@@ -219,7 +219,10 @@ spec:
         {{- end }}
       {{- end }}
   volumeClaimTemplates:
-    - metadata:
+    # The API server adds these two fields, so Argo CD would report a difference without them.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]

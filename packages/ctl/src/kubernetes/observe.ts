@@ -30,6 +30,10 @@ export function isReadyAt(address: string): Promise<boolean> {
   return responds(`http://${joinHostPort(address, PROBE_PORT)}`, '/readyz');
 }
 
+export function isLiveAt(address: string): Promise<boolean> {
+  return responds(`http://${joinHostPort(address, PROBE_PORT)}`, '/livez');
+}
+
 export const peerHostOf = ({ peerURLs: [url = ''] }: ListedMember): string => new URL(url).hostname;
 
 export async function listVoters(peerUrl: string, tls: Tls): Promise<ListedMember[]> {

@@ -9,13 +9,14 @@ import { interruption } from '../../cli/interruption.ts';
 import { stdout } from '../../cli/output.ts';
 import { KubernetesApi, type Pod } from '../../kubernetes/api.ts';
 import {
+  isLiveAt,
   isReadyAt,
-  isUnknownHost,
   listVoters,
   observeVoter,
   peerHostOf,
   STOPPING_PORT,
 } from '../../kubernetes/observe.ts';
+import { endHungMember, hasLostName } from '../../kubernetes/own-member.ts';
 import { decideStop, type StopDecision } from '../../kubernetes/pre-stop.ts';
 import { nextStep } from '../../kubernetes/rollout.ts';
 import { removeOne } from '../../kubernetes/shrink.ts';
@@ -127,7 +128,7 @@ export async function preStop(invocation: Invocation): Promise<void> {
   };
   /** An uninstallation deletes the Service first, after which the members keep their connections but cannot be probed. */
   const isAvailable = async (): Promise<boolean> =>
-    !(ownHost !== undefined && (await isUnknownHost(ownHost))) && isReadyAt('127.0.0.1');
+    (await isReadyAt('127.0.0.1')) && !(ownHost !== undefined && (await hasLostName(ownHost)));
 
   let [couldStop, availableAtMs] = [false, performance.now()];
   for (; ; await sleep(POLL_INTERVAL_MS)) {
@@ -148,6 +149,7 @@ export async function preStop(invocation: Invocation): Promise<void> {
     }
     if (!mayStop) log(`pre-stop: waiting: ${reason}`);
   }
+  if (!(await isLiveAt('127.0.0.1'))) await endHungMember(name, (line) => log(`pre-stop: ${line}`));
   announcement.close().closeAllConnections();
   await logged;
 }

@@ -1,6 +1,6 @@
 // A stand-in for the scheduler and the kubelets: it runs each pod's command, probes it and reports its status. Every pod name
 // has a node of its own. An unexpected exit, a failed liveness probe or an ignored SIGTERM fails the scenario,
-// unless the process was frozen: that one is killed, as a kubelet would.
+// unless the process was frozen: as on a kubelet, that one is killed when its liveness probe fails or its grace period ends.
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -181,12 +181,16 @@ class PodWorker {
       probe !== undefined &&
       performance.now() - sinceMs > 1000 * probe.periodSeconds * probe.failureThreshold;
     let [started, liveMs, readyMs, stopMs] = [false, performance.now(), Number.NEGATIVE_INFINITY, 0];
+    let graceEndMs = 0;
     for (; child.exitCode === null && child.signalCode === null; await sleep(SYNC_INTERVAL_MS)) {
       if (child.killed) {
-        const isLate = stopMs > 0 && performance.now() - stopMs > STOP_TIMEOUT_MS;
+        const limitMs = this.#isFrozen ? graceEndMs : stopMs + STOP_TIMEOUT_MS;
+        const isLate = stopMs > 0 && performance.now() > limitMs;
         if (isLate) this.#killStuck(`${metadata.name} ignores SIGTERM`);
       } else if (this.#isDeleted()) {
-        await this.#preStop(child);
+        // A later deletion with a shorter grace period, as by `kubectl delete --now`, does not reach a stop that has begun.
+        graceEndMs = performance.now() + 1000 * (this.pod.metadata.deletionGracePeriodSeconds ?? 0);
+        await this.#preStop(child, graceEndMs);
         await this.#kubelet.options.beforeStop(this.pod);
         child.kill('SIGTERM');
         stopMs = performance.now();
@@ -203,15 +207,13 @@ class PodWorker {
   }
 
   /** Runs the hook until it ends, the container exits or the grace period is over. */
-  async #preStop(container: ChildProcess): Promise<void> {
+  async #preStop(container: ChildProcess, graceEndMs: number): Promise<void> {
     const command = this.pod.spec.containers[0].lifecycle?.preStop.exec.command;
     if (command === undefined) return;
-    const startMs = performance.now();
     this.#isInPreStop = true;
     // Process 1 is not the container's here, and the hook's own output already goes to the pod's log.
     const hook = await this.#sandbox.start(command.map((one) => one.replace('/proc/1/fd/1', '/dev/null')));
-    const isDue = (): boolean =>
-      performance.now() - startMs > 1000 * (this.pod.metadata.deletionGracePeriodSeconds ?? 0);
+    const isDue = (): boolean => performance.now() > graceEndMs;
     while (hook.exitCode === null && container.exitCode === null && !container.killed && !isDue())
       await sleep(100);
     assert.ok(!hook.exitCode, `the preStop hook of ${this.pod.metadata.name} exited with ${hook.exitCode}`);

@@ -1,6 +1,7 @@
 // A release must keep its name, because another name means other volumes and so an empty cluster. No pod runs here.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { parseAllDocuments } from 'yaml';
 import { released } from '../../../harness/tools.ts';
 import { kubectl, startControlPlane } from '../control-plane.ts';
 import { check, retry, type Scenario, start } from '../scenario.ts';
@@ -18,7 +19,13 @@ async function deploy(release: string, chart: string, ...flags: string[]): Promi
 
 export const names: Scenario = {
   title: 'deploy/helm: names across upgrades',
-  programs: [...DEPLOYMENT_PROGRAMS, 'helm', released('0.3', 'bin/etcd'), released('0.4', 'bin/etcd')],
+  programs: [
+    ...DEPLOYMENT_PROGRAMS,
+    'helm',
+    released('0.3', 'bin/etcd'),
+    released('0.4', 'bin/etcd'),
+    released('0.5', 'bin/etcd'),
+  ],
   async run() {
     await startControlPlane();
     const flags = ['--kubeconfig=super-admin.conf', '--leader-elect=false', '--secure-port=0'];
@@ -53,5 +60,21 @@ export const names: Scenario = {
     check('so is one that forgets the override, and other releases do not matter');
     assert.deepEqual(await deploy('other', CHART, '--set=fullnameOverride=store'), ['db', 'store']);
     await assert.rejects(deploy('other', CHART, '--reset-values'), /fullnameOverride=store\b/);
+
+    check("the claim template of 0.5 can be upgraded, and the new one has the API server's type fields");
+    for (const isServerSide of [true, false]) {
+      const name = `claims-${isServerSide}`;
+      for (const chart of [released('0.5', 'deploy/helm'), CHART])
+        await deploy(name, chart, `--server-side=${isServerSide}`);
+      const rendered = parseAllDocuments(await helm('get', 'manifest', name)).map((document) =>
+        document.toJS(),
+      );
+      const sets = [
+        rendered.find(({ kind }) => kind === 'StatefulSet'),
+        await api('GET', `statefulsets/${name}`),
+      ];
+      for (const { apiVersion, kind } of sets.map(({ spec }) => spec.volumeClaimTemplates[0]))
+        assert.deepEqual([apiVersion, kind], ['v1', 'PersistentVolumeClaim']);
+    }
   },
 };
