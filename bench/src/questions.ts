@@ -97,7 +97,7 @@ the last row: the Raft log, the record cache, the key index, dead buffers that a
   {
     title: 'Disk wear',
     text: `How much does a light load write to flash storage? One member, alone on ext4, takes 20 puts a second of 256 bytes to 1000 keys. The loop device's own
-counter is read around a window of five times \`--seconds\`, and scaled to a day. The store is new, and the window has no compaction. The section needs root.
+counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. The store is new, and the window has no compaction. The section needs root.
 [Small devices](../operations/SMALL-DEVICES.md) explains the second row.`,
     render: figureTable,
     figures: [['wear', /: written$/]],

@@ -35,6 +35,7 @@ const PAGES: readonly Page[] = [
   { path: 'docs/PROXIES.md' },
   { path: 'docs/SECURITY.md' },
   { path: 'docs/AUTH.md' },
+  { path: 'docs/operations/SMALL-DEVICES.md' },
   {
     path: 'docs/PREFIX-QUOTAS.md',
     setUp: () => [

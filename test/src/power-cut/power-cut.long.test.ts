@@ -30,6 +30,14 @@ for (const run of RUNS) {
   });
 }
 
+test('the settings for small devices lose no acknowledged write', options, async (t) => {
+  const guide = readFileSync(join(projectRoot, 'docs/operations/SMALL-DEVICES.md'), 'utf8');
+  const flags: string[] = /^\$ etcd [^&]+/m.exec(guide)?.[0].match(/--\S+/g) ?? [];
+  assert.ok(flags.includes('--backend-batch-interval=5s'));
+  const cuts = during('writes', 'writes');
+  t.diagnostic(await runPowerCuts({ members: 1, speed: 'fast syncs', cuts, flags }));
+});
+
 const SYNC = 'fdatasyncSync(descriptor);\n  } catch ({ code, message, syscall })';
 
 /** Copies the build, and makes the sync of the WAL's thread depend on a condition. @returns its `bin/etcd` */
