@@ -350,15 +350,14 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
 
   onDeadline(): void {
     if (this.#ended) return;
-    // What is queued is worthless now, but half a message must not be followed by trailers.
-    if (this.queueOffset > 0) {
+    // The queue may begin inside a message, and half a message must not be followed by trailers.
+    if (this.queuedBytes > 0) {
       this.connection.streams.reset(this, ErrorCode.cancel);
       this.#cancel(GrpcCode.DeadlineExceeded);
       return;
     }
     this.cancelled = true;
     const { onCancel } = this;
-    this.connection.sender.forget(this);
     this.end(GrpcCode.DeadlineExceeded, 'context deadline exceeded');
     onCancel?.();
   }

@@ -21,6 +21,7 @@ const GOAWAY = 7;
 const WINDOW = 8;
 const END_STREAM = 1;
 const END_HEADERS = 4;
+const CANCEL = 8;
 const ENHANCE_YOUR_CALM = 11;
 
 /** Small enough to go to the socket at once instead of waiting in its stream. */
@@ -48,6 +49,7 @@ async function connect(
   const grpc = new GrpcRouter()
     .unary('/t.T/Ask', (call) => calls.push(call))
     .unary('/t.T/Get', (call) => call.reply(ANSWER))
+    .stream('/t.T/Parts', (stream) => stream.send([ANSWER, ANSWER]))
     .stream('/t.T/Watch', (stream) => {
       while (stream.send(ANSWER));
     });
@@ -103,6 +105,16 @@ async function fillSocket({ socket, peer, calls }: Pair, bytes: number): Promise
 /** Streams whose answer is complete, in that order. */
 const answered = (peer: RawPeer): number[] =>
   peer.frames.filter((f) => f.type <= HEADERS && (f.flags & END_STREAM) !== 0).map((f) => f.id);
+
+test('a deadline between two parts of a message resets the stream, and sends no trailers', async (t) => {
+  const { peer, clock } = await connect(t);
+  // The window has room for the message's prefix only.
+  peer.send(frame(SETTINGS, 0, 0, Buffer.concat([Buffer.from([0, 4]), uint32(5)])));
+  peer.send(frame(HEADERS, END_HEADERS, 1, grpcHeaders('/t.T/Parts', [['grpc-timeout', '1S']])));
+  await peer.find(({ type }) => type === DATA);
+  clock.advance(2000);
+  assert.deepEqual([await peer.resetCode(1), answered(peer)], [CANCEL, []]);
+});
 
 test('a connection that ends delivers what it has written, however long the client takes', async (t) => {
   const pair = await connect(t);
