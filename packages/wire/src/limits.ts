@@ -229,3 +229,6 @@ export const SLOW_LOOKUP_MS = 250;
 export const LOOKUP_RETRY_MS = 1000;
 /** A lookup fails after this long in the queue. */
 export const LOOKUP_QUEUE_TIMEOUT_MS = 20_000;
+
+/** The upload of a request body up to this size does not extend a timeout. */
+export const HTTP1_SMALL_BODY_BYTES = 16 * KIB;

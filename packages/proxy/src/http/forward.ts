@@ -3,6 +3,7 @@
 import { systemClock, type Timer } from '@quorate/base';
 import type { Endpoint } from '@quorate/client';
 import type { Http1Call, HttpResponse } from '@quorate/wire';
+import { setStallTimeout, writeProgress } from '@quorate/wire';
 import { copyResponseHead } from './headers.ts';
 import { respondJson, splitTarget } from './respond.ts';
 import type { Route } from './route.ts';
@@ -89,9 +90,11 @@ class Exchange {
     if (socket === undefined) return;
     const { writeTimeoutMs, readTimeoutMs } = this.#route.timeouts;
     this.#connected = true;
-    this.#setTimeout(socket.writableLength > 0 ? writeTimeoutMs : 0, () => {
-      if (socket.writableLength > 0) socket.destroy(new Error('write timeout'));
-    });
+    this.#timer?.cancel();
+    if (socket.writableLength > 0 && writeTimeoutMs > 0) {
+      const onStall = (): unknown => socket.writableLength > 0 && socket.destroy(new Error('write timeout'));
+      this.#timer = setStallTimeout(systemClock, writeTimeoutMs, () => writeProgress(socket), onStall);
+    }
     if (readTimeoutMs > 0) socket.setTimeout(readTimeoutMs, this.#onReadTimeout);
   }
 

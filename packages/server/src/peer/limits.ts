@@ -23,7 +23,7 @@ export const STREAM_QUEUE_MESSAGES = 4096;
 export const STREAM_QUEUE_BYTES = 64 * 1024 * 1024;
 /** Bytes encoded for one write to a stream. */
 export const STREAM_BATCH_BYTES = 1024 * 1024;
-/** Larger messages are written in pieces, each with its own timeout, so that a slow connection is not closed. */
+/** Larger messages are written in pieces, so that the socket holds no second copy of them. */
 export const STREAM_PIECE_BYTES = 2 * STREAM_BATCH_BYTES;
 
 /** Concurrent POSTs to one peer, and the messages queued for them. */
@@ -31,7 +31,7 @@ export const PIPELINE_CONNECTIONS = 4;
 export const PIPELINE_QUEUE_MESSAGES = 64;
 /** Total payload of the queued messages. */
 export const PIPELINE_QUEUE_BYTES = 16 * 1024 * 1024;
-/** Timeout for one POST. */
+/** A POST fails after this long without progress. */
 export const PIPELINE_TIMEOUT_MS = 5000;
 
 /** Largest message on a stream or in a POST, as in etcd. */

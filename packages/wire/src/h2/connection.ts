@@ -16,7 +16,7 @@ import { ReceiveWindow } from './receive-window.ts';
 import { Sender } from './sender.ts';
 import { Settings } from './settings.ts';
 import type { SharedBudget } from './shared-budget.ts';
-import { StallTimer } from './stall-timer.ts';
+import { StallTimer, setStallTimeout, writeProgress } from './stall-timer.ts';
 import { Streams, type StreamsOwner } from './streams.ts';
 
 const KEEPALIVE_PING = Buffer.from('qr-alive', 'latin1');
@@ -182,7 +182,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     const destroy = (): void => {
       socket.destroy();
     };
-    let timer = clock.setTimer(this.limits.writeStallTimeoutMs, destroy);
+    let timer = setStallTimeout(clock, this.limits.writeStallTimeoutMs, () => writeProgress(socket), destroy);
     socket.once('finish', () => {
       timer.cancel();
       timer = clock.setTimer(LINGER_TIMEOUT_MS, destroy);

@@ -1,6 +1,9 @@
 // Measures how long a peer has made no progress. It is polled, so its resolution is the sweep interval.
 
 import type { Socket } from 'node:net';
+import type { Clock, Timer } from '@quorate/base';
+
+const POLLS_PER_TIMEOUT = 4;
 
 export class StallTimer {
   #sinceMs = -1;
@@ -24,7 +27,28 @@ export class StallTimer {
   }
 }
 
+/** A timeout that restarts whenever `progress` changes. It fires up to a quarter late. */
+export function setStallTimeout(
+  clock: Clock,
+  timeoutMs: number,
+  progress: () => number,
+  onStall: () => void,
+): Timer {
+  let last = progress();
+  let idlePolls = 0;
+  const poll = (): void => {
+    const current = progress();
+    idlePolls = current === last ? idlePolls + 1 : 0;
+    last = current;
+    if (idlePolls === POLLS_PER_TIMEOUT) onStall();
+    else timer = clock.setTimer(timeoutMs / POLLS_PER_TIMEOUT, poll);
+  };
+  let timer = clock.setTimer(timeoutMs / POLLS_PER_TIMEOUT, poll);
+  return { cancel: () => timer.cancel() };
+}
+
 interface Handle {
+  readonly fd?: number;
   /** The bytes of pending writes that the kernel has not accepted. */
   readonly writeQueueSize: number;
   readonly bytesWritten: number;
@@ -32,10 +56,19 @@ interface Handle {
   readonly _parent?: Handle;
 }
 
-/**
- * Detects write stalls on a socket, for any protocol. It reads the native handle, because `net.Socket` counts a large
- * write only on completion, and does not count writes through a TLS socket that wraps it.
- */
+/** `net.Socket` counts a large write only on completion, and does not count writes through a TLS socket that wraps it. */
+export function nativeHandle(socket: object | null): Handle | undefined {
+  const own = (socket as { readonly _handle?: Handle | null } | null)?._handle;
+  return own?._parent ?? own ?? undefined;
+}
+
+/** The bytes that the kernel has accepted. */
+export function writeProgress(socket: object | null): number {
+  const { bytesWritten = 0, writeQueueSize = 0 } = nativeHandle(socket) ?? {};
+  return bytesWritten - writeQueueSize;
+}
+
+/** Detects write stalls on a socket, for any protocol. */
 export class SocketStallTimer {
   readonly #socket: Socket;
   readonly #watch = new StallTimer();
@@ -46,9 +79,7 @@ export class SocketStallTimer {
 
   /** The milliseconds for which the kernel has accepted none of the pending output. */
   stalledMs(nowMs: number): number {
-    const { _handle: own } = this.#socket as unknown as { readonly _handle: Handle | null };
-    if (own === null) return 0;
-    const { writeQueueSize, bytesWritten } = own._parent ?? own;
-    return this.#watch.stalledMs(writeQueueSize > 0, bytesWritten - writeQueueSize, nowMs);
+    const isWaiting = (nativeHandle(this.#socket)?.writeQueueSize ?? 0) > 0;
+    return this.#watch.stalledMs(isWaiting, isWaiting ? writeProgress(this.#socket) : 0, nowMs);
   }
 }

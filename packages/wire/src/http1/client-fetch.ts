@@ -4,6 +4,7 @@ import { connect, isIP, type NetConnectOpts, type OnReadOpts, type Socket } from
 import { ByteCollector } from '@quorate/base';
 import { type ClientTlsOptions, connectTls } from '@quorate/tls';
 import { lookupHost } from '../dns/host-lookup.ts';
+import { HTTP1_SMALL_BODY_BYTES } from '../limits.ts';
 import type { Http1Call, Http1ClientRequest, Http1Pool } from './client-pool.ts';
 
 export interface Http1FetchOptions {
@@ -11,6 +12,8 @@ export interface Http1FetchOptions {
   readonly timeoutMs: number | undefined;
   /** The message of the error after `timeoutMs`. Its code is ETIMEDOUT. */
   readonly timeoutMessage: string;
+  /** Counts the bytes sent. With it, the timeout is extended while a large request or any response body makes progress. */
+  readonly progress?: (socket: Socket) => number;
   readonly maxBytes: number;
   /** Makes the error for a larger body, in place of the default one. */
   readonly tooLarge?: () => Error;
@@ -47,7 +50,7 @@ export function callHttp1(
   options: Http1FetchOptions,
   done: Http1Callback,
 ): Pick<Http1Call, 'cancel'> {
-  const { timeoutMs, timeoutMessage, maxBytes } = options;
+  const { timeoutMs, timeoutMessage, maxBytes, progress } = options;
   const body = new ByteCollector();
   let head: Omit<BufferedResponse, 'body'> | undefined;
   let call: Http1Call | undefined;
@@ -83,7 +86,16 @@ export function callHttp1(
         else retry = callHttp1(pool, request, { ...options, retryStale: false }, done);
       },
     });
-    const expire = (): void => fail(Object.assign(new Error(timeoutMessage), { code: 'ETIMEDOUT' }));
+    const { socket } = call;
+    // A hung server's kernel takes a small request too.
+    const isLarge = (request.body?.length ?? 0) > HTTP1_SMALL_BODY_BYTES;
+    let transferred = 0;
+    const expire = (): void => {
+      const before = transferred;
+      if (progress !== undefined) transferred = body.length + (isLarge ? progress(socket) : 0);
+      if (transferred !== before) timer?.refresh();
+      else fail(Object.assign(new Error(timeoutMessage), { code: 'ETIMEDOUT' }));
+    };
     if (timeoutMs !== undefined) timer = setTimeout(expire, Math.min(timeoutMs, 2 ** 31 - 1));
   } catch (error) {
     timer = setTimeout(fail, 0, error as Error);

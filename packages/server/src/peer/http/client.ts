@@ -7,6 +7,7 @@ import { type BufferedResponse, callHttp1, type Http1Callback, Http1Pool, openRe
 import { IDLE_CONNECTION_MS, MAX_ANSWER_BYTES, MAX_IDLE_CONNECTIONS } from '../limits.ts';
 import { StreamCall, type StreamCallEvents, type StreamRequest } from '../raft/stream-call.ts';
 import { addressOf, dial, tcpTarget } from './address.ts';
+import { deliveredBytes } from './progress.ts';
 
 export interface PeerRequest {
   readonly method: 'GET' | 'POST' | 'OPTIONS';
@@ -62,6 +63,7 @@ export class PeerHttpClient {
       timeoutMessage: `no response within ${timeoutMs} ms`,
       maxBytes: maxAnswerBytes,
       tooLarge,
+      progress: deliveredBytes,
       retryStale: atMostOnce !== true,
     };
     return callHttp1(this.#pool(url), request, options, done);

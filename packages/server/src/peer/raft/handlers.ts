@@ -4,6 +4,7 @@ import { DecodeError, RaftMessage } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import { admit, recordSender, rejectRemoved } from '../http/admission.ts';
 import { extensionHeaders, headerText, STREAM_PATHS, type StreamKind } from '../http/headers.ts';
+import { deliveredBytes } from '../http/progress.ts';
 import { disconnect, fail, noContent, requireMethod } from '../http/respond.ts';
 import { MAX_MESSAGE_BYTES } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
@@ -81,5 +82,9 @@ export function serveStream(
   peer.status.noteHeaders(request.headers);
   response.statusCode = 200;
   response.flushHeaders();
-  transport.attach(from, kind, { response, destroy: () => disconnect(request, response) });
+  transport.attach(from, kind, {
+    response,
+    progress: () => deliveredBytes(request.socket),
+    destroy: () => disconnect(request, response),
+  });
 }

@@ -44,3 +44,19 @@ test('a large message does not time out while the connection makes progress', ()
   );
   assert.ok(Buffer.from(long.data).equals(received[0]?.entries[0]?.data as Buffer));
 });
+
+test('a blocked write times out only once the peer stops taking bytes', () => {
+  const response = Object.assign(new EventEmitter(), { write: () => false }) as unknown as HttpResponse;
+  const writer = new StreamWriter('message', { ...systemClock, nowMs: () => 0 }, STREAM_TIMEOUT_MS, {
+    attached() {},
+    lost() {},
+  });
+  let taken = 0;
+  writer.attach({ response, progress: () => taken, destroy() {} });
+  writer.send(RaftMessage.create({ type: MessageType.MsgProp }));
+  writer.flushNow();
+  while (taken < 3) writer.sweep(++taken * STREAM_TIMEOUT_MS);
+  assert.equal(writer.working, true);
+  writer.sweep(4 * STREAM_TIMEOUT_MS);
+  assert.equal(writer.working, false);
+});

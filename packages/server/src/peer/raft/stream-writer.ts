@@ -25,6 +25,8 @@ export interface StreamWriterHooks {
 /** A connection that a peer opened to receive messages. */
 export interface Outgoing {
   readonly response: HttpResponse;
+  /** A count that changes whenever the peer takes more bytes. */
+  progress?(): number;
   /** Closes the connection. */
   destroy(): void;
 }
@@ -41,8 +43,9 @@ export class StreamWriter {
   #connection: Outgoing | undefined;
   #encoder: MessageEncoder = new PlainEncoder();
   #flushDue = false;
-  /** When backpressure began, or −1 if there is none. */
+  /** When backpressure began or the peer last took bytes under it, or −1 if there is none. */
   #blockedSinceMs = -1;
+  #progress: number | undefined;
   #lastWriteMs = 0;
   bytesSent = 0;
   readonly #flushBound = (): void => this.#flush();
@@ -101,6 +104,9 @@ export class StreamWriter {
   sweep(nowMs: number): void {
     if (this.#connection === undefined) return;
     if (this.#blockedSinceMs >= 0) {
+      const progress = this.#connection.progress?.();
+      if (progress !== this.#progress) this.#blockedSinceMs = nowMs;
+      this.#progress = progress;
       if (nowMs - this.#blockedSinceMs >= this.#timeoutMs) this.#fail('write timeout');
       return;
     }

@@ -1,9 +1,9 @@
 // Serves `GET /raft/snapshot`: the current state, in the format that a leader sends. A member that has found its own
 // data corrupt uses it to resync. This is a Quorate extension; Go etcd responds with 405.
-import { hex64 } from '@quorate/base';
+import { hex64, systemClock } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
-import type { HttpResponse } from '@quorate/wire';
+import { type HttpResponse, setStallTimeout } from '@quorate/wire';
 import type { Logger } from '../../contracts/logger.ts';
 import { MAX_SNAPSHOT_DOWNLOADS, SNAPSHOT_CHUNK_BYTES, SNAPSHOT_STALL_MS } from '../limits.ts';
 import { BBOLT_FORM, snapshotBody } from './body.ts';
@@ -23,10 +23,10 @@ export class SnapshotServer {
   }
 
   /** Returns false if too many downloads are active. Otherwise ends the response, or disconnects on failure. */
-  serve(to: bigint, response: HttpResponse, disconnect: () => void): boolean {
+  serve(to: bigint, response: HttpResponse, disconnect: () => void, progress = (): number => 0): boolean {
     if (this.#active >= MAX_SNAPSHOT_DOWNLOADS) return false;
     this.#active++;
-    this.#stream(to, response, disconnect).then(
+    this.#stream(to, response, disconnect, progress).then(
       () => {
         this.#active--;
       },
@@ -40,7 +40,12 @@ export class SnapshotServer {
     return true;
   }
 
-  async #stream(to: bigint, response: HttpResponse, disconnect: () => void): Promise<void> {
+  async #stream(
+    to: bigint,
+    response: HttpResponse,
+    disconnect: () => void,
+    progress: () => number,
+  ): Promise<void> {
     const { openState, logger } = this.#options;
     const { snapshot, store } = await openState(false);
     // The connection may have closed while the state was being opened.
@@ -62,12 +67,12 @@ export class SnapshotServer {
       let chunk = await body.read(SNAPSHOT_CHUNK_BYTES);
       while (chunk.length > 0 && !isClosed) {
         if (!response.write(chunk)) {
-          const stalled = setTimeout(disconnect, SNAPSHOT_STALL_MS);
+          const stalled = setStallTimeout(systemClock, SNAPSHOT_STALL_MS, progress, disconnect);
           await new Promise<void>((resolve) => {
             drained = resolve;
             if (isClosed) resolve();
           });
-          clearTimeout(stalled);
+          stalled.cancel();
         }
         chunk = await body.read(SNAPSHOT_CHUNK_BYTES);
       }

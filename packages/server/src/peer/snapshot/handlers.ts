@@ -4,6 +4,7 @@ import { DecodeError } from '@quorate/proto';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import { admit, recordSender, rejectRemoved } from '../http/admission.ts';
 import { headerText } from '../http/headers.ts';
+import { deliveredBytes } from '../http/progress.ts';
 import { disconnect, fail, noContent, requireMethod, respond, TEXT } from '../http/respond.ts';
 import type { PeerPortParts } from '../port-parts.ts';
 import { BBOLT_FORM, PAGES_FORM } from './body.ts';
@@ -48,11 +49,12 @@ export function serveSnapshot(parts: PeerPortParts, request: HttpRequest, respon
 function serveDownload(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
   if (!admit(parts, request, response)) return;
   const { snapshotServer, member } = parts;
+  const progress = (): number => deliveredBytes(request.socket);
   const from = parseHex64(headerText(request.headers, 'x-server-from'));
   if (from === undefined || member.membership.member(from) === undefined) {
     fail(response, 403, 'error sender not found');
   } else if (member.isQuarantined()) fail(response, 503, errors.corrupt.message);
-  else if (snapshotServer?.serve(from, response, () => disconnect(request, response)) !== true) {
+  else if (snapshotServer?.serve(from, response, () => disconnect(request, response), progress) !== true) {
     fail(response, 503, 'this member cannot provide a snapshot now');
   }
 }

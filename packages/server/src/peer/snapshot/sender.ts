@@ -1,13 +1,15 @@
 // Sends a snapshot to a lagging follower: the v2 store inside the MsgSnap, then the key-value store as a bbolt file, or
 // as pages if the follower accepts them. Both are the current state, not the older snapshot that Raft chose.
 import type { ClientRequest } from 'node:http';
-import { backoffMs, type Clock, hex64 } from '@quorate/base';
+import { backoffMs, type Clock, hex64, systemClock, type Timer } from '@quorate/base';
 import type { Message, Snapshot } from '@quorate/raft';
+import { writeProgress } from '@quorate/wire';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
 import { hasNoV2, hasV2Data } from '../../member/features/v2-support.ts';
 import type { PeerHttpClient } from '../http/client.ts';
 import { type Headers, headerText, type Identity, requestHeaders, SNAPSHOT_PATH } from '../http/headers.ts';
+import { deliveredBytes } from '../http/progress.ts';
 import {
   DIAL_TIMEOUT_MS,
   MAX_SNAPSHOTS_SENDING,
@@ -226,10 +228,16 @@ export class SnapshotSender {
     this.#sending.set(peer.id, call);
     // Awaited below. Until then, a failure only stops the write loop.
     outcome.catch(() => {});
-    const timer = { handle: setTimeout(() => {}, 0) };
+    let timer: Timer | undefined;
+    // A timeout starts again while the peer is still emptying the send buffer.
     const arm = (ms: number): void => {
-      clearTimeout(timer.handle);
-      timer.handle = setTimeout(() => call.destroy(new Error(`no progress within ${ms} ms`)), ms);
+      timer?.cancel();
+      const before = deliveredBytes(call.socket);
+      timer = systemClock.setTimer(ms, () => {
+        const delivered = deliveredBytes(call.socket);
+        if (delivered !== before && delivered < writeProgress(call.socket)) arm(ms);
+        else call.destroy(new Error(`no progress within ${ms} ms`));
+      });
     };
     try {
       const body = snapshotBody(message, store);
@@ -246,7 +254,7 @@ export class SnapshotSender {
       call.destroy();
       throw error;
     } finally {
-      clearTimeout(timer.handle);
+      timer?.cancel();
     }
   }
 }

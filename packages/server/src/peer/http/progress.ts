@@ -1,0 +1,18 @@
+// Tells a slow connection to a peer from a stalled one.
+import { cFunction } from '@quorate/base';
+import { nativeHandle, writeProgress } from '@quorate/wire';
+
+/** Linux's request for the bytes in a socket's send buffer that are not yet acknowledged. */
+const SIOCOUTQ = 0x5411;
+
+/**
+ * A count that changes whenever the peer takes more of the output. Completed writes are too coarse: the kernel accepts more
+ * only when a third of its buffer is free, which can be over a megabyte.
+ */
+export function deliveredBytes(socket: object | null): number {
+  const unacknowledged = new Int32Array(1);
+  const descriptor = nativeHandle(socket)?.fd;
+  if (process.platform === 'linux' && descriptor !== undefined)
+    cFunction('int ioctl(int, unsigned long, void *)')(descriptor, SIOCOUTQ, unacknowledged);
+  return writeProgress(socket) - (unacknowledged[0] as number);
+}
