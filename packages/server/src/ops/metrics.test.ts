@@ -47,7 +47,6 @@ const ABSENT: Readonly<Record<string, string>> = {
   etcd_proxy_requests_total: 'the v2 proxy is not part of the server',
   etcd_server_range_duration_seconds:
     'would cost every read two looks at the clock; see grpc_server_handling_seconds',
-  etcd_network_server_stream_failures_total: 'it is registered, but no stream reports a failure to it',
 };
 
 let directory = '';
@@ -162,6 +161,16 @@ test('calls over the JSON gateway count as gRPC calls', async () => {
   assert.ok(text.includes(`grpc_server_started_total{${method}} 1\n`));
   assert.ok(text.includes(`grpc_server_handled_total{grpc_code="OutOfRange",${method}} 1\n`));
   assert.ok(text.includes(`grpc_server_handling_seconds_count{${method}} 1\n`));
+});
+
+test('an unreadable message counts as a failure of its stream', async () => {
+  for (const { path } of [services.Watch.Watch, services.Lease.LeaseKeepAlive])
+    await assert.rejects(channel.unary(path, Uint8Array.of(0xff)));
+  const counted = lines(await page(), 'etcd_network_server_stream_failures_total');
+  assert.deepEqual(counted.map((line) => /API="(.*?)".* 1$/.exec(line)?.[1]).sort(), [
+    'lease-keepalive',
+    'watch',
+  ]);
 });
 
 test('requests of v2 are counted by method', async () => {

@@ -290,6 +290,7 @@ class KeepAliveStream implements LeaderBound {
     try {
       request = LeaseKeepAliveRequest.decode(bytes);
     } catch (thrown) {
+      this.#context.options.observer?.streamFailure('receive', 'lease-keepalive');
       this.abort(undecodable(thrown, 'stream'));
       return;
     }

@@ -161,6 +161,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     try {
       request = ExactWatchRequest.decode(bytes);
     } catch (thrown) {
+      this.#context.options.observer?.streamFailure('receive', 'watch');
       this.abort(undecodable(thrown, 'stream'));
       return;
     }
