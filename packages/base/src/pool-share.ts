@@ -1,5 +1,5 @@
 // Limits how many threads of libuv's pool a member's disk may occupy. A frozen file system blocks each of them, and DNS lookups,
-// password hashes and compression need the same four threads.
+// password hashes and compression need the same threads.
 
 const MAX_RUNNING = 2;
 
