@@ -1,15 +1,4 @@
-// Where a request can wait, and when it may be refused. Nothing listed here has been proposed, so a retry is safe.
-//
-//   who                      waits for         in                                 is refused when
-//   any call                 a snapshot        lifecycle/instance/held-calls.ts   too many wait, or its client can move
-//   a `hasleader` call       an election       election-wait.ts                   that takes two election timeouts
-//   a call at a sick member  a pause           dispatch/shedding.ts               shed-policy.ts says so, in later waits too
-//   an unknown caller        a token's check   waiting-room.ts                    the room is full
-//   a call with a `barrier`  a read index      member/requests/read-barriers.ts   too many wait, or it times out
-//   a read                   the event loop    read-queue.ts                      the queue is full and its caller is the heaviest
-//   a login                  a bcrypt thread   login-queue.ts                     the same
-//   a write                  the window, a     backlog.ts                         the same, or it times out, or the member stops,
-//                            sync, the checks                                     or a check below says so
+// The reasons for which a write waits in the backlog or is refused. It has not been proposed, so a retry is safe.
 import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { isCapped, type Quota } from '../apply/quota.ts';

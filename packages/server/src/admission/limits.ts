@@ -2,11 +2,11 @@
 import { assert } from '@quorate/base';
 import { memoryShare } from '../contracts/memory.ts';
 
-/** Election timeouts after the loss of a leader during which new `hasleader` calls wait for the next one, and how many. */
+/** Election timeouts after the loss of a leader during which new `hasleader` calls wait for the next one. */
 export const electionWaitTimeouts = 2;
-export const maxCallsAwaitingLeader = 20_000;
 
-/** Requests that wait for a read index, a token check or bcrypt before their caller is known; counted for each API. */
+/** The calls in one waiting room, and their requests. */
+export const maxWaitingCalls = 20_000;
 export const maxWaitingRequestBytes = memoryShare(1 / 8, 256 * 1024 * 1024);
 /** Requests up to this size are not counted. */
 export const usualRequestBytes = 512;

@@ -79,5 +79,5 @@ test('a client is recognized by its headers', () => {
     'grpc-java': { 'user-agent': 'grpc-java-netty/1' },
   };
   for (const [kind, headers] of Object.entries(clients))
-    assert.equal(clientKindOf({ header: (name) => headers[name] }), kind);
+    assert.equal(clientKindOf({ path: '', header: (name) => headers[name] }), kind);
 });

@@ -1,10 +1,11 @@
 // What a sick member does with a call. Waiting is the default, as on Go etcd. Each exception relies on a reaction of the client
 // that `npm run conformance -- incidents` tests. dispatch/shedding.ts carries the verdicts out.
+import { type AnyMethodInfo, services } from '@quorate/proto';
 import type { CallContext } from '@quorate/wire';
 import type { Sickness } from '../contracts/fitness.ts';
 
 /**
- * - `go` and `quorate` send any call again after `tryElsewhere`, up to 100 times, and reopen their streams.
+ * - `go` and `quorate` send a unary call again after `tryElsewhere`, up to 100 times, and reopen watch and keep-alive streams.
  * - `grpc-js` (npm's etcd3) tries its other hosts after `UNAVAILABLE`, but shuns a host for 5 s after three errors.
  * - `grpc-java` (jetcd) repeats no write, but skips a member while it is connecting to it.
  * - `other` may leave a member only after a timeout, as Patroni does.
@@ -50,7 +51,17 @@ export type Verdict =
   /** It is refused only after it has waited for long. */
   | 'refuse-late';
 
-export function clientKindOf(call: Pick<CallContext, 'header'>): ClientKind {
+/** No client can be relied on to repeat a call with one request and a stream of responses, such as `RangeStream`. */
+const NOT_RETRIED = new Set(
+  Object.values(services)
+    .flatMap((service): AnyMethodInfo[] => Object.values(service))
+    .filter(({ serverStreaming, clientStreaming }) => serverStreaming && !clientStreaming)
+    .map(({ path }) => path),
+);
+
+/** How the client reacts to a refusal of this call. */
+export function clientKindOf(call: Pick<CallContext, 'header' | 'path'>): ClientKind {
+  if (NOT_RETRIED.has(call.path)) return 'other';
   if (call.header('quorate-retries') === 'true') return 'quorate';
   const agent = call.header('user-agent') ?? '';
   if (agent.includes('grpc-go/') && call.header('client-api-version') !== undefined) return 'go';

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { errors } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
-import { ElectionWait } from './election-wait.ts';
+import type { CallContext } from '@quorate/wire';
+import { Admission, type AdmittingMember } from '../dispatch/admission.ts';
 import { HeldBack, type QueuedCaller } from './held-back.ts';
 import {
   electionWaitTimeouts,
@@ -17,23 +19,50 @@ import {
 } from './limits.ts';
 import { ReadQueue } from './read-queue.ts';
 import { RequestQueue } from './request-queue.ts';
-import { WaitingRoom } from './waiting-room.ts';
+import { type Waiter, WaitingRoom } from './waiting-room.ts';
 
 const from = (remoteAddress: string): QueuedCaller =>
   ({ peer: { remoteAddress, remotePort: 1 } }) as QueuedCaller;
 
+const waiter = (fields: Partial<Waiter> = {}): Waiter => ({
+  call: { cancelled: false, onCancel: undefined },
+  ready: assert.fail,
+  failed: assert.ifError,
+  ...fields,
+});
+
 test('the waiting room limits large requests, but always takes one', () => {
   const room = new WaitingRoom();
   const half = maxWaitingRequestBytes / 2;
-  assert.equal(room.enter(3 * half), true);
-  room.leave(3 * half);
-  assert.deepEqual(
-    [half, half, usualRequestBytes, usualRequestBytes].map((bytes) => room.enter(bytes)),
-    [true, true, true, true],
+  room.hold(waiter(), 3 * half)?.leave();
+  const places = [half, half, usualRequestBytes, usualRequestBytes].map((bytes) =>
+    room.hold(waiter(), bytes),
   );
-  room.leave(usualRequestBytes);
-  room.leave(usualRequestBytes);
-  assert.equal(room.enter(usualRequestBytes + 1), false);
+  for (const place of places.slice(2)) place?.leave();
+  assert.equal(room.hasRoomFor(usualRequestBytes + 1), false);
+});
+
+test('a cancelled call frees its place and its timer at once, and its own listener still runs', () => {
+  const clock = new FakeClock();
+  const room = new WaitingRoom(1);
+  const events: unknown[] = [];
+  const call = { cancelled: false, onCancel: () => events.push('listener') };
+  const failed = (error: Error) => events.push(error);
+  const place = room.hold(waiter({ call, failed }), maxWaitingRequestBytes);
+  place?.after(clock, 1, assert.fail);
+  room.hold(waiter({ failed }));
+  call.onCancel();
+  place?.ready();
+  assert.deepEqual(events, [errors.tooManyRequests, errors.requestCanceled, 'listener']);
+  assert.deepEqual([room.hasRoomFor(maxWaitingRequestBytes), clock.pendingTimers], [true, 0]);
+});
+
+test('calls resume in the order of their first arrival', () => {
+  const room = new WaitingRoom();
+  const resumed: number[] = [];
+  for (const arrival of [2, 3, 1]) room.hold(waiter({ arrival, ready: () => resumed.push(arrival) }));
+  room.release();
+  assert.deepEqual(resumed, [1, 2, 3]);
 });
 
 test('calls wait for an election until there is a leader, the time is over or the member stops', () => {
@@ -43,18 +72,23 @@ test('calls wait for an election until there is a leader, the time is over or th
     report = listener;
     return () => (report = undefined);
   };
-  const wait = new ElectionWait({ onLeaderChange }, clock, 100);
+  const wait = new Admission({ onLeaderChange } as unknown as AdmittingMember, {
+    clock,
+    electionTimeoutMs: 100,
+    observer: undefined,
+  });
+  const call = { header: (_name: string) => 'true' } as CallContext;
   for (const end of [() => report?.(1n), () => clock.advance(1), () => wait.close()]) {
     let retried = 0;
-    assert.equal(wait.isOpen, false);
+    assert.equal(wait.awaitsElection(call, 0), false);
     report?.(0n);
-    wait.hold(() => retried++, 10);
+    wait.election.hold(waiter({ ready: () => retried++ }), 1000);
     assert.deepEqual(
-      [10, 9].map((less) => wait.hasRoomFor(maxWaitingRequestBytes - less)),
+      [1000, 999].map((less) => wait.awaitsElection(call, maxWaitingRequestBytes - less)),
       [true, false],
     );
     clock.advance(electionWaitTimeouts * 100 - 1);
-    assert.deepEqual([wait.isOpen, retried], [true, 0]);
+    assert.deepEqual([wait.awaitsElection(call, 0), retried], [true, 0]);
     end();
     clock.advance(0);
     assert.deepEqual([retried, clock.pendingTimers], [1, 0]);

@@ -2,7 +2,8 @@
 
 import { assert, type Clock, type EtcdError, errors, type Timer } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
-import { ElectionWait } from '../admission/election-wait.ts';
+import { electionWaitTimeouts } from '../admission/limits.ts';
+import { WaitingRoom } from '../admission/waiting-room.ts';
 import type { Fitness, HasFitness } from '../contracts/fitness.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { leaderlessElectionTimeouts } from './limits.ts';
@@ -35,13 +36,20 @@ function holds<Request>(column: Column<Request, boolean>, request: Request | und
 }
 
 export class Admission {
-  readonly election: ElectionWait;
+  /**
+   * Carries calls that require a leader through an election. A Quorate follower notices a dead leader at once, whereas
+   * etcd's still names it for up to two election timeouts, so etcd's clients rarely see `no leader` during a failover.
+   */
+  readonly election: WaitingRoom = new WaitingRoom();
   readonly shedding: Shedding;
   readonly fitness: Fitness | undefined;
   readonly #member: AdmittingMember;
   readonly #counter: RequestCounter | undefined;
   readonly #options: AdmissionOptions;
   readonly #leaderBound = new Set<LeaderBound>();
+  readonly #unsubscribe: () => void;
+  /** Runs while the leader was lost so recently that a new one is expected. */
+  #electionTimer: Timer | undefined;
   #monitor: Timer | undefined;
   #leaderlessChecks = 0;
 
@@ -50,7 +58,14 @@ export class Admission {
     const { observer, clock } = options;
     if (observer !== undefined) this.#counter = new RequestCounter(observer, clock);
     this.#options = options;
-    this.election = new ElectionWait(member, clock, options.electionTimeoutMs);
+    this.#unsubscribe = member.onLeaderChange((leaderId) => {
+      if (leaderId !== 0n) this.#endElection();
+      else
+        this.#electionTimer ??= clock.setTimer(
+          electionWaitTimeouts * options.electionTimeoutMs,
+          this.#endElection,
+        );
+    });
     this.fitness = member.fitness;
     this.shedding = new Shedding(member.fitness, { ...options, lacksLeader: () => this.#lacksLeader() });
   }
@@ -70,12 +85,13 @@ export class Admission {
 
   /** Whether a unary call should wait for the election under way. Streams open at once; `bindToLeader` guards them. */
   awaitsElection(call: CallContext, bytes: number): boolean {
-    return this.election.isOpen && requiresLeader(call) && this.election.hasRoomFor(bytes);
+    return this.#expectsLeader && requiresLeader(call) && this.election.hasRoomFor(bytes);
   }
 
   /** Whether the member can get an entry committed and applied, once an election that is under way has had its time. */
-  async awaitLeader(): Promise<boolean> {
-    if (this.election.isOpen) await new Promise<void>((resolve) => this.election.hold(resolve, 0));
+  async awaitLeader(call: CallContext): Promise<boolean> {
+    if (this.#expectsLeader)
+      await new Promise<void>((ready, failed) => this.election.hold({ call, ready, failed }));
     return (
       this.#member.leaderId() !== 0n &&
       this.fitness?.reasons.some((reason) => reason !== 'disk-full') !== true
@@ -116,15 +132,26 @@ export class Admission {
   /** Stops the monitor; for the end of the process and of tests. */
   close(): void {
     this.#counter?.close();
-    this.election.close();
+    this.#unsubscribe();
+    this.#endElection();
     this.shedding.close();
     this.#monitor?.cancel();
     this.#monitor = undefined;
     this.#leaderBound.clear();
   }
 
+  get #expectsLeader(): boolean {
+    return this.#electionTimer !== undefined && this.election.hasRoomFor(0);
+  }
+
+  readonly #endElection = (): void => {
+    this.#electionTimer?.cancel();
+    this.#electionTimer = undefined;
+    this.election.releaseSoon(this.#options.clock);
+  };
+
   #lacksLeader(): boolean {
-    return this.#member.leaderId() === 0n && !this.election.isOpen;
+    return this.#member.leaderId() === 0n && !this.#expectsLeader;
   }
 
   #scheduleMonitor(): void {

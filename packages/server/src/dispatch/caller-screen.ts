@@ -2,6 +2,7 @@
 // enabled, a large request is therefore decoded only once its caller is known.
 import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
+import type { Waiter } from '../admission/waiting-room.ts';
 import type { Sickness } from '../contracts/fitness.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { Admission } from './admission.ts';
@@ -34,43 +35,46 @@ export class CallerScreen {
     const caller = anonymousCaller(call.peer);
     const refusal = (): EtcdError | undefined => policy.authorize(anyUser, caller, undefined);
     const identifying = policy.identify(call, caller);
-    const isKnown = identifying === undefined && refusal() === undefined;
-    if (isKnown || !policy.waitingRoom.enter(bytes)) {
-      decide(isKnown ? undefined : errors.tooManyRequests);
+    if (identifying === undefined && refusal() === undefined) {
+      decide(undefined);
       return;
     }
     coverageMark('a large request waits until its caller is known');
-    const conclude: Verdict = (verdict) => {
-      policy.waitingRoom.leave(bytes);
-      if (!call.cancelled) decide(verdict);
-    };
+    const failed: Verdict = (verdict) => call.cancelled || decide(verdict);
+    const after = (pending: Promise<void> | undefined, ready: () => void): void =>
+      pending === undefined
+        ? ready()
+        : void pending.then(policy.waitingRoom.hold({ call, ready, failed }, bytes)?.ready);
     // A refusal may only mean that this member lags behind a login or the disabling of auth.
-    const ready = (): void => after(policy.identify(call, caller), () => conclude(refusal()));
+    const ready = (): void => after(policy.identify(call, caller), () => decide(refusal()));
     after(identifying, () => {
-      if (refusal() === undefined) conclude(undefined);
-      else this.#awaitReadIndex(call, ready, conclude, 'first');
+      if (refusal() === undefined) decide(undefined);
+      else this.#awaitReadIndex({ call, ready, failed }, bytes, 'first');
     });
   }
 
   /** A member that cannot get a read index refuses as it would a small request, so that the client turns to another. */
-  #awaitReadIndex(call: CallContext, ready: () => void, failed: Verdict, turn: 'first' | 'paused'): void {
+  #awaitReadIndex(
+    waiter: Waiter & { readonly call: CallContext },
+    bytes: number,
+    turn: 'first' | 'paused',
+  ): void {
+    const { call, failed } = waiter;
     const { shedding } = this.#admission;
     const diversion = shedding.divertCall(call, UNREAD_REQUEST);
-    const resume = (): void => this.#awaitReadIndex(call, ready, failed, 'paused');
     const shed = (sickness: Sickness): boolean => {
       const isShed = shedsWaiting(call, sickness);
       if (isShed) failed(tryElsewhere);
       return isShed;
     };
     if (diversion !== undefined) {
-      // The waiting room already counts the request's bytes.
-      if (turn === 'paused' || !shedding.pause(diversion, 0, resume)) failed(diversion.error);
+      const ready = (): void => this.#awaitReadIndex(waiter, bytes, 'paused');
+      if (turn === 'paused' || !shedding.pause(diversion, { call, ready, failed }, bytes))
+        failed(diversion.error);
     } else if (this.#admission.lacksLeaderFor(call)) failed(errors.noLeader);
-    else this.#member.readBarrier({ cancelled: false, ready, shed, failed });
+    else {
+      const place = this.#policy.waitingRoom.hold({ ...waiter, shed }, bytes);
+      if (place !== undefined) this.#member.readBarrier(place);
+    }
   }
-}
-
-function after(pending: Promise<void> | undefined, next: () => void): void {
-  if (pending === undefined) next();
-  else void pending.then(next);
 }

@@ -8,7 +8,7 @@ import { maxWaitingRequestBytes } from '../admission/limits.ts';
 import { registerV3 } from '../api/v3/register.ts';
 import { FakeStream, failure, start, startRaw } from '../api/v3/testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
-import type { Fitness } from '../contracts/fitness.ts';
+import { type Fitness, INSTALLING_SNAPSHOT } from '../contracts/fitness.ts';
 import type { ReadSink } from '../contracts/member-api.ts';
 import { createGateway } from '../gateway/gateway.ts';
 import type { Authorizer, Who } from './caller.ts';
@@ -52,12 +52,14 @@ async function laggingMember(t: TestContext, fitness?: Fitness) {
   const outcomes: Outcome[] = [];
   const api = Object.assign(member.api, { fitness, readBarrier: (sink: ReadSink) => barriers.push(sink) });
   const requestObserver = { begin: () => (outcome: Outcome) => outcomes.push(outcome) };
-  const { answers } = registerV3(router, api, { ...testWorld, auth, requestObserver });
+  const carried: unknown[] = [];
+  const carrier = () => (_stream: unknown, request?: Uint8Array) => carried.push(request);
+  const { answers } = registerV3(router, api, { ...testWorld, auth, requestObserver, carrier });
   const catchUp = (): void => {
     auth.revision++;
     for (const sink of barriers.splice(0)) sink.ready();
   };
-  return { member, auth, router, answers, outcomes, barriers, catchUp };
+  return { member, auth, router, answers, outcomes, barriers, catchUp, carried };
 }
 
 test('a revocation applied during the read barrier denies reads and membership changes', async (t) => {
@@ -145,18 +147,18 @@ test('a gateway stream loses no message while its token is being verified', asyn
   assert.match(Buffer.from(first?.value).toString(), /"created":true\}/);
 });
 
-test('unknown callers wait within a budget, which a cancelled call leaves only when its wait ends', async (t) => {
+test('unknown callers wait within a budget, which a cancelled call leaves at once', async (t) => {
   const { router, catchUp } = await laggingMember(t);
   const bytes = KV.Range.request.encode(
     KV.Range.request.create({ key: Buffer.alloc(maxWaitingRequestBytes / 64) }),
   );
-  for (let count = 0; count < 63; count++) startRaw(router, KV.Range, bytes).cancel();
+  const first = Array.from({ length: 63 }, () => startRaw(router, KV.Range, bytes));
   assert.equal(
     (await startRaw(router, KV.Range, bytes).outcome).error?.message,
     errors.tooManyRequests.message,
   );
   const calls = [startRaw(router, KV.Range, bytes, alice), start(router, KV.Range, { key })];
-  catchUp();
+  first[0]?.cancel();
   calls.push(startRaw(router, KV.Range, bytes));
   catchUp();
   const codes = await Promise.all(calls.map(async ({ outcome }) => (await outcome).error?.code));
@@ -194,4 +196,19 @@ test('a large request is decoded only once its caller is known', async (t) => {
   assert.equal(await sendAnonymously(() => {}), errors.permissionDenied.message);
   assert.equal(outcomes.at(-1)?.error, errors.permissionDenied.message);
   assert.match(await sendAnonymously(() => Object.assign(auth, { enabled: false })), /unmarshalling/);
+});
+
+test('a server stream, which no client retries, waits at a sick member and through a snapshot', async (t) => {
+  const { router, barriers, carried } = await laggingMember(t);
+  const go = { ...alice, 'user-agent': 'grpc-go/1.83.0', 'client-api-version': '3.7' };
+  start(router, KV.Range, { key }, go);
+  new FakeStream(router, KV.RangeStream, go).write({ key });
+  new FakeStream(router, services.Election.Observe, go).write({ name: key });
+  const sickness = { reason: 'no-leader', othersServe: 'likely', isLasting: true } as const;
+  assert.deepEqual(
+    barriers.map((sink) => sink.shed?.(sickness)),
+    [true, false, false],
+  );
+  barriers[1]?.shed?.(INSTALLING_SNAPSHOT);
+  assert.deepEqual(carried, [KV.Range.request.encode(KV.Range.request.create({ key }))]);
 });

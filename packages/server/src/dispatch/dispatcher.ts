@@ -1,10 +1,11 @@
 // Puts a handler on the router behind its row of the method table. gRPC, the JSON gateway and WebSocket share that
 // router, and services never see it, so no call reaches a handler any other way.
 
-import { type EtcdError, GrpcCode, tunable } from '@quorate/base';
+import { coverageMark, type EtcdError, GrpcCode, tunable } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { CallContext, GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
 import { createQueues, type FairQueues, type WritingMember } from '../admission/queues.ts';
+import type { Waiter } from '../admission/waiting-room.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import { ActivityRecorder, type RecorderOptions } from './activity/recorder.ts';
@@ -25,14 +26,20 @@ type DispatchingMember = AdmittingMember &
   WritingMember &
   Pick<MemberApi, 'kv' | 'readBarrier' | 'internalErrors'>;
 
+/** A call is paused only once. */
+type Turn = 'first' | 'paused';
+
 export interface DispatcherOptions extends AdmissionOptions, PolicyOptions, RecorderOptions {
   readonly maxTxnOps: number;
+  /** While a snapshot is installed, returns the function that repeats a stream on the next member. */
+  readonly carrier?: (() => ((stream: ServerStream, request: Uint8Array) => void) | undefined) | undefined;
 }
 
 export class Dispatcher {
   readonly admission: Admission;
   readonly activity: ActivityRecorder;
   readonly queues: FairQueues;
+  readonly #carrier: DispatcherOptions['carrier'];
   readonly #router: GrpcRouter;
   readonly #member: DispatchingMember;
   readonly #policy: Policy;
@@ -45,6 +52,7 @@ export class Dispatcher {
     this.admission = new Admission(member, options);
     this.activity = new ActivityRecorder(options);
     this.queues = createQueues(member, options.clock);
+    this.#carrier = options.carrier;
     this.#router = router;
     this.#member = member;
     this.#policy = new Policy(options, this.admission.shedding);
@@ -72,17 +80,23 @@ export class Dispatcher {
       writes.leavePlace?.(caller);
       failWith(call, error);
     };
+    const waiterOf = (call: UnaryCall, bytes: Uint8Array, meter: V3Meter<Request>, turn: Turn): Waiter => {
+      keepPlace(call, meter);
+      return {
+        call,
+        ready: () => dispatch(call, bytes, meter, turn),
+        failed: (error) => refuse(call, meter, error),
+      };
+    };
     const dispatch = (
       received: UnaryCall,
       bytes: Uint8Array,
       meter: V3Meter<Request>,
-      turn: 'first' | 'paused' = 'first',
+      turn: Turn = 'first',
     ): void => {
       if (this.admission.awaitsElection(received, bytes.length)) {
-        keepPlace(received, meter);
-        this.admission.election.hold(() => {
-          if (!received.cancelled) dispatch(received, bytes, meter, turn);
-        }, bytes.length);
+        coverageMark('a call waits for an election');
+        this.admission.election.hold(waiterOf(received, bytes, meter, turn), bytes.length);
         return;
       }
       let pending: PendingCall<UnaryCall, Request>;
@@ -90,11 +104,8 @@ export class Dispatcher {
         const request = decodeRequest(method, bytes);
         const diversion = this.admission.divert(method, received, request, bytes);
         if (diversion !== undefined) {
-          keepPlace(received, meter);
-          const resume = (): void => {
-            if (!received.cancelled) dispatch(received, bytes, meter, 'paused');
-          };
-          if (turn === 'paused' || !this.admission.shedding.pause(diversion, bytes.length, resume)) {
+          const waiter = waiterOf(received, bytes, meter, 'paused');
+          if (turn === 'paused' || !this.admission.shedding.pause(diversion, waiter, bytes.length)) {
             this.#report(method, received, diversion.error, (error) => refuse(received, meter, error));
           }
           return;
@@ -223,7 +234,8 @@ export class Dispatcher {
       meterOf(this.#metered(method), stream, 0);
       const end = (): void =>
         this.#report(method, stream, refusal, (error) => shedding.endUnread(stream, error));
-      if (diversion === undefined || !shedding.pause(diversion, 0, end)) end();
+      if (diversion === undefined || !shedding.pause(diversion, { call: stream, ready: end, failed: end }))
+        end();
     });
   }
 
@@ -263,7 +275,12 @@ export class Dispatcher {
         if (method.isOpenEnded) observed?.accept();
         return handle(...authorized);
       },
-      refuse: endWith,
+      refuse: (call, error) => {
+        // Only the installation of a snapshot sheds a server stream, and its client would not retry.
+        const carry = error === tryElsewhere ? this.#carrier?.() : undefined;
+        if (carry === undefined) endWith(call, error);
+        else carry(stream, pending.bytes);
+      },
     };
     let pending: PendingCall<ServerStream, Request>;
     try {

@@ -1,9 +1,10 @@
 // One decoded request on its way to its handler: identify, wait for a read index if the row asks for it, wait for its turn, authorize.
 
-import { coverageMark, type EtcdError, errors } from '@quorate/base';
+import { coverageMark, type EtcdError } from '@quorate/base';
 import type { CallContext, Postponed, UnaryCall } from '@quorate/wire';
 import type { FairQueues } from '../admission/queues.ts';
 import type { WaitingRead } from '../admission/read-queue.ts';
+import type { Place, Waiter } from '../admission/waiting-room.ts';
 import type { Sickness } from '../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../contracts/member-api.ts';
 import type { MeteredMethod, V3Meter } from './activity/call-meter.ts';
@@ -44,10 +45,9 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   #request: Request | undefined;
   readonly #caller: Caller;
   readonly #meter: V3Meter<Request>;
-  #bytes: Uint8Array;
+  bytes: Uint8Array;
   /** Becomes `never` once the call has waited. */
   #barrier: Barrier;
-  #isInWaitingRoom = false;
   #hasHadTurn = false;
 
   constructor(
@@ -64,19 +64,18 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     this.#caller = meter.caller;
     this.#meter = meter;
     meter.source = this;
-    this.#bytes = bytes;
+    this.bytes = bytes;
     this.#refusal = refusal;
     const barrier = refusal === undefined ? endpoint.method.barrier : 'never';
     this.#barrier = typeof barrier === 'string' ? barrier : barrier(request);
   }
 
   get request(): Request {
-    return this.#request ?? decodeRequest(this.#endpoint.method, this.#bytes);
+    return this.#request ?? decodeRequest(this.#endpoint.method, this.bytes);
   }
 
-  /** A read index skips cancelled calls, but one in the waiting room must learn when to leave it. */
   get cancelled(): boolean {
-    return this.call.cancelled && !this.#isInWaitingRoom;
+    return this.call.cancelled;
   }
 
   /** Runs when the request arrives, and again after the read index: auth may have changed in between. */
@@ -84,8 +83,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     try {
       const identifying = this.#endpoint.policy.identify(this.call, this.#caller);
       if (identifying === undefined) this.#proceed();
-      else if (this.#enterWaitingRoom())
-        identifying.then(this.#proceed.bind(this)).catch(this.#threw.bind(this));
+      else this.#awaitIdentity(identifying);
     } catch (thrown) {
       this.#threw(thrown);
     }
@@ -93,7 +91,6 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
 
   /** Many reads reach their read index at once; their responses are built only as fast as the client takes them. */
   ready(): void {
-    this.#leaveWaitingRoom();
     this.#barrier = 'never';
     if (!this.call.cancelled && this.call.postpone?.(this) !== true) this.begin();
   }
@@ -111,13 +108,11 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   }
 
   failed(error: EtcdError): void {
-    this.#leaveWaitingRoom();
     this.#endpoint.queues.writes.leavePlace?.(this.#caller);
     this.#endpoint.refuse(this.call, error);
   }
 
   #proceed(): void {
-    this.#leaveWaitingRoom();
     if (this.call.cancelled) return;
     const { method, policy, keys, handle } = this.#endpoint;
     const barrier = this.#barrier;
@@ -127,7 +122,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     }
     const { request } = this;
     if (this.#mustWaitForTurn(request)) {
-      this.#endpoint.queues.reads.add(this.#caller, this, this.#bytes.length * DECODED_BYTES_PER_BYTE);
+      this.#endpoint.queues.reads.add(this.#caller, this, this.bytes.length * DECODED_BYTES_PER_BYTE);
       return;
     }
     const denial = this.#refusal ?? policy.authorize(method, this.#caller, request);
@@ -143,7 +138,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
       return;
     }
     this.#meter.authorized(request);
-    const handling = handle(this.call, request, this.#caller, this.#bytes);
+    const handling = handle(this.call, request, this.#caller, this.bytes);
     this.#endpoint.queues.writes.leavePlace?.(this.#caller);
     if (handling instanceof Promise) handling.catch(this.#threw.bind(this));
   }
@@ -164,9 +159,25 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
 
   #awaitReadIndex(): void {
     const { policy, member } = this.#endpoint;
-    if (policy.authEnabled && this.#caller.identity === undefined && !this.#enterWaitingRoom()) return;
     this.#keepPlace();
-    member.readBarrier(this);
+    if (policy.authEnabled && this.#caller.identity === undefined) {
+      const place = this.#enterWaitingRoom(this);
+      if (place !== undefined) member.readBarrier(place);
+    } else member.readBarrier(this);
+  }
+
+  #awaitIdentity(identifying: Promise<void>): void {
+    const ready = (): void => {
+      try {
+        this.#proceed();
+      } catch (thrown) {
+        this.#threw(thrown);
+      }
+    };
+    this.#keepPlace();
+    void identifying.then(
+      this.#enterWaitingRoom({ call: this.call, ready, failed: this.failed.bind(this) })?.ready,
+    );
   }
 
   /** Later writes of the connection must not overtake one that waits here. */
@@ -179,21 +190,12 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   }
 
   /** Fails the call if there is no room. */
-  #enterWaitingRoom(): boolean {
-    if (!this.#endpoint.policy.waitingRoom.enter(this.#bytes.length)) {
-      this.failed(errors.tooManyRequests);
-      return false;
-    }
-    this.#keepPlace();
-    this.#isInWaitingRoom = true;
+  #enterWaitingRoom(waiter: Waiter): Place | undefined {
+    const place = this.#endpoint.policy.waitingRoom.hold(waiter, this.bytes.length);
+    if (place === undefined) return undefined;
     this.#request = undefined;
     // A view would keep the whole receive buffer in memory.
-    if (this.#bytes.buffer.byteLength > 2 * this.#bytes.length) this.#bytes = new Uint8Array(this.#bytes);
-    return true;
-  }
-
-  #leaveWaitingRoom(): void {
-    if (this.#isInWaitingRoom) this.#endpoint.policy.waitingRoom.leave(this.#bytes.length);
-    this.#isInWaitingRoom = false;
+    if (this.bytes.buffer.byteLength > 2 * this.bytes.length) this.bytes = new Uint8Array(this.bytes);
+    return place;
   }
 }

@@ -22,7 +22,8 @@ export interface RequestSource<Request> {
 }
 
 export class Policy {
-  readonly waitingRoom: WaitingRoom = new WaitingRoom();
+  /** For unknown callers. The queues for read indexes and tokens limit their number. */
+  readonly waitingRoom: WaitingRoom = new WaitingRoom(Number.POSITIVE_INFINITY);
   readonly #auth: Authorizer | undefined;
   readonly #clientCertAuth: boolean;
   readonly #observer: RequestObserver | undefined;

@@ -1,18 +1,8 @@
 // Carries out admission/shed-policy.ts. Only a call that has not been proposed is ever refused, so that a retry cannot
 // apply it twice. See member/fitness/DESIGN.md.
 
-import {
-  type Clock,
-  coverageMark,
-  crc32c,
-  EtcdError,
-  errors,
-  GrpcCode,
-  type Timer,
-  tunable,
-} from '@quorate/base';
+import { type Clock, coverageMark, crc32c, EtcdError, errors, GrpcCode, type Timer } from '@quorate/base';
 import type { CallContext, PeerInfo, ServerStream } from '@quorate/wire';
-import { maxCallsAwaitingLeader, maxWaitingRequestBytes } from '../admission/limits.ts';
 import {
   type CallKind,
   clientKindOf,
@@ -21,6 +11,7 @@ import {
   shedPolicy,
   type Verdict,
 } from '../admission/shed-policy.ts';
+import { type Waiter, WaitingRoom } from '../admission/waiting-room.ts';
 import { loginIndexOf } from '../auth/simple-tokens.ts';
 import { type Fitness, INSTALLING_SNAPSHOT, type Sickness, sickText } from '../contracts/fitness.ts';
 import {
@@ -87,13 +78,11 @@ export class Shedding {
   readonly #history: RefusalHistory;
   /** The connections with a watch that could not be resumed elsewhere, as of the last review. */
   readonly #anchored = new Set<PeerInfo>();
-  /** Calls in `unlessShed`, by the function that refuses them. */
-  readonly #waiting = new Map<() => void, CallContext>();
-  /** The functions that end the pauses, in order of arrival. */
-  readonly #paused = new Set<() => void>();
+  /** The calls in `unlessShed`. The queues of their work limit their number. */
+  readonly #logins = new WaitingRoom<Waiter & { readonly call: CallContext }>(Number.POSITIVE_INFINITY);
+  readonly #paused = new WaitingRoom();
   #reviewTimer: Timer | undefined;
   #isClosed = false;
-  #pausedBytes = 0;
 
   constructor(fitness: Fitness | undefined, options: SheddingOptions) {
     this.#fitness = fitness;
@@ -156,7 +145,7 @@ export class Shedding {
     if (authError.code !== GrpcCode.Unavailable && loginIndexOf(stream.header('token') ?? '') !== 0)
       return false;
     const end = (): void => this.endUnread(stream, tryElsewhere);
-    if (!this.pause({ error: tryElsewhere, pauseMs: minRefusalPauseMs }, 0, end)) end();
+    if (!this.pause({ pauseMs: minRefusalPauseMs }, { call: stream, ready: end, failed: ignore })) end();
     return true;
   }
 
@@ -169,22 +158,12 @@ export class Shedding {
     );
   }
 
-  /** Calls `resume` after the pause, or when the member recovers. False if there is none, or too many calls are paused already. */
-  pause({ pauseMs }: Diversion, bytes: number, resume: () => void): boolean {
-    const hasRoom =
-      this.#paused.size < maxCallsAwaitingLeader &&
-      this.#pausedBytes + bytes <= tunable('waitingBytes', maxWaitingRequestBytes);
-    if (pauseMs === 0 || !hasRoom) return false;
+  /** The waiter is ready after the pause, or when the member recovers. False if there is no pause, or no room. */
+  pause({ pauseMs }: Pick<Diversion, 'pauseMs'>, waiter: Waiter, bytes = 0): boolean {
+    if (pauseMs === 0 || !this.#paused.hasRoomFor(bytes)) return false;
     coverageMark('a sick member pauses a refusal');
-    const end = (): void => {
-      if (!this.#paused.delete(end)) return;
-      timer.cancel();
-      this.#pausedBytes -= bytes;
-      resume();
-    };
-    const timer = this.#options.clock.setTimer(pauseMs, end);
-    this.#paused.add(end);
-    this.#pausedBytes += bytes;
+    const place = this.#paused.hold(waiter, bytes);
+    place?.after(this.#options.clock, pauseMs, place.ready);
     return true;
   }
 
@@ -211,22 +190,20 @@ export class Shedding {
 
   /**
    * For a login, or the wait for one to be applied here, which a client can safely repeat elsewhere.
-   * @returns the outcome of `work`, or `tryElsewhere` if this member cannot finish it
+   * @returns the outcome of `work`, `tryElsewhere` if this member cannot finish it, or `requestCanceled`
    */
-  unlessShed<T>(call: CallContext, work: Promise<T>): Promise<T | typeof tryElsewhere> {
+  unlessShed<T>(call: CallContext, work: Promise<T>): Promise<T | EtcdError> {
     // A login that a sick member has admitted is served from local state.
     if (!retries(call) || (call.path === LOGIN && this.isActive)) return work;
-    return new Promise((resolve, reject) => {
-      const refuse = (): void => resolve(tryElsewhere);
-      const judge = (): void => (this.#shedsLogin(call) ? refuse() : undefined);
-      const timer = this.#shedsLogin(call)
-        ? this.#options.clock.setTimer(this.#minPauseMs, judge)
-        : undefined;
-      this.#waiting.set(refuse, call);
-      void work.then(resolve, reject).finally(() => {
-        timer?.cancel();
-        this.#waiting.delete(refuse);
-      });
+    return new Promise((resolve) => {
+      const place = this.#logins.hold({ call, ready: () => resolve(work), failed: resolve });
+      if (this.#shedsLogin(call))
+        place?.after(
+          this.#options.clock,
+          this.#minPauseMs,
+          () => this.#shedsLogin(call) && place.failed(tryElsewhere),
+        );
+      work.then(place?.ready, place?.ready);
     });
   }
 
@@ -243,7 +220,7 @@ export class Shedding {
     this.#isClosed = true;
     this.#unsubscribe?.();
     this.#reviewTimer?.cancel();
-    this.#endPauses();
+    this.#paused.releaseSoon(this.#options.clock);
   }
 
   #judge(call: CallContext, kind: CallKind): Verdict {
@@ -258,18 +235,15 @@ export class Shedding {
 
   #changed(): void {
     if (!this.isActive) this.#history.clear();
-    if (!this.isActive || this.#fitness?.sickness?.isEnding === true) this.#endPauses();
+    if (!this.isActive || this.#fitness?.sickness?.isEnding === true)
+      this.#paused.releaseSoon(this.#options.clock);
     for (const [stream, call] of [...this.#streams]) {
       if (call.path === KEEP_ALIVE && this.#judge(call, 'open-keep-alive') === 'refuse')
         this.#move(stream, call);
     }
     this.#reviewWatches();
-    for (const [refuse, call] of this.#waiting) if (this.#shedsLogin(call)) refuse();
-  }
-
-  /** Deferred, because changes are reported from within the Raft loop. */
-  #endPauses(): void {
-    for (const end of this.#paused) this.#options.clock.defer(end);
+    for (const { waiter, failed } of this.#logins.places)
+      if (waiter !== undefined && this.#shedsLogin(waiter.call)) failed(tryElsewhere);
   }
 
   /** Repeats while the member is sick, because a load balancer may send a watch back before its own check has failed. */

@@ -46,7 +46,7 @@ export class V2Policy {
   readonly #state: V2AuthState;
   readonly #needs: V2PolicyNeeds;
   readonly #basic: BasicAuth;
-  readonly #waitingRoom = new WaitingRoom();
+  readonly #waitingRoom = new WaitingRoom(Number.POSITIVE_INFINITY);
 
   constructor(state: V2AuthState, needs: V2PolicyNeeds) {
     this.#state = state;
@@ -95,15 +95,18 @@ export class V2Policy {
     // Its text is on the heap, both as it was received and decoded.
     const bytes =
       2 * (call.bodyBytes + (call.request.url?.length ?? 0) + (call.header('authorization')?.length ?? 0));
-    if (!this.#waitingRoom.enter(bytes)) {
+    if (!this.#waitingRoom.hasRoomFor(bytes)) {
       decide(tooManyWaiting);
       return undefined;
     }
     call.isWaiting = true;
-    return (refusal) => {
-      this.#waitingRoom.leave(bytes);
-      decide(refusal);
-    };
+    // As in etcd, a v2 request has no deadline and outlives its connection.
+    const uncancellable = { cancelled: false, onCancel: undefined };
+    const place = this.#waitingRoom.hold(
+      { call: uncancellable, ready: () => decide(undefined), failed: decide },
+      bytes,
+    );
+    return (refusal) => (refusal === undefined ? place?.ready() : place?.failed(refusal));
   }
 
   #identify(call: V2Call, decide: Decision): void {

@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { after, before, type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { systemClock } from '@quorate/base';
+import { FakeClock, until } from '@quorate/base/testing';
 import {
   fromJson,
   type MethodInfo,
@@ -17,12 +18,13 @@ import {
   WatchRequest,
   WatchResponse,
 } from '@quorate/proto';
-import { createServer, GrpcRouter, type WireServer } from '@quorate/wire';
+import { createServer, GrpcRouter, type UnaryCall, type WireServer } from '@quorate/wire';
 import { registerV3 } from '../api/v3/register.ts';
 import { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import { call } from '../api/v3/testing/fake-calls.ts';
 import { createMemoryMember, type MemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
 import { createGateway } from './gateway.ts';
+import { MAX_WAIT_MS } from './limits.ts';
 
 const { KV } = services;
 const maxRequestBytes = 1024;
@@ -292,4 +294,41 @@ test('a client that sends its body a byte at a time is disconnected', async (t) 
       await nextTurn();
     }
   }
+});
+
+test('the wait for a free stream ends at the deadline, at a disconnect or at its limit', async (t) => {
+  const clock = new FakeClock();
+  const calls: UnaryCall[] = [];
+  const held = new GrpcRouter().unary(KV.Put.path, (one) => calls.push(one));
+  const http = createGateway(held, clock, new ResponseMemory(1e9), {
+    maxRequestBytes,
+    maxConcurrentStreams: 1,
+  });
+  const narrow = createServer({ http });
+  t.after(() => narrow.destroy());
+  const { port } = await narrow.listen({ host: '127.0.0.1', port: 0 });
+  const put = async (timeout: string) => {
+    const before = clock.pendingTimers;
+    const socket = connect(port, '127.0.0.1').on('error', () => {});
+    socket.write(
+      `POST /v3/kv/put HTTP/1.1\r\nHost: h\r\nGrpc-Timeout: ${timeout}\r\nContent-Length: 2\r\n\r\n{}`,
+    );
+    await until(() => clock.pendingTimers > before);
+    return { socket, status: async () => String(await once(socket, 'data')).split(' ')[1] };
+  };
+  await put('1H');
+  (await put('0S')).socket.end();
+  await until(() => clock.pendingTimers === 1);
+  const [short, unlimited] = [await put('1S'), await put('0S')];
+  clock.advance(1000);
+  assert.equal(await short.status(), '504');
+  clock.advance(MAX_WAIT_MS);
+  assert.equal(await unlimited.status(), '503');
+
+  const admitted = await put('2S');
+  clock.advance(1500);
+  calls[0]?.reply(new Uint8Array());
+  await until(() => calls.length === 2);
+  clock.advance(500);
+  assert.deepEqual([await admitted.status(), calls[1]?.cancelled], ['504', true]);
 });

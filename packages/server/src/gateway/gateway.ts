@@ -1,4 +1,4 @@
-// The JSON gateway of the v3 API: POST /v3/… with JSON, served by the very handlers of the gRPC API.
+// The JSON gateway of the v3 API: POST /v3/… with JSON, served by the handlers of the gRPC API.
 import { type Clock, GrpcCode } from '@quorate/base';
 import { type AnyMethodInfo, fromJson, type MessageType, services } from '@quorate/proto';
 import {
@@ -9,68 +9,63 @@ import {
   type Route,
   readBody,
 } from '@quorate/wire';
+import { WaitingRoom } from '../admission/waiting-room.ts';
 import { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import { Slices } from '../api/v3/sliced-work.ts';
 import { MAX_ANSWERS_BYTES } from '../apply/limits.ts';
 import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import { deadlineOf, holdRequest } from './deadline.ts';
 import { HttpServerStream, HttpUnaryCall } from './http-call.ts';
-import { errorBody, httpStatus } from './http-status.ts';
+import { sendError } from './http-status.ts';
 import { JSON_BYTES_PER_MESSAGE_BYTE, MAX_JSON_VALUES, MAX_TXN_JSON_VALUES } from './limits.ts';
 import { isGatewayPath, methodAt } from './methods.ts';
 import { RequestFeed } from './request-feed.ts';
-import { Slots } from './slots.ts';
-import { timeoutOf } from './timeout.ts';
 
-/** Settings of the gateway. */
 export interface GatewayOptions {
   /** `--max-request-bytes`. */
   readonly maxRequestBytes: number;
-  /** `--max-concurrent-streams`: calls of the gateway at a time, as if it were one client; more wait. */
+  /** `--max-concurrent-streams`: the whole gateway counts as one client. Further calls wait. */
   readonly maxConcurrentStreams: number;
   /** Decides whether a unary request may be parsed. Without it, all may. */
   readonly screen?: Dispatcher['screen'];
 }
 
-/** The bytes of a request given as JSON. @throws Error saying what is wrong with it */
+/** Converts a JSON request to protobuf. @throws Error if it is invalid */
 function encodeRequest(method: AnyMethodInfo, text: string): Uint8Array {
   const type = method.request as unknown as MessageType<unknown>;
   const maxValues = method.path === services.KV.Txn.path ? MAX_TXN_JSON_VALUES : MAX_JSON_VALUES;
   return type.encode(fromJson(type, text, maxValues));
 }
 
-function refuse(response: HttpResponse, code: number, message: string, status = httpStatus(code)): void {
-  const body = errorBody(code, message);
-  response.statusCode = status;
-  response.setHeader('Content-Type', 'application/json');
-  response.setHeader('Content-Length', Buffer.byteLength(body));
-  response.end(body);
-}
-
-/** Makes the gateway; its handler is false when the path is none of its own. `answers`: what the handlers' large answers hold. */
+/**
+ * @param responseMemory the budget for large unary responses, which is shared with gRPC
+ * @returns a handler, which returns false for a path outside the gateway
+ */
 export function createGateway(
   router: GrpcRouter,
   clock: Clock,
-  answers: ResponseMemory,
+  responseMemory: ResponseMemory,
   options: GatewayOptions,
 ): (request: HttpRequest, response: HttpResponse) => boolean {
   const maxBytes = options.maxRequestBytes * JSON_BYTES_PER_MESSAGE_BYTE;
 
   const { screen = (_call, _bytes, decide) => decide(undefined) } = options;
-  const slots = new Slots(options.maxConcurrentStreams);
+  const waiting = new WaitingRoom();
+  let openCalls = 0;
   const slices = new Slices(clock);
-  const unaryWork = { slices, answers };
-  // Streams end when there is no memory for a message: large ranges, which use up what there is, must not end them.
-  const streamWork = { slices, answers: new ResponseMemory(MAX_ANSWERS_BYTES) };
+  const unaryWork = { slices, memory: responseMemory };
+  // A stream fails when a message does not fit, so streams have a budget that large ranges cannot exhaust.
+  const streamWork = { slices, memory: new ResponseMemory(MAX_ANSWERS_BYTES) };
 
   const serveUnary = (
     method: AnyMethodInfo,
     route: Route,
     request: HttpRequest,
     response: HttpResponse,
-    timeoutMs: number,
+    deadlineMs: number,
   ): void => {
     const call = new HttpUnaryCall(method, route.counters, request, response, unaryWork);
-    if (timeoutMs > 0) call.expireAfter(clock, timeoutMs);
+    call.expireAt(clock, deadlineMs);
     const dispatch = (body: Buffer): void => {
       let message: Uint8Array;
       try {
@@ -102,10 +97,10 @@ export function createGateway(
     route: Route,
     request: HttpRequest,
     response: HttpResponse,
-    timeoutMs: number,
+    deadlineMs: number,
   ): void => {
     const stream = new HttpServerStream(method, route.counters, request, response, streamWork);
-    if (timeoutMs > 0) stream.expireAfter(clock, timeoutMs);
+    stream.expireAt(clock, deadlineMs);
     stream.begin();
     route.stream?.(stream);
     new RequestFeed(request, stream, {
@@ -116,24 +111,49 @@ export function createGateway(
     });
   };
 
-  return (request, response) => {
+  const countUntilEnd = (response: HttpResponse): void => {
+    let isOpen = true;
+    const end = (): void => {
+      if (!isOpen) return;
+      isOpen = false;
+      openCalls--;
+      for (const place of waiting.places) {
+        if (openCalls >= options.maxConcurrentStreams) break;
+        place.ready();
+      }
+    };
+    openCalls++;
+    response.on('finish', end);
+    response.on('close', end);
+  };
+
+  return function handle(request, response) {
     const path = (request.url ?? '').split('?', 1)[0] as string;
     if (!isGatewayPath(path)) return false;
     const method = methodAt(path);
     const route = method === undefined ? undefined : router.find(method.path);
-    const timeoutMs = timeoutOf(request);
+    const deadlineMs = deadlineOf(request, clock);
     if (method === undefined || route === undefined) {
-      refuse(response, GrpcCode.NotFound, 'Not Found');
+      sendError(response, { code: GrpcCode.NotFound, message: 'Not Found' });
     } else if (request.method !== 'POST') {
-      refuse(response, GrpcCode.Unimplemented, 'Method Not Allowed', 405);
-    } else if (Number.isNaN(timeoutMs)) {
-      refuse(response, GrpcCode.InvalidArgument, `invalid grpc-timeout: ${request.headers['grpc-timeout']}`);
+      sendError(response, { code: GrpcCode.Unimplemented, message: 'Method Not Allowed' }, 405);
+    } else if (Number.isNaN(deadlineMs)) {
+      const message = `invalid grpc-timeout: ${request.headers['grpc-timeout']}`;
+      sendError(response, { code: GrpcCode.InvalidArgument, message });
+    } else if (openCalls < options.maxConcurrentStreams) {
+      countUntilEnd(response);
+      (route.unary === undefined ? serveStream : serveUnary)(method, route, request, response, deadlineMs);
     } else {
-      slots.take(response, () =>
-        route.unary !== undefined
-          ? serveUnary(method, route, request, response, timeoutMs)
-          : serveStream(method, route, request, response, timeoutMs),
-      );
+      const ready = (): void => {
+        response.isOpenEnded = false;
+        handle(request, response);
+      };
+      holdRequest(waiting, clock, request, response, {
+        ready,
+        failed: (error) => sendError(response, error),
+      });
+      // A client that gives up only half-closes its connection.
+      response.isOpenEnded = true;
     }
     return true;
   };

@@ -28,9 +28,9 @@ class Response extends EventEmitter {
   }
 }
 
-function open(maxAnswersBytes = Number.POSITIVE_INFINITY) {
+function open(maxBytes = Number.POSITIVE_INFINITY) {
   const response = new Response();
-  const work = { slices: new Slices(systemClock), answers: new ResponseMemory(maxAnswersBytes) };
+  const work = { slices: new Slices(systemClock), memory: new ResponseMemory(maxBytes) };
   const request = { headers: {}, socket: {} } as unknown as HttpRequest;
   const method = services.Watch.Watch;
   const stream = new HttpServerStream(
@@ -40,7 +40,7 @@ function open(maxAnswersBytes = Number.POSITIVE_INFINITY) {
     response as unknown as HttpResponse,
     work,
   );
-  return { response, stream, answers: work.answers };
+  return { response, stream, memory: work.memory };
 }
 
 /** A message of several times what is made into JSON at once. */
@@ -83,7 +83,7 @@ test('a long message of a stream is written in pieces, and what follows waits fo
 });
 
 test('a stream for whose messages there is no memory ends, and its handler is told', () => {
-  const { response, stream, answers } = open(long.length - 1);
+  const { response, stream, memory } = open(long.length - 1);
   let isCancelled = false;
   stream.onCancel = () => {
     isCancelled = true;
@@ -91,18 +91,18 @@ test('a stream for whose messages there is no memory ends, and its handler is to
   stream.send(long);
   assert.equal(isCancelled, true);
   assert.match(response.written.join(''), /response buffer limit exceeded/);
-  assert.equal(answers.heldBytes, 0);
+  assert.equal(memory.heldBytes, 0);
 });
 
 test('a write is answered whatever memory is held, which a slow client does not keep from the handler', async () => {
   const response = new Response();
-  const answers = new ResponseMemory(0);
+  const memory = new ResponseMemory(0);
   const call = new HttpUnaryCall(
     services.KV.DeleteRange,
     new RouteCounters(),
     { headers: {}, socket: {} } as unknown as HttpRequest,
     response as unknown as HttpResponse,
-    { slices: new Slices(systemClock), answers },
+    { slices: new Slices(systemClock), memory },
   );
   const prevKvs = Array.from({ length: 20 }, () => KeyValue.create({ value: Buffer.alloc(KEPT_PART_BYTES) }));
   const message = DeleteRangeResponse.encode(DeleteRangeResponse.create({ deleted: 20, prevKvs }));
@@ -114,10 +114,10 @@ test('a write is answered whatever memory is held, which a slow client does not 
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   while (response.written.length === 0) await turn();
   assert.deepEqual([response.statusCode, released], [200, 1]);
-  assert.equal(answers.heldBytes, message.length);
+  assert.equal(memory.heldBytes, message.length);
   response.isBehind = false;
   response.emit('drain');
   while (response.written.at(-1) !== 'end') await turn();
   const { deleted, prev_kvs } = JSON.parse(response.written.slice(0, -1).join('')) as Record<string, string>;
-  assert.deepEqual([deleted, prev_kvs?.length, answers.heldBytes, released], ['20', 20, 0, 1]);
+  assert.deepEqual([deleted, prev_kvs?.length, memory.heldBytes, released], ['20', 20, 0, 1]);
 });

@@ -1,4 +1,4 @@
-// gRPC calls that come in as HTTP requests: the same handlers serve them, with JSON instead of frames around.
+// Adapts HTTP requests with JSON bodies to the calls that gRPC handlers expect.
 import { type Clock, GrpcCode } from '@quorate/base';
 import type { AnyMethodInfo, MessageType } from '@quorate/proto';
 import { toJson } from '@quorate/proto';
@@ -16,11 +16,12 @@ import {
 } from '@quorate/wire';
 import { responseBufferFull } from '../api/v3/response-memory/response-memory.ts';
 import { peerLookup } from '../dispatch/http-peer.ts';
-import { errorBody, httpStatus, streamErrorLine } from './http-status.ts';
+import { deadlineExceeded } from './deadline.ts';
+import { errorBody, httpStatus, sendError, streamErrorLine } from './http-status.ts';
 import { type JsonWork, JsonWriter } from './json-writer.ts';
 import { JSON_AT_ONCE_BYTES, STREAM_HIGH_WATER_BYTES } from './limits.ts';
 
-/** Headers that are not gRPC metadata but for the token, which HTTP clients send as `Authorization`. */
+/** gRPC metadata comes from `Grpc-Metadata-*` headers, and the token from `Authorization`. */
 function metadata(request: HttpRequest, name: string): string | undefined {
   if (name === 'token' || name === 'authorization') {
     const value = request.headers['authorization'];
@@ -30,7 +31,7 @@ function metadata(request: HttpRequest, name: string): string | undefined {
   return Array.isArray(value) ? value[0] : value;
 }
 
-/** Certificates do not name users over the gateway. */
+/** Client certificates do not identify users on the gateway. */
 const peerOf = peerLookup(() => undefined);
 
 function oneBuffer(message: MessageBytes): Uint8Array {
@@ -41,7 +42,7 @@ function oneBuffer(message: MessageBytes): Uint8Array {
 abstract class HttpCall {
   readonly path: string;
   readonly peer: PeerInfo;
-  readonly deadlineMs = Number.POSITIVE_INFINITY;
+  deadlineMs = Number.POSITIVE_INFINITY;
   cancelled = false;
   state: unknown = undefined;
   onCancel: (() => void) | undefined = undefined;
@@ -51,7 +52,7 @@ abstract class HttpCall {
   protected readonly method: AnyMethodInfo;
   protected ended = false;
   protected readonly counters: RouteCounters;
-  /** −1 until the handler has the call: what fails before is no call. */
+  /** −1 until the call is dispatched. Earlier failures are not counted in the metrics. */
   #startedMs = -1;
 
   constructor(method: AnyMethodInfo, counters: RouteCounters, request: HttpRequest, response: HttpResponse) {
@@ -92,25 +93,25 @@ abstract class HttpCall {
     if (!this.response.headersSent) this.response.setHeader('Connection', 'close');
   }
 
-  /** The handler gets the call now. */
+  /** Counts the call as started. */
   begin(): void {
     this.counters.started++;
     this.#startedMs = performance.now();
   }
 
-  /** Ends the call for the client and the handler if it takes longer. */
-  expireAfter(clock: Clock, timeoutMs: number): void {
-    const timer = clock.setTimer(timeoutMs, () =>
-      this.reject(GrpcCode.DeadlineExceeded, 'context deadline exceeded'),
-    );
+  expireAt(clock: Clock, deadlineMs: number): void {
+    if (deadlineMs === Number.POSITIVE_INFINITY) return;
+    this.deadlineMs = deadlineMs;
+    const { code, message } = deadlineExceeded;
+    const timer = clock.setTimer(Math.max(0, deadlineMs - clock.nowMs()), () => this.reject(code, message));
     this.response.on('finish', () => timer.cancel());
     this.response.on('close', () => timer.cancel());
   }
 
-  /** Status to the client, cancel to the handler. */
+  /** Sends an error to the client and cancels the handler. */
   abstract reject(code: number, message: string): void;
 
-  /** The call is over. */
+  /** Counts the call as ended. */
   protected count(code: number): void {
     if (this.#startedMs < 0) return;
     this.counters.ended(code);
@@ -119,7 +120,7 @@ abstract class HttpCall {
     this.meter = undefined;
   }
 
-  /** HTTP/1.1 answers of the gateway carry no trailers. */
+  /** The gateway's responses have no trailers. */
   setTrailer(): void {}
 
   protected json(message: MessageBytes): string {
@@ -165,14 +166,14 @@ export class HttpUnaryCall extends HttpCall implements UnaryCall {
       this.#finish(200, body);
       return;
     }
-    // Counted, and never refused: what the answer tells has been done.
-    this.#work.answers.take(length);
+    // The response is never refused for lack of memory, because the request has already taken effect.
+    this.#work.memory.take(length);
     const { response, method } = this;
     this.#begin(200);
-    const over = (isWritten: boolean): void => {
+    const done = (isWritten: boolean): void => {
       if (isWritten) response.end();
     };
-    new JsonWriter(this.#work, response).write(method.response, message, ['', ''], over, released);
+    new JsonWriter(this.#work, response).write(method.response, message, ['', ''], done, released);
   }
 
   fail(code: number, message: string): void {
@@ -202,7 +203,7 @@ export class HttpUnaryCall extends HttpCall implements UnaryCall {
   }
 }
 
-/** A streaming call over HTTP: one JSON object a line, wrapped as `result`. */
+/** A streaming call over HTTP: one JSON object per line, wrapped as `result`. */
 export class HttpServerStream extends HttpCall implements ServerStream {
   onMessage: ((message: Uint8Array) => void) | undefined = undefined;
   onHalfClose: (() => void) | undefined = undefined;
@@ -212,9 +213,9 @@ export class HttpServerStream extends HttpCall implements ServerStream {
   readonly #work: JsonWork;
   readonly #writer: JsonWriter;
   #buffered = 0;
-  /** Whoever sends was told to wait. */
+  /** `send` has returned false, so the handler expects `onDrain`. */
   #drainWanted = false;
-  /** What ends the response, while long messages are before it. */
+  /** Ends the response once the pending large messages are written. */
   #finish: (() => void) | undefined = undefined;
   #paused = false;
 
@@ -228,7 +229,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     super(method, counters, request, response);
     this.isOpenEnded = true;
     this.#work = work;
-    // First, so that it finds the writer as it was before it goes on.
+    // Registered before the writer's listener, so that it runs before the writer resumes.
     response.on('drain', () => this.#drained());
     this.#writer = new JsonWriter(work, response, { chunkPerMessage: true });
   }
@@ -253,15 +254,15 @@ export class HttpServerStream extends HttpCall implements ServerStream {
   send(message: MessageBytes): boolean {
     if (this.ended || this.cancelled) return true;
     const length = messageLength(message);
-    const isLong = length > JSON_AT_ONCE_BYTES || !this.#writer.isIdle;
-    if (isLong && !this.#work.answers.tryTake(length)) {
+    const isSliced = length > JSON_AT_ONCE_BYTES || !this.#writer.isIdle;
+    if (isSliced && !this.#work.memory.tryTake(length)) {
       this.reject(responseBufferFull.code, responseBufferFull.message);
       return true;
     }
     this.sendHeaders();
     this.counters.messagesSent++;
     this.meter?.sent(length);
-    if (isLong) {
+    if (isSliced) {
       this.#buffered += length;
       this.#writer.write(this.method.response, message, ['{"result":', '}\n'], (isWritten) => {
         if (isWritten) this.#drained();
@@ -319,11 +320,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     this.#finish = undefined;
     if (code === 0) this.response.end();
     else if (this.response.headersSent) this.response.end(streamErrorLine(code, message));
-    else {
-      this.response.statusCode = httpStatus(code);
-      this.response.setHeader('Content-Type', 'application/json');
-      this.response.end(errorBody(code, message));
-    }
+    else sendError(this.response, { code, message });
   }
 
   reject(code: number, message: string): void {

@@ -1,6 +1,8 @@
-// gRPC status codes as the gateway turns them into HTTP.
+// Converts gRPC errors to HTTP responses.
+
 import { GrpcCode } from '@quorate/base';
 import { jsonString } from '@quorate/proto';
+import type { HttpResponse } from '@quorate/wire';
 
 const HTTP_STATUS: Readonly<Record<number, number>> = {
   [GrpcCode.OK]: 200,
@@ -33,7 +35,7 @@ export function errorBody(code: number, message: string): string {
   return `{"error":${text},"message":${text},"code":${code}}`;
 }
 
-/** Line of a stream that failed after it had begun. */
+/** The last line of a stream that fails after its headers were sent. */
 export function streamErrorLine(code: number, message: string): string {
   const status = httpStatus(code);
   return `{"error":{"grpc_code":${code},"http_code":${status},"message":${jsonString(message)},"http_status":${jsonString(statusText(status))}}}\n`;
@@ -53,4 +55,16 @@ function statusText(status: number): string {
     504: 'Gateway Timeout',
   };
   return texts[status] ?? '';
+}
+
+export function sendError(
+  response: HttpResponse,
+  { code, message }: { readonly code: number; readonly message: string },
+  status = httpStatus(code),
+): void {
+  const body = errorBody(code, message);
+  response.statusCode = status;
+  response.setHeader('Content-Type', 'application/json');
+  response.setHeader('Content-Length', Buffer.byteLength(body));
+  response.end(body);
 }

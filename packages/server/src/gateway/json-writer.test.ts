@@ -29,23 +29,23 @@ class SlowResponse extends EventEmitter {
 /** Begins two messages in parts, which are overwritten as soon as they may be. */
 function begin() {
   const response = new SlowResponse();
-  const answers = new ResponseMemory(Number.POSITIVE_INFINITY);
+  const memory = new ResponseMemory(Number.POSITIVE_INFINITY);
   const writer = new JsonWriter(
-    { slices: new Slices(systemClock), answers },
+    { slices: new Slices(systemClock), memory },
     response as unknown as HttpResponse,
   );
   const over: string[] = [];
   for (const name of ['first', 'second']) {
     const bytes = RangeResponse.encode(answer);
     const parts = [bytes.subarray(0, 1000), bytes.subarray(1000)];
-    answers.take(bytes.length);
+    memory.take(bytes.length);
     writer.write(RangeResponse, parts, [`${name}:`, ';'], (isWritten) => {
       over.push(`${name} ${isWritten}`);
       bytes.fill(0);
     });
     parts[0]?.fill(0);
   }
-  return { response, answers, writer, over };
+  return { response, memory, writer, over };
 }
 
 const turns = async (): Promise<void> => {
@@ -53,8 +53,8 @@ const turns = async (): Promise<void> => {
 };
 
 test('the next piece is made when the client has taken the last, and one message after the other', async () => {
-  const { response, answers, writer, over } = begin();
-  assert.ok(answers.heldBytes > 2 * kvs.length * (JSON_PIECE_BYTES >> 2));
+  const { response, memory, writer, over } = begin();
+  assert.ok(memory.heldBytes > 2 * kvs.length * (JSON_PIECE_BYTES >> 2));
   for (let drained = 0; !writer.isIdle; drained++) {
     await turns();
     if (writer.isIdle) break;
@@ -64,16 +64,16 @@ test('the next piece is made when the client has taken the last, and one message
   assert.equal(response.text, `first:${text};second:${text};`);
   response.emit('close');
   assert.deepEqual(over, ['first true', 'second true']);
-  assert.equal(answers.heldBytes, 0);
+  assert.equal(memory.heldBytes, 0);
 });
 
 test('nothing more is made for a client that has gone', async () => {
-  const { response, answers, over } = begin();
+  const { response, memory, over } = begin();
   await turns();
   response.emit('close');
   response.emit('drain');
   await turns();
   assert.equal(response.writes, 1);
   assert.deepEqual(over, ['first false', 'second false']);
-  assert.equal(answers.heldBytes, 0);
+  assert.equal(memory.heldBytes, 0);
 });

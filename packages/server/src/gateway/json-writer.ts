@@ -1,32 +1,32 @@
-// Writes long messages as JSON, a piece at a time and at the client's pace: made in one go the text would hold the loop, and
-// may be longer than a string can be.
+// Writes large messages as JSON, in pieces and at the client's pace. Converting one in a single step would block the event loop,
+// and could exceed the maximum length of a string.
 import { type AnyMessageType, jsonPieces } from '@quorate/proto';
 import { type HttpResponse, type MessageBytes, messageLength } from '@quorate/wire';
 import type { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import type { SlicedTask, Slices } from '../api/v3/sliced-work.ts';
 import { JSON_PIECE_BYTES, KEPT_PART_BYTES } from './limits.ts';
 
-/** What the long messages of all clients share. */
+/** Shared by the large messages of all clients. */
 export interface JsonWork {
   readonly slices: Slices;
-  readonly answers: ResponseMemory;
+  readonly memory: ResponseMemory;
 }
 
-interface LongText {
+interface PendingText {
   /** Some of them are empty. */
   readonly pieces: Iterator<string, void>;
   readonly bytes: number;
-  /** To be called once the message is no longer looked at; undefined afterwards. */
+  /** Called when the message has been copied; undefined afterwards. */
   released: (() => void) | undefined;
-  readonly over: (isWritten: boolean) => void;
+  readonly done: (isWritten: boolean) => void;
 }
 
 export class JsonWriter implements SlicedTask {
   readonly #work: JsonWork;
   readonly #response: HttpResponse;
   /** The first is being written. */
-  #texts: LongText[] = [];
-  /** While 'blocked', the client has to take something first. */
+  #texts: PendingText[] = [];
+  /** 'blocked' lasts until the response drains. */
   #state: 'idle' | 'writing' | 'blocked' = 'idle';
   readonly #beginChunk: ((bytes: number) => void) | undefined;
 
@@ -52,24 +52,24 @@ export class JsonWriter implements SlicedTask {
   }
 
   /**
-   * Writes a message behind those before it, and `before` and `after` around it. The memory for it has been taken.
-   * @param over called once, with whether it was written: the client may leave
-   * @param released called once when the message's memory is the caller's again, which is long before a slow client has the text
+   * Queues a message, enclosed in `before` and `after`. The caller has already charged it to the memory budget.
+   * @param done called once, with false if the client disconnected first
+   * @param released called once when the caller may reuse the message's memory, which does not wait for the client
    */
   write(
     type: AnyMessageType,
     message: MessageBytes,
     around: readonly [before: string, after: string],
-    over: (isWritten: boolean) => void,
+    done: (isWritten: boolean) => void,
     released?: () => void,
   ): void {
     const bytes = messageLength(message);
     const copied = (): void => release(text);
-    const text: LongText = {
+    const text: PendingText = {
       pieces: piecesOf(type, message, bytes, around, copied, this.#beginChunk),
       bytes,
       released,
-      over,
+      done,
     };
     this.#texts.push(text);
     if (this.#state !== 'idle') return;
@@ -94,20 +94,20 @@ export class JsonWriter implements SlicedTask {
     return false;
   }
 
-  #end(text: LongText, isWritten: boolean): void {
+  #end(text: PendingText, isWritten: boolean): void {
     release(text);
-    this.#work.answers.give(text.bytes);
-    text.over(isWritten);
+    this.#work.memory.give(text.bytes);
+    text.done(isWritten);
   }
 }
 
-function release(text: LongText): void {
+function release(text: PendingText): void {
   const { released } = text;
   text.released = undefined;
   released?.();
 }
 
-/** The text in pieces. Long parts are copied in steps of their own, which yield nothing; short ones may change soon. */
+/** The text in pieces. Each large part is copied in its own step. Small parts are copied now, because the caller may reuse them. */
 function piecesOf(
   type: AnyMessageType,
   message: MessageBytes,

@@ -1,6 +1,9 @@
-// Bounds of the JSON gateway.
+// Limits of the JSON gateway.
 
-/** Room that base64 and field names take beyond the message itself: JSON may be so many times its size. */
+/** How long a request may wait before it is read, if it has no earlier deadline. */
+export const MAX_WAIT_MS = 60_000;
+
+/** A JSON request may be this many times larger than `--max-request-bytes`, because of base64 and field names. */
 export const JSON_BYTES_PER_MESSAGE_BYTE = 4;
 
 /** JSON values in a txn, and in any other request. Millions of empty ones would fit, and block the loop for seconds. */
@@ -10,18 +13,18 @@ export const MAX_JSON_VALUES = 10_000;
 /** Requests without any field on one stream. They take two bytes to send, and mean nothing. */
 export const MAX_EMPTY_REQUESTS_PER_SECOND = 2_000;
 
-/** Bytes of answers waiting for a slow HTTP client before a stream is told to wait. */
+/** Unsent response bytes at which a stream applies backpressure. */
 export const STREAM_HIGH_WATER_BYTES = 256 * 1024;
 
-/** Answers up to this size are made into JSON in one go, */
+/** Responses up to this size are converted to JSON in one step. */
 export const JSON_AT_ONCE_BYTES = 64 * 1024;
-/** longer ones from so many bytes at a time: each piece must stay well below what a turn of the loop may take. */
+/** Larger ones are converted in pieces of this size, so that they do not block the event loop. */
 export const JSON_PIECE_BYTES = 4 * 1024;
 
-/** Shorter parts of an answer may change as soon as `reply` returns (`MessageBytes` of the wire layer). */
+/** Shorter parts of a response may change as soon as `reply` returns (`MessageBytes` of the wire layer). */
 export const KEPT_PART_BYTES = 4096;
 
-/** How long a client may take to answer the close of its websocket: a member that stops waits for it. */
+/** Timeout for the closing handshake of a WebSocket. A shutdown waits for it. */
 export const WEBSOCKET_CLOSE_TIMEOUT_MS = 1000;
 
 /** Memory that each read of an unfinished WebSocket message takes beyond its bytes. */

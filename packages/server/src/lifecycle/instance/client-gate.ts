@@ -1,6 +1,6 @@
 // The client ports, which outlive a member that installs a snapshot. Until its successor is ready, the gate holds new calls, open
 // streams, and the calls that the old member certainly did not propose. See ../DESIGN.md.
-import { errors, type Timer } from '@quorate/base';
+import { type EtcdError, errors, type Timer } from '@quorate/base';
 import { services } from '@quorate/proto';
 import {
   GrpcRouter,
@@ -10,14 +10,15 @@ import {
   type UnaryCall,
 } from '@quorate/wire';
 import { clientKindOf, followsRefusals } from '../../admission/shed-policy.ts';
+import { type Waiter, WaitingRoom } from '../../admission/waiting-room.ts';
 import type { CarryStream } from '../../api/v3/long-running-calls.ts';
 import { tryElsewhere } from '../../dispatch/shedding.ts';
+import { holdRequest } from '../../gateway/deadline.ts';
 import type { Member } from '../../member/member.ts';
 import { respond } from '../../ops/ops-http.ts';
 import { StartPages } from '../../ops/start-pages.ts';
-import { MAX_HANDOVER_MS } from '../limits.ts';
+import { HANDOVER_REFUSAL_MS, MAX_HANDOVER_MS } from '../limits.ts';
 import { clientUrlsOf } from './console-pages.ts';
-import { HeldCalls } from './held-calls.ts';
 import type { InstancePorts } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
@@ -45,7 +46,10 @@ export class ClientGate {
   readonly router: GrpcRouter = new GrpcRouter();
   readonly ports: InstancePorts;
   readonly #parts: InstanceParts;
-  readonly #held: HeldCalls;
+  readonly #held = new WaitingRoom();
+  /** The streams that were already open, which need no further room. */
+  readonly #carried = new WaitingRoom(Number.POSITIVE_INFINITY);
+  /** Numbers the unary calls, because the old member returns them in no particular order. */
   #arrivals = 0;
   #target: Target | undefined;
   #timeout: Timer | undefined;
@@ -54,7 +58,6 @@ export class ClientGate {
   constructor(parts: InstanceParts) {
     const { platform, config, logger, state } = parts;
     this.#parts = parts;
-    this.#held = new HeldCalls(platform.clock);
     this.ports = platform.createPorts(config, logger, state);
   }
 
@@ -78,7 +81,8 @@ export class ClientGate {
     });
     if (previous !== undefined) {
       target.member.auth.authenticator.inherit(previous.member.auth.authenticator);
-      this.#held.resumeAll();
+      this.#carried.release();
+      this.#held.release();
       return [];
     }
     for (const route of target.router.routes())
@@ -90,13 +94,13 @@ export class ClientGate {
   /** Gives open calls this long to end. */
   close(timeoutMs: number): Promise<void> {
     this.#timeout?.cancel();
-    this.#held.refuseAll();
+    for (const place of [...this.#carried.places, ...this.#held.places]) place.failed(errors.stopped);
     this.#closed ??= this.ports.drainClients(timeoutMs).then(() => this.ports.close());
     return this.#closed;
   }
 
   /** An open watch stays, because it might not be resumable elsewhere. */
-  readonly carry: CarryStream = (stream, request) => this.#holdStream(stream, 'open', request);
+  readonly carry: CarryStream = (stream, request) => this.#holdStream(this.#carried, stream, request);
 
   get #current(): Target {
     return this.#target as Target;
@@ -109,11 +113,11 @@ export class ClientGate {
     if (!member.isReplaced) return http(request, response);
     if (PROBE_URL.test(request.url ?? ''))
       return new StartPages(this.#parts.metrics).handler(request, response);
-    const refuse = ({ message }: Error): void =>
+    const failed = ({ message }: Error): void =>
       respond(response, 503, 'text/plain; charset=utf-8', `${message}\n`);
-    const resume = (): void => (response.destroyed ? undefined : this.#http(request, response));
-    if (this.isClosed) refuse(errors.stopped);
-    else this.#held.add({ bytes: 0, canMove: false, resume, refuse });
+    const ready = (): void => this.#http(request, response);
+    if (this.isClosed) failed(errors.stopped);
+    else holdRequest(this.#held, this.#parts.platform.clock, request, response, { ready, failed });
   };
 
   #addRoute(path: string, kind: 'unary' | 'stream'): void {
@@ -121,7 +125,7 @@ export class ClientGate {
     if (kind === 'unary') this.router.unary(path, (call, bytes) => this.#unary(call, bytes, queues));
     else
       this.router.stream(path, (stream) => {
-        if (this.isHolding) this.#holdStream(stream, 'new');
+        if (this.isHolding) this.#holdStream(this.#held, stream);
         else this.#current.router.find(path)?.stream?.(stream);
       });
   }
@@ -145,14 +149,9 @@ export class ClientGate {
     const request = bytes.buffer.byteLength > 2 * bytes.length ? new Uint8Array(bytes) : bytes;
     const resume = (): void => (call.cancelled ? undefined : this.#unary(call, request, queues, arrival));
     if (this.isHolding) {
+      const failed = ({ code, message }: EtcdError): void => call.fail(code, message);
       const canMove = followsRefusals(clientKindOf(call));
-      this.#held.add({
-        bytes: request.length,
-        canMove,
-        arrival,
-        resume,
-        refuse: ({ code, message }) => call.fail(code, message),
-      });
+      this.#hold(this.#held, { call, arrival, ready: resume, failed }, { bytes: request.length, canMove });
       return;
     }
     const fail: UnaryCall['fail'] = (code, message) => {
@@ -164,21 +163,26 @@ export class ClientGate {
     handle?.(withFail(call, fail), request);
   }
 
-  #holdStream(stream: ServerStream, age: 'new' | 'open', request?: Uint8Array): void {
+  #holdStream(room: WaitingRoom, stream: ServerStream, request?: Uint8Array): void {
     stream.pause();
     stream.onMessage = stream.onHalfClose = stream.onDrain = stream.onCancel = undefined;
-    this.#held.add({
-      bytes: age === 'new' ? 0 : undefined,
-      canMove: stream.path === Lease.LeaseKeepAlive.path && followsRefusals(clientKindOf(stream)),
-      refuse: ({ code, message }) => stream.end(code, message),
-      resume: () => {
-        if (stream.cancelled) return;
-        this.#current.router.find(stream.path)?.stream?.(stream);
-        if (request !== undefined) stream.onMessage?.(request);
-        // Without a handler, the dispatcher is still identifying the caller, and resumes the stream itself.
-        if (stream.onMessage !== undefined) stream.resume();
-      },
-    });
+    const ready = (): void => {
+      this.#current.router.find(stream.path)?.stream?.(stream);
+      if (request !== undefined) stream.onMessage?.(request);
+      // Without a handler, the dispatcher is still identifying the caller, and resumes the stream itself.
+      if (stream.onMessage !== undefined) stream.resume();
+    };
+    const failed = ({ code, message }: EtcdError): void => stream.end(code, message);
+    const canMove = stream.path === Lease.LeaseKeepAlive.path && followsRefusals(clientKindOf(stream));
+    if (this.isClosed) failed(errors.stopped);
+    else this.#hold(room, { call: stream, ready, failed }, { bytes: 0, canMove });
+  }
+
+  /** A call that its client would send to another member waits only briefly, and always fails in the way that is retried. */
+  #hold(room: WaitingRoom, held: Waiter, { bytes, canMove }: { bytes: number; canMove: boolean }): void {
+    const place = room.hold(canMove ? { ...held, failed: () => held.failed(tryElsewhere) } : held, bytes);
+    if (canMove)
+      place?.after(this.#parts.platform.clock, HANDOVER_REFUSAL_MS, () => place.failed(tryElsewhere));
   }
 }
 

@@ -86,7 +86,7 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
       log: { propose: (op, sink) => writes.propose(caller, op, sink) },
     };
     const { admission } = dispatcher;
-    const login = authenticator.login(name, password, request, () => admission.awaitLeader());
+    const login = authenticator.login(name, password, request, () => admission.awaitLeader(call));
     const token = await admission.shedding.unlessShed(call, login);
     if (typeof token !== 'string') throw token;
     return { token };
