@@ -51,7 +51,15 @@ export class Candidate {
     if (!this.#owesRequests || this.#awaitsDisk) return;
     this.#owesRequests = false;
     const { log, members } = this.#shared;
-    const request = { term: this.#term, index: log.last, logTerm: log.end.term, context: this.#context };
+    // The last two fields name the committed entry; see "Where Quorate differs" in PROTOCOL.md.
+    const request = {
+      term: this.#term,
+      index: log.last,
+      logTerm: log.end.term,
+      context: this.#context,
+      commit: log.committed,
+      rejectHint: log.termAt(log.committed)!,
+    };
     for (const id of members.voters) {
       if (!this.#supporters.has(id))
         this.#shared.send(id, this.isPreVote ? Type.MsgPreVote : Type.MsgVote, request);

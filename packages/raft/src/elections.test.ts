@@ -105,3 +105,13 @@ test('a candidate of an earlier term learns the current one', () => {
   node.receive(Type.MsgPreVote, { term: 1, index: 12, logTerm: 1 });
   assert.deepEqual(node.sent(Type.MsgPreVoteResp, 'reject'), [true]);
 });
+
+test('a member with a longer log learns of a committed change from a candidate that has the same entry', () => {
+  const removal = { ...change(ConfChangeType.ConfChangeRemoveNode, 4n), index: 11, term: 1 };
+  const node = new Driver({ voters: [1n, 2n, 3n, 4n], entries: [removal, ...append(11, 1, 2, 2).entries] });
+  node.receive(Type.MsgPreVote, { ...append(11, 2), term: 5, commit: 11, rejectHint: 2 });
+  assert.deepEqual([node.core.log.committed, node.core.term], [10, 2]);
+  node.receive(Type.MsgPreVote, { ...append(11, 1), term: 5, commit: 11, rejectHint: 1 });
+  assert.deepEqual([node.core.confState.voters, node.core.term], [[1n, 2n, 3n], 4]);
+  assert.deepEqual(node.sent(Type.MsgPreVoteResp, 'reject'), [true, true]);
+});

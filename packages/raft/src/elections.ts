@@ -125,6 +125,7 @@ export class Elections {
     const isFree =
       term > journal.term || journal.vote === from || (journal.vote === 0n && this.role.leader === 0n);
     const isOutdated = (logTerm - log.end.term || index - log.last) < 0;
+    if (isOutdated) this.#learnCommittedChange(request);
     if (isOutdated || !isFree) {
       report(isOutdated ? 'rejected, because its log is behind' : 'rejected, because the vote is taken');
       // A non-voter never campaigns, so this is its only way to tell the candidate about a committed change.
@@ -139,6 +140,19 @@ export class Elections {
       (this.role instanceof Follower ? this.role : this.withdraw('voted for a peer')).voteFor(from);
       this.#restartTimer();
     }
+  }
+
+  /**
+   * The candidate cannot win against this member's log, and this member may be unable to win in its old configuration.
+   * Equal indexes and terms imply equal logs up to there (paper, 5.3), so the candidate's commit index is as good as a leader's.
+   */
+  #learnCommittedChange({ type, term, commit, rejectHint: commitTerm }: RaftMessage): void {
+    const { log } = this.#shared;
+    if (this.role instanceof Leader || log.termAt(commit) !== commitTerm) return;
+    if (!log.changes.some((index) => index > log.committed && index <= commit)) return;
+    // Otherwise it would acknowledge this commit index to an earlier leader, whose log may differ.
+    this.observeTerm(type === Type.MsgPreVote ? term - 1 : term);
+    log.commit(commit);
   }
 
   #abstains({ term, index, logTerm, context }: RaftMessage): boolean {

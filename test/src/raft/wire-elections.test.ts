@@ -37,6 +37,13 @@ fact('a pre-vote rejection raises the term of a node that sent no pre-vote', asy
   assert.equal(node.disk.hardState.term, 9);
 });
 
+fact("a candidate's commit index does not affect the vote", async (node) => {
+  const request = { term: 6, ...LAST, commit: 13, rejectHint: 4 };
+  sent(await node.receive(Type.MsgPreVote, request), Type.MsgPreVoteResp, { reject: false });
+  sent(await node.receive(Type.MsgVote, request), Type.MsgVoteResp, { reject: false });
+  assert.equal(node.disk.hardState.commit, 10);
+});
+
 fact('a vote is repeated for the same candidate and refused to another', async (node) => {
   for (const [from, reject] of [
     [2n, false],

@@ -51,6 +51,7 @@ export class Faults {
     network.calm();
     for (const node of this.#world.machines) {
       node.syncFactor = 1;
+      node.scriptedSyncMs = undefined;
       node.diskFault = undefined;
       node.disk.crashAt = 0;
       node.disk.fill(undefined);

@@ -34,6 +34,8 @@ export class SimNetwork {
   duplicated = 0;
   /** Until then, the vote requests of all other machines are lost. */
   favourite: { readonly machine: number; readonly untilMs: number } | undefined;
+  /** A scenario's extra delay for a message, which is lost if that is infinite. Requests outside Raft have a negative type. */
+  delayMs: ((from: number, to: number, type: number, bytes: number) => number) | undefined;
   readonly #size: number;
   readonly #scheduler: Scheduler;
   readonly #draw: Draw;
@@ -61,6 +63,7 @@ export class SimNetwork {
     this.#settings = { ...this.#settings, loss: 0, duplication: 0 };
     this.#down.fill(0);
     this.favourite = undefined;
+    this.delayMs = undefined;
     this.#held.clear();
   }
 
@@ -115,7 +118,16 @@ export class SimNetwork {
    * Carries something from one machine to another. `arrive` runs at the far end, as an event of the world, once, twice or
    * never. @returns false when it is known at once that nothing gets through
    */
-  carry(from: number, to: number, sentMs: number, type: number, arrive: () => void): boolean {
+  carry(from: number, to: number, sentMs: number, type: number, arrive: () => void, bytes = 0): boolean {
+    const delayMs = this.delayMs?.(from, to, type, bytes) ?? 0;
+    if (delayMs === 0) return this.#transmit(from, to, sentMs, type, arrive);
+    const atMs = sentMs + delayMs;
+    if (atMs < Infinity)
+      this.#scheduler.at(atMs, undefined, () => this.#transmit(from, to, atMs, type, arrive));
+    return true;
+  }
+
+  #transmit(from: number, to: number, sentMs: number, type: number, arrive: () => void): boolean {
     this.sent++;
     const link = from * this.#size + to;
     const draw = this.#draw;

@@ -126,6 +126,10 @@ export class SimNode {
   failedLives = 0;
   /** Times the syncs of the settings. */
   syncFactor = 1;
+  /** A scenario's duration of each sync, in place of the drawn one. */
+  scriptedSyncMs: (() => number) | undefined;
+  /** Flags that a scenario adds to every start. */
+  flags: Partial<ServerConfig> = {};
   /** World time until which no sync ends. */
   hungUntilMs = 0;
   /** Asked for every operation of the disk. */
@@ -219,6 +223,7 @@ export class SimNode {
     const { config: flags, sizes } = processSettings(seed, settings, this.index, this.starts);
     const config = withFlagDefaults<ServerConfig>({
       ...flags,
+      ...this.flags,
       name: this.name,
       initialAdvertisePeerUrls: [this.url],
       advertiseClientUrls: [this.url.replace('2380', '2379')],
@@ -375,6 +380,7 @@ export class SimNode {
     const { syncMeanMs } = this.#world.settings;
     const mean = Math.max(syncMeanMs, this.syncFactor > 1 ? 1 : 0) * this.syncFactor;
     const hungMs = Math.max(0, this.hungUntilMs - this.clock.worldMs);
+    if (this.scriptedSyncMs !== undefined) return hungMs + this.scriptedSyncMs();
     return hungMs + (mean === 0 ? 0 : Math.min(this.#diskDraw.exponential(mean), MAX_SYNC_MS));
   }
 

@@ -2,7 +2,7 @@
 
 import { type Clock, coverageMark, errors } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
-import { type Message, MessageType, type Snapshot } from '@quorate/raft';
+import { type Message, MessageType, payloadBytes, type Snapshot } from '@quorate/raft';
 import type { PeerReceiver, PeerReport, PeerSoftware, PeerTransport } from '@quorate/server';
 import { removedFromCluster } from '@quorate/server/internal';
 import { type BucketName, bucketNames, compareHistories, MemoryBackend } from '@quorate/storage';
@@ -162,7 +162,8 @@ export class SimTransport implements PeerTransport {
       });
     };
     const sentMs = this.#node.clock.worldMs;
-    if (!network.carry(this.#node.index, target.index, sentMs, message.type, arrive))
+    const bytes = payloadBytes(message.entries);
+    if (!network.carry(this.#node.index, target.index, sentMs, message.type, arrive, bytes))
       this.#unreachable(message);
   }
 

@@ -11,6 +11,8 @@ export interface SimulateOptions {
   readonly settings?: GivenSettings;
   /** Told every line of the timeline as it happens. */
   readonly onTrace?: (line: string) => void;
+  /** Runs beside the clients and the drawn faults. */
+  readonly script?: (world: World) => void;
 }
 
 /**
@@ -40,11 +42,13 @@ export async function simulate(
   process.on('unhandledRejection', onStray);
   try {
     const run = await inMacrotask(() =>
-      withProbes(probes, () =>
-        settings.runbook !== ''
-          ? compareRunbook(seed, settings, options.onTrace)
-          : new (settings.selfHeal ? HealWorld : World)(seed, settings, options.onTrace).run(),
-      ),
+      withProbes(probes, () => {
+        if (settings.runbook !== '') return compareRunbook(seed, settings, options.onTrace);
+        if (settings.selfHeal) return new HealWorld(seed, settings, options.onTrace).run();
+        const world = new World(seed, settings, options.onTrace);
+        options.script?.(world);
+        return world.run();
+      }),
     );
     const result = { ...run, marks: [...probes.marks] };
     // Rejections that nobody handled are told at the end of the turn.

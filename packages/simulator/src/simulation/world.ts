@@ -83,6 +83,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   readonly initialCluster: string;
   readonly archive: ArchiveChecker | undefined;
   readonly counts = new Map<string, number>();
+  /** Set by a scenario to begin the recovery before `durationMs`. */
+  isScriptOver = false;
   readonly #elections: ElectionChecker;
   readonly #completeness: LeaderCompletenessChecker;
   readonly raft: RaftChecker;
@@ -194,7 +196,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.operator.watchSpace(new Draw(this.seed, 'space'));
     this.#watchers = Array.from({ length: this.settings.watchers }, (_, number) => new Watcher(this, number));
     this.#v2Watchers = new V2Watchers(this);
-    this.#advance(this.settings.durationMs);
+    this.#advance(this.settings.durationMs, () => this.isScriptOver);
     if (this.#violation === undefined) this.#recover();
     if (this.#violation === undefined) this.#judge();
     const { sent, lost, cutOff, late, duplicated } = this.network;
@@ -217,8 +219,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     };
   }
 
-  #advance(untilMs: number): void {
-    while (this.#violation === undefined) {
+  #advance(untilMs: number, isOver?: () => boolean): void {
+    while (this.#violation === undefined && isOver?.() !== true) {
       const event = this.scheduler.next(untilMs);
       if (event === undefined) return;
       try {
