@@ -240,6 +240,12 @@ incidents() {
   PATH=$tools/conda/bin:$PATH npm run --silent conformance -- incidents
 }
 
+# Slow disks, CPUs, links and DNS, beside Go etcd.
+slowness() {
+  use_archive_runtime
+  node test/dist/slowness/main.js
+}
+
 nextjs() { node --test test/package/next.test.mjs; }
 
 # Builds and tests the image from release/, and keeps it for the pods of `deploy`.

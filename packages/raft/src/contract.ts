@@ -41,6 +41,8 @@ export interface Options {
   ) => number | undefined;
   /** Whether proposals that are forwarded to this leader carry the term. */
   readonly bindsProposals?: (leader: bigint) => boolean;
+  /** Unlike Quorate, Go etcd is silent during its own sync, and as leader resends entries for each heartbeat response. */
+  readonly isQuorate?: (peer: bigint) => boolean;
 }
 
 export interface Eligibility {
@@ -97,6 +99,16 @@ export interface Effects {
 
 export type RoleName = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
+/** The time from a leader's append until it knows that a member has stored the entry. It is 0 without recent entries. */
+export interface Lag {
+  /** Each of the latest entries took at least this long. */
+  readonly lowMs: number;
+  /** Nearly all recent entries took at most this long, including one that is still outstanding. */
+  readonly highMs: number;
+  /** The same for all of them. It may stem from an outage that is over. */
+  readonly peakMs: number;
+}
+
 export interface MemberStatus {
   readonly id: bigint;
   readonly isLearner: boolean;
@@ -105,6 +117,7 @@ export interface MemberStatus {
   readonly isResponding: boolean;
   readonly isStreaming: boolean;
   readonly awaitsSnapshot: boolean;
+  readonly lag: Lag;
 }
 
 export interface LogView {

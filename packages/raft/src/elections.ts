@@ -5,6 +5,7 @@ import { type Ballot, Candidate, TRANSFER_CONTEXT } from './candidate.ts';
 import type { Eligibility } from './contract.ts';
 import { Follower } from './follower.ts';
 import { Leader } from './leader.ts';
+import { HUNG_WRITE_TIMEOUTS } from './limits.ts';
 import type { Shared } from './shared.ts';
 
 type Role = Follower | Candidate | Leader;
@@ -14,6 +15,8 @@ export class Elections {
   readonly eligibility: Eligibility = { mayLead: true, mayAppend: true, mayElect: () => true };
   readonly #shared: Shared;
   #timeoutAtMs = 0;
+  /** Since the last leader: this member's ballots that won the pre-vote, and then timed out without a rejection. */
+  #unansweredBallots = 0;
 
   constructor(shared: Shared) {
     this.#shared = shared;
@@ -34,16 +37,25 @@ export class Elections {
     this.#timeoutAtMs = timeMs + options.electionTimeoutMs * (1 + options.random.nextFloat());
   }
 
-  /** An election's time does not run while this member's vote is being synced. */
+  /** An election's time does not run while this member's vote is being synced. A candidate then allows for the voters' syncs. */
   allowForSync(): void {
-    const { journal } = this.#shared;
-    if (this.role.leader === 0n && journal.vote !== 0n && !journal.isVoteDurable) this.#restartTimer();
+    const { journal, timeMs, options } = this.#shared;
+    if (this.role.leader !== 0n || journal.vote === 0n || journal.isVoteDurable) return;
+    this.#restartTimer();
+    if (this.role.name !== 'candidate') return;
+    // A voter may have to finish another sync first.
+    const syncMs = Math.max(
+      2 * journal.writingMs(timeMs),
+      this.#unansweredBallots * options.electionTimeoutMs,
+    );
+    this.#timeoutAtMs += Math.min(syncMs, HUNG_WRITE_TIMEOUTS * options.electionTimeoutMs);
   }
 
   #assume<Next extends Role>(role: Next, reason: string): Next {
     // A follower's timer runs on, so that a candidate with an outdated log cannot keep it from campaigning.
     if (!(this.role instanceof Follower && role instanceof Follower)) this.#restartTimer();
     this.role = role;
+    if (role.leader !== 0n) this.#unansweredBallots = 0;
     this.#shared.report('info', 'Raft state changed', {
       role: role.name,
       leader: hex64(role.leader),
@@ -155,13 +167,16 @@ export class Elections {
     log.commit(commit);
   }
 
-  #abstains({ term, index, logTerm, context }: RaftMessage): boolean {
+  #abstains({ type, term, index, logTerm, context }: RaftMessage): boolean {
     const { journal } = this.#shared;
     const { role } = this;
     // Thesis, 4.2.3: a live leader is not deposed, unless it has asked for that.
     const hasLiveLeader =
       role instanceof Leader || (role instanceof Follower && this.#shared.isRecent(role.heardMs));
     if (hasLiveLeader && term > journal.term && !equalBytes(context, TRANSFER_CONTEXT)) return true;
+    // On slow disks, each election would be overtaken by the next before its votes were durable.
+    const isVoting = journal.vote !== 0n && !journal.isVoteDurable;
+    if (isVoting && type === Type.MsgPreVote && term > journal.term) return true;
     return journal.incoming !== undefined || !this.eligibility.mayElect({ index, term: logTerm });
   }
 
@@ -186,6 +201,8 @@ export class Elections {
     this.allowForSync();
     this.#concludeBallots();
     if (this.#shared.timeMs < this.#timeoutAtMs) return;
+    if (this.role.name === 'candidate' && !this.role.wasRejected && this.#shared.options.preVote)
+      this.#unansweredBallots++;
     this.#restartTimer();
     if (this.stand()) this.#concludeBallots();
     else if (this.role.leader !== 0n) this.withdraw('the leader is silent');

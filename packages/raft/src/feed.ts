@@ -1,6 +1,7 @@
 // What a leader knows about one follower, and the planner that decides what that follower gets next.
 import { assert, emptyBytes, hex64 } from '@quorate/base';
 import { type Entry, type RaftMessage, RaftMessageType as Type } from '@quorate/proto';
+import { LagMeter } from './lag.ts';
 import { entryBytes } from './limits.ts';
 import type { Shared } from './shared.ts';
 
@@ -23,6 +24,7 @@ export class Feed {
   /** The newest round of reads that it has confirmed. */
   round = 0;
   owesHeartbeat = false;
+  readonly lag: LagMeter;
   readonly #shared: Shared;
   readonly #id: bigint;
   /** Where the follower's log ends if everything sent arrives and fits. It is at least `acknowledged`. */
@@ -44,6 +46,7 @@ export class Feed {
     this.#id = id;
     this.#cursor = shared.log.last - 1;
     this.heardMs = shared.timeMs;
+    this.lag = new LagMeter(shared);
   }
 
   heard(): void {
@@ -117,6 +120,7 @@ export class Feed {
   plan(context: Uint8Array, announceAtMs: number): void {
     if (this.snapshotIndex === undefined && this.#contact !== 'interrupted') this.#replicate(announceAtMs);
     this.#assertConsistent();
+    this.lag.observe(this.acknowledged);
     if (!this.owesHeartbeat) return;
     this.owesHeartbeat = false;
     const commit = Math.min(this.#shared.log.committed, this.acknowledged);

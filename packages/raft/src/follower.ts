@@ -2,6 +2,7 @@
 import { assert } from '@quorate/base';
 import { type RaftMessage, type RaftSnapshot, RaftMessageType as Type } from '@quorate/proto';
 import type { MessageProblem } from './contract.ts';
+import { HUNG_WRITE_TIMEOUTS } from './limits.ts';
 import type { Shared } from './shared.ts';
 
 export class Follower {
@@ -56,8 +57,9 @@ export class Follower {
       if (commit > log.last) return { kind: 'commit-beyond-log' };
       log.commit(commit);
     }
-    // A member that cannot write must not count towards its leader's quorum. Go etcd would also send more entries for each response.
-    if (journal.writingMs(timeMs) < options.electionTimeoutMs / 2)
+    // A member that cannot write must not count towards its leader's quorum.
+    const timeouts = options.isQuorate?.(this.leader) === true ? HUNG_WRITE_TIMEOUTS : 0.5;
+    if (journal.writingMs(timeMs) < timeouts * options.electionTimeoutMs)
       this.#shared.send(this.leader, Type.MsgHeartbeatResp, { context });
     return undefined;
   }

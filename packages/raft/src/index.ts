@@ -12,4 +12,4 @@ export {
 export { Consensus } from './consensus.ts';
 export type * from './contract.ts';
 export { committedByChanges, newEntry, newMessage, payloadBytes } from './entries.ts';
-export { DEFAULT_LIMITS } from './limits.ts';
+export { DEFAULT_LIMITS, HUNG_WRITE_TIMEOUTS } from './limits.ts';

@@ -88,3 +88,15 @@ test('a transfer is aborted after an election timeout, even if it is requested a
   }
   assert.deepEqual(node.propose(payload()), 'appended');
 });
+
+test('a leader with a slow disk allows for the silence of Go followers during their syncs', () => {
+  for (const isQuorate of [false, true]) {
+    const node = new Driver({ isQuorate: () => isQuorate }).lead();
+    node.holdsDisk = true;
+    node.propose(payload());
+    node.wait(30);
+    assert.equal(node.core.isLeader, !isQuorate);
+    node.wait(40);
+    assert.equal(node.core.isLeader, false);
+  }
+});

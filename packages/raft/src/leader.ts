@@ -4,6 +4,8 @@ import { Entry, EntryType, type RaftMessage, RaftMessageType as Type } from '@qu
 import type { MemberStatus, Proposal, ProposalResult, Refusal } from './contract.ts';
 import { payloadBytes } from './entries.ts';
 import { Feed } from './feed.ts';
+import { LagMeter } from './lag.ts';
+import { HUNG_WRITE_TIMEOUTS } from './limits.ts';
 import { ReadRounds } from './read-rounds.ts';
 import type { Shared } from './shared.ts';
 
@@ -15,8 +17,9 @@ export class Leader {
   /** One for each other member. */
   readonly feeds = new Map<bigint, Feed>();
   readonly reads: ReadRounds;
-  handover: { readonly target: bigint; readonly startedMs: number; isSignalled: boolean } | undefined;
+  handover: { readonly target: bigint; readonly untilMs: number; isSignalled: boolean } | undefined;
   readonly #shared: Shared;
+  readonly #ownLag: LagMeter;
   /** The index of this term's first entry. */
   readonly #termStart: number;
   /** The uncommitted payload of this term. */
@@ -32,6 +35,7 @@ export class Leader {
     this.#shared = shared;
     this.leader = shared.id;
     this.reads = new ReadRounds(shared, this.feeds);
+    this.#ownLag = new LagMeter(shared);
     this.#termStart = shared.log.last + 1;
     shared.log.push(Entry.create({ index: this.#termStart, term: shared.journal.term }));
     this.onMembersChanged();
@@ -45,7 +49,19 @@ export class Leader {
   get hasQuorum(): boolean {
     const { members, timeMs, options } = this.#shared;
     const sinceMs = timeMs - 2 * options.electionTimeoutMs;
-    return members.isQuorum((id) => id === this.leader || this.feeds.get(id)!.heardMs > sinceMs);
+    return members.isQuorum((id) => id === this.leader || this.#wasHeard(id, sinceMs));
+  }
+
+  /** A Go follower is silent during a sync, which may take as long as this leader's own. */
+  #wasHeard(id: bigint, sinceMs: number): boolean {
+    const { options } = this.#shared;
+    const { heardMs } = this.feeds.get(id)!;
+    if (heardMs > sinceMs) return true;
+    if (options.isQuorate?.(id) !== false) return false;
+    return (
+      heardMs >
+      sinceMs - Math.min(this.#ownLag.read().highMs, HUNG_WRITE_TIMEOUTS * options.electionTimeoutMs)
+    );
   }
 
   onMembersChanged(): void {
@@ -102,7 +118,14 @@ export class Leader {
     else if (!this.#shared.members.voters.has(target)) return 'invalid';
     else if (target !== this.handover?.target) {
       this.#shared.report('info', 'starting a leadership transfer', { target: hex64(target) });
-      this.handover = { target, startedMs: this.#shared.timeMs, isSignalled: false };
+      const { timeMs, options } = this.#shared;
+      // If both disks are slow, the target needs up to two syncs to catch up, and a third before it asks for votes.
+      const syncMs = Math.min(this.#ownLag.read().lowMs, this.feeds.get(target)!.lag.read().lowMs);
+      this.handover = {
+        target,
+        untilMs: timeMs + options.electionTimeoutMs + 3 * syncMs,
+        isSignalled: false,
+      };
     }
     return undefined;
   }
@@ -117,6 +140,7 @@ export class Leader {
     const { log, journal } = this.#shared;
     assert(log.end.term === journal.term, "a leader's log ends in its term");
     this.#commit();
+    this.#ownLag.observe(log.durable);
     if (log.committed >= this.#termStart) this.reads.plan();
     for (const feed of this.feeds.values()) feed.plan(this.reads.context, this.#announceAtMs);
     this.#planHandover();
@@ -148,7 +172,7 @@ export class Leader {
     const { handover } = this;
     if (handover === undefined) return;
     assert(this.#shared.members.voters.has(handover.target), 'leadership goes only to a voter');
-    if (!this.#shared.isRecent(handover.startedMs)) this.handover = undefined;
+    if (this.#shared.timeMs >= handover.untilMs) this.handover = undefined;
     else if (!handover.isSignalled && this.#heldBy(handover.target) === this.#shared.log.last) {
       handover.isSignalled = true;
       this.#shared.send(handover.target, Type.MsgTimeoutNow);
@@ -164,6 +188,7 @@ export class Leader {
       isResponding: this.#shared.isRecent(this.feeds.get(id)?.heardMs ?? Infinity),
       isStreaming: this.feeds.get(id)?.isStreaming ?? true,
       awaitsSnapshot: this.feeds.get(id)?.snapshotIndex !== undefined,
+      lag: (this.feeds.get(id)?.lag ?? this.#ownLag).read(),
     }));
   }
 }

@@ -18,6 +18,17 @@ export const DEFAULT_LIMITS = {
 
 export type Limits = Readonly<typeof DEFAULT_LIMITS>;
 
+/** A write that has taken this many election timeouts is hung, and no longer just slow. */
+export const HUNG_WRITE_TIMEOUTS = 5;
+
+/** A member's lag is judged by this many samples, none older than this many election timeouts. */
+export const LAG_SAMPLES = 16;
+export const LAG_MEMORY_TIMEOUTS = 20;
+/** A lag is steady if this many consecutive samples show it. */
+export const STEADY_LAG_SAMPLES = 3;
+/** The length of an outage says nothing about a member's speed, so a sample counts for at most this many election timeouts. */
+export const MAX_LAG_SAMPLE_TIMEOUTS = 2;
+
 /** Terms and indexes from the network are below this, so that arithmetic on them is exact. */
 export const NUMBER_LIMIT = 2 ** 52;
 

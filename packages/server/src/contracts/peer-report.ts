@@ -45,6 +45,17 @@ export interface TermStart extends LogPosition {
   readonly fingerprint?: number | undefined;
 }
 
+/** What a leader needs to know to choose its successor. */
+export interface Candidacy {
+  /** `--leader-priority` */
+  readonly priority: number;
+  readonly isHealthy: boolean;
+  /** The usual duration of its WAL syncs. */
+  readonly syncMs: number;
+  /** The target of its last `move-leader`, and for how much longer that overrides the priorities. */
+  readonly pin?: { readonly id: bigint; readonly remainingMs: number } | undefined;
+}
+
 export interface PeerReport {
   readonly memberId: bigint;
   readonly clusterId: bigint;
@@ -81,6 +92,8 @@ export interface PeerReport {
   readonly isDiskFull?: boolean;
   /** Quorate 0.4 does not send it. */
   readonly compactRevision?: number;
+  /** Quorate 0.5 does not send it. */
+  readonly candidacy?: Candidacy;
   /** In a response: why it rejects the member that asked. */
   readonly rejection?: Rejection | undefined;
 }

@@ -42,6 +42,8 @@ export interface StartOptions {
   readonly selfHeal?: boolean | undefined;
   readonly heartbeatIntervalMs?: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
+  /** From -1000 to 1000, like `--leader-priority`. A healthy member takes over from a leader with a lower one. Default: 0. */
+  readonly leaderPriority?: number | undefined;
   readonly quotaBackendBytes?: number | undefined;
   /** Limits on prefixes, written as in `--prefix-quota`: `['/events/=512MiB', '/jobs/=100000keys']`. */
   readonly prefixQuota?: string | readonly string[] | undefined;
@@ -113,6 +115,7 @@ const OPTION_NAMES: Readonly<Record<keyof StartOptions, true>> = {
   selfHeal: true,
   heartbeatIntervalMs: true,
   electionTimeoutMs: true,
+  leaderPriority: true,
   quotaBackendBytes: true,
   prefixQuota: true,
   prefixQuotaMode: true,
@@ -139,6 +142,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     selfHeal,
     heartbeatIntervalMs,
     electionTimeoutMs,
+    leaderPriority,
     quotaBackendBytes,
     prefixQuota,
     prefixQuotaMode,
@@ -178,6 +182,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     'self-heal': selfHeal,
     'heartbeat-interval': heartbeatIntervalMs,
     'election-timeout': electionTimeoutMs,
+    'leader-priority': leaderPriority,
     'quota-backend-bytes': quotaBackendBytes,
     'prefix-quota': prefixQuota,
     'prefix-quota-mode': prefixQuotaMode,

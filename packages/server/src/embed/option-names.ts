@@ -15,6 +15,7 @@ const OPTION_BY_FLAG: Readonly<Record<string, string>> = {
   'initial-cluster-state': '"initialClusterState"',
   'self-heal': '"selfHeal"',
   'heartbeat-interval': '"heartbeatIntervalMs"',
+  'leader-priority': '"leaderPriority"',
   'election-timeout': '"electionTimeoutMs"',
   'quota-backend-bytes': '"quotaBackendBytes"',
   'prefix-quota': '"prefixQuota"',
@@ -31,7 +32,7 @@ const OPTION_BY_FLAG: Readonly<Record<string, string>> = {
 };
 
 /** A command for the operator, whose flags stay, or else a flag. */
-const COMMAND_OR_FLAG = /\betcd(?:ctl|utl) .*?(?=\. |["`;\n]|$)|(?<![\w/.-])--([a-z][a-z\d-]*)/g;
+const COMMAND_OR_FLAG = /\betcd(?:ctl|utl) .*?(?=\. |["`;\n]|$)|(?<![\w/.-])(?:--|flag -)([a-z][a-z\d-]*)/g;
 
 export function withOptionNames(message: string, flags: MemberFlags = {}): string {
   return message.replace(COMMAND_OR_FLAG, (text, flag: string | undefined) => {

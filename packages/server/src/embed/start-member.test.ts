@@ -83,6 +83,7 @@ test('invalid options are rejected by name before anything is written', async ()
     [{ thread: 'yes' }, /"thread"/],
     [{ compaction: { keepMs: 0 } }, /"compaction"/],
     [{ compaction: '1h' }, /"compaction"/],
+    [{ leaderPriority: 1001 }, /"leaderPriority".* maximum is 1000/],
     [{ heartbeatIntervalMs: 900 }, /^"electionTimeoutMs".* "heartbeatIntervalMs"/],
     [{ flags: { 'backup-keep': 1 } }, /^flags\["backup-keep"\] requires flags\["backup-dir"\]/],
     [{ flags: { typo: 1 } }, /typo/],

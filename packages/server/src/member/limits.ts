@@ -1,7 +1,7 @@
 // The member's limits and intervals. Defaults of flags are in the flag table.
 
 import { assert } from '@quorate/base';
-import { DEFAULT_LIMITS } from '@quorate/raft';
+import { DEFAULT_LIMITS, HUNG_WRITE_TIMEOUTS } from '@quorate/raft';
 import { memoryShare } from '../contracts/memory.ts';
 
 /** Proposals in the log that have no response yet. */
@@ -28,15 +28,31 @@ export const SYNCS_REMEMBERED = 8;
 /** Weight of the newest sync in the average. */
 export const SYNC_AVERAGE_WEIGHT = 0.2;
 
-/** A leader whose sync takes these shares of the election timeout transfers leadership, and then steps down. */
-export const TRANSFER_AFTER_SHARE = 1;
-export const STEP_DOWN_AFTER_SHARE = 1.5;
-/** A leader whose average sync exceeds this share also transfers leadership, if a follower is faster … */
-export const SLOW_DISK_SHARE = 0.25;
-/** … in this many consecutive syncs … */
-export const OUTRUN_SYNCS = 3;
-/** … and at most this often, so that leadership does not flap when all disks are slow. */
-export const SLOW_TRANSFER_INTERVAL_MS = 30_000;
+/** When leadership moves. Times are in election timeouts. See leadership/DESIGN.md. */
+export const LEADER_CHOICE = {
+  /** A member counts as faster than another if it is this many times as fast. */
+  speedup: 3,
+  /** A leader whose syncs usually take this long hands over to a faster quorum. */
+  slowSync: 0.25,
+  /** So does a leader whose current sync has taken this long. */
+  transferAfter: 1,
+  /** It steps down if nobody has taken over in this time. */
+  offerFor: 0.5,
+  /** After this time, one faster voter is enough. */
+  hungAfter: HUNG_WRITE_TIMEOUTS,
+} as const;
+/** A transfer holds up proposals, so a leader waits this long before it starts another for the same reason. */
+export const TRANSFER_INTERVAL_MS = { slowDisk: 30_000, other: 5000 } as const;
+
+export const PRIORITY = {
+  /** A member takes over after it has been healthy for this long. The time doubles with each failure, up to the maximum. */
+  probationMs: 10_000,
+  maxProbationMs: 3_600_000,
+  /** Losing leadership sooner is a failure, and keeping it for this long clears the failures. */
+  stableMs: 1_800_000,
+  /** Priorities do not undo a `move-leader` for this long. */
+  pinMs: 600_000,
+} as const;
 
 /** When a member counts as sick, in election timeouts. See fitness/DESIGN.md. */
 export const SICK_AFTER = {
@@ -66,8 +82,6 @@ export const RECOVERED_ABOVE_RESERVES = 3;
 export const WAL_ROOM_RESERVES = 1 / 2;
 /** A WAL segment, a snapshot file and a side file may be created at the same time. */
 export const MIN_FREE_INODES = 3;
-/** A leader whose disk is full offers leadership to a member with room at this interval. */
-export const FULL_TRANSFER_INTERVAL_MS = 5000;
 /** The reserve is created this long after the start, which spares short-lived members the work, unless space is scarce. */
 export const RESERVE_DELAY_MS = 60_000;
 export const RESERVE_AT_ONCE_BELOW_BYTES = 4 * 1024 * 1024 * 1024;
@@ -160,8 +174,10 @@ export const STOP_POLL_MS = 1;
 /** Rejected peer messages are logged at most this often. */
 export const REJECTION_REPORT_INTERVAL_MS = 30_000;
 
-assert(TRANSFER_AFTER_SHARE < STEP_DOWN_AFTER_SHARE, 'a leadership transfer precedes stepping down');
-assert(STEP_DOWN_AFTER_SHARE < 2, 'a leader that cannot write leads for less than two election timeouts');
+assert(
+  LEADER_CHOICE.transferAfter + LEADER_CHOICE.offerFor < 2,
+  'a leader with the only hung disk leads for less than two election timeouts',
+);
 assert(SICK_AFTER.noLeader > 2, 'an election starts within two election timeouts');
 assert(RECOVERED_ABOVE_RESERVES > 2, 'creating the reserve does not make the disk full again');
 assert(APPLY_SLICE_MS < 20, 'an apply slice blocks the event loop for less than 20 ms');

@@ -70,8 +70,8 @@ export class Replica {
     // Between two polls, writes that the others admit could use up the reserve.
     context.room.filled.add(() => this.historyWatch.announce());
     this.historyWatch.peerDiskFilled.add(() => this.fitness.findFullVoters());
-    this.leading = assembleLeadership(context, this.log, this.fitness);
-    const { leadership, elections } = this.leading;
+    this.leading = assembleLeadership(context, this.log, this.fitness, this.historyWatch);
+    const { leadership, elections, succession } = this.leading;
     this.queues = assembleRequests(context, this.log, leadership, this.fitness, {
       requestSpace: (costBytes) => this.upkeep.space.requestSpace(costBytes),
       outOfSpace: (sink) => this.upkeep.quotaAlarm.raise(sink),
@@ -81,7 +81,7 @@ export class Replica {
     this.shutdown = new Shutdown({
       ...context,
       ...this.log,
-      leadership,
+      succession,
       elections,
       requests,
       backlog,
@@ -115,7 +115,7 @@ export class Replica {
         // The quorum may have changed, or a new member needs the log.
         this.queues.requests.scheduleFlush();
       },
-      synced: () => this.leading.diskWatch.synced(),
+      synced: () => this.leading.succession.synced(),
       readsConfirmed: (reads) => this.queues.reads.confirm(reads),
       resumed: () => this.queues.requests.flush(),
       takeProposal: ({ index, term }) => this.queues.proposals.take(index, term),

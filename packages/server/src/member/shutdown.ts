@@ -8,7 +8,7 @@ import type { Logger } from '../contracts/logger.ts';
 import type { PeerTransport } from '../contracts/transport.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Elections } from './leadership/elections.ts';
-import type { Leadership } from './leadership/leadership.ts';
+import type { Succession } from './leadership/succession.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { STOP_DRAIN_MS, STOP_POLL_MS } from './limits.ts';
 import type { ApplyLoop } from './log/apply-loop.ts';
@@ -20,7 +20,7 @@ import type { Requests } from './requests/requests.ts';
 
 export interface ShutdownOptions extends Pick<MemberParts, 'cluster' | 'settings' | 'history'> {
   readonly lifecycle: Lifecycle;
-  readonly leadership: Leadership;
+  readonly succession: Succession;
   readonly elections: Elections;
   readonly requests: Requests;
   readonly backlog: Backlog;
@@ -83,12 +83,12 @@ export class Shutdown {
   }
 
   async #stop(): Promise<void> {
-    const { lifecycle, leadership, elections, requests, snapshots, clock } = this.#options;
+    const { lifecycle, succession, elections, requests, snapshots, clock } = this.#options;
     // The WAL holds whatever cannot be committed.
     this.#options.backend.setWaitsForSpace?.(false);
     if (lifecycle.isRunning) {
       // Without a transferee, requests are rejected from this turn on.
-      const transferee = leadership.isLocal ? elections.transferee() : undefined;
+      const transferee = succession.successor();
       if (transferee !== undefined) {
         await elections.transferLeadership(transferee);
         await this.#passOnProposals();

@@ -71,6 +71,7 @@ export function processSettings(
       strictReconfigCheck: draw.chance(0.8),
       compactionBatchLimit: draw.pick([1, 10, 1000]),
       compactionSleepIntervalMs: draw.pick([1, 10]),
+      leaderPriority: new Draw(seed, `priority ${machine}`, starts).pick([0, 0, -1, 1]),
     },
     sizes: {
       deleteStepKeys,

@@ -29,6 +29,12 @@ export const clusteringFlags = [
     "Run Raft's pre-vote phase, so that a rejoining member does not disrupt the leader.",
     { memberField: 'preVote' },
   ),
+  flag.int(
+    'leader-priority',
+    0,
+    'From -1000 to 1000. A healthy member takes over from a leader with a lower priority.',
+    { min: -1000, max: 1000, memberField: 'leaderPriority' },
+  ),
   flag.text('auto-compaction-retention', '0', 'History that automatic compaction keeps; 0 disables it.'),
   flag.choice(
     'auto-compaction-mode',

@@ -3,6 +3,7 @@ import type { DiskSpace } from '@quorate/base';
 import { type Fitness, SICK_REASONS, type Sickness, type SickReason } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import type { PeerReport } from '../../contracts/peer-report.ts';
+import { outpaces } from '../leadership/choose-leader.ts';
 import { SICK_AFTER } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
 import type { Log } from '../log/assemble.ts';
@@ -75,11 +76,6 @@ export class FitnessWatch implements Fitness {
     return silentTicks > 2 && this.#lasted(silentTicks, SICK_AFTER.holding);
   }
 
-  /** Whether a quorum without this member has disk space, as far as it is known. */
-  get othersHaveRoom(): boolean {
-    return this.#othersAreQuorum((id) => this.#hasRoom(id));
-  }
-
   /** Whether so many disks are full that a write which adds data would use up the reserve of a member that the quorum needs. */
   get isQuorumFull(): boolean {
     return (
@@ -141,7 +137,12 @@ export class FitnessWatch implements Fitness {
         this.#othersAreQuorum((id) => coversSync(this.#reportOf(id)?.appliedIndex ?? 0)));
     this.#syncTicks = isSlow ? this.#syncTicks + 1 : 0;
     this.#outrunTicks = isOutrun ? this.#outrunTicks + 1 : 0;
-    const isLeftBehind = this.#lasted(this.#outrunTicks, SICK_AFTER.outrun);
+    // Among equally slow disks, one finishes last by chance.
+    const isSudden = driver.usualSyncMs < settings.heartbeatIntervalMs;
+    const isFaster = (id: bigint): boolean =>
+      outpaces(this.#reportOf(id)?.candidacy?.syncMs ?? 0, driver.stalledMs(nowMs));
+    const isLeftBehind =
+      this.#lasted(this.#outrunTicks, SICK_AFTER.outrun) && (isSudden || this.#othersAreQuorum(isFaster));
     const isStalled = isLeftBehind || this.#lasted(this.#syncTicks, SICK_AFTER.syncStalled);
     if (isStalled) this.#isOutrun = isLeftBehind;
     this.#note('disk-stalled', isStalled);
@@ -233,7 +234,7 @@ export class FitnessWatch implements Fitness {
           ? 'likely'
           : 'no';
       case 'disk-full':
-        return this.othersHaveRoom ? 'likely' : 'no';
+        return this.#othersAreQuorum((id) => this.#hasRoom(id)) ? 'likely' : 'no';
     }
   }
 

@@ -1,17 +1,17 @@
-// Assembles leader tracking, elections and the watch on the leader's disk, and advances Raft's clock.
+// Assembles leader tracking, elections and the choice of a successor, and advances Raft's clock.
 import type { FitnessWatch } from '../fitness/fitness-watch.ts';
-import { FULL_TRANSFER_INTERVAL_MS } from '../limits.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
-import { DiskWatch } from './disk-watch.ts';
 import { Elections } from './elections.ts';
 import { LateHeartbeats } from './late-heartbeats.ts';
 import { Leadership } from './leadership.ts';
+import type { PeerReports } from './priorities.ts';
+import { Succession } from './succession.ts';
 
 export interface Leading {
   readonly leadership: Leadership;
   readonly elections: Elections;
-  readonly diskWatch: DiskWatch;
+  readonly succession: Succession;
   tick(nowMs: number): void;
 }
 
@@ -19,31 +19,24 @@ export function assembleLeadership(
   context: MemberContext,
   { driver, loop }: Log,
   fitness: FitnessWatch,
+  reports: PeerReports,
 ): Leading {
-  const { node, counters, room } = context;
+  const { node, counters } = context;
   const leadership = new Leadership(context);
-  const elections = new Elections({ ...context, leadership, driver, loop });
+  const succession = new Succession(context, driver, fitness, reports);
+  leadership.changed.add((id) => succession.priorities.leaderChanged(id));
+  const elections = new Elections({ ...context, leadership, succession, driver, loop });
   const lateHeartbeats = new LateHeartbeats(context);
-  const diskWatch = new DiskWatch({
-    ...context,
-    stalledMs: (nowMs) => driver.stalledMs(nowMs),
-    averageSyncMs: () => driver.averageSyncMs,
-  });
-  let nextFullTransferMs = 0;
   return {
     leadership,
     elections,
-    diskWatch,
+    succession,
     tick(nowMs) {
       counters.heartbeatSendFailures += lateHeartbeats.tick(nowMs);
       node.beginTurn(context.clock.nowMs());
       node.heartbeat();
       elections.campaignIfAlone();
-      diskWatch.tick(nowMs);
-      if (node.isLeader && room.isFull && nowMs >= nextFullTransferMs && fitness.othersHaveRoom) {
-        nextFullTransferMs = nowMs + FULL_TRANSFER_INTERVAL_MS;
-        elections.resign(fitness.fullVoters);
-      }
+      succession.tick(nowMs);
     },
   };
 }

@@ -10,12 +10,14 @@ import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { LogDriver } from '../log/log-driver.ts';
 import type { MemberSettings } from '../settings.ts';
 import type { Leadership } from './leadership.ts';
+import type { Succession } from './succession.ts';
 
 export interface ElectionsOptions {
   readonly node: Consensus;
   readonly driver: LogDriver;
   readonly loop: ApplyLoop;
   readonly leadership: Leadership;
+  readonly succession: Succession;
   readonly lifecycle: Lifecycle;
   readonly cluster: Cluster;
   readonly transport: PeerTransport | undefined;
@@ -71,25 +73,14 @@ export class Elections {
     this.#campaignSoon(EARLY_CAMPAIGNS);
   }
 
-  /** The best transferee: of the connected voters with the longest log, the one connected longest. */
-  transferee(excluded: readonly bigint[] = []): bigint | undefined {
-    const { cluster, node, transport } = this.#options;
-    const candidates = node.replication().flatMap(({ id, isLearner, acknowledged }) => {
-      const isEligible = id !== cluster.localId && !isLearner && !excluded.includes(id);
-      const sinceMs = isEligible ? transport?.activeSinceMs(id) : undefined;
-      return sinceMs === undefined ? [] : [{ id, acknowledged, sinceMs }];
-    });
-    return candidates.sort((a, b) => b.acknowledged - a.acknowledged || a.sinceMs - b.sinceMs)[0]?.id;
-  }
-
   /** Transfers leadership before a stop, to spare the others an election. Best effort. */
   async transferLeadership(first: bigint): Promise<void> {
-    const { cluster, logger } = this.#options;
+    const { cluster, logger, succession } = this.#options;
     const tried: bigint[] = [];
     for (
       let transferee: bigint | undefined = first;
       transferee !== undefined && tried.length < TRANSFER_ATTEMPTS;
-      transferee = this.transferee(tried)
+      transferee = succession.successor(tried)
     ) {
       tried.push(transferee);
       const fields = { 'local-member-id': hex64(cluster.localId), 'transferee-member-id': hex64(transferee) };
@@ -107,17 +98,23 @@ export class Elections {
     this.#transfer(transferee);
     while (leadership.isLocal || leadership.leaderId === 0n) {
       if (transport?.activeSinceMs(transferee) === undefined) return 'the transferee disconnected';
-      if (clock.nowMs() >= deadlineMs) return errors.timeout.message;
+      if (clock.nowMs() >= deadlineMs && !this.#isTransferring) return errors.timeout.message;
       await new Promise<void>((resolve) => clock.setTimer(STOP_POLL_MS, resolve));
     }
     return undefined;
   }
 
-  /** Starts a leadership transfer if this member leads and has a transferee. Does not wait for it. */
-  resign(excluded: readonly bigint[] = []): void {
+  /** Raft allows a transfer more time if the disks are slow. Its clock stops when the member has failed. */
+  get #isTransferring(): boolean {
     const { lifecycle, node } = this.#options;
-    const transferee = this.transferee(excluded);
-    if (lifecycle.isRunning && node.isLeader && transferee !== undefined) this.#transfer(transferee);
+    return lifecycle.isRunning && node.obstacle('entry') === 'transferring';
+  }
+
+  /** Starts a leadership transfer if this member leads and has a transferee. Does not wait for it. */
+  resign(): void {
+    const { lifecycle, succession } = this.#options;
+    const transferee = succession.successor();
+    if (lifecycle.isRunning && transferee !== undefined) this.#transfer(transferee);
   }
 
   /** Transfers leadership and waits for it. @throws EtcdError notLeader, badLeaderTransferee, timeout */
@@ -126,6 +123,7 @@ export class Elections {
     if (!leadership.isLocal) return Promise.reject(errors.notLeader);
     const member = cluster.member(target);
     if (member === undefined || member.isLearner) return Promise.reject(errors.badLeaderTransferee);
+    this.#options.succession.priorities.pin(target);
     if (target === cluster.localId) return Promise.resolve();
     return new Promise((resolve, reject) => {
       const deadline = clock.setTimer(settings.requestTimeoutMs, () => {

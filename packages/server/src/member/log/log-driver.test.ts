@@ -239,7 +239,7 @@ test('a sync and a write of the commit index are timed while they last', () => {
     receive(MessageType.MsgHeartbeat, { commit: 2 });
   }
   driver.flushCommit();
-  assert.deepEqual([resumed, driver.isSyncing, driver.averageSyncMs > 0], [2, false, true]);
+  assert.deepEqual([resumed, driver.isSyncing, driver.usualSyncMs > 0], [2, false, true]);
 });
 
 test('after any WAL call has failed, nothing is written or sent', () => {

@@ -91,9 +91,9 @@ export class LogDriver {
     return this.#syncing ? nowMs - this.#syncingSinceMs : 0;
   }
 
-  /** Average duration of syncs, recent ones counting most. */
-  get averageSyncMs(): number {
-    return this.#policy.averageMs;
+  /** The average duration of recent syncs, or that of the last if the disk has become faster. */
+  get usualSyncMs(): number {
+    return Math.min(this.#policy.averageMs, this.#wal.lastSyncMs);
   }
 
   /** Runs turns until the core has no new input. A nested call only asks for another turn. */

@@ -7,7 +7,7 @@ import type { PeerReceiver } from '../../contracts/transport.ts';
 import { replacementAdvice } from '../../membership/replacement.ts';
 import { v2MustWait, v2Rejection } from '../features/v2-support.ts';
 import type { HistoryWatch } from '../history/history-watch.ts';
-import type { Elections } from '../leadership/elections.ts';
+import type { Leading } from '../leadership/assemble.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import {
   FOLLOWERS_RETRY_MS,
@@ -39,7 +39,7 @@ export interface InboxTarget {
   >;
   readonly log: Log;
   readonly historyWatch: HistoryWatch;
-  readonly leading: { readonly elections: Elections };
+  readonly leading: Pick<Leading, 'elections' | 'succession'>;
   readonly queues: { readonly requests: Requests };
   readonly shutdown: Pick<Shutdown, 'fail'>;
 }
@@ -182,14 +182,18 @@ export class PeerInbox implements PeerReceiver {
   }
 
   report(asker?: PeerReport): PeerReport {
-    const { historyWatch, context } = this.#replica;
+    const { historyWatch, context, leading } = this.#replica;
     const report = historyWatch.report(asker);
     const { compactRevision } = context.kv;
-    return { ...report, compactRevision, ...(context.room.isFull ? { isDiskFull: true } : {}) };
+    const { candidacy } = leading.succession;
+    return { ...report, compactRevision, candidacy, ...(context.room.isFull ? { isDiskFull: true } : {}) };
   }
 
   admit(sender: PeerReport): Rejection | undefined {
-    return this.#replica.historyWatch.admit(sender);
+    const { historyWatch, leading } = this.#replica;
+    const rejection = historyWatch.admit(sender);
+    if (rejection === undefined) leading.succession.priorities.heard(sender.candidacy?.pin);
+    return rejection;
   }
 
   reportUnreachable(id: bigint): void {

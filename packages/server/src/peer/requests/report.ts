@@ -2,6 +2,7 @@
 import { parseHex64 } from '@quorate/base';
 import { parseHistory } from '@quorate/storage';
 import {
+  type Candidacy,
   type DigestReport,
   type EntryIdentity,
   type PeerReport,
@@ -46,6 +47,7 @@ export function parseReport(text: string): PeerReport | undefined {
       ...(fields.terms === undefined ? {} : { terms: parseTermStarts(fields.terms) }),
       ...(fields.wantsTermsBefore === undefined ? {} : { wantsTermsBefore: count(fields.wantsTermsBefore) }),
       ...(fields.earlierTerms === undefined ? {} : { earlierTerms: parseTermStarts(fields.earlierTerms) }),
+      ...(fields.candidacy === undefined ? {} : { candidacy: parseCandidacy(fields.candidacy) }),
       rejection: REJECTIONS.find((one) => one === fields.rejection),
     };
   } catch {
@@ -67,6 +69,15 @@ function parseDigest(value: unknown): DigestReport {
     v2: v2 as number,
     agreesWith: (agreesWith as unknown[]).map(id),
   };
+}
+
+function parseCandidacy(value: unknown): Candidacy {
+  const { priority, isHealthy, syncMs, pin } = value as Record<keyof Candidacy, unknown>;
+  if (!Number.isSafeInteger(priority)) throw new SyntaxError('invalid priority');
+  const candidacy = { priority: priority as number, isHealthy: isHealthy === true, syncMs: count(syncMs) };
+  if (pin === undefined) return candidacy;
+  const fields = pin as Record<'id' | 'remainingMs', unknown>;
+  return { ...candidacy, pin: { id: id(fields.id), remainingMs: count(fields.remainingMs) } };
 }
 
 function parseEntryIdentity(value: unknown): EntryIdentity {

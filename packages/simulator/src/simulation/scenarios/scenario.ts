@@ -64,7 +64,7 @@ export class Scenario {
   }
 
   get term(): number {
-    return Math.max(...this.world.nodes.map(({ member }) => member?.term() ?? 0));
+    return Math.max(...this.world.nodes.map(({ receiver }) => receiver?.report().term ?? 0));
   }
 
   sleep(durationMs: number): Promise<void> {

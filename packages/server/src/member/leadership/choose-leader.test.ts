@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { chooseLeader, type Situation, type Voter } from './choose-leader.ts';
+
+const VOTER = {
+  connectedSinceMs: 0,
+  isResponding: true,
+  isLost: false,
+  awaitsSnapshot: false,
+  acknowledged: 9,
+  lagMs: 2,
+  isDiskFull: false,
+  priority: 0,
+  isProven: true,
+};
+const LEADER = {
+  electionTimeoutMs: 1000,
+  isLeaving: false,
+  stalledMs: 0,
+  hasOfferFailed: false,
+  syncMs: 1,
+  isDiskFull: false,
+  priority: 0,
+  isPinned: false,
+};
+const SLOW = { lagMs: 900 };
+const FULL = { isDiskFull: true };
+const HIGH = { priority: 1 };
+const DOWN = { connectedSinceMs: undefined, isResponding: false, lagMs: 60_000 };
+const STALLED = { stalledMs: 1000 };
+
+/** The other voters are numbered from 1. */
+const CASES: [rule: string, leader: Partial<Situation>, others: Partial<Voter>[], expected: string][] = [
+  ['a healthy leader stays', {}, [{}, {}], 'stay'],
+  ['a stalled leader hands over', STALLED, [{ acknowledged: 8 }, {}], 'disk-stalled 2'],
+  ['a stalled leader steps down if that fails', { ...STALLED, hasOfferFailed: true }, [{}, {}], 'step-down'],
+  ['a stalled leader stays if no quorum is faster', STALLED, [{}, SLOW], 'stay'],
+  ['a successor may reach a disconnected voter', STALLED, [DOWN, {}], 'disk-stalled 2'],
+  ['a hung leader needs only one faster voter', { stalledMs: 5000 }, [{}], 'disk-stalled 1'],
+  ['a hung sole voter stays', { stalledMs: 60_000 }, [], 'stay'],
+  ['a full leader hands over', FULL, [SLOW, {}], 'disk-full 2'],
+  ['a full leader stays if no quorum has room', FULL, [FULL, {}], 'stay'],
+  [
+    'a slow leader hands over although it is pinned',
+    { syncMs: 300, isPinned: true },
+    [{}, HIGH],
+    'disk-slow 2',
+  ],
+  ['a slow leader stays if the faster disks are full', { syncMs: 300 }, [FULL, FULL], 'stay'],
+  ['a leaving leader prefers room to priority', { isLeaving: true }, [{ ...FULL, ...HIGH }, {}], 'leaving 2'],
+  ['a leaving leader takes any connected voter', { isLeaving: true }, [DOWN, FULL], 'leaving 2'],
+  ['the highest priority takes over', {}, [HIGH, { priority: 2 }], 'priority 2'],
+  ['an unproven member does not take over', {}, [{ ...HIGH, isProven: false }, {}], 'stay'],
+  ['a pinned leader ignores priorities', { isPinned: true }, [HIGH, {}], 'stay'],
+];
+
+for (const [rule, leader, voters, expected] of CASES) {
+  test(rule, () => {
+    const others = voters.map((voter, at) => ({ ...VOTER, ...voter, id: BigInt(at + 1) }));
+    const choice = chooseLeader({ ...LEADER, ...leader, others });
+    assert.equal(choice.action === 'transfer' ? `${choice.reason} ${choice.to}` : choice.action, expected);
+  });
+}

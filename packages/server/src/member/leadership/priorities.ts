@@ -1,0 +1,124 @@
+// The state behind --leader-priority: the peers' priorities, how long each must prove itself, and an operator's choice.
+// Every member keeps its own count of the failures, because a flapping member forgets its own.
+import type { MemberStatus } from '@quorate/raft';
+import type { Candidacy } from '../../contracts/peer-report.ts';
+import type { HistoryWatch } from '../history/history-watch.ts';
+import { LEADER_CHOICE, PRIORITY } from '../limits.ts';
+import type { MemberContext } from '../member-parts.ts';
+import { outpaces } from './choose-leader.ts';
+
+export type PeerReports = Pick<HistoryWatch, 'reportOf' | 'announce'>;
+
+interface Peer {
+  /** The last one that it reported, or undefined if its software has none. */
+  priority: number | undefined;
+  /** Since when this leader has seen it healthy and caught up. */
+  readySinceMs: number | undefined;
+  /** How often it has lost leadership early, or has failed to take it. */
+  failures: number;
+  /** This member has offered it leadership, and has already counted that as a failure. */
+  wasOffered: boolean;
+}
+
+export class Priorities {
+  readonly #context: MemberContext;
+  readonly #reports: PeerReports;
+  readonly #peers = new Map<bigint, Peer>();
+  #leader = { id: 0n, sinceMs: 0 };
+  #pin = { id: 0n, untilMs: 0 };
+  /** Until then, a former leader's report says that an operator has chosen this member. */
+  #chosenUntilMs = 0;
+
+  constructor(context: MemberContext, reports: PeerReports) {
+    this.#context = context;
+    this.#reports = reports;
+  }
+
+  /** All priorities count as 0 beside a voter that has none. It would keep leadership, and could not report a `move-leader`. */
+  of(id: bigint): number {
+    const { cluster, settings } = this.#context;
+    for (const { priority } of this.#peers.values()) if (priority === undefined) return 0;
+    return id === cluster.localId ? settings.leaderPriority : (this.#peers.get(id)?.priority ?? 0);
+  }
+
+  isProven(id: bigint, nowMs: number): boolean {
+    const { readySinceMs = nowMs, failures = 0 } = this.#peers.get(id) ?? {};
+    return nowMs - readySinceMs >= Math.min(PRIORITY.probationMs * 2 ** failures, PRIORITY.maxProbationMs);
+  }
+
+  /** Called at a leader's every tick, with the other voters and the duration of its own syncs. */
+  observe(voters: readonly MemberStatus[], ownSyncMs: number, nowMs: number): void {
+    const { node, transport, settings } = this.#context;
+    for (const id of this.#peers.keys()) if (!voters.some((voter) => voter.id === id)) this.#peers.delete(id);
+    for (const { id, isResponding, acknowledged, lag } of voters) {
+      const peer = this.#peerOf(id);
+      const report = this.#reports.reportOf(id);
+      const software = transport?.softwareOf(id);
+      const sendsNoReports = software !== undefined && software.capabilities?.includes('history') !== true;
+      if (report !== undefined || sendsNoReports) peer.priority = report?.candidacy?.priority;
+      const { isHealthy = false, syncMs = 0 } = report?.candidacy ?? {};
+      const isSlower =
+        syncMs >= LEADER_CHOICE.slowSync * settings.electionTimeoutMs && outpaces(ownSyncMs, syncMs);
+      const keepsUp =
+        isResponding && (acknowledged === node.log.last || lag.highMs < settings.electionTimeoutMs);
+      const connectedSinceMs = transport?.activeSinceMs(id);
+      const isReady = isHealthy && !isSlower && keepsUp && connectedSinceMs !== undefined;
+      peer.readySinceMs = isReady ? Math.max(peer.readySinceMs ?? nowMs, connectedSinceMs) : undefined;
+    }
+  }
+
+  /** The offer counts as a failure until the member has led for long enough. */
+  offered(id: bigint): void {
+    const peer = this.#peerOf(id);
+    peer.failures++;
+    peer.wasOffered = true;
+    peer.readySinceMs = undefined;
+  }
+
+  leaderChanged(id: bigint): void {
+    const { cluster, clock } = this.#context;
+    const former = this.#leader;
+    for (const peer of this.#peers.values()) peer.readySinceMs = undefined;
+    if (id === 0n || id === former.id) return;
+    this.#leader = { id, sinceMs: clock.nowMs() };
+    if (former.id === 0n || former.id === cluster.localId) return;
+    const peer = this.#peerOf(former.id);
+    if (clock.nowMs() - former.sinceMs >= PRIORITY.stableMs) peer.failures = 0;
+    else if (!peer.wasOffered) peer.failures++;
+    peer.wasOffered = false;
+  }
+
+  /** An operator has chosen this leader. The peers hear of it at once, because this member is often stopped next. */
+  pin(id: bigint): void {
+    this.#pin = { id, untilMs: this.#context.clock.nowMs() + PRIORITY.pinMs };
+    this.heard(this.reportedPin);
+    this.#reports.announce();
+  }
+
+  get reportedPin(): Candidacy['pin'] {
+    const remainingMs = Math.floor(this.#pin.untilMs - this.#context.clock.nowMs());
+    return remainingMs > 0 ? { id: this.#pin.id, remainingMs } : undefined;
+  }
+
+  heard(pin: Candidacy['pin']): void {
+    const { cluster, clock } = this.#context;
+    if (pin?.id !== cluster.localId) return;
+    const untilMs = clock.nowMs() + Math.min(pin.remainingMs, PRIORITY.pinMs);
+    this.#chosenUntilMs = Math.max(this.#chosenUntilMs, untilMs);
+  }
+
+  isPinned(nowMs: number): boolean {
+    return nowMs < this.#chosenUntilMs;
+  }
+
+  #peerOf(id: bigint): Peer {
+    const peer = this.#peers.get(id) ?? {
+      priority: 0,
+      readySinceMs: undefined,
+      failures: 0,
+      wasOffered: false,
+    };
+    this.#peers.set(id, peer);
+    return peer;
+  }
+}

@@ -1,0 +1,150 @@
+// Gathers the evidence for `chooseLeader`, and carries out its choice. See DESIGN.md.
+import { emptyBytes, hex64 } from '@quorate/base';
+import { EntryType } from '@quorate/raft';
+import type { Fitness } from '../../contracts/fitness.ts';
+import type { Candidacy } from '../../contracts/peer-report.ts';
+import { LATE_HEARTBEAT_INTERVALS, LEADER_CHOICE, TRANSFER_INTERVAL_MS } from '../limits.ts';
+import type { LogDriver } from '../log/log-driver.ts';
+import type { MemberContext } from '../member-parts.ts';
+import { chooseLeader, type Reason, type Situation } from './choose-leader.ts';
+import { type PeerReports, Priorities } from './priorities.ts';
+
+const MESSAGES: Readonly<Record<Reason, string>> = {
+  leaving: 'handing over leadership',
+  'disk-stalled': 'WAL sync stalled; transferring leadership',
+  'disk-full': 'disk is full; transferring leadership',
+  'disk-slow': 'slow disk; transferring leadership to a faster follower',
+  priority: 'transferring leadership to a member with a higher priority',
+};
+
+export class Succession {
+  readonly priorities: Priorities;
+  readonly #context: MemberContext;
+  readonly #driver: LogDriver;
+  readonly #fitness: Fitness;
+  readonly #reports: PeerReports;
+  readonly #nextTransferMs = new Map<Reason, number>();
+  /** The duration of the current sync, without the pauses of the process. */
+  #stalledMs = 0;
+  /** The value of `#stalledMs` when leadership was offered during this sync. */
+  #offeredAtMs = Infinity;
+  #probeIndex = 0;
+
+  constructor(context: MemberContext, driver: LogDriver, fitness: Fitness, reports: PeerReports) {
+    this.#context = context;
+    this.#driver = driver;
+    this.#fitness = fitness;
+    this.#reports = reports;
+    this.priorities = new Priorities(context, reports);
+  }
+
+  /** This member's part of its report. */
+  get candidacy(): Candidacy {
+    const { settings, lifecycle, alarms } = this.#context;
+    const isServing = lifecycle.isRunning && lifecycle.isReady && !alarms.corrupt;
+    return {
+      priority: settings.leaderPriority,
+      isHealthy: isServing && this.#fitness.sickness === undefined,
+      syncMs: Math.round(this.#driver.usualSyncMs),
+      pin: this.priorities.reportedPin,
+    };
+  }
+
+  /** A sync has ended. */
+  synced(): void {
+    this.#stalledMs = 0;
+    this.#offeredAtMs = Infinity;
+    this.#context.node.setEligibility({ mayLead: true });
+  }
+
+  /** Who should follow this leader when it leaves. */
+  successor(excluded: readonly bigint[] = []): bigint | undefined {
+    if (!this.#context.node.isLeader) return undefined;
+    const situation = this.#survey(this.#context.clock.nowMs());
+    const others = situation.others.filter(({ id }) => !excluded.includes(id));
+    const choice = chooseLeader({ ...situation, others, isLeaving: true });
+    return choice.action === 'transfer' ? choice.to : undefined;
+  }
+
+  tick(nowMs: number): void {
+    const { node, settings, logger, cluster } = this.#context;
+    const longestTickMs = LATE_HEARTBEAT_INTERVALS * settings.heartbeatIntervalMs;
+    this.#stalledMs = Math.min(this.#driver.stalledMs(nowMs), this.#stalledMs + longestTickMs);
+    if (!node.isLeader || cluster.votingMembers().length < 2) return;
+    this.#probe();
+    const choice = chooseLeader(this.#survey(nowMs));
+    if (choice.action === 'transfer') this.#transfer(choice.to, choice.reason, nowMs);
+    else if (choice.action === 'step-down') {
+      logger.error('WAL sync stalled; stepping down', this.#logFields());
+      node.setEligibility({ mayLead: false });
+    }
+  }
+
+  get #isUsuallySlow(): boolean {
+    return this.#driver.usualSyncMs >= LEADER_CHOICE.slowSync * this.#context.settings.electionTimeoutMs;
+  }
+
+  /** Proposals wait for a sync, so in a sudden stall only an empty entry shows whether the others' disks still work. */
+  #probe(): void {
+    const { node, settings } = this.#context;
+    const slowMs = LEADER_CHOICE.slowSync * settings.electionTimeoutMs;
+    const isSudden = this.#stalledMs >= slowMs && !this.#isUsuallySlow;
+    if (!isSudden || node.log.committed < node.log.last || node.log.durable < this.#probeIndex) return;
+    const result = node.propose([{ type: EntryType.EntryNormal, data: emptyBytes }]);
+    if (result.kind === 'appended') this.#probeIndex = result.firstIndex;
+  }
+
+  #survey(nowMs: number): Situation {
+    const { node, settings, transport, room } = this.#context;
+    const { electionTimeoutMs } = settings;
+    const { priorities } = this;
+    const members = node.replication();
+    const voters = members.filter(({ id, isLearner }) => id !== node.id && !isLearner);
+    priorities.observe(voters, this.#driver.usualSyncMs, nowMs);
+    return {
+      electionTimeoutMs,
+      others: voters.map(({ id, isResponding, awaitsSnapshot, acknowledged, lag }) => ({
+        id,
+        isResponding,
+        awaitsSnapshot,
+        acknowledged,
+        isLost: !isResponding && transport?.softwareOf(id)?.isOurs === true,
+        // A sudden stall is urgent, and must not wait until a follower's past outage is forgotten.
+        lagMs: this.#isUsuallySlow ? lag.peakMs : lag.highMs,
+        connectedSinceMs: transport?.activeSinceMs(id),
+        isDiskFull: this.#reports.reportOf(id)?.isDiskFull === true,
+        priority: priorities.of(id),
+        isProven: priorities.isProven(id, nowMs),
+      })),
+      isLeaving: false,
+      stalledMs: this.#stalledMs,
+      hasOfferFailed: this.#stalledMs - this.#offeredAtMs >= LEADER_CHOICE.offerFor * electionTimeoutMs,
+      syncMs: Math.min(this.#driver.usualSyncMs, members.find(({ id }) => id === node.id)?.lag.lowMs ?? 0),
+      isDiskFull: room.isFull,
+      priority: priorities.of(node.id),
+      isPinned: priorities.isPinned(nowMs),
+    };
+  }
+
+  #transfer(to: bigint, reason: Reason, nowMs: number): void {
+    const { node, logger } = this.#context;
+    if (reason === 'disk-stalled') {
+      if (this.#offeredAtMs < Infinity) return;
+      this.#offeredAtMs = this.#stalledMs;
+    } else if (node.obstacle('entry') !== undefined || nowMs < (this.#nextTransferMs.get(reason) ?? 0))
+      return;
+    this.#nextTransferMs.set(
+      reason,
+      nowMs + TRANSFER_INTERVAL_MS[reason === 'disk-slow' ? 'slowDisk' : 'other'],
+    );
+    if (reason === 'priority') this.priorities.offered(to);
+    const fields = { ...this.#logFields(), 'transferee-member-id': hex64(to) };
+    logger[reason === 'priority' ? 'info' : 'warn'](MESSAGES[reason], fields);
+    node.handOver(to);
+  }
+
+  #logFields(): Record<string, string> {
+    const syncMs = Math.max(this.#stalledMs, this.#driver.usualSyncMs);
+    return { 'local-member-id': hex64(this.#context.node.id), 'sync-took': `${Math.round(syncMs)}ms` };
+  }
+}
