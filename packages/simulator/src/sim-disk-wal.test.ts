@@ -380,6 +380,31 @@ test('replayed entries survive a power loss, even if the previous sync failed', 
   run.check();
 });
 
+test('a segment survives a power loss, even if the previous process ended before syncing its name', () => {
+  const disk = new SimDisk({ random: seededRandom(2) });
+  const run = new Run(disk, 7);
+  run.create();
+  const segments = () => disk.list(DIRECTORY).filter((name) => name.endsWith('.wal'));
+  disk.fault = ({ kind }) =>
+    kind === 'syncDirectory' && segments().length > 1 ? { code: 'EIO' } : undefined;
+  const fillSegment = () => {
+    for (let round = 0; round < 100; round++) {
+      run.save(5);
+      run.sync();
+    }
+  };
+  assert.throws(fillSegment, { code: 'DISK' });
+  disk.fault = undefined;
+  run.wal = undefined;
+  disk.endProcess();
+  run.check();
+  run.save(1);
+  run.sync();
+  run.wal = undefined;
+  disk.reboot('lose-all');
+  run.check();
+});
+
 test('a full disk fails the save, not the process, and the log opens again', () => {
   const disk = new SimDisk({ random: seededRandom(3), capacityBytes: 20_000 });
   const run = new Run(disk, 3);
