@@ -14,7 +14,7 @@ import {
   REPORT_PATH,
   SNAPSHOT_PATH,
   VERSION_PATH,
-} from './http/headers.ts';
+} from './http/paths.ts';
 import { fail } from './http/respond.ts';
 import type { PeerPortParts } from './port-parts.ts';
 import { servePipeline, serveStream } from './raft/handlers.ts';

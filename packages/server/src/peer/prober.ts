@@ -2,7 +2,7 @@
 import { type Clock, hex64 } from '@quorate/base';
 import type { Logger } from '../contracts/logger.ts';
 import type { Call, PeerAnswer, PeerHttpClient } from './http/client.ts';
-import { PROBING_PATH } from './http/headers.ts';
+import { PROBING_PATH } from './http/paths.ts';
 import type { UrlPicker } from './http/url-picker.ts';
 import { CLOCK_SKEW_WARN_MS, PROBE_INTERVAL_MS, REPORT_INTERVAL_MS, RTT_WEIGHT } from './limits.ts';
 

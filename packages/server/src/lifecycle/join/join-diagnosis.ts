@@ -2,7 +2,7 @@
 import type { ClientTlsOptions } from '@quorate/tls';
 import type { JoinCredentials } from '../../config/join-settings.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
-import { MEMBERS_PATH } from '../../peer/http/headers.ts';
+import { MEMBERS_PATH } from '../../peer/http/paths.ts';
 
 export interface Diagnosis {
   readonly message: string;

@@ -3,7 +3,8 @@ import { hex64, parseHex64 } from '@quorate/base';
 import type { RaftMessage } from '@quorate/proto';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { PeerPortParts } from '../port-parts.ts';
-import { HISTORY_MISMATCH, headerText, refusalOf, senderOf } from './headers.ts';
+import { headerText, senderOf } from './headers.ts';
+import { HISTORY_MISMATCH, refusalOf } from './refusal.ts';
 import { fail, JSON_TYPE, respond } from './respond.ts';
 
 export function setClusterHeader(parts: PeerPortParts, response: HttpResponse): void {

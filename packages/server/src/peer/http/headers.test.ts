@@ -2,14 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { membersBody, parseMembers } from '../requests/members-json.ts';
-import {
-  CLUSTER_ID_MISMATCH,
-  INCOMPATIBLE_VERSION,
-  refusalOf,
-  requestHeaders,
-  senderOf,
-  softwareOf,
-} from './headers.ts';
+import { requestHeaders, senderOf, softwareOf } from './headers.ts';
+import { CLUSTER_ID_MISMATCH, INCOMPATIBLE_VERSION, refusalOf } from './refusal.ts';
 
 const identity = {
   id: 1n,

@@ -1,34 +1,13 @@
-// The paths of the peer protocol, the headers that identify a peer, and the compatibility check on them.
+// Writes and reads the headers that identify a peer.
 
 import { hex64, MIN_CLUSTER_VERSION, parseHex64 } from '@quorate/base';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerSoftware } from '../../contracts/transport.ts';
-import { compareVersions, parseVersion, type Version } from '../../membership/version.ts';
+import { parseVersion } from '../../membership/version.ts';
 import { encodeReport, parseReport } from '../requests/report.ts';
 
-export const RAFT_PATH = '/raft';
-export const PROBING_PATH = '/raft/probing';
-export const SNAPSHOT_PATH = '/raft/snapshot';
-export const STREAM_PATHS = { msgapp: '/raft/stream/msgapp', message: '/raft/stream/message' } as const;
-export type StreamKind = keyof typeof STREAM_PATHS;
-export const MEMBERS_PATH = '/members';
-export const PROMOTE_PATH = '/members/promote/';
-export const HASH_PATH = '/members/hashkv';
-export const HEAL_PATH = '/self-heal';
-export const REPORT_PATH = '/members/history';
-export const LEASES_PATH = '/leases';
-export const LEASES_INTERNAL_PATH = '/leases/internal';
-export const LEASES_BATCH_PATH = '/leases/batch';
-export const VERSION_PATH = '/version';
-export const DOWNGRADE_PATH = '/downgrade/enabled';
-
-export const INCOMPATIBLE_VERSION = 'incompatible version';
-export const CLUSTER_ID_MISMATCH = 'cluster ID mismatch';
-export const HISTORY_MISMATCH = 'cluster history mismatch';
-
 /** etcd 2.0 sends no version headers, so a missing header means this version. */
-const DEFAULT_VERSION = '2.0.0';
-const MIN_VERSION = parseVersion(MIN_CLUSTER_VERSION) as Version;
+export const DEFAULT_VERSION = '2.0.0';
 /** Quorate extensions, which distinguish a Quorate member from Go etcd of the same version, and from earlier releases. */
 const OURS = {
   'X-Server-Software': 'Quorate',
@@ -73,12 +52,6 @@ export function extensionHeaders({ report }: Identity): Record<string, string> {
   return report === undefined ? OURS : { ...OURS, 'X-Quorate-Report': encodeReport(report()) };
 }
 
-/** Why the sender is kept out. One without a report is admitted. */
-export function rejectionIn(headers: Headers, { admit }: Identity): Rejection | undefined {
-  const sender = senderReport(headers);
-  return sender && admit?.(sender);
-}
-
 export function senderReport(headers: Headers): PeerReport | undefined {
   return parseReport(headerText(headers, 'x-quorate-report'));
 }
@@ -96,19 +69,6 @@ export function softwareOf(headers: Headers): PeerSoftware | undefined {
   const isOurs = headerText(headers, 'x-server-software') === OURS['X-Server-Software'];
   const capabilities = headerText(headers, 'x-quorate-capabilities');
   return { version, isOurs, ...(capabilities === '' ? {} : { capabilities: capabilities.split(',') }) };
-}
-
-/** The reason to reject a request, which is the body of the 412, or undefined if it is acceptable. */
-export function refusalOf(headers: Headers, identity: Identity): string | undefined {
-  const server = parseVersion(serverVersionOf(headers) ?? '');
-  const minCluster = parseVersion(headerText(headers, 'x-min-cluster-version') || DEFAULT_VERSION);
-  const own = parseVersion(identity.serverVersion) as Version;
-  if (server === undefined || minCluster === undefined) return INCOMPATIBLE_VERSION;
-  if (compareVersions(server, MIN_VERSION) < 0 || compareVersions(minCluster, own) > 0) {
-    return INCOMPATIBLE_VERSION;
-  }
-  if (headerText(headers, 'x-etcd-cluster-id') !== hex64(identity.clusterId)) return CLUSTER_ID_MISMATCH;
-  return rejectionIn(headers, identity) === undefined ? undefined : HISTORY_MISMATCH;
 }
 
 /** The sender's ID and peer URLs, if the headers carry both. */

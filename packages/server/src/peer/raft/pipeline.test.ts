@@ -7,7 +7,7 @@ import { systemClock } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import { PeerHttpClient } from '../http/client.ts';
-import { RAFT_PATH } from '../http/headers.ts';
+import { RAFT_PATH } from '../http/paths.ts';
 import { UrlPicker } from '../http/url-picker.ts';
 import { Pipeline } from './pipeline.ts';
 

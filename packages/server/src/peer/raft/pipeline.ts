@@ -4,14 +4,9 @@ import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
 import { REMOVED_TEXT } from '../../membership/removed.ts';
 import type { Call, PeerAnswer, PeerHttpClient } from '../http/client.ts';
-import {
-  CLUSTER_ID_MISMATCH,
-  HISTORY_MISMATCH,
-  type Identity,
-  INCOMPATIBLE_VERSION,
-  RAFT_PATH,
-  requestHeaders,
-} from '../http/headers.ts';
+import { type Identity, requestHeaders } from '../http/headers.ts';
+import { RAFT_PATH } from '../http/paths.ts';
+import { CLUSTER_ID_MISMATCH, HISTORY_MISMATCH, INCOMPATIBLE_VERSION } from '../http/refusal.ts';
 import type { UrlPicker } from '../http/url-picker.ts';
 import {
   PIPELINE_CONNECTIONS,

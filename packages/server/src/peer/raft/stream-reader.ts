@@ -6,14 +6,9 @@ import type { Message } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import { REMOVED_TEXT } from '../../membership/removed.ts';
 import type { PeerHttpClient } from '../http/client.ts';
-import {
-  HISTORY_MISMATCH,
-  type Identity,
-  rejectionIn,
-  requestHeaders,
-  STREAM_PATHS,
-  type StreamKind,
-} from '../http/headers.ts';
+import { type Identity, requestHeaders } from '../http/headers.ts';
+import { STREAM_PATHS, type StreamKind } from '../http/paths.ts';
+import { HISTORY_MISMATCH, rejectionIn } from '../http/refusal.ts';
 import type { UrlPicker } from '../http/url-picker.ts';
 import { DIAL_TIMEOUT_MS, REDIAL_MAX_MS, REDIAL_MIN_MS } from '../limits.ts';
 import type { PeerStatus } from '../peer-status.ts';

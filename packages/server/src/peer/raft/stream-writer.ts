@@ -4,7 +4,7 @@ import type { Clock } from '@quorate/base';
 import { Writer } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
 import type { HttpResponse } from '@quorate/wire';
-import type { StreamKind } from '../http/headers.ts';
+import type { StreamKind } from '../http/paths.ts';
 import {
   LINK_HEARTBEAT_MS,
   STREAM_BATCH_BYTES,

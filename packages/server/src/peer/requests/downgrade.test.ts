@@ -4,7 +4,7 @@ import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import { TestClock } from '../../member/testing/test-clock.ts';
-import { DOWNGRADE_PATH } from '../http/headers.ts';
+import { DOWNGRADE_PATH } from '../http/paths.ts';
 import { QUORUM_WAIT_MS } from '../limits.ts';
 import { PeerPort, type PeerPortParts } from '../peer-port.ts';
 

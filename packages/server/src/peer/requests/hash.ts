@@ -3,7 +3,9 @@ import { errors, hex64 } from '@quorate/base';
 import { MvccError, MvccErrorKind, type MvccStore, type RevisionHash } from '@quorate/storage';
 import type { SizedStore } from '../../contracts/startup.ts';
 import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
-import { CLUSTER_ID_MISMATCH, HASH_PATH, headerText, VERSION_PATH } from '../http/headers.ts';
+import { headerText } from '../http/headers.ts';
+import { HASH_PATH, VERSION_PATH } from '../http/paths.ts';
+import { CLUSTER_ID_MISMATCH } from '../http/refusal.ts';
 import { HASH_BYTES_PER_MS, HASH_PROBE_TIMEOUT_MS } from '../limits.ts';
 
 /** etcd's error texts. Members distinguish the two cases by the text alone. */

@@ -14,7 +14,9 @@ import type {
 import { parseSurvivorPosition } from '../../contracts/healing.ts';
 import { parsePosition } from '../../contracts/peer-report.ts';
 import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
-import { CLUSTER_ID_MISMATCH, HEAL_PATH, headerText } from '../http/headers.ts';
+import { headerText } from '../http/headers.ts';
+import { HEAL_PATH } from '../http/paths.ts';
+import { CLUSTER_ID_MISMATCH } from '../http/refusal.ts';
 import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
 import { CLUSTER_QUESTION_TIMEOUT_MS, MAX_LEASE_REQUEST_BYTES, STANDING_TIMEOUT_MS } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';

@@ -9,7 +9,7 @@ import {
   LeaseTimeToLiveRequest,
 } from '@quorate/proto';
 import type { PeerAnswer, PeerHttpClient, PeerRequest } from '../http/client.ts';
-import { LEASES_BATCH_PATH, LEASES_INTERNAL_PATH, LEASES_PATH, PROMOTE_PATH } from '../http/headers.ts';
+import { LEASES_BATCH_PATH, LEASES_INTERNAL_PATH, LEASES_PATH, PROMOTE_PATH } from '../http/paths.ts';
 import type { UrlPicker } from '../http/url-picker.ts';
 import { MAX_LEASE_ANSWER_BYTES, STREAM_TIMEOUT_MS } from '../limits.ts';
 

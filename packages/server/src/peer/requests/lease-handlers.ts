@@ -10,7 +10,7 @@ import {
 } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import { LEASES_INTERNAL_PATH, LEASES_PATH } from '../http/headers.ts';
+import { LEASES_INTERNAL_PATH, LEASES_PATH } from '../http/paths.ts';
 import { fail, respond } from '../http/respond.ts';
 import { MAX_LEASE_REQUEST_BYTES } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';

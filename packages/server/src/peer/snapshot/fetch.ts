@@ -1,7 +1,8 @@
 // Downloads a member's current state. The server side is in download.ts.
 import { type Message, MessageType } from '@quorate/raft';
 import type { PeerHttpClient } from '../http/client.ts';
-import { type Identity, requestHeaders, SNAPSHOT_PATH } from '../http/headers.ts';
+import { type Identity, requestHeaders } from '../http/headers.ts';
+import { SNAPSHOT_PATH } from '../http/paths.ts';
 import { DIAL_TIMEOUT_MS, SNAPSHOT_ANSWER_TIMEOUT_MS, SNAPSHOT_STALL_MS } from '../limits.ts';
 import { storeSnapshot } from './body.ts';
 

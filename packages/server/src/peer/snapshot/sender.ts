@@ -8,7 +8,8 @@ import type { Logger } from '../../contracts/logger.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
 import { hasNoV2, hasV2Data } from '../../member/features/v2-support.ts';
 import type { PeerHttpClient } from '../http/client.ts';
-import { type Headers, headerText, type Identity, requestHeaders, SNAPSHOT_PATH } from '../http/headers.ts';
+import { type Headers, headerText, type Identity, requestHeaders } from '../http/headers.ts';
+import { SNAPSHOT_PATH } from '../http/paths.ts';
 import { deliveredBytes } from '../http/progress.ts';
 import {
   DIAL_TIMEOUT_MS,
