@@ -83,9 +83,12 @@ export class StreamReader {
 
   /** Closes the stream if its read timeout has expired. */
   sweep(nowMs: number): void {
-    if (this.#established && nowMs - this.#lastReadMs >= this.#options.timeoutMs) {
-      this.#call?.destroy(new Error('read timeout'));
-    }
+    const isExpired = (): boolean => this.#established && nowMs - this.#lastReadMs >= this.#options.timeoutMs;
+    if (!isExpired()) return;
+    // After a pause of the process, timers run before the sockets are read.
+    this.#options.clock.defer(() => {
+      if (isExpired()) this.#call?.destroy(new Error('read timeout'));
+    });
   }
 
   #dial(): void {
