@@ -52,18 +52,8 @@ export class FreeListChecker {
 
   /** @throws PageError, or RangeError for an offset outside its page */
   check(): void {
-    const { transaction, lastPage, main } = this.#meta;
-    // LMDB finds the meta page of a transaction by its parity.
-    const page = this.#read(transaction % 2, 1);
-    const tree = readFreeTree(page);
-    const isValid =
-      readMeta(page)?.transaction === transaction &&
-      main.flags === 0 &&
-      (tree.flags & LAYOUT_FLAGS) === INTEGER_KEY &&
-      tree.depth <= maxDepth;
-    if (!isValid) throw new PageError('the newest meta page is invalid');
-    if (tree.root !== -1) this.#walk(tree.root, tree.depth);
-    if (this.#records.length !== tree.records) throw new PageError('free page records are missing');
+    const { transaction, lastPage } = this.#meta;
+    this.#readRecords();
     const freePages = this.#records.reduce((sum, record) => sum + this.#countFree(record), 0);
     // Free pages at the end may never have been written.
     if (
@@ -76,6 +66,29 @@ export class FreeListChecker {
     if (earlier !== 0 && earlier !== transaction - 1) {
       throw new PageError(`the meta pages have transactions ${earlier} and ${transaction}`);
     }
+  }
+
+  /** Instead of `check`. @returns 1 for each free page of the file @throws as `check` does */
+  freePages(): Uint8Array {
+    this.#readRecords();
+    const free = new Uint8Array(this.#used.length);
+    for (const record of this.#records) this.#countFree(record, free);
+    return free;
+  }
+
+  #readRecords(): void {
+    const { transaction, main } = this.#meta;
+    // LMDB finds the meta page of a transaction by its parity.
+    const page = this.#read(transaction % 2, 1);
+    const tree = readFreeTree(page);
+    const isValid =
+      readMeta(page)?.transaction === transaction &&
+      main.flags === 0 &&
+      (tree.flags & LAYOUT_FLAGS) === INTEGER_KEY &&
+      tree.depth <= maxDepth;
+    if (!isValid) throw new PageError('the newest meta page is invalid');
+    if (tree.root !== -1) this.#walk(tree.root, tree.depth);
+    if (this.#records.length !== tree.records) throw new PageError('free page records are missing');
   }
 
   #read(first: number, pages: number): Buffer {
@@ -132,7 +145,7 @@ export class FreeListChecker {
     throw new PageError(`page ${readCount(page, 0)} has an invalid record`);
   }
 
-  #countFree(record: Buffer): number {
+  #countFree(record: Buffer, free?: Uint8Array): number {
     const entryAt = (at: number): number => Number(record.readBigInt64LE(at * ENTRY_BYTES));
     const entries = Number(record.readBigUInt64LE(0));
     let freePages = 0;
@@ -151,6 +164,7 @@ export class FreeListChecker {
         );
       }
       if (pages.includes(LIST_PAGE)) throw new PageError(`page ${first} is listed as free but is not`);
+      free?.fill(1, first, end);
       freePages += end - first;
     }
     return freePages;

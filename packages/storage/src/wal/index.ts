@@ -3,6 +3,7 @@ export { committedIndex } from './committed.ts';
 export { WalError, type WalErrorCode } from './errors.ts';
 export { type InspectedRecord, inspectWal } from './inspect.ts';
 export { SEGMENT_BYTES as WAL_SEGMENT_BYTES } from './limits.ts';
+export { WalRemains } from './remains.ts';
 export type {
   WalContents,
   WalOptions,

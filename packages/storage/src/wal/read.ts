@@ -46,7 +46,7 @@ class MetadataCheck {
  * A record's CRC covers only its data, so a corrupt type field can turn a hard state into an entry or the reverse. The
  * values that result are impossible, which is how the corruption is detected.
  */
-function isPossible({ type, term }: Entry): boolean {
+export function isPossible({ type, term }: Entry): boolean {
   return type <= EntryType.EntryConfChangeV2 && term > 0;
 }
 

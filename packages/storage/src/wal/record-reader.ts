@@ -59,11 +59,52 @@ export class RecordReader {
 
   /** Advances to the next record; false after the last. @throws WalError TORN_TAIL, CORRUPT; DiskError */
   next(): boolean {
-    while (!this.#nextInSegment()) {
+    while (!this.nextInSegment()) {
       if (this.#current === this.#segments.length - 1) return false;
-      this.#openNext();
+      this.openNext();
     }
     return true;
+  }
+
+  /**
+   * Continues after the next well-formed record of this segment. That record cannot be verified, but its CRC lets the
+   * following ones be. @returns false if there is none
+   */
+  skipDamage(): boolean {
+    const blank = Buffer.alloc(64 * SECTOR_BYTES);
+    // The failed read may have moved the chunk past the start of its record.
+    this.#chunkOffset = this.#chunkLength = 0;
+    const first = this.endOffset + (-this.endOffset & (FRAME_ALIGNMENT_BYTES - 1));
+    // A segment's CRC record is intact, and only fails to match, if the previous segment has lost its end.
+    for (
+      let offset = first && first + FRAME_ALIGNMENT_BYTES;
+      offset + FRAME_HEADER_BYTES < this.#fileSize;
+      offset += FRAME_ALIGNMENT_BYTES
+    ) {
+      const header = this.#fill(offset, FRAME_HEADER_BYTES);
+      const length = u32(this.bytes, header);
+      // Most of the last segment is preallocated space.
+      if (
+        length === 0 &&
+        offset % blank.length === 0 &&
+        header + blank.length <= this.#chunkLength &&
+        blank.compare(this.bytes, header, header + blank.length) === 0
+      )
+        offset += blank.length - FRAME_ALIGNMENT_BYTES;
+      if (length === 0 || length > MAX_RECORD_BYTES) continue;
+      const padding = -length & (FRAME_ALIGNMENT_BYTES - 1);
+      const end = offset + FRAME_HEADER_BYTES + length + padding;
+      if (u32(this.bytes, header + 4) !== (padding && (0x80 | padding) * 2 ** 24) || end > this.#fileSize)
+        continue;
+      const at = this.#fill(offset, end - offset) + FRAME_HEADER_BYTES;
+      const record = decodeAny(WalRecord, this.bytes, at, at + length);
+      if (record === undefined || record.type < RecordType.metadata || record.type > RecordType.snapshot)
+        continue;
+      this.crc = record.crc;
+      this.endOffset = end;
+      return true;
+    }
+    return false;
   }
 
   close(): void {
@@ -76,7 +117,7 @@ export class RecordReader {
     return this.#current === 0 && this.endOffset === 0;
   }
 
-  #openNext(): void {
+  openNext(): void {
     this.close();
     this.#current++;
     const file = this.#disk.open(this.path, 'read');
@@ -91,7 +132,7 @@ export class RecordReader {
     return this.#current === this.#segments.length - 1;
   }
 
-  #nextInSegment(): boolean {
+  nextInSegment(): boolean {
     if (this.#file === undefined) return false; // before the first segment
     const offset = this.endOffset;
     const left = this.#fileSize - offset;

@@ -1,0 +1,262 @@
+// Reads one commit out of a damaged store file, and accounts for every record that it lacks. See "Salvage" in DESIGN.md.
+import { maxKeyBytes } from '../backend/limits.ts';
+import { mainOf, subOf } from '../backend/revision-key.ts';
+import { databaseName } from '../backend/store-format.ts';
+import { type BucketName, bucketNames } from '../backend/types.ts';
+import { readPosition, type StorePosition } from '../interchange/position.ts';
+import type { StoreBuilder } from '../interchange/store-builder.ts';
+import { branchPage, headBytes, leafPage, nodeHeadBytes, readChild, readCount } from './format.ts';
+import { maxDepth } from './limits.ts';
+import {
+  isRevisionKey,
+  keyAt,
+  keyIn,
+  type LeafRecord,
+  nodesOf,
+  type StoreCommit,
+  type StoreRemains,
+  unlessDamaged,
+} from './remains.ts';
+
+export interface RevisionRange {
+  readonly first: number;
+  /** Infinity if the end is unknown. */
+  readonly last: number;
+}
+
+export interface Salvage {
+  /** Undefined if the bucket `meta` is damaged. */
+  readonly position: StorePosition | undefined;
+  /** The buckets other than `key` whose records may be missing or outdated. */
+  readonly damagedBuckets: readonly BucketName[];
+  /** How many records the bucket `key` had, if that is known, and how many were read. */
+  readonly expectedRevisions: number | undefined;
+  readonly foundRevisions: number;
+  /** Ascending. Outside of these, the bucket `key` is exact. */
+  readonly doubtful: readonly RevisionRange[];
+  /** The keys that damaged records appear to have. */
+  readonly damagedKeys: readonly Buffer[];
+}
+
+export interface SalvageOptions {
+  /** Takes the records. Without it they are only counted. */
+  readonly builder?: Pick<StoreBuilder, 'append' | 'put'>;
+  /** Revisions of the same history from another source, such as a backup. */
+  readonly spares?: (() => Iterable<readonly [Buffer, Buffer]>) | undefined;
+}
+
+/** Unreadable records between two readable ones, or at an end of the bucket. */
+interface Hole {
+  readonly after: Buffer | undefined;
+  before: Buffer | undefined;
+  /** The keys that were found elsewhere, in Latin-1. */
+  readonly filled: Set<string>;
+}
+
+interface BucketRead {
+  readonly expected: number | undefined;
+  readonly holes: Hole[];
+  readonly damaged: LeafRecord[];
+  found: number;
+  /** A page is free, or also belongs to another tree. */
+  mayBeOutdated: boolean;
+}
+
+/** @param commit undefined to take the revisions of all pages, and nothing else */
+export function salvageStore(
+  remains: StoreRemains,
+  commit: StoreCommit | undefined,
+  options: SalvageOptions = {},
+): Salvage {
+  const from = commit ?? { transaction: Number.POSITIVE_INFINITY, trees: new Map(), free: undefined };
+  const meta = new Map<string, Buffer>();
+  const owners = new Map<number, BucketRead>();
+  const read = (bucket: BucketName, compacted = Number.POSITIVE_INFINITY): BucketRead =>
+    readBucket({ remains, commit: from, owners, compacted }, bucket, (key, value) => {
+      options.builder?.append(bucket, key, value);
+      if (bucket === 'meta') meta.set(key.toString(), value);
+    });
+  const reads = new Map(
+    bucketNames.filter((bucket) => bucket !== 'key').map((bucket) => [bucket, read(bucket)]),
+  );
+  const readOf = (bucket: Exclude<BucketName, 'key'>): BucketRead => reads.get(bucket) as BucketRead;
+  const position = readPosition((key) => meta.get(key.toString()));
+  // A write that the disk dropped leaves an earlier version of the page, with valid checksums.
+  readOf('meta').mayBeOutdated ||= remains.applied.some(
+    ({ index, transaction }) => transaction <= from.transaction && index > position.index,
+  );
+  const hasMeta = isWhole(readOf('meta'));
+  const marks = ['scheduledCompactRev', 'finishedCompactRev'].flatMap((name) => meta.get(name) ?? []);
+  const compacted = hasMeta ? Math.max(1, ...marks.map((mark) => mainOf(mark))) : Number.POSITIVE_INFINITY;
+  const revisions = read('key', compacted);
+  const mayHaveExtra = revisions.holes.length > 0 && fillHoles(remains, from, revisions, compacted, options);
+  const isExact = isWhole(revisions) && !mayHaveExtra;
+  const isFilled = (key: Buffer): boolean =>
+    revisions.holes.some(({ filled }) => filled.has(key.toString('latin1')));
+  return {
+    position: hasMeta ? position : undefined,
+    damagedBuckets: bucketNames.filter((bucket) => bucket !== 'key' && !isWhole(readOf(bucket))),
+    expectedRevisions: revisions.expected,
+    foundRevisions: revisions.found,
+    doubtful: isExact ? [] : doubtfulRanges(revisions, compacted),
+    damagedKeys: revisions.damaged
+      .flatMap(({ key, value }) => (isFilled(key) ? [] : (keyIn(value) ?? [])))
+      .filter((key) => key.length > 0),
+  };
+}
+
+const isWhole = ({ found, expected, mayBeOutdated }: BucketRead): boolean =>
+  found === expected && !mayBeOutdated;
+
+interface Walk {
+  readonly remains: StoreRemains;
+  readonly commit: StoreCommit;
+  /** The bucket whose tree has reached each page. */
+  readonly owners: Map<number, BucketRead>;
+  /** The revisions after this one are consecutive. */
+  readonly compacted: number;
+}
+
+const follows = (key: Buffer, last: Buffer): boolean =>
+  mainOf(key) === mainOf(last)
+    ? subOf(key) === subOf(last) + 1
+    : mainOf(key) === mainOf(last) + 1 && subOf(key) === 0;
+
+function readBucket(
+  { remains, commit: { trees, transaction, free }, owners, compacted }: Walk,
+  bucket: BucketName,
+  take: (key: Buffer, value: Buffer) => void,
+): BucketRead {
+  const named = trees.get(databaseName(bucket, remains.format));
+  // A zeroed description would otherwise pass for an empty bucket.
+  const tree =
+    named && named.records >= 0 && (named.records === 0) === (named.root === -1) ? named : undefined;
+  const read: BucketRead = {
+    expected: tree?.records,
+    holes: [],
+    damaged: [],
+    found: 0,
+    mayBeOutdated: false,
+  };
+  let last: Buffer | undefined;
+  let open: Hole | undefined;
+  const lose = (): void => {
+    if (open !== undefined) return;
+    open = { after: last, before: undefined, filled: new Set() };
+    read.holes.push(open);
+  };
+  const visit = (record: LeafRecord, low: Buffer | undefined, high: Buffer | undefined): void => {
+    const { key, value, isIntact } = record;
+    const isInPlace =
+      (!last || key.compare(last) > 0) && (!low || key.compare(low) >= 0) && (!high || key.compare(high) < 0);
+    if (isIntact && isInPlace && key.length <= maxKeyBytes && isRevisionKey(key) === (bucket === 'key')) {
+      if (bucket === 'key' && last && mainOf(last) > compacted && !follows(key, last)) lose();
+      if (open !== undefined) open.before = key;
+      [open, last] = [undefined, key];
+      read.found++;
+      take(key, value);
+    } else {
+      if (!isIntact) read.damaged.push(record);
+      lose();
+    }
+  };
+  const walk = (number: number, depth: number, low?: Buffer, high?: Buffer): void => {
+    const page = remains.page(number);
+    const owner = owners.get(number);
+    if (owner !== undefined && owner !== read) owner.mayBeOutdated = true;
+    if (
+      page === undefined ||
+      owner !== undefined ||
+      depth > maxDepth ||
+      !(readCount(page, 8) <= transaction)
+    ) {
+      lose();
+      return;
+    }
+    owners.set(number, read);
+    read.mayBeOutdated ||= free?.[number] === 1;
+    const [kind, nodes] = [page.readUInt16LE(18), nodesOf(page)];
+    if (kind === leafPage) for (const record of remains.records(page)) visit(record, low, high);
+    else if (kind !== branchPage || nodes.length === 0) lose();
+    else {
+      const bounds = [low, ...nodes.slice(1).map((node) => keyAt(page, node)), high];
+      for (const [at, node] of nodes.entries())
+        walk(unlessDamaged(() => readChild(page, node)) ?? -1, depth + 1, bounds[at], bounds[at + 1]);
+      // Nodes fill the used space, so a damaged count cannot hide the last children.
+      const nodeBytes = nodes.reduce(
+        (sum, node) => sum + nodeHeadBytes + 2 * Math.ceil(keyAt(page, node).length / 2),
+        0,
+      );
+      if (nodeBytes !== page.length - headBytes - page.readUInt16LE(22)) lose();
+    }
+  };
+  if (tree === undefined) lose();
+  else if (tree.root !== -1) walk(tree.root, 1);
+  return read;
+}
+
+/**
+ * A revision never changes, so any copy of it will do, unless compaction may have removed it.
+ * @returns whether it took such revisions, because nothing says which pages are free
+ */
+function fillHoles(
+  remains: StoreRemains,
+  { transaction, free }: StoreCommit,
+  read: BucketRead,
+  compacted: number,
+  { builder, spares }: SalvageOptions,
+): boolean {
+  const holeOf = (key: Buffer): Hole | undefined =>
+    read.holes.find(
+      ({ after, before }) => (!after || key.compare(after) > 0) && (!before || key.compare(before) < 0),
+    );
+  const fill = (key: Buffer, value: Buffer): boolean => {
+    const filled = holeOf(key)?.filled;
+    if (filled === undefined || filled.has(key.toString('latin1'))) return false;
+    filled.add(key.toString('latin1'));
+    read.found++;
+    builder?.put('key', key, value);
+    return true;
+  };
+  let mayHaveExtra = false;
+  for (const { key, value, page } of remains.revisions()) {
+    if (!(page.transaction <= transaction)) {
+      // Only a hole's upper bound shows that a later page's revision is part of this commit.
+      if (mainOf(key) > compacted && holeOf(key)?.before !== undefined) fill(key, value);
+    } else if (mainOf(key) > compacted || free?.[page.number] === 0) fill(key, value);
+    else if (free === undefined && fill(key, value)) mayHaveExtra = true;
+  }
+  for (const [key, value] of spares?.() ?? [])
+    if (mainOf(key) > compacted && holeOf(key)?.before !== undefined) fill(key, value);
+  return mayHaveExtra;
+}
+
+function doubtfulRanges(
+  { holes, expected, found, mayBeOutdated }: BucketRead,
+  compacted: number,
+): RevisionRange[] {
+  if (holes.length === 0 || mayBeOutdated) return [{ first: 1, last: Number.POSITIVE_INFINITY }];
+  const whole = holes.map(({ after, before }) => ({
+    first: after === undefined ? 1 : mainOf(after),
+    last: before === undefined ? Number.POSITIVE_INFINITY : mainOf(before) - Number(subOf(before) === 0),
+  }));
+  if (whole.some(({ first }) => first < compacted)) return whole;
+  // Uncompacted revisions are consecutive. If their gaps add up to the lost records, nothing else is missing.
+  const gaps: RevisionRange[] = [];
+  let records = 0;
+  for (const { after, before, filled } of holes) {
+    let [main, sub] = after === undefined ? [1, 0] : [mainOf(after), subOf(after)];
+    for (const key of [
+      ...[...filled].sort().map((text) => Buffer.from(text, 'latin1')),
+      ...(before ? [before] : []),
+    ]) {
+      const [nextMain, nextSub] = [mainOf(key), subOf(key)];
+      const missing = nextMain === main ? nextSub - sub - 1 : nextMain - main - 1 + nextSub;
+      if (missing > 0)
+        gaps.push({ first: Math.min(main + 1, nextMain), last: nextMain - Number(nextSub === 0) });
+      records += missing;
+      [main, sub] = [nextMain, nextSub];
+    }
+  }
+  return records > 0 && found + records === expected ? gaps : whole;
+}
