@@ -1,4 +1,6 @@
 // `@quorate/server/internal`: what the other workspaces use beyond the public API. The package does not export it.
+
+export { decodeEntry } from './apply/entry-decode.ts';
 export { ArchiveError } from './archive/archive-error.ts';
 export { isSameHistory, restorableRanges, uploadedBases } from './archive/catalog.ts';
 export { describeMark, type Mark } from './archive/format/names.ts';
@@ -14,7 +16,9 @@ export { openObjectStore } from './archive/stores/open-store.ts';
 export { EntryBuffer } from './archive/upload/entry-buffer.ts';
 export { objectWriter } from './archive/upload/object-writer.ts';
 export { Uploader } from './archive/upload/uploader.ts';
+export { rolesOf } from './bootstrap/force-new-cluster.ts';
 export { forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
+export { openHistory } from './bootstrap/open-history.ts';
 export { openReplayState, type ReplayState } from './bootstrap/replay-state.ts';
 export { withFlagDefaults } from './config/flag-fields.ts';
 export { flagTable } from './config/flag-table.ts';
@@ -23,7 +27,10 @@ export { flagsPage } from './config/index.ts';
 export { parseListenUrl } from './config/url-settings.ts';
 export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.ts';
 export { startChecks } from './corruption/checks.ts';
+export { copyMember } from './datadir/copy-member.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
+export { readRecoveryRecord, writeRecoveryRecord } from './datadir/recovery-record.ts';
+export { sideFile } from './datadir/side-files.ts';
 export { findPeerUrls, isClusterFull } from './discovery/find-peers.ts';
 export { tryElsewhere } from './dispatch/shedding.ts';
 export { RunningInstance } from './lifecycle/instance/instance.ts';
@@ -36,7 +43,12 @@ export { HealRoute } from './lifecycle/join/heal-route.ts';
 export type { RunningPeer } from './lifecycle/join/observation.ts';
 export type { HealNetwork, Reception, Seeds } from './lifecycle/parts.ts';
 export { checkFirstStart } from './lifecycle/recover/first-start.ts';
-export { type RecoverOptions, type Recovery, recoverMember } from './lifecycle/recover/recover.ts';
+export {
+  type RecoverOptions,
+  type Recovery,
+  recoverMember,
+  unusedCopyName,
+} from './lifecycle/recover/recover.ts';
 export { checkQuorumIsLost } from './lifecycle/recover/running-quorum.ts';
 export { watchSiblings } from './lifecycle/recover/sibling-watch.ts';
 export { chooseSurvivor, needsRecovery, type Survivor, surveyMember } from './lifecycle/recover/survey.ts';
@@ -45,6 +57,7 @@ export type { Instance, InstanceEvents } from './lifecycle/route.ts';
 export { LifecycleState } from './lifecycle/state.ts';
 export { Supervisor } from './lifecycle/supervisor.ts';
 export type { Member } from './member/member.ts';
+export { storedMembers } from './membership/cluster.ts';
 export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
 export { parseInitialCluster } from './membership/urls.ts';
 export { createGuard, restrictsOrigins } from './ops/http-guard.ts';

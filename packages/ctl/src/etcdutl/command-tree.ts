@@ -1,6 +1,7 @@
 /** All commands of etcdutl with their flags. */
 
 import { archiveCommand } from '../archive/commands.ts';
+import { identityFlag, spanFlag } from '../archive/flags.ts';
 import type { Command } from '../cli/command.ts';
 import { completionCommand } from '../cli/completion-command.ts';
 import { type FlagDefinition, flag } from '../cli/flag-set.ts';
@@ -72,11 +73,14 @@ export const etcdutl: Command = {
     {
       name: 'recover',
       synopsis: '--data-dir <directory>... [--yes]',
-      summary: 'After a lost quorum, make a stopped survivor a cluster of one.',
+      summary: 'Repair a damaged single member, or make the survivor of a lost quorum a cluster of one.',
       description: `
 Shows what each survivor holds, chooses the most up-to-date, and asks. That member keeps every entry of its log and
 begins a new history; a copy of its files stays in its data directory. Running it again changes nothing, or finishes
 an interrupted run.
+
+A damaged single member is rebuilt from its WAL and the best base: the start of the log, --archive-url, --backup, or
+the store's readable pages. The command says whether the result is complete, and keeps the damaged files.
 `,
       flags: [
         flag('data-dir', 'repeated', 'Data directory of a stopped member. Repeat it to compare several.'),
@@ -87,6 +91,11 @@ an interrupted run.
           'Increase the revision by this amount and mark it compacted.',
           '1000000000',
         ),
+        flag('backup', 'string', 'Snapshot file of the damaged single member.'),
+        flag('archive-url', 'string', 'Archive of the damaged single member.'),
+        identityFlag,
+        spanFlag,
+        flag('accept-data-loss', 'bool', 'Repair a single member even if the result is incomplete.'),
         flag('yes', 'bool', 'Do not ask.'),
       ],
       load: async () => (await import('./recover.ts')).recover,

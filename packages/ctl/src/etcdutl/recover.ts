@@ -1,4 +1,4 @@
-/** recover: after a lost quorum, makes the most up-to-date survivor a cluster of one. */
+/** recover: repairs a damaged single member or, after a lost quorum, makes the most up-to-date survivor a cluster of one. */
 import { resolve } from 'node:path';
 import { hex64, nodeDisk, systemClock, systemRandom } from '@quorate/base';
 import { silentLogger } from '@quorate/server';
@@ -16,6 +16,7 @@ import { confirm } from '../cli/confirm.ts';
 import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
 import { formatTable } from '../go/table.ts';
+import { repairIfDamaged } from '../repair/repair.ts';
 import { holdDirectory, type StoppedMember } from './stopped-member.ts';
 
 const TITLES = ['data dir', 'member', 'role', 'history', 'last term', 'last index', 'committed index'];
@@ -35,7 +36,9 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
   const keepAlive = setInterval(() => {}, 60_000);
   try {
     for (const [at, dataDir] of dataDirs.entries())
-      held.push(holdDirectory(dataDir, walDirs[at] ?? '', flags));
+      held.push(holdDirectory(dataDir, walDirs[at] ?? '', flags, { acceptsNoStore: dataDirs.length === 1 }));
+    if (held.length === 1 && (await repairIfDamaged(dataDirs[0] as string, held[0] as StoppedMember, flags)))
+      return;
     const survivors = dataDirs.map((dataDir, at) => surveyMember(nodeDisk, dataDir, walDirs[at]));
     stdout.write(formatTable(TITLES, survivors.map(rowOf)));
     const chosen = chooseSurvivor(survivors);
@@ -44,8 +47,10 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
       stdout.write(`${dataDir} is already a cluster of one; nothing was changed\n`);
       return;
     }
+    if (flags.changed('backup') || flags.changed('archive-url'))
+      throw badArgs(`--backup and --archive-url repair a single member, but ${dataDir} is one of several`);
     const member = held[survivors.indexOf(chosen)] as StoppedMember;
-    await scanStoreFile(storeFilePath(member.storeDirectory), () => {});
+    if (held.length > 1) await scanStoreFile(storeFilePath(member.storeDirectory), () => {});
     const unchecked = chosen.isRecovering
       ? []
       : await checkQuorumIsLost(chosen.memberId, await memberRecords(member));

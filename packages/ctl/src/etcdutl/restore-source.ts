@@ -71,7 +71,8 @@ function storeFileIn(directory: string): string {
   );
 }
 
-function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
+/** @throws ExitError */
+export function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
   try {
     return readEtcdSnapshot(nodeDisk, path, skipHash ? { skipHash } : { requireHash: true });
   } catch (error) {

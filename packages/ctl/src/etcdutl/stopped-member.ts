@@ -22,6 +22,8 @@ export interface StoppedMember {
 interface HoldOptions {
   /** Also hold a directory that has Go etcd's database in place of a store. */
   readonly acceptsGoEtcd?: boolean;
+  /** Also hold a member that has lost its store. */
+  readonly acceptsNoStore?: boolean;
 }
 
 /** Finds and holds the member that --data-dir names. @throws ExitError when there is none or it runs */
@@ -36,7 +38,7 @@ export function holdDirectory(
   dataDir: string,
   givenWalDir: string,
   flags: Flags,
-  { acceptsGoEtcd = false }: HoldOptions = {},
+  { acceptsGoEtcd = false, acceptsNoStore = false }: HoldOptions = {},
 ): StoppedMember {
   const snapDir = join(dataDir, 'member', 'snap');
   const storeDirectory = join(snapDir, 'db.lmdb');
@@ -51,12 +53,13 @@ export function holdDirectory(
         `a defragmentation or replacement of ${storeDirectory} is unfinished: start the member once to finish it`,
       );
     }
-    throw new ExitError(
-      ExitCode.Error,
-      hasGoDatabase
-        ? `${join(snapDir, 'db')} is a Go etcd database: use its own tools, or start a member on it to import it`
-        : `${dataDir} is not the data directory of a member: ${storeDirectory} is missing`,
-    );
+    if (!acceptsNoStore || hasGoDatabase || !existsSync(snapDir))
+      throw new ExitError(
+        ExitCode.Error,
+        hasGoDatabase
+          ? `${join(snapDir, 'db')} is a Go etcd database: use its own tools, or start a member on it to import it`
+          : `${dataDir} is not the data directory of a member: ${storeDirectory} is missing`,
+      );
   }
   const walDir = givenWalDir || join(dataDir, 'member', 'wal');
   if (!existsSync(walDir)) {

@@ -30,7 +30,7 @@ export function openHistory(
   }: Pick<Startup, 'paths'> & {
     readonly options: Pick<MemberOptions, 'disk' | 'clock' | 'random' | 'logger'>;
   },
-  { memberId, clusterId, founding }: OpenedLog,
+  { memberId, clusterId, founding }: Pick<OpenedLog, 'memberId' | 'clusterId' | 'founding'>,
 ): OwnHistory {
   const { disk, clock, random, logger } = options;
   const { memberDir } = paths;

@@ -15,6 +15,7 @@ import type { DataPaths } from './data-dir.ts';
 export const LOST_WAL_ADVICE: string =
   'If other members have a quorum, replace this one: "etcdctl member remove", move its data directory away, ' +
   '"etcdctl member add", and start it with --initial-cluster-state existing. ' +
+  'If it is the only member and has WAL files, run "etcdutl recover --data-dir DIR". ' +
   'Otherwise run "etcdutl snapshot restore" on a backup, or with --skip-hash-check on the store file';
 
 /** A start would create a new WAL, and hide the real one if its disk is only unmounted. @throws FatalError */

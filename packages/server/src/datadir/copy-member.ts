@@ -13,21 +13,31 @@ import { type DataPaths, dataPaths } from './data-dir.ts';
 import { sideFilesOf, sidePath } from './side-files.ts';
 
 const CHUNK_BYTES = 2 ** 20;
-/** Locks, reserved space, and the WAL's preallocated segments. */
-const SKIPPED = /^reserve$|^\.lock|^lock\.mdb$|^lost\+found$|\.tmp$/;
+/** Locks, reserved space, unfinished stores, and the WAL's preallocated segments. */
+const SKIPPED = /^reserve$|^\.lock|^lock\.mdb$|^lost\+found$|\.tmp$|\.building$/;
 
-/** The copy gets its name when it is complete. It holds the WAL even if the member keeps that elsewhere. @throws FatalError, DiskError */
-export function copyMember(disk: Disk, from: DataPaths, directory: string): void {
+/**
+ * The copy gets its name when it is complete. It holds the WAL even if the member keeps that elsewhere.
+ * @param link may make a hard link in place of a file's copy, and returns whether it has
+ * @throws FatalError, DiskError
+ */
+export function copyMember(
+  disk: Disk,
+  from: DataPaths,
+  directory: string,
+  link?: (source: string, target: string) => boolean,
+): void {
   const to = dataPaths(`${directory}.part`, undefined);
   disk.removeTree(to.dataDir);
   const files = [
     ...filesIn(disk, from.snapDir, to.snapDir),
     ...filesIn(disk, from.walDir, to.walDir),
     ...sideFilesOf('log', 'work').flatMap((name) => filesIn(disk, sidePath(from, name), sidePath(to, name))),
-  ];
+  ].filter(({ source, target }) => link?.(source, target) !== true);
   const neededBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const { freeBytes } = disk.space(parentPath(directory));
   if (neededBytes > freeBytes) {
+    disk.removeTree(to.dataDir);
     throw new FatalError(`a copy in ${directory} needs ${neededBytes} bytes, but ${freeBytes} are free`);
   }
   for (const { source, target } of files) {

@@ -78,7 +78,8 @@ export class StoreDamageError extends FatalError {
   constructor(file: string, detail: string) {
     super(
       `${file} is damaged: ${detail}. If other members have a quorum, replace this one: "etcdctl member remove", ` +
-        'move its data directory away, "etcdctl member add". Otherwise restore a backup with "etcdutl snapshot restore"',
+        'move its data directory away, "etcdctl member add". If it is the only member, stop it and run "etcdutl recover --data-dir DIR". ' +
+        'Otherwise restore a backup with "etcdutl snapshot restore"',
     );
     this.file = file;
     this.detail = detail;

@@ -57,7 +57,7 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery |
   const survivor = chooseSurvivor([surveyMember(disk, dataDir, walDir)]);
   if (!needsRecovery(survivor)) return undefined;
   const earlier = readRecoveryRecord(disk, paths);
-  const record = earlier ?? { copy: unusedName(options), from: survivor.history?.id ?? '' };
+  const record = earlier ?? { copy: unusedCopyName(options), from: survivor.history?.id ?? '' };
   const copy = joinPath(dataDir, record.copy);
   if (earlier === undefined) copyMember(disk, paths, copy);
 
@@ -86,7 +86,8 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery |
   return { copy, revision };
 }
 
-function unusedName({ disk, dataDir }: RecoverOptions): string {
+/** For the copy of a member's files in its data directory. */
+export function unusedCopyName({ disk, dataDir }: Pick<RecoverOptions, 'disk' | 'dataDir'>): string {
   let number = 1;
   while (disk.stat(joinPath(dataDir, `before-recover-${number}`)) !== undefined) number++;
   return `before-recover-${number}`;

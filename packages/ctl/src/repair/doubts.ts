@@ -1,0 +1,46 @@
+/** What an incomplete repair cannot vouch for, and how the report says it. */
+import type { BucketName, RevisionRange, Salvage } from '@quorate/storage';
+
+const MAX_LISTED_KEYS = 100;
+
+const BUCKET_DOUBTS: Partial<Record<BucketName, string>> = {
+  alarm: 'Alarms may be missing.',
+  auth: 'The setting that enables authentication is unreadable.',
+  authRoles: 'Roles may be missing or outdated.',
+  authUsers: 'Users may be missing or outdated.',
+  cluster: 'The record of a downgrade in progress may be missing.',
+  lease: 'Leases may be missing. A key whose lease is missing does not expire.',
+  meta: 'The store does not say which entries it has applied, so the WAL was not replayed onto it. The latest changes to leases and users may be missing.',
+};
+
+export function rangesText(ranges: readonly RevisionRange[]): string {
+  const text = ({ first, last }: RevisionRange): string =>
+    last === Number.POSITIVE_INFINITY
+      ? `${first} and later`
+      : first >= last
+        ? `${first}`
+        : `${first} to ${last}`;
+  return ranges.map(text).join(', ');
+}
+
+export function keysText(keys: readonly Uint8Array[]): string {
+  const names = [...new Set(keys.map((key) => JSON.stringify(Buffer.from(key).toString())))];
+  const more = names.length > MAX_LISTED_KEYS ? ` and ${names.length - MAX_LISTED_KEYS} more` : '';
+  return names.slice(0, MAX_LISTED_KEYS).join(', ') + more;
+}
+
+/** The members are not among them, because the v2 store has them too. */
+export function salvageDoubts({ doubtful, damagedKeys, damagedBuckets }: Salvage): string[] {
+  const doubts = damagedBuckets.flatMap((bucket) => BUCKET_DOUBTS[bucket] ?? []);
+  if (doubtful.length === 0) return doubts;
+  return [
+    `Revisions in doubt: ${rangesText(doubtful)}. A key that was last changed in them may be missing, have an earlier value, or be back after a delete.`,
+    ...(damagedKeys.length > 0
+      ? [`Damaged records appear to be of these keys: ${keysText(damagedKeys)}.`]
+      : []),
+    ...doubts,
+  ];
+}
+
+export const laterRevisionsDoubt = (revision: number, reason: string): string =>
+  `Revisions in doubt: ${revision + 1} and later. ${reason}`;

@@ -1,0 +1,110 @@
+/** Puts a rebuilt state in the place of a member's damaged files. See "Interruptions" in DESIGN.md. */
+import { linkSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type Disk, makeDirectoryDurable, renameDurably, systemClock, systemRandom } from '@quorate/base';
+import { ConfState, WalMetadata } from '@quorate/proto';
+import { silentLogger } from '@quorate/server';
+import {
+  copyMember,
+  type DataPaths,
+  openHistory,
+  readRecoveryRecord,
+  sideFile,
+  unusedCopyName,
+  writeRecoveryRecord,
+} from '@quorate/server/internal';
+import { Snapshotter, storeFilePath, Wal } from '@quorate/storage';
+import type { Damage, MemberRemains } from './member-remains.ts';
+import type { Rebuilt } from './rebuild.ts';
+
+export interface Installation {
+  readonly disk: Disk;
+  readonly paths: DataPaths;
+  readonly damage: Damage;
+  readonly remains: MemberRemains;
+  readonly rebuilt: Rebuilt;
+  /** Holds the rebuilt store, on the file system of the member's. */
+  readonly storeDirectory: string;
+}
+
+/** @returns the data directory that holds the damaged files @throws FatalError, DiskError */
+export function install(installation: Installation): string {
+  const { disk, paths, damage, remains, rebuilt, storeDirectory } = installation;
+  const { dataDir, backendDir } = paths;
+  const earlier = readRecoveryRecord(disk, paths);
+  const isComplete = rebuilt.doubts.length === 0;
+  // A WAL that reaches far back is the best base of the next repair. An interrupted run may have begun to replace it.
+  const keepsWal = isComplete && damage.log === undefined && earlier === undefined;
+  const record = earlier ?? { copy: unusedCopyName({ disk, dataDir }), from: remains.history?.id ?? '' };
+  const copy = join(dataDir, record.copy);
+  if (earlier === undefined) {
+    const isReplaced = (path: string): boolean =>
+      path.endsWith('data.mdb') || (!keepsWal && path.endsWith('.wal'));
+    copyMember(disk, paths, copy, (source, target) => isReplaced(source) && link(disk, source, target));
+    writeRecoveryRecord(disk, paths, record);
+  }
+  if (!isComplete) {
+    const options = { disk, clock: systemClock, random: systemRandom, logger: silentLogger };
+    const history = openHistory({ options, paths }, { ...remains, founding: undefined });
+    if ((history.current?.id ?? '') === record.from) history.recover(rebuilt.members);
+  }
+  if (keepsWal) extendLog(installation);
+  else replaceLog(installation);
+  makeDirectoryDurable(disk, backendDir);
+  // LMDB's reader table belongs to the old file, and is recreated.
+  disk.removeTree(join(backendDir, 'lock.mdb'));
+  renameDurably(disk, storeFilePath(storeDirectory), storeFilePath(backendDir));
+  sideFile(disk, paths, 'recovering').remove();
+  return copy;
+}
+
+/** A link needs no space, and does not fail on a bad sector. */
+function link(disk: Disk, source: string, target: string): boolean {
+  makeDirectoryDurable(disk, dirname(target));
+  try {
+    linkSync(realpathSync(source), target);
+  } catch {
+    // The file is on another file system, or this one has no links.
+    return false;
+  }
+  disk.syncDirectory(dirname(target));
+  return true;
+}
+
+function extendLog({ disk, paths, rebuilt: { appended, position } }: Installation): void {
+  const from = Wal.validSnapshotEntries(disk, paths.walDir).at(-1) ?? { index: 0, term: 0 };
+  const { wal, contents } = Wal.openAndRead(disk, paths.walDir, from, { clock: systemClock });
+  try {
+    const term = Math.max(contents.hardState.term, position.term);
+    wal.save({ ...contents.hardState, term, commit: position.index }, appended);
+    wal.sync();
+  } finally {
+    wal.close();
+  }
+}
+
+/** The new log begins with a snapshot, as that of a follower that has received one. */
+function replaceLog({
+  disk,
+  paths: { walDir, snapDir },
+  remains,
+  rebuilt: { position, v2 },
+}: Installation): void {
+  const { memberId, clusterId } = remains;
+  for (const name of disk.list(walDir)) if (name.endsWith('.wal')) disk.remove(join(walDir, name));
+  for (const name of disk.list(snapDir)) if (name.endsWith('.snap')) disk.remove(join(snapDir, name));
+  const metadata = { ...position, confState: ConfState.create({ voters: [memberId] }) };
+  new Snapshotter(disk, snapDir).save({ data: v2, metadata });
+  const identity = WalMetadata.encode(WalMetadata.create({ nodeID: memberId, clusterID: clusterId }));
+  const wal = Wal.create(disk, walDir, identity, { clock: systemClock });
+  try {
+    wal.saveSnapshot(metadata);
+    wal.save(
+      { term: Math.max(position.term, remains.wal.hardState.term), vote: memberId, commit: position.index },
+      [],
+    );
+    wal.sync();
+  } finally {
+    wal.close();
+  }
+}

@@ -1,0 +1,166 @@
+/** What is left of a stopped member, read without changing its files. See DESIGN.md. */
+import { FatalError, hex64, nodeDisk } from '@quorate/base';
+import { type Entry, EntryType, type RaftSnapshot, WalMetadata } from '@quorate/proto';
+import { type DataPaths, rolesOf } from '@quorate/server/internal';
+import {
+  findNewestSnapshot,
+  type History,
+  readHistory,
+  readMemberLog,
+  StoreDamageError,
+  StoreRecords,
+  StoreRemains,
+  scanStoreFile,
+  snapFileIndex,
+  storeFilePath,
+  Wal,
+  WalError,
+  WalRemains,
+} from '@quorate/storage';
+
+export interface Damage {
+  readonly store: string | undefined;
+  /** Of the WAL, or of the `.snap` file from which it continues. */
+  readonly log: string | undefined;
+}
+
+export interface MemberRemains {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  readonly history: History | undefined;
+  readonly wal: WalRemains;
+  /** The entries that a replay may use, by index. */
+  readonly entries: readonly Entry[];
+  /** The newest readable `.snap` file. */
+  readonly snapshot: RaftSnapshot | undefined;
+  /** The caller closes it. */
+  readonly store: StoreRemains;
+  /** The last index that the WAL has, and the highest that any file mentions. */
+  readonly walIndex: number;
+  readonly lastIndex: number;
+}
+
+/** Undefined if a start can use the files. @throws StoreFormatError, DiskError (rejects) */
+export async function findDamage({ backendDir, walDir, snapDir }: DataPaths): Promise<Damage | undefined> {
+  let store: string | undefined;
+  let log: string | undefined;
+  const records: StoreRecords = new StoreRecords((portion) => records.reuse(portion));
+  try {
+    await scanStoreFile(storeFilePath(backendDir), records.visit);
+    if (nodeDisk.stat(backendDir) === undefined) store = 'it is missing';
+  } catch (error) {
+    if (!(error instanceof StoreDamageError)) throw error;
+    store = error.detail;
+  }
+  try {
+    const { snapshot, contents } = readMemberLog(nodeDisk, walDir, snapDir, { ignoresTornTail: true });
+    const applied = records.finish();
+    const first = snapshot?.metadata ?? { index: 0, term: 0 };
+    const last = contents.entries.at(-1) ?? first;
+    if (applied.index < first.index)
+      store ??= `it has applied index ${applied.index}, but the newest snapshot is at ${first.index}`;
+    // A start continues from a store that is merely ahead of the WAL.
+    if (applied.index > last.index && (last.index === 0 || applied.term < last.term))
+      log = `it ends at index ${last.index}, but the store has applied ${applied.index}`;
+    // A start takes a zeroed sector for the end of the log. In a cluster, the other members have the rest.
+    const isAlone = membersOf(snapshot, contents.entries).length <= 1;
+    if (isAlone && (new WalRemains(nodeDisk, walDir).entries.at(-1)?.index ?? 0) > last.index)
+      log = `it has unreadable records after index ${last.index}`;
+  } catch (error) {
+    if (!(error instanceof WalError) || error.code === 'DISK') throw error;
+    log = error.message;
+  }
+  return (store ?? log) === undefined ? undefined : { store, log };
+}
+
+/** @throws FatalError unless the files are those of one single member */
+export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPaths): MemberRemains {
+  const wal = new WalRemains(nodeDisk, walDir);
+  const stored = readHistory(nodeDisk, memberDir);
+  const { nodeID: memberId, clusterID: clusterId } = wal.metadata
+    ? WalMetadata.decode(wal.metadata)
+    : { nodeID: stored?.memberId, clusterID: stored?.clusterId };
+  if (!Wal.exists(nodeDisk, walDir) || memberId === undefined || clusterId === undefined) {
+    throw new FatalError(
+      `there is no usable WAL in ${walDir}. Check --wal-dir, and that its disk is mounted. If the WAL is lost, run "etcdutl snapshot restore" on a backup, or with --skip-hash-check on the store file`,
+    );
+  }
+  if (stored !== undefined && (stored.memberId !== memberId || stored.clusterId !== clusterId))
+    throw new FatalError(`the WAL in ${walDir} belongs to another member than ${memberDir}; check --wal-dir`);
+  const history = stored?.history;
+  const found = findNewestSnapshot(nodeDisk, snapDir);
+  const snapshot =
+    found?.metadata && found.data.length > 0 && fitsLog(wal, found.metadata) ? found : undefined;
+  expectAlone(memberId, membersOf(snapshot, wal.entries));
+  const store = new StoreRemains(storeFilePath(backendDir));
+  const walIndex = Math.max(wal.entries.at(-1)?.index ?? 0, wal.snapshots.at(-1)?.index ?? 0);
+  const mentioned = [
+    ...nodeDisk.list(snapDir).map(snapFileIndex),
+    ...(store.format === 1 ? [] : store.applied.map(({ index }) => index)),
+  ];
+  const lastIndex = mentioned.reduce(
+    (most, index) => (index > most ? index : most),
+    Math.max(walIndex, wal.hardState.commit),
+  );
+  const since = lastOfflineChange(wal, history);
+  const entries = wal.entries.filter(({ index }) => index > since);
+  return { memberId, clusterId, history, wal, entries, snapshot, store, walIndex, lastIndex };
+}
+
+/** @throws FatalError */
+export function expectAlone(memberId: bigint, members: readonly bigint[]): void {
+  const others = members.filter((id) => id !== memberId);
+  if (others.length === 0) return;
+  throw new Refusal(
+    `only a single member can be repaired, and this one's cluster also has ${others.map(hex64).join(', ')}. ` +
+      'If they have a quorum, start it: it resyncs a damaged store. If it cannot, start it with --self-heal, or replace it with "etcdctl member remove" and "etcdctl member add". ' +
+      'If the quorum is lost, recover an undamaged survivor, or restore a backup with "etcdutl snapshot restore"',
+  );
+}
+
+/** Ends the repair, because no other base would make it safe. */
+export class Refusal extends FatalError {}
+
+/** False if the WAL has another term at that index. Go etcd 3.4 stores no term. */
+export function fitsLog({ entries }: WalRemains, { index, term }: { index: number; term: number }): boolean {
+  return term === 0 || (entries.find((entry) => entry.index === index)?.term ?? term) === term;
+}
+
+/** The runs of indexes above `after`, and up to `last`, for which there is no entry. */
+export function gapsIn(
+  entries: readonly Entry[],
+  after: number,
+  last: number,
+): { first: number; last: number }[] {
+  const gaps = [];
+  let next = after + 1;
+  for (const { index } of entries) {
+    if (index < next || index > last) continue;
+    if (index > next) gaps.push({ first: next, last: index - 1 });
+    next = index + 1;
+  }
+  return next > last ? gaps : [...gaps, { first: next, last }];
+}
+
+function membersOf(snapshot: RaftSnapshot | undefined, entries: readonly Entry[]): bigint[] {
+  const { index: after = 0, confState } = snapshot?.metadata ?? {};
+  const roles = rolesOf(
+    confState,
+    entries.filter(({ index }) => index > after),
+  );
+  return [...roles].flatMap(([id, role]) => (role === 'removed' ? [] : [id]));
+}
+
+/**
+ * A restore and a recovery change the store without an entry, so no replay may cross them. Both end with a snapshot at a
+ * membership change, which for a restore is in term 1.
+ */
+function lastOfflineChange({ entries, snapshots }: WalRemains, history: History | undefined): number {
+  if (history?.kind === 'founded') return 0;
+  const changes = entries.filter(
+    ({ type, term }) => type === EntryType.EntryConfChange && (term === 1 || history?.kind !== 'restored'),
+  );
+  const marked = changes.findLast(({ index }) => snapshots.some((snapshot) => snapshot.index === index));
+  // The record of that snapshot may be among the damaged ones.
+  return (marked ?? (history?.kind === 'restored' ? changes.at(-1) : undefined))?.index ?? 0;
+}

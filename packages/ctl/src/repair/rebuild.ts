@@ -1,0 +1,291 @@
+/** Builds a damaged member's state in a workspace, from the best base that works, and finds what is in doubt. */
+import { rmSync } from 'node:fs';
+import { emptyBytes, hex64 } from '@quorate/base';
+import {
+  AlarmAction,
+  AlarmMember,
+  AlarmRequest,
+  AlarmType,
+  type Entry,
+  EntryType,
+  InternalRaftRequest,
+} from '@quorate/proto';
+import { type ReplayState, storedMembers } from '@quorate/server/internal';
+import {
+  type Backend,
+  bumpRevision,
+  decodeKeyValue,
+  mainOf,
+  readMeta,
+  type StorePosition,
+  writeConsistentIndex,
+} from '@quorate/storage';
+import { V2Store } from '@quorate/v2store';
+import type { Workspace } from '../archive/workspace.ts';
+import { type Base, basesOf, foreign, type Sources } from './bases.ts';
+import { keysText, laterRevisionsDoubt, rangesText, salvageDoubts } from './doubts.ts';
+import { expectAlone, fitsLog, gapsIn, type MemberRemains, Refusal } from './member-remains.ts';
+import {
+  applyEntries,
+  findConflict,
+  revisionsFrom,
+  UnusableBase,
+  withBackend,
+  withState,
+} from './scratch-store.ts';
+
+const AUTH_ENABLED_KEY = Buffer.from('authEnabled');
+
+export interface Rebuilt {
+  readonly base: Base;
+  /** Sentences for the operator. Empty if the result is complete. */
+  readonly doubts: readonly string[];
+  /** After the bump, if the result is incomplete. */
+  readonly revision: number;
+  readonly position: StorePosition;
+  readonly v2: Uint8Array;
+  readonly members: ReturnType<ReplayState['members']>;
+  /** Entries that the store has applied after those of the WAL. */
+  readonly appended: readonly Entry[];
+}
+
+interface Attempt {
+  readonly remains: MemberRemains;
+  readonly base: Base;
+  readonly backend: Backend;
+  readonly doubts: string[];
+  /** The highest revision in the damaged store; 0 if none is readable. */
+  readonly storedRevision: number;
+}
+
+/** The replay contradicts the damaged store, so no later base can be complete either. */
+class Contradiction extends UnusableBase {}
+
+/** Leaves the store in the workspace. @throws FatalError, ArchiveError (rejects) */
+export async function rebuild(
+  remains: MemberRemains,
+  sources: Sources,
+  workspace: Workspace,
+  bump: number,
+): Promise<Rebuilt> {
+  let storedRevision = 0;
+  for (const { key } of remains.store.revisions()) storedRevision = Math.max(storedRevision, mainOf(key));
+  const failures: UnusableBase[] = [];
+  for (const base of basesOf(remains, sources)) {
+    rmSync(workspace.storeDirectory, { recursive: true, force: true });
+    const contradiction = failures.find((failure) => failure instanceof Contradiction);
+    const doubts = [
+      ...(base.salvage ? salvageDoubts(base.salvage) : []),
+      ...(base.unproven ? [base.unproven] : []),
+      ...(contradiction
+        ? [`The WAL may belong to another store: ${contradiction.message}. Check --wal-dir.`]
+        : []),
+    ];
+    try {
+      const v2 = await base.load(workspace);
+      return await withBackend(workspace.storeDirectory, (backend) =>
+        replayOnto({ remains, base, backend, doubts, storedRevision }, v2, bump),
+      );
+    } catch (error) {
+      if (!(error instanceof UnusableBase)) throw error;
+      failures.push(error);
+    }
+  }
+  const reasons = [...new Set(failures.map(({ message }) => message))].join('; ');
+  throw new Refusal(
+    `too little is left to repair this member: ${reasons}. Pass --backup or --archive-url, or run "etcdutl snapshot restore" on a backup`,
+  );
+}
+
+async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump: number): Promise<Rebuilt> {
+  const { remains, base, backend, doubts, storedRevision } = attempt;
+  const { clusterId, wal, history } = remains;
+  const lastIndex = Math.max(remains.lastIndex, base.index ?? 0);
+  if (base.index === undefined) writeConsistentIndex(backend, lastIndex, 0);
+  const { consistentIndex: baseIndex, term: baseTerm } = readMeta(backend);
+  if (!fitsLog(wal, { index: baseIndex, term: baseTerm }))
+    throw contradiction(base, `they differ in the term of entry ${baseIndex}`);
+  const term = Math.max(baseTerm, wal.entries.at(-1)?.term ?? 1, remains.snapshot?.metadata?.term ?? 0);
+  const restoreAuth = suspendDamagedAuth(attempt);
+  const start = v2Start(remains, baseIndex, baseV2);
+  const rebuilt = await withState(backend, { clusterId, v2: start.v2 }, async (state) => {
+    await replayLog(attempt, state, start, lastIndex);
+    settleMembers(attempt, state);
+    state.kv.setConsistentIndex(lastIndex, term);
+    const appended = disarmCorruptAlarms(backend, { index: lastIndex, term });
+    await applyEntries(state, appended);
+    const position = { index: lastIndex + appended.length, term };
+    return {
+      base,
+      doubts,
+      position,
+      appended,
+      revision: state.revision,
+      v2: state.v2.save(),
+      members: state.members(),
+    };
+  });
+  writeConsistentIndex(backend, rebuilt.position.index, term);
+  restoreAuth?.();
+  if (base.salvage?.damagedBuckets.includes('lease')) doubts.push(...keysWithoutLease(backend));
+  if (doubts.length === 0 || bump === 0) return rebuilt;
+  // Without any store, each earlier history may have added a bump, and each entry a revision.
+  const seen =
+    storedRevision === 0 && baseIndex === 0
+      ? (history?.ancestors.length ?? 0) * bump + lastIndex
+      : storedRevision;
+  const revision = Math.max(rebuilt.revision, seen) + bump;
+  bumpRevision(backend, revision);
+  return { ...rebuilt, revision };
+}
+
+interface V2Start {
+  /** Undefined if there is none at or before the base. */
+  readonly v2: Uint8Array | undefined;
+  /** The replay begins after this index. */
+  readonly index: number;
+}
+
+/** The store holds no v2 data, so that may need earlier entries than the base does. */
+function v2Start(
+  { snapshot, entries }: MemberRemains,
+  baseIndex: number,
+  baseV2: Uint8Array | undefined,
+): V2Start {
+  const index = snapshot?.metadata?.index ?? 0;
+  if (baseV2 !== undefined || index > baseIndex) return { v2: baseV2, index: baseIndex };
+  return { v2: snapshot?.data ?? (entries[0]?.index === 1 ? new V2Store().save() : undefined), index };
+}
+
+async function replayLog(
+  attempt: Attempt,
+  state: ReplayState,
+  start: V2Start,
+  lastIndex: number,
+): Promise<void> {
+  const { remains, base, backend, doubts, storedRevision } = attempt;
+  const { entries, snapshot, store, wal, walIndex } = remains;
+  const snapshotIndex = snapshot?.metadata?.index ?? 0;
+  const gaps = gapsIn(entries, state.kv.consistentIndex, lastIndex);
+  const v2Gaps = gapsIn(entries, Math.max(start.index, snapshotIndex), lastIndex);
+  let reached = start.index;
+  const advanceTo = async (last: number): Promise<void> => {
+    if (reached < snapshotIndex && snapshotIndex < last) await advanceTo(snapshotIndex);
+    await applyEntries(
+      state,
+      entries.filter(({ index }) => index > reached && index <= last),
+    );
+    if (snapshot !== undefined && reached < last && last === snapshotIndex) {
+      state.v2.recover(snapshot.data);
+      state.cluster.recover();
+      state.cluster.replaceStoredMembers();
+    }
+    reached = last;
+  };
+
+  const isBaseExact = base.salvage === undefined || salvageDoubts(base.salvage).length === 0;
+  if (base.index === undefined) doubts.push(laterRevisionsDoubt(state.revision, 'They are missing.'));
+  else if (!isBaseExact && base.index < lastIndex)
+    doubts.push(
+      laterRevisionsDoubt(
+        state.revision,
+        'They were replayed onto incomplete data, so a transaction may have taken its other branch.',
+      ),
+    );
+  await advanceTo((gaps[0]?.first ?? lastIndex + 1) - 1);
+  const conflict = isBaseExact ? findConflict(store, backend, state) : undefined;
+  if (conflict !== undefined)
+    throw contradiction(base, `a replay and the store differ in revision ${conflict}`);
+  if (gaps.length > 0)
+    doubts.push(
+      laterRevisionsDoubt(
+        state.revision,
+        `The WAL lacks entries ${rangesText(gaps)}, which may also have changed leases and users.`,
+      ),
+    );
+  await advanceTo(lastIndex);
+  if (v2Gaps.length > 0) doubts.push(`Any v2 writes in entries ${rangesText(v2Gaps)} are lost.`);
+
+  const lacksRevisions = isBaseExact && gaps.length === 0 && storedRevision > state.revision;
+  if (lacksRevisions && base.kind !== 'pages' && store.commits.length > 0)
+    throw new Contradiction(
+      `a replay ends at revision ${state.revision}, but the store has ${storedRevision}`,
+    );
+  // Only the store can show that a torn record is where the member stopped.
+  const hasEnd = wal.tail === 'clean' || (wal.tail === 'torn' && store.applied.length > 0);
+  if (!hasEnd || lastIndex > walIndex || lacksRevisions)
+    doubts.push(
+      laterRevisionsDoubt(
+        state.revision,
+        `The end of the WAL is lost, and with it any changes to keys, v2 keys, leases, users and members after index ${lastIndex}.`,
+      ),
+    );
+}
+
+function contradiction({ kind }: Base, detail: string): Error {
+  return kind === 'backup' || kind === 'archive' ? foreign(kind) : new Contradiction(detail);
+}
+
+/** The store and the v2 store each list the members, and either may have lost some. */
+function settleMembers({ remains: { memberId }, base, backend }: Attempt, { cluster }: ReplayState): void {
+  const stored = base.salvage?.damagedBuckets.includes('members') ? [] : storedMembers(backend);
+  expectAlone(memberId, [...new Set([...cluster.members(), ...stored].map(({ id }) => id))]);
+  if (cluster.member(memberId) === undefined)
+    throw new UnusableBase(`no file has the record of member ${hex64(memberId)}`);
+  cluster.replaceStoredMembers();
+  const version = cluster.clusterVersion();
+  if (version !== undefined && cluster.storedVersion() === undefined) cluster.setVersion(version, true);
+}
+
+/** As entries, because a later repair replays the ones that raised the alarms. */
+function disarmCorruptAlarms(backend: Backend, { index, term }: StorePosition): Entry[] {
+  return backend
+    .range('alarm', emptyBytes, undefined, 0)
+    .map(({ key }) => AlarmMember.decode(key))
+    .filter(({ alarm }) => alarm === AlarmType.CORRUPT)
+    .map((raised, at) => {
+      const alarm = AlarmRequest.create({ ...raised, action: AlarmAction.DEACTIVATE });
+      const data = InternalRaftRequest.encode(InternalRaftRequest.create({ alarm }));
+      return { type: EntryType.EntryNormal, index: index + at + 1, term, data };
+    });
+}
+
+/**
+ * The writes of a lost user would be denied in the replay, so it runs without authentication.
+ * @returns the function that enables it again, unless it is known to have been off, or nobody could administer it
+ */
+function suspendDamagedAuth({ base, backend, doubts }: Attempt): (() => void) | undefined {
+  const damaged = base.salvage?.damagedBuckets ?? [];
+  if (!damaged.some((bucket) => bucket.startsWith('auth'))) return undefined;
+  const isEnabled = (): boolean => backend.get('auth', AUTH_ENABLED_KEY)?.[0] === 1;
+  const mayHaveBeenEnabled = damaged.includes('auth') || isEnabled();
+  backend.put('auth', AUTH_ENABLED_KEY, Uint8Array.of(0));
+  return () => {
+    if (!mayHaveBeenEnabled && !isEnabled()) return;
+    const hasRoot = backend.get('authUsers', Buffer.from('root')) !== undefined;
+    backend.put('auth', AUTH_ENABLED_KEY, Uint8Array.of(Number(hasRoot)));
+    doubts.push(
+      hasRoot
+        ? 'Authentication will be enabled.'
+        : 'AUTHENTICATION WILL BE DISABLED, because there is no root user. If it was enabled, keep clients away until you have set it up again.',
+    );
+  };
+}
+
+function keysWithoutLease(backend: Backend): string[] {
+  const leases = new Set(
+    backend.range('lease', emptyBytes, undefined, 0).map(({ key }) => Buffer.from(key).readBigInt64BE()),
+  );
+  const keys = new Set<string>();
+  for (const { value } of revisionsFrom(backend, 1)) {
+    const { key, lease } = decodeKeyValue(value);
+    const name = Buffer.from(key).toString('latin1');
+    if (lease === 0n || leases.has(lease)) keys.delete(name);
+    else keys.add(name);
+  }
+  return keys.size === 0
+    ? []
+    : [
+        `These keys have lost their lease: ${keysText([...keys].map((name) => Buffer.from(name, 'latin1')))}.`,
+      ];
+}

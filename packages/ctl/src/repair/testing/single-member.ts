@@ -1,0 +1,213 @@
+// A single member in this process, with WAL segments so small that a test can outlive the first ones.
+import assert from 'node:assert/strict';
+import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Disk, emptyBytes, nodeDisk, type Random, systemClock, systemRandom } from '@quorate/base';
+import { until } from '@quorate/base/testing';
+import {
+  AuthRoleAddRequest,
+  AuthUserAddRequest,
+  CompactionRequest,
+  Compare,
+  DeleteRangeRequest,
+  LeaseGrantRequest,
+  LeaseRevokeRequest,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+  V2Request,
+} from '@quorate/proto';
+import { createMember, silentLogger } from '@quorate/server';
+import { dataPaths, type Member } from '@quorate/server/internal';
+import { decodeKeyValue, isTombstoneKey, mainOf, storeFilePath } from '@quorate/storage';
+import { Flags } from '../../cli/flag-set.ts';
+import { etcdutl } from '../../etcdutl/command-tree.ts';
+import { repairIfDamaged } from '../repair.ts';
+
+type Op = Parameters<Member['propose']>[0];
+
+export async function withMember<T>(
+  dataDir: string,
+  work: (member: Member) => Promise<T> | T,
+  snapshotCount = 100_000,
+): Promise<T> {
+  const keepAlive = setInterval(() => {}, 1000);
+  let member: Member | undefined;
+  try {
+    member = await createMember({
+      dataDir,
+      name: 'default',
+      peerURLs: ['http://localhost:2380'],
+      clientURLs: ['http://localhost:2379'],
+      initialCluster: 'default=http://localhost:2380',
+      initialClusterToken: 'etcd-cluster',
+      initialClusterState: 'new',
+      clock: systemClock,
+      random: systemRandom,
+      disk: nodeDisk,
+      logger: silentLogger,
+      onFatal: assert.ifError,
+      walSegmentBytes: 2 ** 15,
+      snapshotCount,
+      maxWals: 0,
+      unsafeNoFsync: true,
+    });
+    await new Promise<void>((resolve) => member?.onReady(resolve));
+    return await work(member);
+  } finally {
+    await member?.stop();
+    clearInterval(keepAlive);
+  }
+}
+
+/** Saves the member's first `.snap` file, at the end of its log. */
+export function takeSnapshot(dataDir: string, appliedIndex: number): Promise<void> {
+  const { snapDir } = dataPaths(dataDir, undefined);
+  const isSaved = (): boolean => readdirSync(snapDir).some((name) => name.endsWith('.snap'));
+  return withMember(dataDir, () => until(isSaved, 60_000), appliedIndex);
+}
+
+export function submit(member: Member, kind: Op['kind'], request: Op['request']): Promise<unknown> {
+  const op = { kind, request, raw: undefined, requester: undefined } as Op;
+  return new Promise((done, failed) => member.propose(op, { cancelled: false, done, failed }));
+}
+
+export const put = (member: Member, key: string, value: string): Promise<unknown> =>
+  submit(member, 'put', PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
+
+/** Every kind of write. Users change in the first half only, and a compaction comes after a third. */
+export async function writeAtRandom(member: Member, random: Random, count: number): Promise<void> {
+  const leases: bigint[] = [];
+  const key = (): Buffer => Buffer.from(`key-${random.nextBelow(120)}`);
+  const somePut = (): PutRequest => {
+    const value = Buffer.from(
+      String(random.nextUint32()).padEnd(random.nextBelow(25) === 0 ? 9000 : 400, '.'),
+    );
+    return PutRequest.create({ key: key(), value, lease: leases[random.nextBelow(12)] ?? 0n });
+  };
+  const ops = (length: number): RequestOp[] =>
+    Array.from({ length }, () => RequestOp.create({ requestPut: somePut() }));
+  for (let at = 1; at <= count; at++) {
+    const [choice, name] = [random.nextBelow(16), `name-${random.nextUint32()}`];
+    if (choice === 0) {
+      const ID = BigInt(1 + random.nextUint32());
+      leases.push(ID);
+      await submit(member, 'leaseGrant', LeaseGrantRequest.create({ ID, TTL: 9000 }));
+    } else if (choice === 1 && leases.length > 2)
+      await submit(member, 'leaseRevoke', LeaseRevokeRequest.create({ ID: leases.shift() ?? 0n }));
+    else if (choice === 2) await submit(member, 'deleteRange', DeleteRangeRequest.create({ key: key() }));
+    else if (choice === 3)
+      await submit(member, 'v2', V2Request.create({ method: 'PUT', path: `/1/${name}`, val: name }));
+    else if (choice === 4 && at < count / 2) {
+      await submit(member, 'authRoleAdd', AuthRoleAddRequest.create({ name }));
+      await submit(member, 'authUserAdd', AuthUserAddRequest.create({ name, hashedPassword: 'aGFzaA==' }));
+    } else if (choice === 5)
+      await submit(
+        member,
+        'txn',
+        TxnRequest.create({ compare: [Compare.create({ key: key() })], success: ops(3), failure: ops(1) }),
+      );
+    else await submit(member, 'put', somePut());
+    if (at === Math.floor(count / 3))
+      await submit(
+        member,
+        'compaction',
+        CompactionRequest.create({ revision: member.revision(), physical: true }),
+      );
+    if (at % 20 === 10) await member.backend.forceCommit();
+  }
+}
+
+export interface Contents {
+  readonly revision: number;
+  /** The last change of each key. A deleted one has no record. */
+  readonly keys: Map<string, { readonly revision: number; readonly record: string | undefined }>;
+  readonly history: number;
+  readonly leases: string[];
+  readonly users: string[];
+  readonly members: string[];
+  readonly v2: string[];
+}
+
+export async function contentsOf(member: Member): Promise<Contents> {
+  const { backend, kv, v2 } = member;
+  await until(() => !kv.compacting, 60_000);
+  const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+  const records = (...buckets: Parameters<typeof backend.range>[0][]): string[] =>
+    buckets.flatMap((bucket) =>
+      backend.range(bucket, emptyBytes, undefined, 0).map(({ key, value }) => `${hex(key)} ${hex(value)}`),
+    );
+  const keys: Contents['keys'] = new Map();
+  for (const { key, value } of backend.range('key', emptyBytes, undefined, 0)) {
+    const name = Buffer.from(decodeKeyValue(value).key).toString();
+    if (name !== '')
+      keys.set(name, { revision: mainOf(key), record: isTombstoneKey(key) ? undefined : hex(value) });
+  }
+  return {
+    revision: kv.revision,
+    keys,
+    history: await backend.hashRevisions({
+      revision: kv.revision,
+      compactRevision: 0,
+      skip: new Float64Array(),
+    }),
+    // A checkpoint changes a lease's record.
+    leases: records('lease').map((record) => record.slice(0, 16)),
+    users: records('auth', 'authRoles', 'authUsers'),
+    members: records('members', 'members_removed', 'alarm'),
+    v2: [
+      ...new Set(
+        Buffer.from(v2.save())
+          .toString()
+          .match(/name-\d+/g),
+      ),
+    ].sort(),
+  };
+}
+
+export const storeOf = (dataDir: string): string => storeFilePath(dataPaths(dataDir, undefined).backendDir);
+
+export function segmentsOf(dataDir: string): string[] {
+  const { walDir } = dataPaths(dataDir, undefined);
+  return readdirSync(walDir).flatMap((name) => (name.endsWith('.wal') ? join(walDir, name) : []));
+}
+
+/** Removes the oldest segments, as a member does once snapshots cover them. */
+export function purge(dataDir: string, segments: number): void {
+  for (const path of segmentsOf(dataDir).slice(0, segments)) rmSync(path);
+}
+
+export function overwrite(path: string, position: number, bytes: Uint8Array): void {
+  const file = openSync(path, 'r+');
+  writeSync(file, bytes, 0, bytes.length, position);
+  closeSync(file);
+}
+
+/** Changes every copy of a text in a file. */
+export function spoil(path: string, text: string | Buffer): void {
+  const bytes = readFileSync(path);
+  assert.ok(bytes.includes(text), `${path} holds ${text}`);
+  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1))
+    overwrite(path, at + text.length - 1, Buffer.from('#'));
+}
+
+export function flagsOf(command: string, args: readonly string[]): Flags {
+  const flags = new Flags([...(etcdutl.commands?.find(({ name }) => name === command)?.flags ?? [])]);
+  flags.parse(args);
+  return flags;
+}
+
+/** @returns the report, which is empty if nothing is damaged */
+export async function repair(
+  dataDir: string,
+  args: readonly string[] = [],
+  disk: Disk = nodeDisk,
+): Promise<string> {
+  const lines: string[] = [];
+  const member = { walDirectory: dataPaths(dataDir, undefined).walDir, releaseWal: () => {} };
+  await repairIfDamaged(dataDir, member, flagsOf('recover', ['--yes', ...args]), {
+    disk,
+    print: (line) => lines.push(line),
+  });
+  return lines.join('\n');
+}

@@ -1,0 +1,156 @@
+// `etcdutl recover` on damaged members, with real processes. The tests in packages/ctl/src/repair cover the kinds of damage.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { archived, identityOf, run, scratch } from '../archive/tools.ts';
+import { TestCluster, type TestMember } from '../harness/cluster.ts';
+import { command, freePort } from '../harness/process.ts';
+import { isExhaustive } from '../harness/settings.ts';
+import { LAST_RELEASE, needs, RELEASES, released } from '../harness/tools.ts';
+
+const storeOf = ({ dataDir }: TestMember): string => join(dataDir, 'member/snap/db.lmdb/data.mdb');
+const zeroMetaPage = (member: TestMember): void =>
+  writeFileSync(storeOf(member), Buffer.alloc(512), { flag: 'r+' });
+const recover = ({ dataDir }: TestMember, args: string[] = [], exitCode = 0): Promise<string> =>
+  run('etcdutl', ['recover', `--data-dir=${dataDir}`, '--yes', ...args], exitCode);
+
+async function single(t: TestContext, args: string[]) {
+  const cluster = new TestCluster(args);
+  t.after(() => cluster.dispose());
+  const member = await cluster.make('ours');
+  const start = (): Promise<void> => {
+    cluster.startMember(member, 'new');
+    return member.healthy();
+  };
+  return { cluster, member, start };
+}
+
+test('a member names the command that repairs it, and root leaves the files to their owner', {
+  skip: process.geteuid?.() !== 0 && 'needs root',
+}, async (t) => {
+  const walDir = scratch(t);
+  const args = [`--wal-dir=${walDir}`];
+  const { cluster, member, start } = await single(t, [...args, '--self-heal']);
+  await start();
+  await member.put('planet', 'mars');
+  assert.match(await recover(member, args, 1), /in use|locked/);
+  await member.call('maintenance/alarm', {
+    action: 'ACTIVATE',
+    alarm: 'CORRUPT',
+    memberID: (await member.status()).id,
+  });
+  await member.end('SIGKILL');
+  zeroMetaPage(member);
+  cluster.startMember(member, 'new');
+  await member.ended();
+  assert.match(member.log, /is damaged.*etcdutl recover/);
+  execFileSync('chown', ['-R', '4321:4321', member.dataDir, walDir]);
+  assert.match(await recover(member, [], 1), /set --wal-dir/);
+  assert.match(await recover(member, args), /start of the log.*is complete.*at revision 2\./s);
+  for (const root of [member.dataDir, walDir])
+    for (const name of readdirSync(root, { recursive: true, encoding: 'utf8' }))
+      assert.equal(lstatSync(join(root, name)).uid, 4321, name);
+  assert.match(await recover(member, args), /nothing was changed/);
+  await start();
+  await member.put('moon', 'phobos');
+  assert.equal(await member.get('planet'), 'mars');
+});
+
+test(
+  'the WAL of a restored member is not enough, but its encrypted archive or its backup is',
+  needs('age-keygen'),
+  async (t) => {
+    const directory = scratch(t);
+    const [url, key, first, second] = [
+      `file://${directory}/archive`,
+      `${directory}/key`,
+      `${directory}/1.db`,
+      `${directory}/2.db`,
+    ];
+    execFileSync('age-keygen', ['-o', key], { stdio: 'ignore' });
+    const recipient = String(execFileSync('age-keygen', ['-y', key])).trim();
+    const { member, start } = await single(t, [`--archive-url=${url}`, `--archive-recipient=${recipient}`]);
+    const save = (file: string) =>
+      run('etcdctl', [`--endpoints=${member.clientURL}`, 'snapshot', 'save', file]);
+    await start();
+    await member.put('key-1', 'restored');
+    await archived(url, member);
+    await save(first);
+    await member.end('SIGTERM');
+    rmSync(member.dataDir, { recursive: true });
+    await run('etcdutl', ['snapshot', 'restore', first, ...identityOf(member)]);
+    await start();
+    await member.put('key-2', 'archived');
+    await archived(url, member);
+    await save(second);
+    await member.put('key-3', 'only in the WAL');
+    await member.end('SIGKILL');
+
+    rmSync(storeOf(member));
+    assert.match(await recover(member, [], 1), /INCOMPLETE/);
+    assert.match(await recover(member, [`--backup=${first}`], 1), /another cluster or history/);
+    assert.match(
+      await recover(member, [`--archive-url=${url}`, '--span=1'], 1),
+      /another cluster or history/,
+    );
+    assert.match(await recover(member, [`--backup=${second}`]), /the backup.*is complete.*revision 4\./s);
+    rmSync(storeOf(member));
+    assert.match(
+      await recover(member, [`--archive-url=${url}`, `--identity=${key}`]),
+      /the archive.*is complete/s,
+    );
+    await start();
+    assert.equal(await member.count('key-'), 3);
+  },
+);
+
+test('a repair on a full disk says so, and succeeds once there is room', {
+  skip: process.geteuid?.() !== 0 && 'needs root',
+}, async (t) => {
+  const { member, start } = await single(t, []);
+  await start();
+  for (let at = 0; at < 4; at++) await member.put(`key-${at}`, 'x'.repeat(1e6));
+  await member.end('SIGTERM');
+  zeroMetaPage(member);
+  const script = `mount -t tmpfs -o size=400m tmpfs "$1" && cd "$1" && cp -r "$2" data || exit
+    for left in 0 2 10 200; do
+      fallocate -l $(($(df -B1 --output=avail . | tail -n 1) - left * 1048576)) filler
+      "$3" "$4" recover --data-dir data --yes 2>&1 | tail -n 1; rm filler
+    done`;
+  const args = [scratch(t), member.dataDir, process.execPath, command('etcdutl')];
+  const printed = String(execFileSync('unshare', ['-m', 'sh', '-c', script, 'sh', ...args]));
+  assert.match(printed, /^(Error: .* are free\n){3}Start it/);
+});
+
+test('a damaged member of a larger cluster is told to resync', async (t) => {
+  const { member, start } = await single(t, []);
+  await start();
+  await member.call('cluster/member/add', { peerURLs: [`http://127.0.0.1:${await freePort()}`] });
+  await member.end('SIGKILL');
+  zeroMetaPage(member);
+  assert.match(await recover(member, ['--accept-data-loss'], 1), /only a single member.*resyncs/);
+  assert.deepEqual(readdirSync(member.dataDir), ['member']);
+});
+
+for (const release of isExhaustive ? RELEASES : [RELEASES[0], LAST_RELEASE]) {
+  test(
+    `a damaged store of Quorate ${release} is repaired`,
+    needs(released(release, 'bin/etcd')),
+    async (t) => {
+      const { member, start } = await single(t, ['--snapshot-count=5']);
+      const { program } = member;
+      member.program = [process.execPath, released(release, 'bin/etcd')];
+      await start();
+      for (let at = 0; at < 20; at++) await member.put(`key-${at}`, 'value');
+      const hash = await member.hashKv(21);
+      await member.end('SIGTERM');
+      zeroMetaPage(member);
+      assert.match(await recover(member), /is complete/);
+      member.program = program;
+      await start();
+      assert.equal(await member.hashKv(21), hash);
+    },
+  );
+}
