@@ -8,3 +8,10 @@ export const periodicMaxIntervalMs = 60 * 60_000;
 
 /** Periodic mode samples the revision this many times per interval. */
 export const samplesPerInterval = 10;
+
+/** --auto-defrag looks at the store after this long, plus a random time of up to the same. */
+export const DEFRAG_CHECK_MS = 2000;
+/** Less free space is not worth a defragmentation. */
+export const DEFRAG_MIN_FREE_BYTES = 2 ** 20;
+/** After a defragmentation that failed. */
+export const DEFRAG_RETRY_MS = 60 * 60_000;

@@ -62,6 +62,9 @@ export interface MemberStanding {
   readonly removed?: readonly bigint[] | undefined;
   /** Differs between processes, even if they run on copies of one member's data. Quorate 0.5 and earlier report none. */
   readonly processToken?: string | undefined;
+  /** For --auto-defrag. Quorate 0.5 and earlier report neither. */
+  readonly isSick?: boolean;
+  readonly isDefragmenting?: boolean;
 }
 
 export type RosterChange =

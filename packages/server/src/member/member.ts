@@ -61,6 +61,8 @@ export class Member implements MemberApi {
   readonly writes: Writes;
   readonly writeProgress: WriteProgress;
   readonly prefixQuotas?: HasPrefixQuotas['prefixQuotas'];
+  /** Running or about to begin. Peers with --auto-defrag wait for them. */
+  defragmentations = 0;
 
   readonly #parts: MemberParts;
   readonly #replica: Replica;
@@ -262,7 +264,8 @@ export class Member implements MemberApi {
 
   async defragment(): Promise<void> {
     this.#parts.logger.info('defragmenting the store');
-    await defragment(this.#replica.context);
+    this.defragmentations++;
+    await defragment(this.#replica.context).finally(() => this.defragmentations--);
     this.#parts.logger.info('finished defragment');
   }
 

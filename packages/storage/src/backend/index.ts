@@ -5,7 +5,7 @@ export { type IndexPortion, memoryOfPortion, portionMarks, portionNumbers } from
 export { LmdbBackend, type LmdbBackendOptions } from './lmdb-backend.ts';
 export { MemoryBackend, type MemoryBackendOptions } from './memory-backend.ts';
 export { encodeRevisionKey, isTombstoneKey, mainOf, subOf } from './revision-key.ts';
-export { clearDefragmentation, storeFilePath, storePlacement } from './store-directory.ts';
+export { clearDefragmentation, roomForCopy, storeFilePath, storePlacement } from './store-directory.ts';
 export { currentStoreFormat, StoreDamageError, type StoreFormat, StoreFormatError } from './store-format.ts';
 export * from './types.ts';
 export { isWriterThreadInstalled } from './writer-thread.ts';

@@ -298,8 +298,13 @@ export class LmdbBackend implements Backend {
     return hash;
   }
 
-  defragment(): Promise<void> {
-    return this.exchange.defragment();
+  defragment({ mergesPages = false }: { readonly mergesPages?: boolean } = {}): Promise<void> {
+    return this.exchange.defragment(mergesPages);
+  }
+
+  async slackBytes(): Promise<number> {
+    this.cut('now');
+    return (await this.writer.ask({ kind: 'measureSlack' })).hash;
   }
 
   snapshot(): Promise<BackendSnapshot> {

@@ -76,13 +76,18 @@ export class LmdbCopy {
   }
 
   /** Copies and catches up until little is left. On failure nothing of the copy remains. */
-  async run({ bytesInUse, slackPages }: PageUsage, spareBytes?: number): Promise<void> {
+  async run(
+    { bytesInUse, slackPages }: PageUsage,
+    spareBytes?: number,
+    { mergesPages } = { mergesPages: false },
+  ): Promise<void> {
     try {
       const { from } = this;
       const savedBytes = slackPages * from.pageBytes;
       mkdirSync(this.directory, { recursive: true, mode: 0o700 });
       // LMDB's own copy leaves out free pages, but keeps half-empty ones as they are.
       const repacks =
+        mergesPages ||
         savedBytes > repackSlackShare * bytesInUse ||
         roomForCopy(bytesInUse, spareBytes) > nodeDisk.space(this.directory).freeBytes;
       if (!repacks) await finishBeforeParking(from.root.backup(this.directory, true));

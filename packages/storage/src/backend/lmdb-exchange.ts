@@ -35,11 +35,11 @@ export class LmdbExchange {
     this.store = store;
   }
 
-  defragment(): Promise<void> {
+  defragment(mergesPages: boolean): Promise<void> {
     if (this.defragmenting === undefined) {
       const startedMs = this.store.clock.nowMs();
       this.store.observer()?.defragmentBegan();
-      this.defragmenting = this.rewrite().finally(() => {
+      this.defragmenting = this.rewrite(mergesPages).finally(() => {
         this.defragmenting = undefined;
         this.store.observer()?.defragmentEnded(this.store.clock.nowMs() - startedMs);
       });
@@ -96,7 +96,7 @@ export class LmdbExchange {
     }
   }
 
-  private async rewrite(): Promise<void> {
+  private async rewrite(mergesPages: boolean): Promise<void> {
     while (this.exchange !== undefined) await this.exchange;
     if (storePlacement(this.store.directory) === 'mount point') {
       throw new Error(
@@ -112,7 +112,7 @@ export class LmdbExchange {
       checkRoomForCopy('defragment', directory, this.store.size().bytesInUse, spareBytes);
       throw new Error('not enough disk space to defragment: a commit is waiting for space');
     }
-    await writer.ask({ kind: 'defragment', directory: copy, spareBytes });
+    await writer.ask({ kind: 'defragment', directory: copy, spareBytes, mergesPages });
     // Views of the old file must be gone before it is.
     while (this.openSnapshots > 0) {
       await new Promise<void>((resolve) => this.store.clock.setTimer(defragmentPollMs, resolve));

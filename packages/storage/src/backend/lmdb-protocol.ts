@@ -35,7 +35,9 @@ export type WriterRequest =
       readonly id: number;
       readonly directory: string;
       readonly spareBytes?: number | undefined;
+      readonly mergesPages?: boolean;
     }
+  | { readonly kind: 'measureSlack'; readonly id: number }
   /** Completes the copy. From here on requests wait in the writer until `adopt` or `reopen`. */
   | { readonly kind: 'finishDefragment'; readonly id: number }
   /** The copy has taken the place of the environment. */
@@ -54,7 +56,7 @@ export type WriterReply =
   | {
       readonly kind: 'done';
       readonly id: number;
-      /** Of a hash. */
+      /** The hash, or the slack in bytes. */
       readonly hash: number;
       readonly durationMs: number;
       readonly size: BackendSize | undefined;

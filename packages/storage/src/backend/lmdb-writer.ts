@@ -99,9 +99,15 @@ export class LmdbWriter {
         case 'indexPortion':
           done(0, undefined, this.indexPortion(request.first));
           break;
+        case 'measureSlack':
+          this.keepOpenFor(this.slackPages().then((pages) => pages * this.environment.pageBytes)).then(
+            done,
+            failed,
+          );
+          break;
         case 'defragment':
           this.copy = new LmdbCopy(this.environment, request.directory, this.settings.mapSizeBytes);
-          this.makeCopy(this.copy, request.spareBytes).then(
+          this.makeCopy(this.copy, request).then(
             () => done(),
             (error: unknown) => {
               this.copy = undefined;
@@ -299,14 +305,22 @@ export class LmdbWriter {
     }
   }
 
-  private async makeCopy(copy: LmdbCopy, spareBytes: number | undefined): Promise<void> {
+  private async makeCopy(
+    copy: LmdbCopy,
+    { spareBytes, mergesPages = false }: Extract<WriterRequest, { kind: 'defragment' }>,
+  ): Promise<void> {
     this.environment.refresh();
     const { bytesInUse } = this.environment.size();
-    const transaction = this.environment.root.useReadTransaction();
-    const slackPages = await this.checkPages().finally(() => transaction.done());
+    const slackPages = await this.slackPages();
     const mergedBytes = bytesInUse - slackPages * this.environment.pageBytes;
     checkRoomForCopy('defragment', this.settings.directory, mergedBytes, spareBytes);
-    await copy.run({ bytesInUse, slackPages }, spareBytes);
+    await copy.run({ bytesInUse, slackPages }, spareBytes, { mergesPages });
+  }
+
+  private slackPages(): Promise<number> {
+    this.environment.refresh();
+    const transaction = this.environment.root.useReadTransaction();
+    return this.checkPages().finally(() => transaction.done());
   }
 
   /** Of the last commit, which the caller must have pinned in this turn. @returns its slack in pages @throws StoreDamageError (rejects) */

@@ -171,8 +171,11 @@ export interface Backend {
   /**
    * Rewrites the file without its free pages. Reads and writes go on; only the exchange of the files at the end holds
    * them for a moment. Afterwards `size().bytes` has come down to about `bytesInUse`.
+   * With `mergesPages`, partly empty pages are merged even if that saves little.
    */
-  defragment(): Promise<void>;
+  defragment(options?: { readonly mergesPages?: boolean }): Promise<void>;
+  /** How much of `bytesInUse` merging the pages would save. It reads the whole store, off the event loop. */
+  slackBytes?(): Promise<number>;
   /** Gives back memory that reading a large part of the data took (the memory map's pages). */
   releaseMemory(): Promise<void>;
   /** CRC-32C over "key" and every revision asked for, on the cut made by this call; made off the loop. */

@@ -51,6 +51,12 @@ export const tuningFlags = [
     'Log a warning when applying an entry takes longer than this.',
     { aliases: ['experimental-warning-apply-duration'], memberField: 'warningApplyDurationMs' },
   ),
+  flag.bool(
+    'auto-defrag',
+    false,
+    'Defragment when most of the store file is free, or when that clears NOSPACE. Members take turns, and wait while the cluster is degraded.',
+    { field: 'autoDefrag' },
+  ),
   flag.int(
     'bootstrap-defrag-threshold-megabytes',
     0,

@@ -1,5 +1,6 @@
-// The background work beside a running member: backups, compaction, corruption checks, the quarantine, and the search for
-// other recovered survivors.
+// The background work beside a running member: backups, compaction, defragmentation, corruption checks, the quarantine, and the
+// search for other recovered survivors.
+import { AutoDefrag } from '../../compactor/auto-defrag.ts';
 import type { Asking } from '../../corruption/ask-all.ts';
 import { startChecks } from '../../corruption/checks.ts';
 import { GoComparison } from '../../corruption/go-comparison.ts';
@@ -24,10 +25,19 @@ export function startServices(
   network: InstanceNetwork,
   restart: () => void,
 ): () => void {
-  const { clock, disk, store } = platform;
+  const { clock, random, disk, store } = platform;
   const paths = dataPaths(config.dataDir, config.walDir);
   startBackups(config, member, metrics, clock, logger.named('server/backup'));
   const compactor = startCompactor(config, member, clock, logger.named('server/compactor'));
+  const defrag = config.autoDefrag
+    ? new AutoDefrag({
+        member,
+        clock,
+        random,
+        logger: logger.named('server/compactor'),
+        ask: (urls) => network.askStanding(urls),
+      })
+    : undefined;
   const asking: Asking = {
     member,
     ask: network.askHash,
@@ -73,6 +83,7 @@ export function startServices(
   return () => {
     stopWatch();
     compactor?.stop();
+    defrag?.stop();
     stopChecks();
     comparison.stop();
     quarantine?.stop();

@@ -2,6 +2,7 @@
 import { type Clock, emptyBytes, errors, parseHex64, utf8Text } from '@quorate/base';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { HasFitness } from '../../contracts/fitness.ts';
 import type {
   AttestedPromotion,
   MemberStanding,
@@ -16,7 +17,9 @@ export interface HealingService
   extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'processToken'> {
   /** With what `contentsOf` gave at the end of the recovery. */
   readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
-  readonly member: MemberApi & HasAgreement & { isPristine(): boolean };
+  readonly member: MemberApi &
+    HasAgreement &
+    HasFitness & { readonly defragmentations?: number; isPristine(): boolean };
 }
 
 /** Responses to a promotion that come from the leader's own check, or from apply. */
@@ -49,6 +52,8 @@ export async function standingOf(
       isUnchanged:
         hasQuorum && recovery.contents === contentsOf(member.kv.revision, member.v2, member.backend),
     },
+    ...(member.fitness?.sickness !== undefined && { isSick: true }),
+    ...((member.defragmentations ?? 0) > 0 && { isDefragmenting: true }),
     ...settings,
   };
 }

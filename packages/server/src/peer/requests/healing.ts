@@ -163,6 +163,8 @@ function parseStanding(value: Fields): Standing {
     recovery,
     removed: removed === undefined ? undefined : stringsOf(removed).map(idOf),
     ...(typeof processToken === 'string' && { processToken }),
+    ...(value['isSick'] === true && { isSick: true }),
+    ...(value['isDefragmenting'] === true && { isDefragmenting: true }),
   };
 }
 

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const sizeOf = async (member: TestMember): Promise<number> =>
+  Number((await member.call('maintenance/status', {}))['dbSize']);
+
+async function dropJobs(member: TestMember): Promise<void> {
+  await member.call('kv/deleterange', { key: base64('job/'), range_end: base64('job0') });
+  await member.call('kv/compaction', { revision: (await member.status()).revision, physical: true });
+}
+
+test('--auto-defrag shrinks every file, but not while a member is down', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'], args: ['--auto-defrag'] });
+  t.after(() => cluster.dispose());
+  const leader = await cluster.leader();
+  const down = cluster.members.find((member) => member !== leader) as TestMember;
+  for (let at = 0; at < 6; at++) await leader.put(`job/${at}`, 'x'.repeat(500_000));
+  await leader.put('kept', 'yes');
+  await down.end('SIGTERM');
+  await dropJobs(leader);
+  await leader.child.prints(`member ${down.name} does not respond`, 60_000);
+  assert.ok((await sizeOf(leader)) > 3e6);
+  cluster.startMember(down, 'existing');
+  await cluster.healthy();
+  for (const member of cluster.members) {
+    await eventually('a small file', 60_000, async () => (await sizeOf(member)) < 1e6 || undefined);
+    assert.equal(await member.get('kept'), 'yes');
+  }
+});
+
+test('--auto-defrag clears a NOSPACE alarm that partly empty pages keep raised', async (t) => {
+  const cluster = await TestCluster.start({
+    kinds: ['ours'],
+    args: ['--auto-defrag', '--quota-backend-bytes=2000000'],
+  });
+  t.after(() => cluster.dispose());
+  const member = cluster.members[0] as TestMember;
+  await assert.rejects(async () => {
+    for (let batch = 0; ; batch++) {
+      const keys = Array.from({ length: 60 }, (_, at) => `${at % 3 === 0 ? 'job' : 'kept'}/${batch}/${at}`);
+      await member.call('kv/txn', {
+        success: keys.map((key) => ({ request_put: { key: base64(key), value: base64('x'.repeat(400)) } })),
+      });
+    }
+  }, /space exceeded/);
+  await dropJobs(member);
+  await member.child.prints('it clears NOSPACE', 60_000);
+  await eventually('a write', 60_000, () => member.put('after', 'yes').then(() => true));
+});
