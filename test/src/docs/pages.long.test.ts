@@ -52,6 +52,15 @@ const PAGES: readonly Page[] = [
       'etcdctl set /app/color blue',
     ],
   },
+  {
+    path: 'docs/REPAIR.md',
+    setUp: () => [
+      START_MEMBER,
+      'etcdctl put planet mars',
+      'kill $!; wait',
+      'truncate -s 5000 data/member/snap/db.lmdb/data.mdb',
+    ],
+  },
   { path: 'docs/reference/LIFECYCLE.md' },
   {
     path: 'docs/reference/STORAGE.md',
