@@ -34,6 +34,8 @@ test('the settings for small devices lose no acknowledged write', options, async
   const guide = readFileSync(join(projectRoot, 'docs/operations/SMALL-DEVICES.md'), 'utf8');
   const flags: string[] = /^\$ etcd [^&]+/m.exec(guide)?.[0].match(/--\S+/g) ?? [];
   assert.ok(flags.includes('--backend-batch-interval=5s'));
+  // The default, because each of the site's frequent snapshots would commit the store.
+  flags.push('--snapshot-count=100000');
   const cuts = during('writes', 'writes');
   t.diagnostic(await runPowerCuts({ members: 1, speed: 'fast syncs', cuts, flags }));
 });
