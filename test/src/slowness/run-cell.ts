@@ -19,7 +19,8 @@ const CPU_SHARE = 0.2;
 const [kind, position, directory] = process.argv.slice(2) as [MemberKind, string, string];
 const [resource, amount, group] = CELLS[Number(position)] as Cell;
 const cluster = new TestCluster([]);
-const network = new LoopbackNetwork(Math.random);
+// No cell loses packets, so nothing is drawn.
+const network = new LoopbackNetwork(() => 0);
 const names = await startNameServer();
 
 async function addMember(name: string): Promise<void> {

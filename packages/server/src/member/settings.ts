@@ -6,7 +6,9 @@ import type { MemberOptions } from './options.ts';
 /** `createMember` was released with this default instead of the flag's. A server always passes the flag's value. */
 const CREATE_MEMBER_SNAPSHOT_COUNT = 10_000;
 
-export interface MemberSettings extends MemberFields {
+export interface MemberSettings extends Omit<MemberFields, 'leaderPriority'> {
+  /** Optional, because this type was released without it. */
+  readonly leaderPriority?: number;
   readonly name: string;
   readonly clientURLs: readonly string[];
   readonly clusterVersionLimit: string | undefined;

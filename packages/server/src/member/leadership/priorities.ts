@@ -38,7 +38,7 @@ export class Priorities {
   of(id: bigint): number {
     const { cluster, settings } = this.#context;
     for (const { priority } of this.#peers.values()) if (priority === undefined) return 0;
-    return id === cluster.localId ? settings.leaderPriority : (this.#peers.get(id)?.priority ?? 0);
+    return (id === cluster.localId ? settings.leaderPriority : this.#peers.get(id)?.priority) ?? 0;
   }
 
   isProven(id: bigint, nowMs: number): boolean {

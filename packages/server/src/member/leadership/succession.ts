@@ -43,7 +43,7 @@ export class Succession {
     const { settings, lifecycle, alarms } = this.#context;
     const isServing = lifecycle.isRunning && lifecycle.isReady && !alarms.corrupt;
     return {
-      priority: settings.leaderPriority,
+      priority: settings.leaderPriority ?? 0,
       isHealthy: isServing && this.#fitness.sickness === undefined,
       syncMs: Math.round(this.#driver.usualSyncMs),
       pin: this.priorities.reportedPin,
