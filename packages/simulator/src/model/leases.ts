@@ -5,14 +5,17 @@ import type { Handlers } from './model.ts';
 import { without } from './state.ts';
 
 const MAX_TTL = 9_000_000_000;
-/** A member raises a short TTL to a minimum that depends on its election timeout, and a new leader extends leases by as much. */
-const ELECTION_SECONDS = 5;
+/** The longest election timeout of any test. */
+const ELECTION_SECONDS = 3;
+/** A member raises a short TTL to a minimum, and a new leader extends every lease. */
+const MIN_TTL_SECONDS = Math.ceil(1.5 * ELECTION_SECONDS);
+const EXTENSION_SECONDS = 2 * ELECTION_SECONDS;
 /** No test keeps a lease for longer without renewing it. */
 const MAX_AGE_SECONDS = 600;
 
 /** The TTLs that a member may grant for a request. */
 export const granted = (ttl: number): ((actual: number) => boolean) =>
-  between(Math.max(ttl, 1), Math.max(ttl, ELECTION_SECONDS));
+  between(Math.max(ttl, 1), Math.max(ttl, MIN_TTL_SECONDS));
 
 export const LEASES: Handlers<'Lease'> = {
   /** If the member chose the ID, the request must have its choice. */
@@ -42,7 +45,7 @@ export const LEASES: Handlers<'Lease'> = {
     const ttl = state.leases.get(ID);
     if (ttl === undefined) return { state, response: { ID, TTL: -1 } };
     const attached = state.keys.kvs.filter(({ lease }) => keys && lease === ID).map(({ key }) => key);
-    const TTL = between(ttl - MAX_AGE_SECONDS, Math.max(ttl, ELECTION_SECONDS) + ELECTION_SECONDS);
+    const TTL = between(ttl - MAX_AGE_SECONDS, Math.max(ttl, MIN_TTL_SECONDS) + EXTENSION_SECONDS);
     return { state, response: { ID, TTL, grantedTTL: granted(ttl), keys: inAnyOrder(attached) } };
   },
   LeaseLeases(state, _, caller) {
