@@ -115,3 +115,36 @@ test('a member with a longer log learns of a committed change from a candidate t
   assert.deepEqual([node.core.confState.voters, node.core.term], [[1n, 2n, 3n], 4]);
   assert.deepEqual(node.sent(Type.MsgPreVoteResp, 'reject'), [true, true]);
 });
+
+/** The removal of member 4 is entry 11, which is not known to be committed. */
+function withPendingRemoval(): Driver {
+  const removal = { ...change(ConfChangeType.ConfChangeRemoveNode, 4n), index: 11, term: 1 };
+  return new Driver({ voters: [1n, 2n, 3n, 4n], entries: [removal, ...append(11, 1, 1).entries] });
+}
+
+const KNOWS_REMOVAL = { ...append(11, 1), commit: 11, rejectHint: 1 };
+
+test("a commit index beyond the candidate's own log is ignored", () => {
+  const node = withPendingRemoval();
+  for (const commit of [12, 13]) node.receive(Type.MsgVote, { ...KNOWS_REMOVAL, commit });
+  assert.equal(node.core.log.committed, 10);
+});
+
+test("a leader and the recipient of a snapshot ignore a candidate's commit index", () => {
+  const leader = withPendingRemoval().elect();
+  leader.receive(Type.MsgVoteResp, { from: 3n });
+  const recipient = withPendingRemoval();
+  const metadata = { index: 20, term: 2, confState: { voters: [1n, 2n] } };
+  recipient.receive(Type.MsgSnap, { snapshot: { metadata } });
+  for (const node of [leader, recipient]) {
+    node.receive(Type.MsgVote, KNOWS_REMOVAL);
+    assert.equal(node.core.log.committed, 10);
+  }
+});
+
+test('a candidate that learns of a committed change does not win with its earlier votes', () => {
+  const node = withPendingRemoval().elect();
+  assert.equal(node.core.role, 'candidate');
+  node.receive(Type.MsgVote, { ...KNOWS_REMOVAL, from: 3n });
+  assert.deepEqual([node.core.confState.voters, node.core.role], [[1n, 2n, 3n], 'follower']);
+});

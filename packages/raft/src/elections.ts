@@ -158,9 +158,9 @@ export class Elections {
    * The candidate cannot win against this member's log, and this member may be unable to win in its old configuration.
    * Equal indexes and terms imply equal logs up to there (paper, 5.3), so the candidate's commit index is as good as a leader's.
    */
-  #learnCommittedChange({ type, term, commit, rejectHint: commitTerm }: RaftMessage): void {
+  #learnCommittedChange({ type, term, index: last, commit, rejectHint: commitTerm }: RaftMessage): void {
     const { log } = this.#shared;
-    if (this.role instanceof Leader || log.termAt(commit) !== commitTerm) return;
+    if (this.role instanceof Leader || commit > last || log.termAt(commit) !== commitTerm) return;
     if (!log.changes.some((index) => index > log.committed && index <= commit)) return;
     // Otherwise it would acknowledge this commit index to an earlier leader, whose log may differ.
     this.observeTerm(type === Type.MsgPreVote ? term - 1 : term);
