@@ -46,8 +46,8 @@ export function holdRequest(
   };
   response.on('close', () => call.onCancel?.());
   const place = room.hold({ call, ready, failed: (error) => call.cancelled || failed(error) });
-  const leftMs = isGatewayPath(request.url ?? '') ? deadlineOf(request, clock) - clock.nowMs() : MAX_WAIT_MS;
-  if (leftMs < MAX_WAIT_MS)
+  const leftMs = isGatewayPath(request.url ?? '') ? deadlineOf(request, clock) - clock.nowMs() : Infinity;
+  if (Number.isFinite(leftMs))
     place?.after(clock, leftMs, () => place.leave() && sendError(response, deadlineExceeded));
   else place?.after(clock, MAX_WAIT_MS, () => place.failed(errors.timeout));
 }

@@ -296,7 +296,8 @@ test('a client that sends its body a byte at a time is disconnected', async (t) 
   }
 });
 
-test('the wait for a free stream ends at the deadline, at a disconnect or at its limit', async (t) => {
+/** A gateway whose only stream is taken by `calls[0]`. */
+async function fullGateway(t: TestContext) {
   const clock = new FakeClock();
   const calls: UnaryCall[] = [];
   const held = new GrpcRouter().unary(KV.Put.path, (one) => calls.push(one));
@@ -317,7 +318,12 @@ test('the wait for a free stream ends at the deadline, at a disconnect or at its
     return { socket, status: async () => String(await once(socket, 'data')).split(' ')[1] };
   };
   await put('1H');
-  (await put('0S')).socket.end();
+  return { clock, calls, put };
+}
+
+test('the wait for a free stream ends at the deadline, at a disconnect or at its limit', async (t) => {
+  const { clock, calls, put } = await fullGateway(t);
+  (await put('0S')).socket.resetAndDestroy();
   await until(() => clock.pendingTimers === 1);
   const [short, unlimited] = [await put('1S'), await put('0S')];
   clock.advance(1000);
@@ -332,3 +338,21 @@ test('the wait for a free stream ends at the deadline, at a disconnect or at its
   clock.advance(500);
   assert.deepEqual([await admitted.status(), calls[1]?.cancelled], ['504', true]);
 });
+
+for (const kind of ['long deadline', 'half-closed connection']) {
+  test(`a request with a ${kind} keeps waiting for a free stream`, async (t) => {
+    const { clock, calls, put } = await fullGateway(t);
+    const { socket, status } = await put('10M');
+    if (kind === 'long deadline') clock.advance(2 * MAX_WAIT_MS);
+    else await once(socket.end(), 'finish');
+    // A round trip on another connection lets the server see the half-close.
+    const later = await put('1S');
+    clock.advance(1000);
+    await later.status();
+    assert.equal(clock.pendingTimers, 2);
+    calls[0]?.reply(new Uint8Array());
+    await until(() => calls.length === 2);
+    calls[1]?.reply(new Uint8Array());
+    assert.equal(await status(), '200');
+  });
+}

@@ -144,16 +144,10 @@ export function createGateway(
       countUntilEnd(response);
       (route.unary === undefined ? serveStream : serveUnary)(method, route, request, response, deadlineMs);
     } else {
-      const ready = (): void => {
-        response.isOpenEnded = false;
-        handle(request, response);
-      };
       holdRequest(waiting, clock, request, response, {
-        ready,
+        ready: () => handle(request, response),
         failed: (error) => sendError(response, error),
       });
-      // A client that gives up only half-closes its connection.
-      response.isOpenEnded = true;
     }
     return true;
   };

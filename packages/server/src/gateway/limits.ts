@@ -1,6 +1,6 @@
 // Limits of the JSON gateway.
 
-/** How long a request may wait before it is read, if it has no earlier deadline. */
+/** How long a request may wait before it is read, if it has no deadline. */
 export const MAX_WAIT_MS = 60_000;
 
 /** A JSON request may be this many times larger than `--max-request-bytes`, because of base64 and field names. */
