@@ -414,6 +414,21 @@ test('a server ends a call at its deadline without the client', async (t) => {
   held.length = count;
 });
 
+test("a server's reset at the deadline is DEADLINE_EXCEEDED, also before the client's timer fires", async (t) => {
+  const grpc = new GrpcRouter().stream('/t.T/Flood', (stream) => {
+    stream.send(Buffer.alloc(MIB));
+    clock.skip(1000);
+    serverClock.advance(2000);
+  });
+  const [clock, serverClock] = [new FakeClock(), new FakeClock()];
+  const flooding = createServer({ grpc, clock: serverClock });
+  t.after(() => flooding.destroy());
+  const address = await flooding.listen({ host: '127.0.0.1', port: 0 });
+  const late = connectGrpc({ host: '127.0.0.1', port: address.port }, { clock });
+  t.after(() => late.close({ force: true }));
+  assert.match(await failure(late.unary('/t.T/Flood', Buffer.alloc(0), { timeoutMs: 1000 })), /^4 /);
+});
+
 test('gzip both ways', async () => {
   const zipped = connectGrpc({ host: '127.0.0.1', port }, { gzip: true });
   const request = Buffer.alloc(500_000, 'compressible ');

@@ -130,7 +130,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
   }
 
   onDeadline(): void {
-    this.abort(GrpcCode.DeadlineExceeded, 'context deadline exceeded');
+    this.abort(DEADLINE_EXCEEDED.code, DEADLINE_EXCEEDED.message);
   }
 
   #end(status: CallStatus): void {
@@ -301,6 +301,9 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     if (this.#statusDue !== undefined) return;
     if (code === undefined) {
       this.#end({ code: GrpcCode.Unavailable, message: reason, metadata: NO_METADATA });
+    } else if (code === ErrorCode.cancel && this.connection.clock.nowMs() >= this.deadlineMs) {
+      // A server may reset a call at its deadline, and its timer may fire first.
+      this.#end(DEADLINE_EXCEEDED);
     } else {
       this.#end({ code: codeOfReset(code), message: textOfReset(code), metadata: NO_METADATA });
     }
@@ -308,3 +311,8 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
 }
 
 const OK: CallStatus = { code: 0, message: '', metadata: NO_METADATA };
+const DEADLINE_EXCEEDED: CallStatus = {
+  code: GrpcCode.DeadlineExceeded,
+  message: 'context deadline exceeded',
+  metadata: NO_METADATA,
+};
