@@ -162,6 +162,8 @@ export const CAMPAIGN_SPREAD = 4;
 export const EARLY_CAMPAIGNS = 4;
 /** Members that a stopping leader offers leadership to, for at most an election timeout each. */
 export const TRANSFER_ATTEMPTS = 2;
+/** The syncs that a transfer takes: the transferee's last entries, its own vote, and the others' votes. */
+export const TRANSFER_SYNCS = 3;
 /** Heartbeats that are more than this many intervals apart count as late, as in etcd. */
 export const LATE_HEARTBEAT_INTERVALS = 2;
 /** Late heartbeats are logged at most this often. */

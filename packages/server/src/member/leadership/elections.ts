@@ -5,7 +5,13 @@ import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Cluster } from '../../membership/cluster.ts';
 import type { Lifecycle } from '../lifecycle.ts';
-import { CAMPAIGN_SPREAD, EARLY_CAMPAIGNS, STOP_POLL_MS, TRANSFER_ATTEMPTS } from '../limits.ts';
+import {
+  CAMPAIGN_SPREAD,
+  EARLY_CAMPAIGNS,
+  STOP_POLL_MS,
+  TRANSFER_ATTEMPTS,
+  TRANSFER_SYNCS,
+} from '../limits.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { LogDriver } from '../log/log-driver.ts';
 import type { MemberSettings } from '../settings.ts';
@@ -91,10 +97,12 @@ export class Elections {
     }
   }
 
-  /** Waits no longer than raft does for a transfer. @returns why it failed; undefined once any other member leads */
+  /** Waits for a transfer and its election. @returns why it failed; undefined once any other member leads */
   async #offer(transferee: bigint): Promise<string | undefined> {
-    const { leadership, transport, clock, settings } = this.#options;
-    const deadlineMs = clock.nowMs() + settings.electionTimeoutMs;
+    const { leadership, transport, clock, settings, driver } = this.#options;
+    // An offer to a second member during the first one's syncs would split the vote.
+    const waitMs = settings.electionTimeoutMs + TRANSFER_SYNCS * driver.usualSyncMs;
+    const deadlineMs = clock.nowMs() + Math.min(waitMs, settings.requestTimeoutMs);
     this.#transfer(transferee);
     while (leadership.isLocal || leadership.leaderId === 0n) {
       if (transport?.activeSinceMs(transferee) === undefined) return 'the transferee disconnected';

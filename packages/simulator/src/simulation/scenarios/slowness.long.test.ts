@@ -58,6 +58,22 @@ test('move-leader takes one election when all disks are slow and busy', () =>
     assert.equal((await load).elections, 1);
   }));
 
+for (const idleMs of [0, 60_000]) {
+  test(`a stopping leader waits for its successor on slow disks, after ${idleMs} ms without writes`, () =>
+    runScenario({}, async (scenario) => {
+      const { leader, world, term } = scenario;
+      RESOURCES.sync(scenario, world.nodes, 1100);
+      await measure(scenario, 20_000);
+      await scenario.sleep(idleMs);
+      const member = leader.member!;
+      world.retire(leader);
+      leader.stop();
+      await scenario.until('a successor', 4000, () => (world.leader() ?? leader) !== leader);
+      await scenario.sleep(500);
+      assert.deepEqual([scenario.term, member.leaderId()], [term + 1, scenario.leader.memberId]);
+    }));
+}
+
 test('a stall of all disks, which meets only the leader in a sync, causes no election', () =>
   runScenario({}, async (scenario) => {
     const { leader, followers, term, nowMs } = scenario;
