@@ -1,7 +1,13 @@
 // A write that cannot block its caller for long: on the process's sync thread, or in the thread pool while that is busy.
 import * as fs from 'node:fs';
 import type { DiskWrite } from './disk.ts';
-import { MAX_THREAD_WRITE_BYTES, SyncThread, type WriteFailure } from './sync-thread.ts';
+import {
+  type FileCall,
+  type FileCallback,
+  MAX_THREAD_WRITE_BYTES,
+  SyncThread,
+  type WriteFailure,
+} from './sync-thread.ts';
 
 /** Node.js reads and writes less than 2 GiB in one call. */
 export const MAX_CALL_BYTES = 1024 * 1024 * 1024;
@@ -23,6 +29,13 @@ export function writeWithin(descriptor: number, write: DiskWrite, waitMs: number
     return thread.write(descriptor, write, waitMs, late);
   writeInPool(descriptor, write, late);
   return false;
+}
+
+/** @returns false, without making the call, if the sync thread is not free */
+export function callOnSyncThread(call: FileCall, done: FileCallback): boolean {
+  if (thread?.isReady !== true) return false;
+  thread.call(call, done);
+  return true;
 }
 
 export function writeInPool(descriptor: number, write: DiskWrite, done: Done): void {

@@ -1,7 +1,7 @@
 // The process's own file system: node:fs behind the Disk interface.
 import * as fs from 'node:fs';
 import { FatalError } from './assert.ts';
-import { MAX_CALL_BYTES, writeInPool, writeWithin } from './bounded-write.ts';
+import { callOnSyncThread, MAX_CALL_BYTES, writeInPool, writeWithin } from './bounded-write.ts';
 import {
   type Disk,
   type DiskCallback,
@@ -9,6 +9,7 @@ import {
   type DiskFile,
   type DiskLock,
   type DiskOpenMode,
+  type DiskPriority,
   type DiskSpace,
   type DiskStat,
   type DiskWrite,
@@ -17,6 +18,7 @@ import {
 import { lockNodeDirectory } from './disk-lock.ts';
 import { unreportedSpace, usableSpace } from './disk-space.ts';
 import { withPoolThread } from './pool-share.ts';
+import type { FileCall } from './sync-thread.ts';
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
@@ -75,6 +77,11 @@ function attemptAsync(
       done(error ? diskError(error, operation, path) : undefined);
     }),
   );
+}
+
+/** `attempt` on the sync thread. @returns false if that is not free */
+function attemptUrgently(operation: string, path: string, done: DiskCallback, call: FileCall): boolean {
+  return callOnSyncThread(call, (error) => done(error && diskError(error, operation, path)));
 }
 
 class NodeFile implements DiskFile {
@@ -141,7 +148,9 @@ class NodeFile implements DiskFile {
     attempt('truncate', this.path, () => fs.ftruncateSync(this.#fd, size));
   }
 
-  truncateAsync(size: number, done: DiskCallback): void {
+  truncateAsync(size: number, done: DiskCallback, priority?: DiskPriority): void {
+    if (priority === 'urgent' && attemptUrgently('truncate', this.path, done, ['truncate', this.#fd, size]))
+      return;
     attemptAsync('truncate', this.path, done, (ended) => fs.ftruncate(this.#fd, size, ended));
   }
 
@@ -165,12 +174,16 @@ class NodeDisk implements Disk {
     path: string,
     mode: DiskOpenMode,
     done: (error: DiskError | undefined, file?: DiskFile) => void,
+    priority?: DiskPriority,
   ): void {
+    const opened = (error: unknown, fd?: number): void =>
+      error ? done(diskError(error, 'open', path)) : done(undefined, new NodeFile(path, fd as number));
+    if (priority === 'urgent' && callOnSyncThread(['open', path, OPEN_FLAGS[mode], FILE_MODE], opened))
+      return;
     withPoolThread((release) =>
       fs.open(path, OPEN_FLAGS[mode], FILE_MODE, (error, fd) => {
         release();
-        if (error === null) done(undefined, new NodeFile(path, fd));
-        else done(diskError(error, 'open', path));
+        opened(error, fd);
       }),
     );
   }
@@ -192,7 +205,8 @@ class NodeDisk implements Disk {
     attempt('rename', from, () => fs.renameSync(from, to));
   }
 
-  renameAsync(from: string, to: string, done: DiskCallback): void {
+  renameAsync(from: string, to: string, done: DiskCallback, priority?: DiskPriority): void {
+    if (priority === 'urgent' && attemptUrgently('rename', from, done, ['rename', from, to])) return;
     attemptAsync('rename', from, done, (ended) => fs.rename(from, to, ended));
   }
 
@@ -221,11 +235,12 @@ class NodeDisk implements Disk {
   }
 
   /** Outside the disk's share of the thread pool, which a hung backup volume must not use up. */
-  syncDirectoryAsync(path: string, done: DiskCallback): void {
+  syncDirectoryAsync(path: string, done: DiskCallback, priority?: DiskPriority): void {
     if (process.platform === 'win32') {
       setImmediate(done, undefined);
       return;
     }
+    if (priority === 'urgent' && attemptUrgently('fsync', path, done, ['syncDirectory', path])) return;
     const finish = (error: unknown): void =>
       done(error === null ? undefined : diskError(error, 'fsync', path));
     fs.open(path, O_RDONLY, (openError, fd) => {

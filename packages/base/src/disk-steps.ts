@@ -7,6 +7,7 @@ import {
   DiskError,
   type DiskFile,
   type DiskOpenMode,
+  type DiskPriority,
   parentPath,
 } from './disk.ts';
 
@@ -34,25 +35,40 @@ export function runBlockingSteps(steps: DiskSteps): void {
   assert(steps.next().done === true, 'a blocking sequence does not yield');
 }
 
-export function* openStep(disk: Disk, path: string, mode: DiskOpenMode): DiskSteps<DiskFile> {
+export function* openStep(
+  disk: Disk,
+  path: string,
+  mode: DiskOpenMode,
+  priority?: DiskPriority,
+): DiskSteps<DiskFile> {
   if (disk.openAsync === undefined) return disk.open(path, mode);
   let opened: DiskFile | undefined;
   yield (done) =>
-    disk.openAsync?.(path, mode, (error, file) => {
-      opened = file;
-      done(error);
-    });
+    disk.openAsync?.(
+      path,
+      mode,
+      (error, file) => {
+        opened = file;
+        done(error);
+      },
+      priority,
+    );
   return opened as DiskFile;
 }
 
-export function* truncateStep(file: DiskFile, size: number): DiskSteps {
+export function* truncateStep(file: DiskFile, size: number, priority?: DiskPriority): DiskSteps {
   if (file.truncateAsync === undefined) file.truncate(size);
-  else yield (done) => file.truncateAsync?.(size, done);
+  else yield (done) => file.truncateAsync?.(size, done, priority);
 }
 
 /** Renames a synced file, and syncs its new directory. */
-export function* renameDurablySteps(disk: Disk, from: string, to: string): DiskSteps {
+export function* renameDurablySteps(
+  disk: Disk,
+  from: string,
+  to: string,
+  priority?: DiskPriority,
+): DiskSteps {
   if (disk.renameAsync === undefined) disk.rename(from, to);
-  else yield (done) => disk.renameAsync?.(from, to, done);
-  yield (done) => disk.syncDirectoryAsync(parentPath(to), done);
+  else yield (done) => disk.renameAsync?.(from, to, done, priority);
+  yield (done) => disk.syncDirectoryAsync(parentPath(to), done, priority);
 }

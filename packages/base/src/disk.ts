@@ -59,6 +59,9 @@ export interface DiskWrite {
   writeMs?: number;
 }
 
+/** Writes wait for an `urgent` operation, so it avoids the thread pool, which an application may have filled. */
+export type DiskPriority = 'normal' | 'urgent';
+
 /** An open file. Positions and lengths are bytes. @throws DiskError from every method */
 export interface DiskFile {
   /** The path it was opened under (a later rename does not change it). */
@@ -81,7 +84,7 @@ export interface DiskFile {
   dataSyncWithin?(waitMs: number, late: DiskCallback): boolean;
   /** Cuts or extends the file; an extension reads as zeros and reserves no space. */
   truncate(size: number): void;
-  truncateAsync?(size: number, done: DiskCallback): void;
+  truncateAsync?(size: number, done: DiskCallback, priority?: DiskPriority): void;
   size(): number;
   close(): void;
 }
@@ -117,6 +120,7 @@ export interface Disk {
     path: string,
     mode: DiskOpenMode,
     done: (error: DiskError | undefined, file?: DiskFile) => void,
+    priority?: DiskPriority,
   ): void;
   /** Names in a directory (not `.` and `..`), sorted by code unit. */
   list(path: string): string[];
@@ -126,7 +130,7 @@ export interface Disk {
   makeDirectory(path: string): void;
   /** Atomically gives a file or directory a new name, replacing a file that has it. */
   rename(from: string, to: string): void;
-  renameAsync?(from: string, to: string, done: DiskCallback): void;
+  renameAsync?(from: string, to: string, done: DiskCallback, priority?: DiskPriority): void;
   /** Removes a file; ENOENT if there is none. */
   remove(path: string): void;
   /** `remove` off the event loop: freeing a large file's blocks takes a while. */
@@ -135,7 +139,7 @@ export interface Disk {
   removeTree(path: string): void;
   /** Makes the names in a directory durable. */
   syncDirectory(path: string): void;
-  syncDirectoryAsync(path: string, done: DiskCallback): void;
+  syncDirectoryAsync(path: string, done: DiskCallback, priority?: DiskPriority): void;
   /**
    * Takes exclusive ownership of an existing directory.
    * @throws DiskError ELOCKED, saying who has it as far as that can be told

@@ -32,6 +32,10 @@ test('a write has exactly one outcome, whether it is in time, overdue or failed'
     assert.equal(await sync(NOT_OPEN, 60_000), 'EBADF');
   }
   assert.ok(outcomes.has('late'));
+  const failure = await new Promise<NodeJS.ErrnoException | undefined>((resolve) =>
+    thread.call(['syncDirectory', join(directory, 'café')], resolve),
+  );
+  assert.match(`${failure?.code} ${failure?.message}`, /^ENOENT .*café/);
   assert.equal(await sync(file, 60_000), 'in time');
   assert.equal(readFileSync(join(directory, 'file'), 'latin1'), `${'a'.repeat(21)}b`);
 });

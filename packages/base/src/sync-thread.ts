@@ -11,15 +11,34 @@ export const MAX_THREAD_WRITE_BYTES = 4 * 1024 * 1024;
 const STATE = 0;
 /** Indexes into the shared fields of a request. */
 const Field = { descriptor: 0, length: 1, position: 2, sync: 3, writeMs: 4 } as const;
-const State = { starting: 0, idle: 1, requested: 2, overdue: 3, failed: 4 } as const;
+const State = { starting: 0, idle: 1, requested: 2, overdue: 3, failed: 4, called: 5 } as const;
 
-/** Inline, so that it survives an application's bundler. A failure, or the end of an overdue sync, is sent as a message. */
+/** Inline, so that it survives an application's bundler. A failure, and the end of a call or an overdue sync, is sent as a message. */
 const THREAD_SOURCE = `
-const { fdatasyncSync, writeSync } = require('node:fs');
+const { closeSync, fdatasyncSync, fsyncSync, ftruncateSync, openSync, renameSync, writeSync } = require('node:fs');
 const { parentPort, workerData: { shared, fields, bytes } } = require('node:worker_threads');
+function syncDirectory(path) {
+  const descriptor = openSync(path, 'r');
+  try { fsyncSync(descriptor); } finally { closeSync(descriptor); }
+}
+const calls = { open: openSync, truncate: ftruncateSync, rename: renameSync, syncDirectory };
+function serveCall() {
+  try {
+    const [name, ...parameters] = JSON.parse(Buffer.from(bytes.subarray(0, fields[${Field.length}])).toString());
+    return { descriptor: calls[name](...parameters) };
+  } catch ({ code, message, syscall }) {
+    return { failure: { code, message, syscall } };
+  } finally {
+    Atomics.store(shared, ${STATE}, ${State.idle});
+  }
+}
 Atomics.store(shared, ${STATE}, ${State.idle});
 for (;;) {
   const state = Atomics.load(shared, ${STATE});
+  if (state === ${State.called}) {
+    parentPort.postMessage(serveCall());
+    continue;
+  }
   if (state !== ${State.requested} && state !== ${State.overdue}) {
     Atomics.wait(shared, ${STATE}, state);
     continue;
@@ -39,11 +58,21 @@ for (;;) {
   const isInTime = Atomics.compareExchange(shared, ${STATE}, ${State.requested}, outcome) === ${State.requested};
   if (!isInTime) Atomics.store(shared, ${STATE}, outcome);
   Atomics.notify(shared, ${STATE});
-  if (!isInTime || failure !== undefined) parentPort.postMessage(failure);
+  if (!isInTime || failure !== undefined) parentPort.postMessage({ failure });
 }`;
 
 /** A system error, with the number of bytes that were written before it. */
 export type WriteFailure = NodeJS.ErrnoException & { readonly written?: number };
+
+/** The other system calls that a new WAL segment needs. */
+export type FileCall =
+  | readonly [name: 'open', path: string, flags: number, mode: number]
+  | readonly [name: 'truncate', descriptor: number, size: number]
+  | readonly [name: 'rename', from: string, to: string]
+  | readonly [name: 'syncDirectory', path: string];
+
+/** `descriptor` is the result of `open`. */
+export type FileCallback = (error: Error | undefined, descriptor?: number) => void;
 
 export class SyncThread {
   readonly #shared = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
@@ -52,7 +81,7 @@ export class SyncThread {
   );
   readonly #bytes = Buffer.from(new SharedArrayBuffer(MAX_THREAD_WRITE_BYTES));
   #worker: Worker | undefined;
-  #late: ((error: Error | undefined) => void) | undefined;
+  #late: FileCallback | undefined;
   #isBroken = false;
 
   /** Starts the thread without waiting for it. Where threads are not available, it never becomes ready. */
@@ -67,13 +96,15 @@ export class SyncThread {
         name: 'sync',
         execArgv: [],
         env: {},
+        // The caller closes the files that this thread opens.
+        trackUnmanagedFds: false,
         resourceLimits: { maxYoungGenerationSizeMb: 1, codeRangeSizeMb: WORKER_CODE_RANGE_MB },
       });
     } catch {
       return;
     }
-    this.#worker.on('message', (failure: { code: string; message: string } | undefined) =>
-      this.#ended(failure && Object.assign(new Error(failure.message), failure)),
+    this.#worker.on('message', ({ failure, descriptor }: { failure?: WriteFailure; descriptor?: number }) =>
+      this.#ended(failure && Object.assign(new Error(failure.message), failure), descriptor),
     );
     this.#worker.on('error', (error) => {
       this.#isBroken = true;
@@ -117,10 +148,19 @@ export class SyncThread {
     return false;
   }
 
-  #ended(error: Error | undefined): void {
+  /** Requires `isReady`. It does not block, and `done` follows in a later turn. */
+  call(call: FileCall, done: FileCallback): void {
+    this.#fields[Field.length] = this.#bytes.write(JSON.stringify(call));
+    this.#late = done;
+    this.#worker?.ref();
+    Atomics.store(this.#shared, STATE, State.called);
+    Atomics.notify(this.#shared, STATE);
+  }
+
+  #ended(error: Error | undefined, descriptor?: number): void {
     const late = this.#late;
     this.#late = undefined;
     this.#worker?.unref();
-    late?.(error);
+    late?.(error, descriptor);
   }
 }

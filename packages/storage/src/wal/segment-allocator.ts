@@ -99,8 +99,8 @@ export class SegmentAllocator {
   *takeSteps(): DiskSteps<DiskFile> {
     const ready = this.#takeReady();
     if (ready !== undefined) return ready;
-    const file = yield* openStep(this.#disk, this.#freePath(), 'replace');
-    yield* truncateStep(file, this.#segmentBytes);
+    const file = yield* openStep(this.#disk, this.#freePath(), 'replace', 'urgent');
+    yield* truncateStep(file, this.#segmentBytes, 'urgent');
     return file;
   }
 

@@ -575,7 +575,7 @@ export class Wal {
     this.#isWriting = !blocks;
     const sizeBytes = full.offset + this.#writer.length;
     if (blocks) full.file.truncate(sizeBytes);
-    else yield* truncateStep(full.file, sizeBytes);
+    else yield* truncateStep(full.file, sizeBytes, 'urgent');
     yield* this.#syncSteps(full, mode);
     if (this.#closed)
       throw new DiskError('ECANCELED', 'cut', this.directory, { detail: 'the log was closed' });
@@ -586,7 +586,7 @@ export class Wal {
     this.#lock.addSegment?.(next.file.path);
     const path = segmentPath(this.directory, next.segment);
     if (blocks) renameDurably(this.#disk, next.file.path, path);
-    else yield* renameDurablySteps(this.#disk, next.file.path, path);
+    else yield* renameDurablySteps(this.#disk, next.file.path, path, 'urgent');
   }
 
   /** Encodes the head of the next segment, whose file still has its temporary name. */

@@ -1,0 +1,52 @@
+// An embedded member shares libuv's thread pool with its application.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { closeSync, mkdtempSync, openSync, read, rmSync, writeSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { nodeDisk } from '@quorate/base';
+import { FakeClock, needsUnix, until } from '@quorate/base/testing';
+import { Entry } from '@quorate/proto';
+import { listSegments } from './names.ts';
+import { Wal } from './wal.ts';
+
+const POOL_THREADS = Number(process.env['UV_THREADPOOL_SIZE'] ?? 4);
+const SEGMENT_BYTES = 4096;
+const CUTS = 3;
+
+test(
+  'the log continues in new segments while the thread pool is full',
+  needsUnix('a named pipe'),
+  async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'quorate-pool-'));
+    const options = { clock: new FakeClock(), segmentBytes: SEGMENT_BYTES };
+    const wal = Wal.create(nodeDisk, join(directory, 'wal'), Buffer.from('metadata'), options);
+    // Only the sync thread finishes a sync within the call, and it takes a moment to start.
+    while (await new Promise((resolve) => wal.syncWithin(1000, () => resolve(true)) && resolve(false)));
+
+    execFileSync('mkfifo', [join(directory, 'pipe')]);
+    const pipe = openSync(join(directory, 'pipe'), 'r+');
+    const reads = Array.from({ length: POOL_THREADS }, () =>
+      promisify(read)(pipe, Buffer.alloc(1), 0, 1, null),
+    );
+    t.after(async () => {
+      wal.close();
+      rmSync(directory, { recursive: true });
+      writeSync(pipe, Buffer.alloc(POOL_THREADS));
+      await Promise.all(reads);
+      closeSync(pipe);
+    });
+
+    for (let index = 1; index <= CUTS; index++) {
+      const outcomes: unknown[] = [];
+      wal.save(undefined, [Entry.create({ index, term: 1, data: Buffer.alloc(SEGMENT_BYTES, index) })]);
+      wal.syncAsync((error) => outcomes.push(error));
+      await until(() => outcomes.length > 0);
+      assert.deepEqual(outcomes, [undefined]);
+    }
+    assert.equal(listSegments(nodeDisk, wal.directory).length, CUTS + 1);
+    assert.equal(Wal.read(nodeDisk, wal.directory, { index: 0, term: 0 }).entries.length, CUTS);
+  },
+);
