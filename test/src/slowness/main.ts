@@ -14,12 +14,16 @@ const RUN_CELL = fileURLToPath(new URL('run-cell.js', import.meta.url));
 /** The requests of one second, by which the length of an election varies. */
 const MARGIN_REQUESTS = 12;
 const CELL_TIMEOUT_MS = 180_000;
+/** Linux shares the CPU among sessions first, and then within each. Without the privilege, both steps only warn. */
+const HIGH_PRIORITY = ['setsid', 'sh', '-c', 'echo -15 >/proc/self/autogroup; exec nice -n -15 "$@"', '-'];
 
 async function run(kind: MemberKind, position: number): Promise<Outcome & { readonly log: string }> {
   const directory = temporaryDirectory();
   const resolver = join(directory.path, 'resolv.conf');
   writeFileSync(resolver, 'nameserver 127.0.0.1\n');
-  const cell = [process.execPath, RUN_CELL, kind, String(position), directory.path];
+  // Other load must not take a paused member's short turn.
+  const priority = CELLS[position]?.[0] === 'CPU pause' ? HIGH_PRIORITY : [];
+  const cell = [...priority, process.execPath, RUN_CELL, kind, String(position), directory.path];
   const command = isolated('sh', [
     '-c',
     'mount --bind "$0" /etc/resolv.conf && exec "$@"',

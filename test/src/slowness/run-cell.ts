@@ -13,8 +13,8 @@ const ROUNDS = 40;
 const ROUND_MS = 500;
 const DEADLINE_MS = 10_000;
 const VALUE = 'v'.repeat(1000);
-/** A throttled process may run for this share of the time. LEADERSHIP.md states the limit below which Quorate fails. */
-const CPU_SHARE = 0.2;
+/** A throttled process runs this long between two pauses. */
+const CPU_SLICE_MS = 100;
 
 const [kind, position, directory] = process.argv.slice(2) as [MemberKind, string, string];
 const [resource, amount, group] = CELLS[Number(position)] as Cell;
@@ -64,9 +64,7 @@ async function slowDown(slow: readonly TestMember[], load: Promise<unknown>): Pr
         for (const member of slow) member.signal('SIGSTOP');
         await sleep(amount);
         for (const member of slow) member.signal('SIGCONT');
-      } while (
-        await Promise.race([load.then(() => false), sleep((amount * CPU_SHARE) / (1 - CPU_SHARE), true)])
-      );
+      } while (await Promise.race([load.then(() => false), sleep(CPU_SLICE_MS, true)]));
       return;
     case 'bandwidth':
       return impair({ bytesPerSecond: amount * 1000 });
