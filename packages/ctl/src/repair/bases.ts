@@ -16,7 +16,7 @@ import {
 import type { OpenArchive } from '../archive/open-archive.ts';
 import { replay, type Workspace } from '../archive/workspace.ts';
 import { loadStore } from '../etcdutl/load.ts';
-import { expectAlone, fitsLog, gapsIn, type MemberRemains, Refusal } from './member-remains.ts';
+import { expectAlone, fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
 import { rewriteLostRevisions } from './rewind.ts';
 
 /** Weights, in lost records, of what cannot be counted. They only order the bases. */
@@ -53,8 +53,8 @@ export function basesOf(remains: MemberRemains, { archive, backup }: Sources): B
   return bases.sort((a, b) => lossOf(remains, a) - lossOf(remains, b));
 }
 
-function lossOf({ entries, lastIndex }: MemberRemains, { index, salvage, unproven }: Base): number {
-  const gaps = index === undefined ? [] : gapsIn(entries, index, lastIndex);
+function lossOf({ log, lastIndex }: MemberRemains, { index, salvage, unproven }: Base): number {
+  const gaps = index === undefined ? [] : log.gaps(index, lastIndex);
   if (gaps[0]?.first === 1) return LOSS.beginning;
   // Every entry after a gap is in doubt.
   const loss = (gaps[0] ? lastIndex - gaps[0].first + 1 : 0) + (unproven ? LOSS.unproven : 0);
@@ -85,7 +85,7 @@ function backupBase({ history, memberId, wal }: MemberRemains, backup: EtcdSnaps
   };
 }
 
-function archiveBase({ history, clusterId, entries }: MemberRemains, { reader, spans }: OpenArchive): Base {
+function archiveBase({ history, clusterId, log }: MemberRemains, { reader, spans }: OpenArchive): Base {
   const own = spans.filter(
     (span) => span.clusterId === clusterId && span.history === (history?.id ?? span.history),
   );
@@ -93,7 +93,7 @@ function archiveBase({ history, clusterId, entries }: MemberRemains, { reader, s
   const plan = planRestore(own, { kind: 'newest' }, Date.now());
   const { id, end } = plan.span;
   // Objects that the WAL makes unnecessary may be missing.
-  const needed = gapsIn(entries, 0, end.index).at(-1)?.last ?? 0;
+  const needed = log.gaps(0, end.index).at(-1)?.last ?? 0;
   return {
     kind: 'archive',
     name: `span ${id} of the archive`,

@@ -1,6 +1,6 @@
 /** What is left of a stopped member, read without changing its files. See DESIGN.md. */
 import { FatalError, hex64, nodeDisk } from '@quorate/base';
-import { type Entry, EntryType, type RaftSnapshot, WalMetadata } from '@quorate/proto';
+import { type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
 import { type DataPaths, rolesOf } from '@quorate/server/internal';
 import {
   findNewestSnapshot,
@@ -24,13 +24,15 @@ export interface Damage {
   readonly log: string | undefined;
 }
 
+export type UsableLog = Pick<WalRemains, 'entries' | 'gaps'>;
+
 export interface MemberRemains {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly history: History | undefined;
   readonly wal: WalRemains;
-  /** The entries that a replay may use, by index. */
-  readonly entries: readonly Entry[];
+  /** The part of the WAL that a replay may use. */
+  readonly log: UsableLog;
   /** The newest readable `.snap` file. */
   readonly snapshot: RaftSnapshot | undefined;
   /** The caller closes it. */
@@ -64,7 +66,7 @@ export async function findDamage({ backendDir, walDir, snapDir }: DataPaths): Pr
       log = `it ends at index ${last.index}, but the store has applied ${applied.index}`;
     // A start takes a zeroed sector for the end of the log. In a cluster, the other members have the rest.
     const isAlone = membersOf(snapshot, contents.entries).length <= 1;
-    if (isAlone && (new WalRemains(nodeDisk, walDir).entries.at(-1)?.index ?? 0) > last.index)
+    if (isAlone && new WalRemains(nodeDisk, walDir).lastIndex > last.index)
       log = `it has unreadable records after index ${last.index}`;
   } catch (error) {
     if (!(error instanceof WalError) || error.code === 'DISK') throw error;
@@ -91,9 +93,9 @@ export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPath
   const found = findNewestSnapshot(nodeDisk, snapDir);
   const snapshot =
     found?.metadata && found.data.length > 0 && fitsLog(wal, found.metadata) ? found : undefined;
-  expectAlone(memberId, membersOf(snapshot, wal.entries));
+  expectAlone(memberId, membersOf(snapshot, wal.confChanges));
   const store = new StoreRemains(storeFilePath(backendDir));
-  const walIndex = Math.max(wal.entries.at(-1)?.index ?? 0, wal.snapshots.at(-1)?.index ?? 0);
+  const walIndex = Math.max(wal.lastIndex, wal.snapshots.at(-1)?.index ?? 0);
   const mentioned = [
     ...nodeDisk.list(snapDir).map(snapFileIndex),
     ...(store.format === 1 ? [] : store.applied.map(({ index }) => index)),
@@ -102,9 +104,8 @@ export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPath
     (most, index) => (index > most ? index : most),
     Math.max(walIndex, wal.hardState.commit),
   );
-  const since = lastOfflineChange(wal, history);
-  const entries = wal.entries.filter(({ index }) => index > since);
-  return { memberId, clusterId, history, wal, entries, snapshot, store, walIndex, lastIndex };
+  const log = logAfter(wal, lastOfflineChange(wal, history));
+  return { memberId, clusterId, history, wal, log, snapshot, store, walIndex, lastIndex };
 }
 
 /** @throws FatalError */
@@ -122,24 +123,21 @@ export function expectAlone(memberId: bigint, members: readonly bigint[]): void 
 export class Refusal extends FatalError {}
 
 /** False if the WAL has another term at that index. Go etcd 3.4 stores no term. */
-export function fitsLog({ entries }: WalRemains, { index, term }: { index: number; term: number }): boolean {
-  return term === 0 || (entries.find((entry) => entry.index === index)?.term ?? term) === term;
+export function fitsLog(wal: WalRemains, { index, term }: { index: number; term: number }): boolean {
+  return term === 0 || (wal.termAt(index) ?? term) === term;
 }
 
-/** The runs of indexes above `after`, and up to `last`, for which there is no entry. */
-export function gapsIn(
-  entries: readonly Entry[],
-  after: number,
-  last: number,
-): { first: number; last: number }[] {
-  const gaps = [];
-  let next = after + 1;
-  for (const { index } of entries) {
-    if (index < next || index > last) continue;
-    if (index > next) gaps.push({ first: next, last: index - 1 });
-    next = index + 1;
-  }
-  return next > last ? gaps : [...gaps, { first: next, last }];
+function logAfter(wal: WalRemains, since: number): UsableLog {
+  return {
+    entries: (after, last) => wal.entries(Math.max(after, since), last),
+    gaps(after, last) {
+      const gaps = wal.gaps(Math.max(after, since), last);
+      const end = Math.min(since, last);
+      if (after >= end) return gaps;
+      const adjoining = gaps[0]?.first === end + 1 ? gaps.shift() : undefined;
+      return [{ first: after + 1, last: adjoining?.last ?? end }, ...gaps];
+    },
+  };
 }
 
 function membersOf(snapshot: RaftSnapshot | undefined, entries: readonly Entry[]): bigint[] {
@@ -155,11 +153,9 @@ function membersOf(snapshot: RaftSnapshot | undefined, entries: readonly Entry[]
  * A restore and a recovery change the store without an entry, so no replay may cross them. Both end with a snapshot at a
  * membership change, which for a restore is in term 1.
  */
-function lastOfflineChange({ entries, snapshots }: WalRemains, history: History | undefined): number {
+function lastOfflineChange({ confChanges, snapshots }: WalRemains, history: History | undefined): number {
   if (history?.kind === 'founded') return 0;
-  const changes = entries.filter(
-    ({ type, term }) => type === EntryType.EntryConfChange && (term === 1 || history?.kind !== 'restored'),
-  );
+  const changes = confChanges.filter(({ term }) => term === 1 || history?.kind !== 'restored');
   const marked = changes.findLast(({ index }) => snapshots.some((snapshot) => snapshot.index === index));
   // The record of that snapshot may be among the damaged ones.
   return (marked ?? (history?.kind === 'restored' ? changes.at(-1) : undefined))?.index ?? 0;

@@ -24,7 +24,7 @@ import { V2Store } from '@quorate/v2store';
 import type { Workspace } from '../archive/workspace.ts';
 import { type Base, basesOf, foreign, type Sources } from './bases.ts';
 import { keysText, laterRevisionsDoubt, rangesText, salvageDoubts } from './doubts.ts';
-import { expectAlone, fitsLog, gapsIn, type MemberRemains, Refusal } from './member-remains.ts';
+import { expectAlone, fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
 import {
   applyEntries,
   findConflict,
@@ -105,7 +105,7 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
   const { consistentIndex: baseIndex, term: baseTerm } = readMeta(backend);
   if (!fitsLog(wal, { index: baseIndex, term: baseTerm }))
     throw contradiction(base, `they differ in the term of entry ${baseIndex}`);
-  const term = Math.max(baseTerm, wal.entries.at(-1)?.term ?? 1, remains.snapshot?.metadata?.term ?? 0);
+  const term = Math.max(baseTerm, wal.termAt(wal.lastIndex) ?? 1, remains.snapshot?.metadata?.term ?? 0);
   const restoreAuth = suspendDamagedAuth(attempt);
   const start = v2Start(remains, baseIndex, baseV2);
   const rebuilt = await withState(backend, { clusterId, v2: start.v2 }, async (state) => {
@@ -148,13 +148,13 @@ interface V2Start {
 
 /** The store holds no v2 data, so that may need earlier entries than the base does. */
 function v2Start(
-  { snapshot, entries }: MemberRemains,
+  { snapshot, log }: MemberRemains,
   baseIndex: number,
   baseV2: Uint8Array | undefined,
 ): V2Start {
   const index = snapshot?.metadata?.index ?? 0;
   if (baseV2 !== undefined || index > baseIndex) return { v2: baseV2, index: baseIndex };
-  return { v2: snapshot?.data ?? (entries[0]?.index === 1 ? new V2Store().save() : undefined), index };
+  return { v2: snapshot?.data ?? (log.gaps(0, 1).length === 0 ? new V2Store().save() : undefined), index };
 }
 
 async function replayLog(
@@ -164,17 +164,14 @@ async function replayLog(
   lastIndex: number,
 ): Promise<void> {
   const { remains, base, backend, doubts, storedRevision } = attempt;
-  const { entries, snapshot, store, wal, walIndex } = remains;
+  const { log, snapshot, store, wal, walIndex } = remains;
   const snapshotIndex = snapshot?.metadata?.index ?? 0;
-  const gaps = gapsIn(entries, state.kv.consistentIndex, lastIndex);
-  const v2Gaps = gapsIn(entries, Math.max(start.index, snapshotIndex), lastIndex);
+  const gaps = log.gaps(state.kv.consistentIndex, lastIndex);
+  const v2Gaps = log.gaps(Math.max(start.index, snapshotIndex), lastIndex);
   let reached = start.index;
   const advanceTo = async (last: number): Promise<void> => {
     if (reached < snapshotIndex && snapshotIndex < last) await advanceTo(snapshotIndex);
-    await applyEntries(
-      state,
-      entries.filter(({ index }) => index > reached && index <= last),
-    );
+    await applyEntries(state, log.entries(reached, last), last - reached);
     if (snapshot !== undefined && reached < last && last === snapshotIndex) {
       state.v2.recover(snapshot.data);
       state.cluster.recover();

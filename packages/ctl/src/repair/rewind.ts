@@ -18,7 +18,7 @@ import {
   type Salvage,
   writeConsistentIndex,
 } from '@quorate/storage';
-import { gapsIn, type MemberRemains } from './member-remains.ts';
+import type { MemberRemains, UsableLog } from './member-remains.ts';
 import {
   applyEntries,
   findConflict,
@@ -41,14 +41,11 @@ export async function rewriteLostRevisions(
 ): Promise<void> {
   // An open backend only appends above the highest revision that it has had.
   const { revision, keptRecords, requests, restore } = await withBackend(directory, async (backend) =>
-    rewind(backend, remains.entries, salvage),
+    rewind(backend, remains.log, salvage),
   );
   await withBackend(directory, async (backend) => {
     await withState(backend, { clusterId: remains.clusterId, v2: undefined }, async (state) => {
-      await applyEntries(
-        state,
-        requests.map((data, at) => ({ type: EntryType.EntryNormal, index: at + 1, term: 1, data })),
-      );
+      await applyEntries(state, numbered(requests));
       let records = keptRecords;
       for (const _ of revisionsFrom(backend, revision + 1)) records++;
       if (records !== salvage.expectedRevisions || findConflict(remains.store, backend, state) !== undefined)
@@ -62,23 +59,22 @@ interface Rewound {
   readonly revision: number;
   readonly keptRecords: number;
   /** They lead from that revision to the store's last one. */
-  readonly requests: readonly Uint8Array[];
+  readonly requests: readonly Iterable<Uint8Array>[];
   /** Puts back everything but the revisions. */
   restore(backend: Backend): void;
 }
 
-function rewind(backend: Backend, entries: readonly Entry[], { doubtful, foundRevisions }: Salvage): Rewound {
+function rewind(backend: Backend, log: UsableLog, { doubtful, foundRevisions }: Salvage): Rewound {
   const { consistentIndex, term, scheduledCompact } = readMeta(backend);
-  const since = gapsIn(entries, 0, consistentIndex).at(-1)?.last ?? 0;
-  const applied = entries.filter(({ index }) => index > since && index <= consistentIndex);
+  const since = log.gaps(0, consistentIndex).at(-1)?.last ?? 0;
   const firstLost = doubtful[0]?.first ?? 0;
   const anchor = findAnchor(
     backend,
-    applied,
+    log.entries(since, consistentIndex),
     Math.max(1, scheduledCompact, firstLost - ANCHOR_REVISIONS),
     firstLost,
   );
-  const { writes, leases } = writesOf(applied.filter(({ index }) => index > anchor.index));
+  const leases = leasesOf(log.entries(anchor.index, consistentIndex));
 
   let keptRecords = foundRevisions;
   for (const { main, sub, tombstone } of revisionsFrom(backend, anchor.revision + 1)) {
@@ -94,7 +90,7 @@ function rewind(backend: Backend, entries: readonly Entry[], { doubtful, foundRe
   return {
     revision: anchor.revision,
     keptRecords,
-    requests: [...grants, ...writes],
+    requests: [grants, writesOf(log.entries(anchor.index, consistentIndex))],
     restore(replayed) {
       for (const { bucket, key } of leasesAndAlarms(replayed)) replayed.delete(bucket, key);
       for (const { bucket, key, value } of stored) replayed.put(bucket, key, value);
@@ -112,45 +108,58 @@ function leasesAndAlarms(backend: Backend): (BackendEntry & { bucket: 'lease' | 
 /** The newest revision in `[first, end)` that only one entry can have written. */
 function findAnchor(
   backend: Backend,
-  entries: readonly Entry[],
+  entries: Iterable<Entry>,
   first: number,
   end: number,
 ): { index: number; revision: number } {
-  const puts = new Map<string, { revision: number; indexes: number[] }>();
+  const puts = new Map<string, { revision: number; index: number; count: number }>();
   for (const { main, tombstone, value: record } of revisionsFrom(backend, first)) {
     if (main >= end) break;
     const { key, value } = decodeKeyValue(record);
-    if (!tombstone) puts.set(historyHash(key, value), { revision: main, indexes: [] });
+    if (!tombstone) puts.set(historyHash(key, value), { revision: main, index: 0, count: 0 });
   }
   for (const entry of puts.size === 0 ? [] : entries) {
     const { put, txn } = requestOf(entry) ?? {};
-    for (const { key, value } of put ? [put] : putsOf(txn))
-      puts.get(historyHash(key, value))?.indexes.push(entry.index);
+    for (const { key, value } of put ? [put] : putsOf(txn)) {
+      const found = puts.get(historyHash(key, value));
+      if (found === undefined) continue;
+      found.index = entry.index;
+      found.count++;
+    }
   }
-  const anchor = [...puts.values()].findLast(({ indexes }) => indexes.length === 1);
+  const anchor = [...puts.values()].findLast(({ count }) => count === 1);
   if (anchor === undefined)
     throw new UnusableBase('the lost revisions are older than the WAL or the last compaction');
-  return { index: anchor.indexes[0] as number, revision: anchor.revision };
+  return anchor;
 }
 
-/** The requests that can lead to a revision, and what happened first to each lease that they grant or revoke. */
-function writesOf(entries: readonly Entry[]): {
-  writes: Uint8Array[];
-  leases: Map<bigint, 'granted' | 'revoked'>;
-} {
-  const writes: Uint8Array[] = [];
+function* numbered(requests: Rewound['requests']): Generator<Entry> {
+  let index = 0;
+  for (const part of requests)
+    for (const data of part) yield { type: EntryType.EntryNormal, index: ++index, term: 1, data };
+}
+
+/** The requests that can lead to a revision. */
+function* writesOf(entries: Iterable<Entry>): Generator<Uint8Array> {
+  for (const entry of entries) {
+    const { put, deleteRange, txn, leaseGrant, leaseRevoke, alarm } = requestOf(entry) ?? {};
+    if (put ?? deleteRange ?? txn ?? leaseGrant ?? leaseRevoke ?? alarm) yield entry.data;
+  }
+}
+
+/** What happened first to each lease that the entries grant or revoke. @throws UnusableBase if they change permissions */
+function leasesOf(entries: Iterable<Entry>): Map<bigint, 'granted' | 'revoked'> {
   const leases = new Map<bigint, 'granted' | 'revoked'>();
   for (const entry of entries) {
     const request = requestOf(entry);
     if (request === undefined) continue;
-    const { put, deleteRange, txn, leaseGrant, leaseRevoke, alarm } = request;
+    const { leaseGrant, leaseRevoke } = request;
     const lease = leaseGrant ?? leaseRevoke;
     if (lease && !leases.has(lease.ID)) leases.set(lease.ID, leaseGrant ? 'granted' : 'revoked');
-    if (put ?? deleteRange ?? txn ?? lease ?? alarm) writes.push(entry.data);
     if (Object.entries(request).some(([name, value]) => value !== undefined && AUTH_CHANGE.test(name)))
       throw new UnusableBase('users or roles have changed since the lost revisions');
   }
-  return { writes, leases };
+  return leases;
 }
 
 function requestOf({ type, data, index }: Entry): InternalRaftRequest | undefined {

@@ -62,13 +62,15 @@ export async function withState<T>(
   return result;
 }
 
-export async function applyEntries(state: ReplayState, entries: readonly Entry[]): Promise<void> {
+/** @param total for the progress line, if it is known */
+export async function applyEntries(state: ReplayState, entries: Iterable<Entry>, total = 0): Promise<void> {
   const progress = new Progress('Replaying', (count) => `${count} entries`);
   try {
-    for (const [at, entry] of entries.entries()) {
+    let at = 0;
+    for (const entry of entries) {
       state.apply({ ...entry, wallMs: systemClock.wallMs() });
       if (at % APPLY_BATCH_ENTRIES === 0) await state.drain();
-      progress.update(at, entries.length);
+      progress.update(at++, total);
     }
     await state.settle();
   } finally {
