@@ -35,6 +35,8 @@ export interface OpenedLog {
   readonly founding: FoundedCluster | undefined;
   /** Members of the running cluster that this one joins; empty when it does not. */
   readonly remotes: readonly ClusterMember[];
+  /** Whether this start has removed the end of the last segment, so that a `.broken` copy is not an earlier start's. */
+  readonly wasTruncated?: boolean;
 }
 
 /** @throws FatalError (rejects): corrupt log, settings that do not fit, directory in use */
@@ -43,12 +45,15 @@ export async function openLog(
   snapshotter: Snapshotter,
 ): Promise<OpenedLog> {
   const { disk, logger, clock, observer } = options;
+  let wasTruncated = false;
   const walOptions: WalOptions = {
     clock,
     unsafeNoSync: settings.unsafeNoFsync,
+    keepsErased: options.distrustsWal === true,
     warn: (message, fields) => {
       logger.warn(message, fields);
       const hasTruncated = fields['broken-path'] !== undefined;
+      wasTruncated ||= hasTruncated;
       if (hasTruncated && options.distrustsWal === true) new LogDoubt(disk, paths.memberDir).raise(0);
     },
     ...(options.walSegmentBytes === undefined ? {} : { segmentBytes: options.walSegmentBytes }),
@@ -92,7 +97,16 @@ export async function openLog(
     // The process exited between creating the WAL and writing its first entries: founding or joining resumes.
     const identity = isEmpty ? await resumeAs(options, paths, nodeID, clusterID) : undefined;
     const { founding, remotes } = identity ?? { founding: undefined, remotes: [] };
-    return { wal, contents, snapshot, memberId: nodeID, clusterId: clusterID, founding, remotes };
+    return {
+      wal,
+      contents,
+      snapshot,
+      memberId: nodeID,
+      clusterId: clusterID,
+      founding,
+      remotes,
+      wasTruncated,
+    };
   } catch (error) {
     wal.close();
     throw error;

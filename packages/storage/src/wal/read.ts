@@ -1,5 +1,5 @@
 // Reading a log: all of its contents after a position, its snapshot records, a check of the whole, and repair.
-import { type Disk, DiskError, type DiskFile, joinPath } from '@quorate/base';
+import { type Disk, DiskError, type DiskFile, joinPath, parentPath } from '@quorate/base';
 import { type ConfState, type Entry, EntryType, type HardState } from '@quorate/proto';
 import { WalError } from './errors.ts';
 import { READ_CHUNK_BYTES, SPARE_ROOM_SEGMENTS } from './limits.ts';
@@ -257,16 +257,7 @@ export function repairTornTail(disk: Disk, directory: string, warn: WalWarn): bo
   const torn = readToTear(reader, () => {});
   if (torn === undefined) return false;
   const path = reader.path;
-  const brokenPath = `${path}.broken`;
-  try {
-    checkRoom(disk, directory, reader.fileSize);
-    copyFile(disk, path, brokenPath);
-  } catch (error) {
-    // The copy is only for diagnosis. A full disk or quota must not prevent startup, and the copy must not fill it.
-    if (!(error instanceof DiskError)) throw error;
-    disk.removeTree(brokenPath);
-    warn('could not keep a copy of the WAL segment being repaired', { path, error: error.message });
-  }
+  const brokenPath = keepCopy(disk, path, reader.fileSize, warn);
   const file = disk.open(path, 'update');
   try {
     file.truncate(reader.endOffset);
@@ -284,6 +275,21 @@ export function repairTornTail(disk: Disk, directory: string, warn: WalWarn): bo
   return true;
 }
 
+/** @returns the path of the copy, which does not exist if the disk had no room */
+function keepCopy(disk: Disk, path: string, sizeBytes: number, warn: WalWarn): string {
+  const brokenPath = `${path}.broken`;
+  try {
+    checkRoom(disk, parentPath(path), sizeBytes);
+    copyFile(disk, path, brokenPath);
+  } catch (error) {
+    // A full disk or quota must not prevent startup, and the copy must not fill it.
+    if (!(error instanceof DiskError)) throw error;
+    disk.removeTree(brokenPath);
+    warn('could not keep a copy of the WAL segment being repaired', { path, error: error.message });
+  }
+  return brokenPath;
+}
+
 /**
  * Opens the last segment for appending at `offset`, the end of its last record.
  *
@@ -293,8 +299,11 @@ export function repairTornTail(disk: Disk, directory: string, warn: WalWarn): bo
  * The existing records are rewritten and synced, because they may exist only in the page cache. The previous process
  * may have been killed before its fsync, or its fsync may have failed; the kernel then marks the pages clean, and
  * another fsync would not write them.
+ *
+ * @param warn if given, a segment is copied to `<segment>.broken` before anything in it is zeroed
  */
-export function openTail(disk: Disk, path: string, offset: number): DiskFile {
+export function openTail(disk: Disk, path: string, offset: number, warn?: WalWarn): DiskFile {
+  let brokenPath: string | undefined;
   const file = disk.open(path, 'update');
   try {
     const size = file.size();
@@ -305,7 +314,18 @@ export function openTail(disk: Disk, path: string, offset: number): DiskFile {
       const length = file.read(chunk, 0, Math.min(chunk.length, (isHeld ? offset : size) - at), at);
       if (length === 0) break;
       if (isHeld) file.write(chunk, 0, length, at);
-      else if (chunk.compare(blank, 0, length, 0, length) !== 0) file.write(blank, 0, length, at);
+      else if (chunk.compare(blank, 0, length, 0, length) !== 0) {
+        if (warn !== undefined && brokenPath === undefined) {
+          brokenPath = keepCopy(disk, path, size, warn);
+          disk.syncDirectory(parentPath(path));
+          warn('repaired a WAL segment: erased the data after a zeroed record', {
+            path,
+            offset,
+            'broken-path': brokenPath,
+          });
+        }
+        file.write(blank, 0, length, at);
+      }
       at += length;
     }
     file.dataSync();

@@ -34,6 +34,8 @@ export interface WalOptions {
   readonly segmentBytes?: number;
   /** `--unsafe-no-fsync`: nothing is ever synced. */
   readonly unsafeNoSync?: boolean;
+  /** Treats data after a zeroed length field like a torn record: opening the log keeps a copy, and warns. */
+  readonly keepsErased?: boolean;
   readonly warn?: WalWarn;
   /** Told the duration of every sync of the log's data, in milliseconds (for the metric). */
   readonly onSync?: (durationMs: number) => void;

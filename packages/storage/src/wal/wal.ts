@@ -67,6 +67,7 @@ export class Wal {
   readonly #clock: Clock;
   readonly #segmentBytes: number;
   readonly #unsafeNoSync: boolean;
+  readonly #keepsErased: boolean;
   readonly #warn: WalWarn;
   readonly #onSync: ((durationMs: number) => void) | undefined;
   readonly #onWrite: ((bytes: number, durationMs: number) => void) | undefined;
@@ -98,6 +99,7 @@ export class Wal {
     this.#clock = options.clock;
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#unsafeNoSync = options.unsafeNoSync ?? false;
+    this.#keepsErased = options.keepsErased ?? false;
     this.#warn = options.warn ?? noWarn;
     this.#onSync = options.onSync;
     this.#onWrite = options.onWrite;
@@ -230,7 +232,12 @@ export class Wal {
       const segments = segmentsFrom(this.#disk, this.directory, this.#from.index);
       const { contents, end } = readContents(this.#disk, this.directory, segments, this.#from);
       const segment = segments[segments.length - 1] as SegmentName;
-      const file = openTail(this.#disk, segmentPath(this.directory, segment), end.offset);
+      const file = openTail(
+        this.#disk,
+        segmentPath(this.directory, segment),
+        end.offset,
+        this.#keepsErased ? this.#warn : undefined,
+      );
       // Likewise, the previous process may have been killed before it synced the directory entries.
       this.#disk.syncDirectory(this.directory);
       this.#disk.syncDirectory(parentPath(this.directory));
