@@ -1,11 +1,11 @@
 // `etcdutl recover` on damaged members, with real processes. The tests in packages/ctl/src/repair cover the kinds of damage.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { archived, identityOf, run, scratch } from '../archive/tools.ts';
-import { TestCluster, type TestMember } from '../harness/cluster.ts';
+import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, freePort } from '../harness/process.ts';
 import { isExhaustive } from '../harness/settings.ts';
 import { LAST_RELEASE, needs, RELEASES, released } from '../harness/tools.ts';
@@ -132,6 +132,25 @@ test('a damaged member of a larger cluster is told to resync', async (t) => {
   zeroMetaPage(member);
   assert.match(await recover(member, ['--accept-data-loss'], 1), /only a single member.*resyncs/);
   assert.deepEqual(readdirSync(member.dataDir), ['member']);
+});
+
+test('a member add that was refused does not prevent a repair', async (t) => {
+  const { cluster, member, start } = await single(t, []);
+  await start();
+  await assert.rejects(member.call('cluster/member/add', { peerURLs: [member.peerURL] }), /already exist/);
+  await member.put('planet', 'mars');
+  await member.end('SIGTERM');
+  zeroMetaPage(member);
+  cluster.startMember(member, 'new');
+  await eventually(
+    'a resync',
+    60_000,
+    async () => existsSync(join(member.dataDir, 'member/refill.json')) || undefined,
+  );
+  await member.end('SIGKILL');
+  assert.match(await recover(member), /is complete/);
+  await start();
+  assert.equal(await member.get('planet'), 'mars');
 });
 
 for (const release of isExhaustive ? RELEASES : [RELEASES[0], LAST_RELEASE]) {

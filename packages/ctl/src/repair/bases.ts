@@ -16,7 +16,7 @@ import {
 import type { OpenArchive } from '../archive/open-archive.ts';
 import { replay, type Workspace } from '../archive/workspace.ts';
 import { loadStore } from '../etcdutl/load.ts';
-import { expectAlone, fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
+import { expectAlone, fitsLog, type MemberRemains, Refusal, surveyCommit } from './member-remains.ts';
 import { rewriteLostRevisions } from './rewind.ts';
 
 /** Weights, in lost records, of what cannot be counted. They only order the bases. */
@@ -116,11 +116,7 @@ function pageBases(
   spares: SalvageOptions['spares'],
 ): Base[] {
   const { store, memberId, walIndex } = remains;
-  const members: bigint[] = [];
-  const append = (bucket: string, key: Uint8Array): void => {
-    if (bucket === 'members' && /^[0-9a-f]+$/.test(String(key))) members.push(BigInt(`0x${key}`));
-  };
-  const salvage = salvageStore(store, commit, { spares, builder: { append, put: () => {} } });
+  const { salvage, members } = surveyCommit(store, commit, spares);
   const index = salvage.position?.index;
   if (index === undefined && salvage.foundRevisions === 0) return [];
   // The WAL may have lost the entries that added them.

@@ -54,6 +54,8 @@ export function install(installation: Installation): string {
   // LMDB's reader table belongs to the old file, and is recreated.
   disk.removeTree(join(backendDir, 'lock.mdb'));
   renameDurably(disk, storeFilePath(storeDirectory), storeFilePath(backendDir));
+  // A start may have ordered a resync from a member whose addition was refused.
+  sideFile(disk, paths, 'refill.json').remove();
   sideFile(disk, paths, 'recovering').remove();
   return copy;
 }

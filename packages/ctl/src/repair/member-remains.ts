@@ -7,9 +7,13 @@ import {
   type History,
   readHistory,
   readMemberLog,
+  type Salvage,
+  type SalvageOptions,
+  type StoreCommit,
   StoreDamageError,
   StoreRecords,
   StoreRemains,
+  salvageStore,
   scanStoreFile,
   snapFileIndex,
   storeFilePath,
@@ -93,8 +97,13 @@ export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPath
   const found = findNewestSnapshot(nodeDisk, snapDir);
   const snapshot =
     found?.metadata && found.data.length > 0 && fitsLog(wal, found.metadata) ? found : undefined;
-  expectAlone(memberId, membersOf(snapshot, wal.confChanges));
   const store = new StoreRemains(storeFilePath(backendDir));
+  try {
+    expectAlone(memberId, withoutRefused(membersOf(snapshot, wal.confChanges), wal, store));
+  } catch (error) {
+    store.close();
+    throw error;
+  }
   const walIndex = Math.max(wal.lastIndex, wal.snapshots.at(-1)?.index ?? 0);
   const mentioned = [
     ...nodeDisk.list(snapDir).map(snapFileIndex),
@@ -138,6 +147,33 @@ function logAfter(wal: WalRemains, since: number): UsableLog {
       return [{ first: after + 1, last: adjoining?.last ?? end }, ...gaps];
     },
   };
+}
+
+/** A refused `member add` is in the log like any other. Only a store that has applied it shows that it added nobody. */
+function withoutRefused(logged: bigint[], wal: WalRemains, store: StoreRemains): bigint[] {
+  const [commit] = store.commits;
+  if (logged.length <= 1 || commit === undefined || store.format === 1) return logged;
+  const { salvage, members } = surveyCommit(store, commit, undefined);
+  const changedAt = Math.max(wal.confChanges.at(-1)?.index ?? 0, wal.snapshots.at(-1)?.index ?? 0);
+  const isProof =
+    members.length > 0 &&
+    !salvage.damagedBuckets.includes('members') &&
+    (salvage.position?.index ?? -1) >= changedAt;
+  return isProof ? members : logged;
+}
+
+/** What a salvage of that commit would find. */
+export function surveyCommit(
+  store: StoreRemains,
+  commit: StoreCommit | undefined,
+  spares: SalvageOptions['spares'],
+): { salvage: Salvage; members: bigint[] } {
+  const members: bigint[] = [];
+  const append = (bucket: string, key: Uint8Array): void => {
+    if (bucket === 'members' && /^[0-9a-f]+$/.test(String(key))) members.push(BigInt(`0x${key}`));
+  };
+  const salvage = salvageStore(store, commit, { spares, builder: { append, put: () => {} } });
+  return { salvage, members };
 }
 
 function membersOf(snapshot: RaftSnapshot | undefined, entries: readonly Entry[]): bigint[] {
