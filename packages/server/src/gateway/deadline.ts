@@ -1,9 +1,8 @@
 // The deadline of a gateway request, and its waits before it becomes a call.
-import { type Clock, EtcdError, errors, GrpcCode } from '@quorate/base';
+import { type Clock, EtcdError, GrpcCode } from '@quorate/base';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { Waiter, WaitingCall, WaitingRoom } from '../admission/waiting-room.ts';
 import { sendError } from './http-status.ts';
-import { MAX_WAIT_MS } from './limits.ts';
 import { isGatewayPath } from './methods.ts';
 
 export const deadlineExceeded = new EtcdError(GrpcCode.DeadlineExceeded, 'context deadline exceeded');
@@ -49,5 +48,4 @@ export function holdRequest(
   const leftMs = isGatewayPath(request.url ?? '') ? deadlineOf(request, clock) - clock.nowMs() : Infinity;
   if (Number.isFinite(leftMs))
     place?.after(clock, leftMs, () => place.leave() && sendError(response, deadlineExceeded));
-  else place?.after(clock, MAX_WAIT_MS, () => place.failed(errors.timeout));
 }

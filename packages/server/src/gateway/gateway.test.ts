@@ -24,7 +24,6 @@ import { ResponseMemory } from '../api/v3/response-memory/response-memory.ts';
 import { call } from '../api/v3/testing/fake-calls.ts';
 import { createMemoryMember, type MemoryMember, testWorld } from '../api/v3/testing/memory-member.ts';
 import { createGateway } from './gateway.ts';
-import { MAX_WAIT_MS } from './limits.ts';
 
 const { KV } = services;
 const maxRequestBytes = 1024;
@@ -305,31 +304,35 @@ async function fullGateway(t: TestContext) {
     maxRequestBytes,
     maxConcurrentStreams: 1,
   });
-  const narrow = createServer({ http });
+  let arrivals = 0;
+  const narrow = createServer({
+    http(request, response) {
+      arrivals++;
+      http(request, response);
+    },
+  });
   t.after(() => narrow.destroy());
   const { port } = await narrow.listen({ host: '127.0.0.1', port: 0 });
   const put = async (timeout: string) => {
-    const before = clock.pendingTimers;
+    const before = arrivals;
     const socket = connect(port, '127.0.0.1').on('error', () => {});
     socket.write(
       `POST /v3/kv/put HTTP/1.1\r\nHost: h\r\nGrpc-Timeout: ${timeout}\r\nContent-Length: 2\r\n\r\n{}`,
     );
-    await until(() => clock.pendingTimers > before);
+    await until(() => arrivals > before);
     return { socket, status: async () => String(await once(socket, 'data')).split(' ')[1] };
   };
   await put('1H');
   return { clock, calls, put };
 }
 
-test('the wait for a free stream ends at the deadline, at a disconnect or at its limit', async (t) => {
+test('the wait for a free stream ends at the deadline or at a disconnect', async (t) => {
   const { clock, calls, put } = await fullGateway(t);
-  (await put('0S')).socket.resetAndDestroy();
+  (await put('1H')).socket.resetAndDestroy();
   await until(() => clock.pendingTimers === 1);
-  const [short, unlimited] = [await put('1S'), await put('0S')];
+  const short = await put('1S');
   clock.advance(1000);
   assert.equal(await short.status(), '504');
-  clock.advance(MAX_WAIT_MS);
-  assert.equal(await unlimited.status(), '503');
 
   const admitted = await put('2S');
   clock.advance(1500);
@@ -339,17 +342,17 @@ test('the wait for a free stream ends at the deadline, at a disconnect or at its
   assert.deepEqual([await admitted.status(), calls[1]?.cancelled], ['504', true]);
 });
 
-for (const kind of ['long deadline', 'half-closed connection']) {
+for (const kind of ['long deadline', 'zero timeout', 'half-closed connection']) {
   test(`a request with a ${kind} keeps waiting for a free stream`, async (t) => {
     const { clock, calls, put } = await fullGateway(t);
-    const { socket, status } = await put('10M');
-    if (kind === 'long deadline') clock.advance(2 * MAX_WAIT_MS);
+    const { socket, status } = await put(kind === 'zero timeout' ? '0S' : '10M');
+    if (kind !== 'half-closed connection') clock.advance(120_000);
     else await once(socket.end(), 'finish');
     // A round trip on another connection lets the server see the half-close.
     const later = await put('1S');
     clock.advance(1000);
     await later.status();
-    assert.equal(clock.pendingTimers, 2);
+    assert.equal(clock.pendingTimers, kind === 'zero timeout' ? 1 : 2);
     calls[0]?.reply(new Uint8Array());
     await until(() => calls.length === 2);
     calls[1]?.reply(new Uint8Array());

@@ -1,8 +1,5 @@
 // Limits of the JSON gateway.
 
-/** How long a request may wait before it is read, if it has no deadline. */
-export const MAX_WAIT_MS = 60_000;
-
 /** A JSON request may be this many times larger than `--max-request-bytes`, because of base64 and field names. */
 export const JSON_BYTES_PER_MESSAGE_BYTE = 4;
 
