@@ -43,6 +43,7 @@ test('an idle stream uses the configured timeout, because peers with a longer on
   ] as const) {
     nowMs += afterMs;
     peer.sweep(nowMs);
+    await new Promise<void>((resolve) => clock.defer(resolve));
     assert.equal(peer.counters.receiveFailures, failures);
   }
 });
