@@ -7,7 +7,7 @@ import { projectRoot } from '../harness/tools.ts';
 
 /** Those that the system, Node.js, Go, etcd or AWS define. */
 const FOREIGN =
-  /^(PATH|HOME|TZ|JOURNAL_STREAM|INIT_CWD|SSL_CERT_FILE|GOCACHE|GOFAIL_HTTP|(NODE|ETCD|ETCDCTL|AWS)_.*)$/;
+  /^(PATH|HOME|TZ|JOURNAL_STREAM|INIT_CWD|SSL_CERT_FILE|GOCACHE|GOFAIL_HTTP|(NODE|UV|ETCD|ETCDCTL|AWS)_.*)$/;
 const READS = /process\.env(\.\w+|\['\w+'\])|\{[^{}]*\} = process\.env|'\w+' in process\.env|getenv\("\w+"/g;
 const NAME = /\b[A-Z][A-Z\d_]+\b/g;
 
