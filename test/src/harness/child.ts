@@ -31,6 +31,11 @@ process.on('exit', (code) => {
   console.error(`The output of ${children.length} programs is kept in ${directory}`);
 });
 
+/** The running programs whose command line names a path. */
+export function childrenUsing(path: string): Child[] {
+  return children.filter(({ running, commandLine }) => running && commandLine.includes(path));
+}
+
 export class Child {
   readonly commandLine: string;
   /** Standard output and standard error so far. */

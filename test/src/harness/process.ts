@@ -3,16 +3,26 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@quorate/base/testing';
+import { childrenUsing } from './child.ts';
 import { initialCluster, type MemberKind, TestMember } from './member.ts';
 import { command } from './tools.ts';
 
 export { projectRoot } from './tools.ts';
 export { command, freePort };
 
-/** A temporary directory, removed by `dispose`. */
+/**
+ * A temporary directory. `dispose` removes it as soon as the programs that use it have ended: `after` hooks run in the order
+ * of their registration, so it is often called while a member still writes there.
+ */
 export function temporaryDirectory(): { readonly path: string; dispose(): void } {
   const path = mkdtempSync(join(tmpdir(), 'quorate-test-'));
-  return { path, dispose: () => rmSync(path, { recursive: true, force: true }) };
+  const remove = (): void => rmSync(path, { recursive: true, force: true });
+  const dispose = (): void => {
+    const users = childrenUsing(path);
+    if (users.length === 0) remove();
+    else void Promise.all(users.map(({ ended }) => ended)).then(remove);
+  };
+  return { path, dispose };
 }
 
 /** What a member logs when its start is over. */
