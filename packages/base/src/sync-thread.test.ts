@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SyncThread } from './sync-thread.ts';
+import { writeInPool } from './bounded-write.ts';
+import { type FileCallback, SyncThread } from './sync-thread.ts';
 
 test('a write has exactly one outcome, whether it is in time, overdue or failed', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-sync-'));
@@ -39,3 +40,29 @@ test('a write has exactly one outcome, whether it is in time, overdue or failed'
   assert.equal(await sync(file, 60_000), 'in time');
   assert.equal(readFileSync(join(directory, 'file'), 'latin1'), `${'a'.repeat(21)}b`);
 });
+
+const needsLinux = { skip: process.platform !== 'linux' && 'it needs /proc' };
+
+test(
+  'every sync of the thread, and of the pool that stands in for it, reaches the kernel',
+  needsLinux,
+  async (t) => {
+    // /dev/null and /proc accept every call but a sync. A power cut on ext4 does not reveal a missing sync of a directory.
+    const file = openSync('/dev/null', 'w');
+    t.after(() => closeSync(file));
+    const thread = new SyncThread();
+    while (!thread.isReady) await sleep(5);
+    const failedCall = (start: (done: FileCallback) => unknown): Promise<unknown> =>
+      new Promise((resolve) => {
+        const done = (error: NodeJS.ErrnoException | undefined): void => resolve(error?.syscall);
+        if (start(done) === true) resolve(undefined);
+      });
+
+    assert.equal(await failedCall((done) => thread.call(['syncDirectory', '/proc'], done)), 'fsync');
+    const write = { bytes: Buffer.from('ab'), position: 0, sync: true };
+    assert.equal(await failedCall((done) => writeInPool(file, write, done)), 'fdatasync');
+    for (let round = 0; round < 20; round++)
+      for (const waitMs of [0, 60_000])
+        assert.equal(await failedCall((done) => thread.write(file, write, waitMs, done)), 'fdatasync');
+  },
+);
