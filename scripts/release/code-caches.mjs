@@ -33,9 +33,10 @@ export async function codeCaches(lib, cpu) {
   const caches = filesUnder(join(commands, 'cache'))
     .sort()
     .map((file) => {
-      // An executable needs no copy of the source to compare with.
+      // An executable needs neither of the copies that cache-file.cjs compares with.
       const source = readFileSync(join(commands, `${basename(file)}.script.js`));
-      return [basename(file), readFileSync(file).subarray(source.length)];
+      const twice = readFileSync(file).subarray(source.length);
+      return [basename(file), twice.subarray(twice.length / 2)];
     });
   for (const path of [node, join(commands, 'cache')]) rmSync(path, { recursive: true });
   return caches;

@@ -1,4 +1,5 @@
 // The code cache of an installed script. V8 checks only the source's length, so the file starts with a copy of the source.
+// V8 also crashes on damaged content, so the cache follows twice. Comparing the two needs no module, as a checksum would.
 'use strict';
 const { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } = require('node:fs');
 const { dirname, join } = require('node:path');
@@ -9,23 +10,27 @@ function pathOf(name) {
   return join(__dirname, 'cache', runtime.join('-'), name);
 }
 
-/** @returns undefined unless this Node.js has compiled exactly this source */
+/** @returns undefined unless this Node.js has compiled exactly this source, and the result is intact */
 exports.readCache = (name, source) => {
   try {
     const file = readFileSync(pathOf(name));
-    return source.equals(file.subarray(0, source.length)) ? file.subarray(source.length) : undefined;
+    const middle = (source.length + file.length) >>> 1;
+    const cachedData = file.subarray(source.length, middle);
+    const isValid =
+      source.equals(file.subarray(0, source.length)) && cachedData.equals(file.subarray(middle));
+    return isValid ? cachedData : undefined;
   } catch {
     return undefined;
   }
 };
 
-/** V8 does not verify the content, so not even a power cut may leave a partial file. */
+/** Replaces the file atomically, because a command may be starting. */
 exports.writeCache = (name, source, cachedData) => {
   const path = pathOf(name);
   const partial = `${path}.${process.pid}`;
   mkdirSync(dirname(path), { recursive: true });
   try {
-    writeFileSync(partial, Buffer.concat([source, cachedData]), { flush: true });
+    writeFileSync(partial, Buffer.concat([source, cachedData, cachedData]), { flush: true });
     renameSync(partial, path);
   } finally {
     rmSync(partial, { force: true });

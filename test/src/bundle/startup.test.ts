@@ -52,7 +52,7 @@ test(
   },
 );
 
-test('a cache that is rejected, truncated, outdated or missing changes nothing', options, (t) => {
+test('a cache that is rejected, damaged, truncated, outdated or missing changes nothing', options, (t) => {
   compile(projectRoot);
   const copy = folder(t);
   for (const path of ['bin', 'dist/commands'])
@@ -74,9 +74,20 @@ test('a cache that is rejected, truncated, outdated or missing changes nothing',
   writeFileSync(script, source);
 
   const caches = join(copy, 'dist/commands/cache');
-  for (const file of readdirSync(caches).map((runtime) => join(caches, runtime, 'etcdutl')))
-    writeFileSync(file, readFileSync(file).subarray(0, -1000));
-  expect('rejected', /^etcdutl version/);
+  const start = Buffer.byteLength(source);
+  const damages = [
+    // V8 would crash on these two.
+    (bytes: Buffer) => bytes.fill(0, start + 4096, start + 8192),
+    (bytes: Buffer) => bytes.fill(0, bytes.length - 8192, bytes.length - 4096),
+    (bytes: Buffer) => bytes.subarray(0, -1000),
+  ];
+  for (const damage of damages) {
+    for (const file of readdirSync(caches).map((runtime) => join(caches, runtime, 'etcdutl')))
+      writeFileSync(file, damage(readFileSync(file)));
+    expect('uncached', /^etcdutl version/);
+    compile(copy);
+    expect('accepted', /^etcdutl version/);
+  }
   rmSync(caches, { recursive: true });
   expect('uncached', /^etcdutl version/);
 });
