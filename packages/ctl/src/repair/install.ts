@@ -14,6 +14,7 @@ import {
   writeRecoveryRecord,
 } from '@quorate/server/internal';
 import { Snapshotter, storeFilePath, Wal } from '@quorate/storage';
+import { pastBadSectors } from './bad-sectors.ts';
 import type { Damage, MemberRemains } from './member-remains.ts';
 import type { Rebuilt } from './rebuild.ts';
 
@@ -40,7 +41,12 @@ export function install(installation: Installation): string {
   if (earlier === undefined) {
     const isReplaced = (path: string): boolean =>
       path.endsWith('data.mdb') || (!keepsWal && path.endsWith('.wal'));
-    copyMember(disk, paths, copy, (source, target) => isReplaced(source) && link(disk, source, target));
+    copyMember(
+      pastBadSectors(disk),
+      paths,
+      copy,
+      (source, target) => isReplaced(source) && link(disk, source, target),
+    );
     writeRecoveryRecord(disk, paths, record);
   }
   if (!isComplete) {

@@ -21,6 +21,7 @@ import {
   WalError,
   WalRemains,
 } from '@quorate/storage';
+import { isBadSector, pastBadSectors } from './bad-sectors.ts';
 
 export interface Damage {
   readonly store: string | undefined;
@@ -73,7 +74,7 @@ export async function findDamage({ backendDir, walDir, snapDir }: DataPaths): Pr
     if (isAlone && new WalRemains(nodeDisk, walDir).lastIndex > last.index)
       log = `it has unreadable records after index ${last.index}`;
   } catch (error) {
-    if (!(error instanceof WalError) || error.code === 'DISK') throw error;
+    if (!isBadSector(error) && (!(error instanceof WalError) || error.code === 'DISK')) throw error;
     log = error.message;
   }
   return (store ?? log) === undefined ? undefined : { store, log };
@@ -81,7 +82,8 @@ export async function findDamage({ backendDir, walDir, snapDir }: DataPaths): Pr
 
 /** @throws FatalError unless the files are those of one single member */
 export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPaths): MemberRemains {
-  const wal = new WalRemains(nodeDisk, walDir);
+  const disk = pastBadSectors(nodeDisk);
+  const wal = new WalRemains(disk, walDir);
   const stored = readHistory(nodeDisk, memberDir);
   const { nodeID: memberId, clusterID: clusterId } = wal.metadata
     ? WalMetadata.decode(wal.metadata)
@@ -94,7 +96,7 @@ export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPath
   if (stored !== undefined && (stored.memberId !== memberId || stored.clusterId !== clusterId))
     throw new FatalError(`the WAL in ${walDir} belongs to another member than ${memberDir}; check --wal-dir`);
   const history = stored?.history;
-  const found = findNewestSnapshot(nodeDisk, snapDir);
+  const found = findNewestSnapshot(disk, snapDir);
   const snapshot =
     found?.metadata && found.data.length > 0 && fitsLog(wal, found.metadata) ? found : undefined;
   const store = new StoreRemains(storeFilePath(backendDir));

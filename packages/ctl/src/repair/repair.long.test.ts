@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
+import fs, { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, before, type TestContext, test } from 'node:test';
 import { type Disk, DiskError, nodeDisk, seededRandom } from '@quorate/base';
 import { AlarmAction, AlarmRequest, AlarmType, AuthUserAddRequest } from '@quorate/proto';
 import { lineageMeta, lineageOf, planStoreFile, readHistory, StoreView } from '@quorate/storage';
@@ -167,6 +168,65 @@ test('damage in the WAL costs nothing before the snapshot, and puts v2 data in d
     /INCOMPLETE:\n- Any v2 writes in entries \d+.* are lost\.\nRepaired/,
   );
   assert.ok((await withMember(recent, contentsOf)).keys.has('late-95'));
+});
+
+/** Reads of that file fail at the sector with the offset, under any name. */
+function breakSector(t: TestContext, path: string, offset: number): void {
+  const [{ ino }, open] = [statSync(path), nodeDisk.open.bind(nodeDisk)];
+  // The open descriptor keeps a new file from getting the same inode.
+  const held = open(path, 'read');
+  t.after(() => held.close());
+  t.mock.method(nodeDisk, 'open', (name: string, mode: 'read') => {
+    const file = open(name, mode);
+    if (statSync(name).ino !== ino) return file;
+    const read = file.read.bind(file);
+    file.read = (into, start, length, position) => {
+      if (position <= offset && offset < position + length) throw new DiskError('EIO', 'read', name);
+      return read(into, start, length, position);
+    };
+    return file;
+  });
+}
+
+test('an unreadable sector in the WAL or a snapshot file is damage, and the member names the repair', async (t) => {
+  const [old, recent, snapshot] = [copy(0), copy(0), copy(0)];
+  for (const [dataDir, text] of [
+    [old, 'an early value'],
+    [recent, 'late value 95;'],
+  ] as const) {
+    const path = segmentWith(dataDir, text);
+    breakSector(t, path, readFileSync(path).indexOf(text));
+  }
+  const snapDir = join(snapshot, 'member', 'snap');
+  breakSector(t, join(snapDir, readdirSync(snapDir).findLast((name) => name.endsWith('.snap')) as string), 0);
+  for (const dataDir of [recent, snapshot])
+    await assert.rejects(withMember(dataDir, contentsOf), /EIO.*etcdutl recover/);
+  for (const dataDir of [old, snapshot]) await assertComplete(dataDir, /The log is damaged.*EIO/);
+  await assert.rejects(repair(recent), /--accept-data-loss/);
+  assert.match(
+    await repair(recent, ACCEPT),
+    /INCOMPLETE:\n- Any v2 writes in entries \d+.* are lost\.\nRepaired/,
+  );
+  assert.ok((await withMember(recent, contentsOf)).keys.has('late-95'));
+});
+
+test('an unreadable end of the WAL is not taken for its end, and is kept without hard links too', async (t) => {
+  const dataDir = copy(0);
+  const path = segmentsOf(dataDir).at(-1) as string;
+  const bytes = readFileSync(path);
+  const end = bytes.findLastIndex((byte) => byte !== 0);
+  breakSector(t, path, end);
+  const link = t.mock.method(fs, 'linkSync', () => assert.fail('EXDEV'));
+  syncBuiltinESMExports();
+  t.after(() => {
+    link.mock.restore();
+    syncBuiltinESMExports();
+  });
+  assert.match(await repair(dataDir, ACCEPT), /INCOMPLETE.*The end of the WAL is lost/s);
+  const kept = readFileSync(segmentsOf(join(dataDir, 'before-recover-1')).at(-1) as string);
+  const readableBytes = end - (end % 4096);
+  assert.equal(kept.length, bytes.length);
+  assert.deepEqual(kept.subarray(0, readableBytes), bytes.subarray(0, readableBytes));
 });
 
 test('a WAL that has lost its end is not complete, although it reads well', async () => {
