@@ -1,5 +1,6 @@
 // Passwords and transactions in files, as editors save them.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -60,6 +61,21 @@ test('a new password is the one that was typed, and its file logs in', async (t)
     (await run('--user root user list', '\ufeffsecret \n')).stderr,
     /trailing spaces.*authentication failed/s,
   );
+});
+
+test('a UTF-16 password does not end at a character that contains the byte of a newline', async (t) => {
+  const { member, succeed } = await start(t);
+  const password = 'pass\u4e0a\u0a05word';
+  const littleEndian = Buffer.from(`\ufeff${password}\r\n`, 'utf16le');
+  for (const [user, input] of Object.entries({
+    root: littleEndian,
+    other: Buffer.from(littleEndian).swap16(),
+  })) {
+    const args = [`--endpoints=${member.clientURL}`, 'user', 'add', user, '--interactive=false'];
+    execFileSync(process.execPath, [command('etcdctl'), ...args], { input });
+  }
+  await succeed('auth enable');
+  for (const user of ['root', 'other']) await succeed(`--user ${user}:${password} user get ${user}`);
 });
 
 test(

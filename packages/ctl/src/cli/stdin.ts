@@ -8,6 +8,8 @@ import { stderr, stdout } from './output.ts';
 
 const STDIN = 0;
 const CHUNK_BYTES = 64 * 1024;
+/** By byte order mark, both in hexadecimal. */
+const UTF16_NEWLINES: Readonly<Record<string, string>> = { fffe: '0a00', feff: '000a' };
 
 /** Everything up to the end of input. Throws ExitError. */
 export function readAllStdin(): Buffer {
@@ -42,6 +44,20 @@ function readLine(): Buffer {
   const line: number[] = [];
   const byte = Buffer.alloc(1);
   while (readBlocking(byte) > 0 && byte[0] !== 0x0a) line.push(byte[0] as number);
+  return Buffer.from(line);
+}
+
+/** Like `readLine`, but in UTF-16 the byte of a newline may be half of another character. A UTF-16 line keeps its newline. */
+function readLineOfText(): Buffer {
+  const line: number[] = [];
+  const byte = Buffer.alloc(1);
+  let utf16Newline: string | undefined;
+  while (readBlocking(byte) > 0 && (utf16Newline !== undefined || byte[0] !== 0x0a)) {
+    if (line.push(byte[0] as number) % 2 === 1) continue;
+    const unit = Buffer.from(line.slice(-2)).toString('hex');
+    if (unit === utf16Newline) break;
+    if (line.length === 2) utf16Newline = UTF16_NEWLINES[unit];
+  }
   return Buffer.from(line);
 }
 
@@ -104,7 +120,7 @@ export function readWord(): string {
 
 /** The first word of the next line, which is all that etcd's etcdctl reads of a new password. */
 export function readPasswordWord(): string {
-  const line = typedPassword(readLine());
+  const line = typedPassword(readLineOfText());
   const [word = ''] = line.trim().split(/\s/);
   if (word !== line)
     stderr.write(
