@@ -362,7 +362,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
         if (node.state !== 'down') return;
         this.onNode(other, () => {
           this.raft.of(other)?.stability.excuse();
-          other.receiver?.peerGone(memberId);
+          // The real transport has closed its connections to a removed member, so it does not see the exit.
+          if (other.receiver?.isRemoved(memberId) === false) other.receiver.peerGone(memberId);
         });
       });
     }

@@ -69,11 +69,21 @@ export class Elections {
    * still be alive.
    */
   peerGone(id: bigint): void {
+    this.#replaceLeader(id, 'leader is down; skipping the election timeout');
+  }
+
+  /** A removed leader can no longer hand over to this member, which rejects its messages and does not see its exit. */
+  peerRemoved(id: bigint): void {
+    const { leadership, clock } = this.#options;
+    if (id !== leadership.leaderId) return;
+    // The removal is applied from within the Raft loop.
+    clock.defer(() => this.#replaceLeader(id, 'leader was removed; skipping the election timeout'));
+  }
+
+  #replaceLeader(id: bigint, message: string): void {
     const { lifecycle, leadership, node, driver, logger } = this.#options;
     if (!lifecycle.isRunning || id !== leadership.leaderId || leadership.isLocal) return;
-    logger.warn('leader is down; skipping the election timeout', {
-      'leader-member-id': hex64(id),
-    });
+    logger.warn(message, { 'leader-member-id': hex64(id) });
     node.leaderExited();
     driver.pump();
     this.#campaignSoon(EARLY_CAMPAIGNS);

@@ -60,7 +60,10 @@ export class PeerRoster implements MembershipListener {
     logger.info('removed member', { 'removed-remote-peer-id': hex64(id) });
     statistics.forget(id);
     transport?.removePeer(id);
-    if (id !== cluster.localId) return;
+    if (id !== cluster.localId) {
+      elections.peerRemoved(id);
+      return;
+    }
     // A removed leader stays until the others have learned of the commit, then transfers leadership.
     clock.setTimer(2 * settings.heartbeatIntervalMs, () => elections.resign());
     // Normally a peer reports the removal once it has applied it. Until then the peers may need this member's vote: in a

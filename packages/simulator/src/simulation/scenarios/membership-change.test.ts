@@ -39,6 +39,17 @@ for (const preVote of [true, false]) {
       await scenario.until('a leader', 15_000, () => world.leader() === longer);
     }));
 
+  for (const members of [2, 3, 5]) {
+    test(`a removed leader of ${members} is replaced within the election timeout (pre-vote: ${preVote})`, () =>
+      runScenario({ settings: { preVote, members } }, async (scenario) => {
+        const { world, leader, followers } = scenario;
+        world.operator.removals.add(leader.memberId);
+        world.retire(leader);
+        scenario.propose(leader, op('memberRemove', { id: leader.memberId }));
+        await scenario.until('a successor', 900, () => followers.some((node) => node === world.leader()));
+      }));
+  }
+
   test(`two survivors elect a leader after the promotion of one (pre-vote: ${preVote})`, () =>
     runScenario({ settings: { ...settings, members: 2 } }, async (scenario) => {
       const { world, leader, followers } = scenario;
