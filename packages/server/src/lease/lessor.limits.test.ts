@@ -28,6 +28,16 @@ test('a lease whose renewal has undone the spread of its deadline is reported on
   assert.deepEqual(lessor.counters, { granted: Number(last), revoked: Number(last) - 2, renewed: 1 });
 });
 
+test('a promotion does not spread a lease into a second that longer leases have filled', async () => {
+  const { clock, lessor } = setUp();
+  const perSecond = BigInt(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
+  const last = 2n * perSecond + 1n;
+  for (let id = 1n; id <= last; id++) lessor.grant(id, id <= perSecond ? 11 : 10);
+  lessor.promote(0);
+  await clock.turns(10);
+  assert.equal(lessor.remainingSeconds(lessor.get(last)!), 12);
+});
+
 test('renewals that wait for a reset share it, and succeed only before the deadline', () => {
   for (const [waitMs, outcome, renewed] of [
     [9999, 'renewed 10', LEASE_WAITERS_PER_LEASE],
