@@ -1,4 +1,4 @@
-// The comparisons of a running cluster, on stores whose data really differs.
+// Tests the periodic corruption checks against real stores with divergent data.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errors } from '@quorate/base';
@@ -13,7 +13,7 @@ import { LeaderTask } from './leader-task.ts';
 import { compareData } from './monitor.ts';
 import { alarmed, openCluster, put } from './testing/fixtures.ts';
 
-test('members that hold the same raise no alarm, and one that holds something else does, once', async (t) => {
+test('identical members raise no alarm, and a divergent member raises exactly one', async (t) => {
   const cluster = await openCluster(3);
   t.after(() => cluster.close());
   cluster.putAll('a', '1');
@@ -33,7 +33,7 @@ test('members that hold the same raise no alarm, and one that holds something el
   }
 });
 
-test('members with much to hash are given the time for it', async (t) => {
+test('the hash request timeout grows with the size of the store', async (t) => {
   const cluster = await openCluster(3);
   t.after(() => cluster.close());
   await compareData(cluster.asking);
@@ -43,7 +43,7 @@ test('members with much to hash are given the time for it', async (t) => {
   assert.equal(cluster.timeoutMs, 60_100);
 });
 
-test('the leader is named when its own data is not that of the majority', async (t) => {
+test('the alarm names the leader when its data differs from that of the majority', async (t) => {
   const cluster = await openCluster(3);
   t.after(() => cluster.close());
   cluster.putAll('a', '1');
@@ -52,7 +52,7 @@ test('the leader is named when its own data is not that of the majority', async 
   assert.deepEqual(alarmed(cluster), [1n]);
 });
 
-test('nobody is named without a majority: one against one, or a majority that does not answer', async (t) => {
+test('the alarm names no member after a tie, or when a majority does not respond', async (t) => {
   for (const size of [2, 5]) {
     const cluster = await openCluster(size);
     t.after(() => cluster.close());
@@ -63,7 +63,7 @@ test('nobody is named without a majority: one against one, or a majority that do
   }
 });
 
-test('a follower that is behind is no finding, and one that is ahead of the leader is', async (t) => {
+test('a lagging follower is not reported, but a follower ahead of the leader is', async (t) => {
   const cluster = await openCluster(3);
   t.after(() => cluster.close());
   const [first, second, third] = cluster.stores as [MvccStore, MvccStore, MvccStore];
@@ -79,7 +79,7 @@ test('a follower that is behind is no finding, and one that is ahead of the lead
   );
 });
 
-test('nothing is concluded when leadership was lost meanwhile or a read point cannot be had', async (t) => {
+test('a check raises no alarm if leadership is lost or the read index request fails', async (t) => {
   const cluster = await openCluster(3);
   t.after(() => cluster.close());
   for (const [at, store] of cluster.stores.entries()) put(store, 'b', at === 2 ? 'x' : 'y');
@@ -94,7 +94,7 @@ test('nothing is concluded when leadership was lost meanwhile or a read point ca
   assert.deepEqual(alarmed(cluster), []);
 });
 
-test('hashes of compactions tell who differs although everybody has gone on and compacted that away', async (t) => {
+test('compaction hashes identify a divergent member after the divergent revisions are compacted', async (t) => {
   const cluster = await openCluster(3);
   t.after(() => cluster.close());
   const check = new CompactionCheck(cluster.asking);
@@ -103,13 +103,13 @@ test('hashes of compactions tell who differs although everybody has gone on and 
   cluster.putAll('a', 'again');
   const before = cluster.member.revision();
   await cluster.compactAll(before);
-  // What differed has been removed: the present data is the same.
+  // The compaction removed the divergent revision, so the current data is identical.
   assert.deepEqual(await compareData(cluster.asking), []);
   await check.run();
   assert.deepEqual(alarmed(cluster), [3n]);
 });
 
-test('a compaction is compared again until everybody has answered, and not after that', async (t) => {
+test('a compaction is rechecked only until every member has responded', async (t) => {
   const cluster = await openCluster(3);
   t.after(() => cluster.close());
   const asked: number[] = [];
@@ -136,7 +136,7 @@ test('a compaction is compared again until everybody has answered, and not after
   assert.deepEqual(alarmed(cluster), []);
 });
 
-test('compactions with another one before them are not comparable', async (t) => {
+test('compaction hashes are not compared if the previous compaction revisions differ', async (t) => {
   const cluster = await openCluster(3);
   t.after(() => cluster.close());
   for (const key of ['a', 'b', 'c']) cluster.putAll(key, '1');
@@ -170,7 +170,7 @@ test('the hash of a compaction that leaves no key is neither compared nor sent t
   assert.deepEqual([await statusAt(4), await statusAt(3), await statusAt(0)], [400, 200, 200]);
 });
 
-test('without a majority for a compaction the alarm names nobody', async (t) => {
+test('the alarm names no member when no compaction hash has a majority', async (t) => {
   const cluster = await openCluster(2);
   t.after(() => cluster.close());
   for (const [at, store] of cluster.stores.entries()) put(store, 'a', `${at}`);
@@ -179,7 +179,7 @@ test('without a majority for a compaction the alarm names nobody', async (t) => 
   assert.deepEqual(alarmed(cluster), [UNKNOWN_MEMBER]);
 });
 
-test('rounds are made by the leader only, one after the other, and a failed one is followed by the next', async () => {
+test('checks run only on the leader, never overlap, and continue after a failure', async () => {
   const cluster = await openCluster(1);
   const clock = new TestClock();
   let begun = 0;

@@ -23,7 +23,7 @@ const found: RevisionHash = { hash: 4242, compactRevision: -1, hashRevision: 5, 
 const ask = (body: string, store = storeWith(found), cluster = '') =>
   answerHash(store, CLUSTER, cluster, Buffer.from(body));
 
-test("a hash is answered in the form of Go's encoding/json", async () => {
+test("a hash response has the format of Go's encoding/json", async () => {
   assert.deepEqual(await ask('{"revision":5}'), {
     status: 200,
     body: '{"header":{"revision":7},"hash":4242,"compact_revision":-1,"hash_revision":5}',
@@ -49,7 +49,7 @@ test('an invalid or impossible hash request gets etcd’s status and message', a
   assert.equal((await ask('{}', storeWith(MvccErrorKind.closed))).status, 500);
 });
 
-/** A client whose members answer by URL. */
+/** A fake peer client with a fixed response for each URL. */
 function clientOf(answers: Readonly<Record<string, Partial<PeerAnswer> & { text?: string }>>): {
   client: PeerHttpClient;
   asked: string[];
@@ -66,7 +66,7 @@ function clientOf(answers: Readonly<Record<string, Partial<PeerAnswer> & { text?
 
 const question = { clusterId: CLUSTER, revision: 5, timeoutMs: 100, probe: false };
 
-test('a member is asked at one URL after the other, and its answers are told apart', async () => {
+test('a hash request tries the URLs of a member in order and classifies the response', async () => {
   const path = '/members/hashkv';
   const { client, asked } = clientOf({
     [`b${path}`]: { text: '{"header":{"revision":9},"hash":1,"compact_revision":3}' },
@@ -150,7 +150,7 @@ const answered = (hash: number, compactRevision = -1): HashAnswer => ({
   found: { hash, compactRevision, revision: 9 },
 });
 
-test('a member starts unless a peer has other data of the same revisions', async () => {
+test('a member starts unless a peer has a different hash for the same revisions', async () => {
   await initialCheck([answered(10), answered(10)]);
   await initialCheck([{ kind: 'failed', error: 'refused' }, { kind: 'compacted' }]);
   await initialCheck([{ kind: 'future' }, answered(11, 4)]);

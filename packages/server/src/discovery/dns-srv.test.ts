@@ -16,7 +16,7 @@ import {
 
 const srvCluster = (options: SrvOptions): Promise<string> => srvMembers(options).then(usableCluster);
 
-/** Records by service name; hosts are found by a table, and IP addresses are themselves. */
+/** A fake resolver with fixed SRV records and host addresses. An IP address resolves to itself. */
 function table(
   services: Record<string, readonly SrvRecord[]>,
   hosts: Record<string, string> = {},
@@ -51,7 +51,7 @@ const plain = '_etcd-server._tcp.example.com';
 const secure = '_etcd-server-ssl._tcp.example.com';
 const hosts = { 'a.example.com': '10.0.0.1', 'b.example.com': '10.0.0.2', 'c.example.com': '10.0.0.3' };
 
-test('the record that resolves to an own peer URL is this member; the others get numbers', async () => {
+test('a record that resolves to a local peer URL gets the member name, and the others get numeric names', async () => {
   const records = [
     { name: 'a.example.com', port: 2380 },
     { name: 'b.example.com.', port: 2380 },
@@ -67,7 +67,7 @@ test('the record that resolves to an own peer URL is this member; the others get
   );
 });
 
-test('a service name is part of both services', async () => {
+test('the service name is appended to both the TLS and the plaintext SRV service', async () => {
   const resolver = table(
     {
       '_etcd-server-ssl-blue._tcp.example.com': [{ name: 'a.example.com', port: 1 }],
@@ -81,7 +81,7 @@ test('a service name is part of both services', async () => {
   );
 });
 
-test('a member with several URLs is found by each of them', async () => {
+test('a member with several peer URLs matches the record of each', async () => {
   const records = [
     { name: 'a.example.com', port: 1 },
     { name: 'a.example.com', port: 2 },
@@ -134,7 +134,7 @@ async function freeUdpPort(): Promise<number> {
   return port;
 }
 
-test('records of a DNS server', {
+test('members are discovered through a real DNS server', {
   skip: dnsmasq === undefined ? 'dnsmasq is not installed' : false,
 }, async () => {
   const port = await freeUdpPort();

@@ -1,4 +1,4 @@
-// `--discovery-srv`: the initial cluster out of DNS SRV records.
+// `--discovery-srv`: builds the initial cluster from DNS SRV records.
 
 import { Resolver } from 'node:dns/promises';
 import { joinHostPort } from '@quorate/base';
@@ -12,11 +12,11 @@ export interface SrvRecord {
   readonly port: number;
 }
 
-/** What is asked of DNS. */
+/** The DNS lookups that discovery needs. */
 export interface DnsResolver {
   /** SRV records of a full service name. */
   srv(name: string): Promise<readonly SrvRecord[]>;
-  /** Address of a host, IPv4 where it has one. */
+  /** Resolves a host name, preferring IPv4. */
   address(host: string): Promise<string>;
 }
 
@@ -26,13 +26,13 @@ export interface SrvOptions {
   readonly serviceName: string;
   /** Name of this member. */
   readonly name: string;
-  /** `--initial-advertise-peer-urls`: what this member is found by among the records. */
+  /** `--initial-advertise-peer-urls`: identifies this member's own records. */
   readonly peerURLs: readonly string[];
   readonly resolver: DnsResolver;
   readonly logger: Logger;
 }
 
-/** The system's resolver, or one that asks the given servers (`address:port`) for SRV records. */
+/** The system's resolver, or one that queries the given servers (`address:port`) for SRV records. */
 export function dnsResolver(servers: readonly string[] = []): DnsResolver {
   const resolver = new Resolver();
   if (servers.length > 0) resolver.setServers(servers);
@@ -53,13 +53,13 @@ interface OwnUrl {
 }
 
 export interface SrvMembers {
-  /** Those whose records and addresses were found. */
+  /** The members whose SRV records and addresses were resolved. */
   readonly initialCluster: string;
-  /** The look-ups that failed and may hide a member. */
+  /** Errors of failed lookups, each of which may mean that a member is missing from the list. */
   readonly unresolved: readonly string[];
   /** The hosts without an address, this member's included. */
   readonly unknownHosts: readonly string[];
-  /** Why the list is of no use for founding or joining, in etcd's words. */
+  /** etcd's error message if the list cannot be used to bootstrap or join a cluster. */
   readonly failure: string | undefined;
 }
 
@@ -70,8 +70,8 @@ export function usableCluster({ initialCluster, failure }: SrvMembers): string {
 }
 
 /**
- * Looks the members up. Records that resolve to one of our peer URLs are this member; the others get numbers for names,
- * which they replace when they publish themselves.
+ * Looks up the members. Records that resolve to a local peer URL belong to this member. The other members get numeric
+ * placeholder names, which they replace when they publish their attributes.
  */
 export async function srvMembers(options: SrvOptions): Promise<SrvMembers> {
   const { name, domain, logger } = options;
@@ -153,7 +153,7 @@ async function records(
   }
 }
 
-/** In Go's words, where it has its own for the case. */
+/** Formats a lookup error, with Go's message for a name that does not exist. */
 function reasonOf(error: NodeJS.ErrnoException, name: string): string {
   const isMissing = error.code === 'ENOTFOUND' || error.code === 'ENODATA';
   return `lookup ${name}: ${isMissing ? 'no such host' : error.message}`;
@@ -166,7 +166,7 @@ async function ownAddresses({
   const own = new Map<string, OwnUrl>();
   for (const url of peerURLs) {
     const match = /^(https?):\/\/(\[[^\]]*\]|[^:/]*):(\d+)\/?$/.exec(url);
-    if (match === null) continue; // a unix socket is in no DNS
+    if (match === null) continue; // A Unix socket has no DNS record.
     const [, scheme, host, port] = match as unknown as [string, string, string, string];
     const bare = host.replace(/^\[|\]$/g, '');
     let address: string;

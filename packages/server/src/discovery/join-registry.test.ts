@@ -27,7 +27,7 @@ function registryOf(size: string, ...values: readonly string[]): MemoryRegistry 
   return registry;
 }
 
-test('a member registers and waits for as many as the cluster shall have, in the order of registration', async () => {
+test('a member registers, waits for the cluster size to be reached, and lists members in registration order', async () => {
   const registry = registryOf('3', 'b=http://h:2');
   const joined = join(registry);
   await new Promise((resolve) => setTimeout(resolve, 5));
@@ -35,13 +35,13 @@ test('a member registers and waits for as many as the cluster shall have, in the
   assert.equal(await joined, 'b=http://h:2,a=http://h:1,c=http://h:3,c=http://h:4');
 });
 
-test('members beyond the size do not count, and who is one of them is told that the cluster is full', async () => {
+test('registrations beyond the cluster size are ignored, and those members fail with "cluster is full"', async () => {
   const full = registryOf('2', 'b=http://h:2', 'c=http://h:3');
   assert.equal(await refusal(full), 'discovery: cluster is full');
   assert.equal(full.members.length, 2, 'a full cluster is left alone');
 
   const racing = registryOf('2', 'b=http://h:2');
-  // Somebody else takes the last place between the look and the registration.
+  // Another member takes the last slot after this one has listed the members and before it registers.
   racing.register = async (own) => {
     racing.add('cc', 'c=http://h:3');
     racing.add(own.id, own.value);
@@ -58,7 +58,7 @@ test('members beyond the size do not count, and who is one of them is told that 
   assert.equal(await join(crowded), self.value);
 });
 
-test('sizes that are no number of members are refused', async () => {
+test('an invalid cluster size is rejected', async () => {
   for (const size of ['', '0', '-1', '3x', '1.5', '1e3', '1001', '99999999999999999999']) {
     assert.equal(await refusal(registryOf(size)), 'discovery: size key is bad', size);
   }
@@ -78,7 +78,7 @@ test('the registrations of other members are validated', async () => {
   );
 });
 
-test('an id that is taken ends it, unless the registration is our own', async () => {
+test('a duplicate ID fails discovery, unless this member made the registration', async () => {
   const taken = registryOf('1');
   taken.add(self.id, self.value);
   assert.equal(await refusal(taken), 'discovery: found duplicate id');
@@ -97,7 +97,7 @@ test('an id that is taken ends it, unless the registration is our own', async ()
   assert.equal(await join(lossy), self.value);
 });
 
-test('a service that cannot be reached is asked again after 2^n seconds, n up to 8, without end', async () => {
+test('an unreachable service is retried indefinitely, with exponential backoff of up to 256 seconds', async () => {
   const registry = registryOf('1');
   registry.failures.size = 11;
   const clock = hurriedClock();
@@ -113,7 +113,7 @@ test('a service that cannot be reached is asked again after 2^n seconds, n up to
   assert.deepEqual(laterClock.waitsMs, [2000, 4000, 2000], 'an answer ends the growth');
 });
 
-test('a service that ends every watch at once is not asked in a tight loop', async () => {
+test('a service that closes every watch immediately is not polled in a tight loop', async () => {
   const registry = registryOf('2');
   registry.idleWatches = 5;
   const clock = hurriedClock();
@@ -123,7 +123,7 @@ test('a service that ends every watch at once is not asked in a tight loop', asy
   assert.deepEqual(clock.waitsMs.slice(0, 4), [1000, 1000, 1000, 1000]);
 });
 
-test('a failed watch is made anew, and whoever left the registry meanwhile does not count', async () => {
+test('a failed watch is restarted, and members that left the registry in the meantime are not counted', async () => {
   const registry = registryOf('3', 'b=http://h:2');
   registry.failures.changed = 2;
   const joined = join(registry);

@@ -1,4 +1,4 @@
-// The deadline of a gateway request, and its waits before it becomes a call.
+// Computes the deadline of a gateway request, and enforces it while the request is queued.
 import { type Clock, EtcdError, GrpcCode } from '@quorate/base';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { Waiter, WaitingCall, WaitingRoom } from '../admission/waiting-room.ts';
@@ -18,7 +18,10 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 
 const deadlines = new WeakMap<HttpRequest, number>();
 
-/** `Grpc-Timeout` from the first time that it is asked for. Infinity if it is absent or 0, as in etcd; NaN if it is malformed. */
+/**
+ * The deadline from `Grpc-Timeout`, measured from the first call for this request so that time spent queued counts.
+ * Infinity if the header is absent or 0, as in etcd; NaN if it is malformed.
+ */
 export function deadlineOf(request: HttpRequest, clock: Clock): number {
   const header = request.headers['grpc-timeout'];
   if (header === undefined || header === '') return Number.POSITIVE_INFINITY;
@@ -29,7 +32,7 @@ export function deadlineOf(request: HttpRequest, clock: Clock): number {
   return deadlines.get(request) as number;
 }
 
-/** Holds an unread HTTP request until it is released, its client disconnects, or its time is up. */
+/** Holds an unread HTTP request until it is released, its client disconnects, or its deadline expires. */
 export function holdRequest(
   room: WaitingRoom,
   clock: Clock,

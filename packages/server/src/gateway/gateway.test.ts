@@ -56,7 +56,7 @@ test('a request that is too large is refused once it has been read', async () =>
   assert.equal(member.api.kv.revision, revision);
 });
 
-test('watch: a body that cannot be read on ends the stream and its watchers', async () => {
+test('watch: a malformed or oversized request ends the stream and cancels its watchers', async () => {
   const { watchHub } = member.api.kv;
   for (const [rest, error] of [
     ['{"create_request":5}', /"grpc_code":3.*cannot read/],
@@ -79,7 +79,7 @@ test('watch: a body that cannot be read on ends the stream and its watchers', as
   }
 });
 
-test('watch: long lines come whole, in order, and before the end of the stream', async () => {
+test('watch: large responses arrive complete, in order, and before the end of the stream', async () => {
   const write = (key: string, count: number): void => {
     const txn = member.api.kv.beginWrite();
     for (let at = 0; at < count; at++) txn.put(Buffer.from(`${key}/${at}`), Buffer.alloc(100), 0n, false);
@@ -103,7 +103,7 @@ test('watch: long lines come whole, in order, and before the end of the stream',
       controller.enqueue(Buffer.from(watch()));
       while (member.api.kv.watchHub.stats.synced === 0) await new Promise((resolve) => setImmediate(resolve));
       write('lines', 3000);
-      // Nobody has taken these events yet when the stream is ended over what is no request.
+      // The client has not read these events yet when the invalid request ends the stream.
       await new Promise((resolve) => setImmediate(resolve));
       controller.enqueue(Buffer.from('[]'));
       controller.close();
@@ -119,7 +119,7 @@ test('watch: long lines come whole, in order, and before the end of the stream',
   assert.ok(revisions.length >= 5002);
 });
 
-test('a long answer comes in pieces and says the same as in one', async () => {
+test('a large response is streamed, with the same JSON as a conversion in one step', async () => {
   const write = member.api.kv.beginWrite();
   for (let at = 0; at < 5000; at++) write.put(Buffer.from(`long/${at}`), Buffer.alloc(100, at), 0n, false);
   write.end();
@@ -139,7 +139,7 @@ test('a long answer comes in pieces and says the same as in one', async () => {
   }
 });
 
-test('Grpc-Timeout ends a call that waits, for its handler too', async () => {
+test('Grpc-Timeout ends a blocked call and cancels its handler', async () => {
   const name = Buffer.from('timed').toString('base64');
   const post = (path: string, body: unknown, timeout: string): Promise<Response> =>
     fetch(`${url}/v3/${path}`, {
@@ -163,7 +163,7 @@ test('Grpc-Timeout ends a call that waits, for its handler too', async () => {
   assert.match(await odd.text(), /invalid grpc-timeout: 5x/);
 });
 
-test('a request of very many values is refused before they are read', async () => {
+test('a request with too many JSON values is rejected before they are decoded', async () => {
   const roomy = createGateway(router, systemClock, new ResponseMemory(1e9), {
     maxRequestBytes: 1e6,
     maxConcurrentStreams: 1,
@@ -194,7 +194,7 @@ test('a half-closed connection gets the response to a put, but does not wait for
   const before = proposed.length;
   const put = ask('kv/put', '{"key":"aGFsZg=="}');
   while (proposed.length === before) await new Promise((resolve) => setImmediate(resolve));
-  // Time to see the client's last byte.
+  // Let the server see the half-close before the put is applied.
   for (let i = 0; i < 10; i++) await new Promise((resolve) => setTimeout(resolve, 1));
   apply();
   member.state.beforeApply = undefined;
@@ -268,7 +268,7 @@ test('watch: every response is one HTTP chunk, however long', async (t) => {
   }
 });
 
-test('watch: many requests in one read are all answered in order, but a flood of empty ones ends the stream', async (t) => {
+test('watch: many requests in one read all get responses in order, but a flood of empty ones ends the stream', async (t) => {
   const ids = Array.from({ length: 3000 }, (_, at) => String(at + 1));
   const creates = ids.map((id) => `{"create_request":{"key":"YQ==","watch_id":${id}}}`).join('');
   for (const body of [creates, [creates]]) {

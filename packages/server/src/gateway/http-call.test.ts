@@ -9,7 +9,7 @@ import { Slices } from '../api/v3/sliced-work.ts';
 import { HttpServerStream, HttpUnaryCall } from './http-call.ts';
 import { JSON_AT_ONCE_BYTES, KEPT_PART_BYTES } from './limits.ts';
 
-/** A client that has taken nothing until it emits 'drain'. */
+/** A response to a slow client: every write signals backpressure while `isBehind` is set. */
 class Response extends EventEmitter {
   statusCode = 0;
   headersSent = false;
@@ -43,7 +43,7 @@ function open(maxBytes = Number.POSITIVE_INFINITY) {
   return { response, stream, memory: work.memory };
 }
 
-/** A message of several times what is made into JSON at once. */
+/** A message several times larger than JSON_AT_ONCE_BYTES. */
 const long = WatchResponse.encode(
   WatchResponse.create({
     events: Array.from({ length: 1000 }, (_, at) => ({
@@ -62,7 +62,7 @@ const long = WatchResponse.encode(
 );
 const short = WatchResponse.encode(WatchResponse.create({ watchId: 5 }));
 
-test('a long message of a stream is written in pieces, and what follows waits for it', async () => {
+test('a large stream message is written in pieces, and later messages are queued after it', async () => {
   const { response, stream } = open();
   let drained = 0;
   stream.onDrain = () => drained++;
@@ -82,7 +82,7 @@ test('a long message of a stream is written in pieces, and what follows waits fo
   assert.equal(result.events.length, 1000);
 });
 
-test('a stream for whose messages there is no memory ends, and its handler is told', () => {
+test('a stream that exceeds the response buffer limit ends, and its handler is cancelled', () => {
   const { response, stream, memory } = open(long.length - 1);
   let isCancelled = false;
   stream.onCancel = () => {
@@ -94,7 +94,7 @@ test('a stream for whose messages there is no memory ends, and its handler is to
   assert.equal(memory.heldBytes, 0);
 });
 
-test('a write is answered whatever memory is held, which a slow client does not keep from the handler', async () => {
+test('a write gets its response despite the buffer limit, and a slow client does not pin the message', async () => {
   const response = new Response();
   const memory = new ResponseMemory(0);
   const call = new HttpUnaryCall(

@@ -208,7 +208,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
   onMessage: ((message: Uint8Array) => void) | undefined = undefined;
   onHalfClose: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
-  /** Set by the reader of the body, which resumes the request once it has delivered what it holds. */
+  /** Set by the reader of the body, which resumes the request once it has delivered its buffered messages. */
   onResume: (() => void) | undefined = undefined;
   readonly #work: JsonWork;
   readonly #writer: JsonWriter;

@@ -15,7 +15,7 @@ const kvs = Array.from({ length: 100 }, (_, at) =>
 const answer = RangeResponse.create({ kvs, count: 100 });
 const text = toJson(RangeResponse, answer);
 
-/** A client that takes one piece at a time. */
+/** A response that signals backpressure after every write. */
 class SlowResponse extends EventEmitter {
   text = '';
   writes = 0;
@@ -26,7 +26,7 @@ class SlowResponse extends EventEmitter {
   }
 }
 
-/** Begins two messages in parts, which are overwritten as soon as they may be. */
+/** Queues two multi-part messages and overwrites their buffers, to detect a part that is copied too late. */
 function begin() {
   const response = new SlowResponse();
   const memory = new ResponseMemory(Number.POSITIVE_INFINITY);
@@ -52,7 +52,7 @@ const turns = async (): Promise<void> => {
   for (let i = 0; i < 5; i++) await new Promise((resolve) => setImmediate(resolve));
 };
 
-test('the next piece is made when the client has taken the last, and one message after the other', async () => {
+test('each piece is generated after the previous one has drained, and messages are written in order', async () => {
   const { response, memory, writer, over } = begin();
   assert.ok(memory.heldBytes > 2 * kvs.length * (JSON_PIECE_BYTES >> 2));
   for (let drained = 0; !writer.isIdle; drained++) {
@@ -67,7 +67,7 @@ test('the next piece is made when the client has taken the last, and one message
   assert.equal(memory.heldBytes, 0);
 });
 
-test('nothing more is made for a client that has gone', async () => {
+test('the writer stops and frees its memory when the client disconnects', async () => {
   const { response, memory, over } = begin();
   await turns();
   response.emit('close');

@@ -13,7 +13,7 @@ export interface JsonWork {
 }
 
 interface PendingText {
-  /** Some of them are empty. */
+  /** A piece is empty if its step produced no output. */
   readonly pieces: Iterator<string, void>;
   readonly bytes: number;
   /** Called when the message has been copied; undefined afterwards. */
@@ -24,7 +24,7 @@ interface PendingText {
 export class JsonWriter implements SlicedTask {
   readonly #work: JsonWork;
   readonly #response: HttpResponse;
-  /** The first is being written. */
+  /** The queued messages; the first is being written. */
   #texts: PendingText[] = [];
   /** 'blocked' lasts until the response drains. */
   #state: 'idle' | 'writing' | 'blocked' = 'idle';
@@ -133,7 +133,7 @@ function piecesOf(
     long.length = 0;
     copied();
     if (beginChunk !== undefined) {
-      // A chunk starts with its length. The text is made twice, because keeping it would take many times the message's memory.
+      // A chunk starts with its length. The text is generated twice, because buffering it takes many times the message's size.
       let textBytes = before.length + after.length;
       for (const piece of jsonPieces(type, bytes, JSON_PIECE_BYTES)) {
         textBytes += Buffer.byteLength(piece);

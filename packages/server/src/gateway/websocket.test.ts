@@ -51,7 +51,7 @@ async function noWatchers(): Promise<void> {
   while (member.api.kv.watchHub.stats.watchers > 0) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test('watch: each request and each answer is a frame, and a client that leaves takes its watchers along', async () => {
+test('watch: each request and each response is one frame, and a disconnect cancels the watchers', async () => {
   const socket = await open('/v3/watch');
   for (const [at, key] of ['YQ==', 'Yg=='].entries()) {
     const request = `{"create_request":{"key":"${key}"}}`;
@@ -94,7 +94,7 @@ test('an upgrade of any other path is ignored', async () => {
   socket.terminate();
 });
 
-test('the token may come as a subprotocol', async (t) => {
+test('the auth token is accepted as a subprotocol', async (t) => {
   t.after(() => {
     handler = gateway;
   });

@@ -1,4 +1,4 @@
-// Makes a store out of a file, in a thread of its own.
+// Builds a store from a bbolt file on a worker thread.
 
 import { TaskThread, workerUrl } from '@quorate/base';
 import type { LoadedFile, StorePosition } from '@quorate/storage';
@@ -6,16 +6,16 @@ import { WORKER_LIMITS } from './limits.ts';
 import type { BuildTasks } from './snapshot-build-worker.ts';
 
 export interface BuildOptions {
-  /** The log goes on after this place: a store that claims less is taken to stand here. */
+  /** The position after which the log continues. If the file records a lower index, the store gets this position instead. */
   readonly atLeast?: StorePosition | undefined;
-  /** Told now and then how many records are done. */
+  /** Called periodically with the number of records imported so far. */
   readonly onProgress?: (records: number) => void;
 }
 
 /**
- * Makes a store in `directory`, where nothing may be, from a bbolt file of etcd's. When this resolves the store is
- * complete and on stable storage; when it rejects the directory is the caller's to remove.
- * @throws Error (rejects) with the reason: not a database of etcd, damaged, no space
+ * Builds a store from an etcd bbolt file in `directory`, which must not exist. On success the store is complete and durable.
+ * On failure the caller must remove the directory.
+ * @throws Error (rejects) if the file is not an etcd database or is corrupt, or if the disk is full
  */
 export async function buildStore(
   file: string,

@@ -34,7 +34,7 @@ function snapshotAt(index: number, term = 4): Message {
   return RaftMessage.create({ type: MessageType.MsgSnap, snapshot: { data: new Uint8Array(), metadata } });
 }
 
-/** A store as it is sent: its pages and their checksum. */
+/** A store in its transfer format: the pages, followed by their checksum. */
 async function sentPages(): Promise<Buffer> {
   const backend = openBackend(directory.path('sender'));
   writeRevisions(backend, 2, 2 + SENT.revisions, SENT.value);
@@ -58,7 +58,7 @@ before(async () => {
   await makeStore(oldStore, 3, 8, 'old');
 });
 
-/** A member's snap directory with an old store, and an intake beside that. */
+/** Creates a snap directory that holds an old store, and starts an intake in it. */
 async function scene(name: string) {
   const snap = directory.path(name);
   mkdirSync(snap);
@@ -81,7 +81,7 @@ async function scene(name: string) {
   return { snap, store, intake, write, failures };
 }
 
-test('a store that comes in is the one that was sent, and its index comes with it', async () => {
+test('a received store matches the one that was sent, and its index is built during the transfer', async () => {
   for (const chunk of [bytes.length, 65_536, 4_001]) {
     const { snap, store, intake, write, failures } = await scene(`whole-${chunk}`);
     await write(bytes, chunk);
@@ -97,9 +97,9 @@ test('a store that comes in is the one that was sent, and its index comes with i
   }
 });
 
-test('a store that is damaged, cut off, or not the one of the message is refused and removed', async () => {
+test('a store that is corrupt, truncated, or inconsistent with its MsgSnap is rejected and removed', async () => {
   const damaged = Buffer.from(bytes);
-  // In values, where only the checksum can tell. Every one, because a page's unused space may hold stale copies.
+  // Only a checksum detects damage in values. Corrupt every match, because a page's unused space may hold stale copies.
   for (let at = damaged.indexOf('new'); at !== -1; at = damaged.indexOf('new', at)) damaged[at] = 0x78;
   const cases: readonly (readonly [string, Buffer, Message, RegExp])[] = [
     ['damaged', damaged, snapshotAt(SENT.index), /^checksum mismatch in revision \d+\.0$/],
@@ -129,7 +129,7 @@ test('a store that is damaged, cut off, or not the one of the message is refused
   }
 });
 
-test('an intake that is given up leaves nothing, whenever that is', async () => {
+test('a transfer that is aborted at any stage leaves no files', async () => {
   for (const [name, part] of [
     ['at-once', 0],
     ['half-way', bytes.length >> 1],
@@ -166,7 +166,7 @@ test('the next start removes the files of an interrupted snapshot transfer', asy
   intake.abandon();
 });
 
-test('a store taken in counts once the log names its snapshot, and not before', async () => {
+test('recovery installs a received store only if the WAL records its snapshot', async () => {
   for (const [named, expected] of [
     [3, { index: 3, revisions: 8, value: 'old' }],
     [SENT.index, SENT],

@@ -1,5 +1,5 @@
-// Takes in a store page by page, beside the member's own, and makes its index meanwhile. A thread checks the pages and writes
-// them; here bytes are passed on and the index grows.
+// Receives a store as pages into a directory next to the member's own store. A worker thread verifies and writes the pages;
+// this thread forwards the bytes and builds the key index during the transfer.
 import { rm } from 'node:fs/promises';
 import { type Random, TaskThread, workerUrl } from '@quorate/base';
 import type { Message } from '@quorate/raft';
@@ -14,30 +14,30 @@ import { intakePath, stageStore } from './install.ts';
 import { ORDERING_SLICE_MS, PIECES_RESUME, PIECES_TAKEN_IN, WORKER_LIMITS } from './limits.ts';
 import type { IntakeEvent, IntakeTasks } from './snapshot-intake-worker.ts';
 
-/** The index of a store that waits, so that opening it need not read it. */
+/** The key index of a staged store, which saves a scan when the store is opened. */
 export interface StagedIndex {
-  /** Where that store stands. */
+  /** The applied index and term of the staged store. */
   readonly position: StorePosition;
   readonly index: IndexBuilder;
 }
 
-/** A store that was taken in: complete, checked, on stable storage. */
+/** A received store that is complete, verified and durable. */
 export interface TakenIn extends StagedIndex {
-  /** From now on it waits in the place of a staged one. */
+  /** Stages the store, replacing any store that is already staged. */
   place(): Promise<void>;
-  /** It is not wanted after all. */
+  /** Deletes the store instead of staging it. */
   drop(): Promise<void>;
 }
 
 export interface IntakeEvents {
-  /** More may be written. */
+  /** The caller may resume writing. */
   drained(): void;
   failed(error: Error): void;
 }
 
 let intakes = 0;
 
-/** The thread of an intake, which can be started before there is anything to take in. */
+/** The worker thread of an intake. It can be started before the transfer begins. */
 export class IntakeThread {
   readonly tasks = new TaskThread<IntakeTasks, IntakeEvent>(
     'snapshot-intake',
@@ -45,19 +45,19 @@ export class IntakeThread {
     WORKER_LIMITS,
   );
 
-  /** False when it has ended by itself. */
+  /** False once the thread has exited. */
   get isThere(): boolean {
     return this.tasks.isRunning;
   }
 
-  /** It is not needed after all. */
+  /** Stops a thread that is no longer needed. */
   end(): void {
     void abandon(this.tasks);
   }
 }
 
 async function abandon(thread: IntakeThread['tasks']): Promise<void> {
-  await thread.call('abandon', []).catch(() => {}); // A thread that has ended has nothing open.
+  await thread.call('abandon', []).catch(() => {}); // An exited thread has no open files.
   await thread.close();
 }
 
@@ -69,9 +69,9 @@ export class StoreIntake {
   readonly #index: IndexBuilder;
   #piece = Buffer.allocUnsafeSlow(pieceBytes);
   #filled = 0;
-  /** Pieces that have come back. */
+  /** Buffers that the worker has returned for reuse. */
   readonly #spare: Buffer<ArrayBuffer>[] = [];
-  /** Pieces on their way to the thread. */
+  /** Pieces sent to the worker and not yet returned. */
   #underWay = 0;
   #isFull = false;
   /** Resolves with the first error, once the files are removed. */
@@ -79,8 +79,8 @@ export class StoreIntake {
   #isComplete = false;
 
   /**
-   * @param storeDirectory of the member's own store
-   * @param thread one that has not been used
+   * @param storeDirectory the directory of the member's own store
+   * @param thread a worker that no other intake has used
    */
   constructor(storeDirectory: string, random: Random, events: IntakeEvents, thread = new IntakeThread()) {
     this.#storeDirectory = storeDirectory;
@@ -92,7 +92,7 @@ export class StoreIntake {
     this.#thread.call('open', [this.#directory]).catch(this.#fail);
   }
 
-  /** @returns false when `drained` is to be waited for */
+  /** @returns false if the caller must wait for `drained` before writing more */
   write(chunk: Buffer): boolean {
     for (let at = 0; at < chunk.length; ) {
       if (this.#filled === pieceBytes) this.#send();
@@ -103,7 +103,10 @@ export class StoreIntake {
     return !this.#isFull;
   }
 
-  /** All has come. @throws Error (rejects) when it is no good, could not be kept, or is not what `message` says it is */
+  /**
+   * Completes the store. Call it after the last `write`.
+   * @throws Error (rejects) if the store is invalid, cannot be persisted, or is not at the index and term of `message`
+   */
   async finish(message: Message): Promise<TakenIn> {
     const { position } = await this.#end();
     const { index = 0, term = 0 } = message.snapshot?.metadata ?? {};
@@ -121,7 +124,7 @@ export class StoreIntake {
     };
   }
 
-  /** Gives the store up, and removes what there is of it. */
+  /** Aborts the transfer and removes its files. */
   abandon(): void {
     void this.#discard();
   }
@@ -132,7 +135,7 @@ export class StoreIntake {
 
   readonly #fail = (error: Error): Promise<Error> => {
     this.#failure ??= abandon(this.#thread).then(async () => {
-      // The next start removes what is left after a failure.
+      // If the removal fails, the next start cleans up.
       await rm(this.#directory, { recursive: true, force: true }).catch(() => {});
       if (!this.#isComplete) this.#events.failed(error);
       return error;
@@ -182,7 +185,7 @@ export class StoreIntake {
     this.#thread.call('reuse', [event], memoryOfPortion(event)).catch(() => {});
   }
 
-  /** Until the store is on stable storage there is time to put the keys of the index in order. */
+  /** Sorts the keys of the index in time slices, so that the sort overlaps with the worker's sync of the store to disk. */
   #orderKeys(): void {
     const until = performance.now() + ORDERING_SLICE_MS;
     while (this.#failure === undefined) {

@@ -1,21 +1,21 @@
-// Bounds of snapshots of the store.
+// Limits for store snapshots.
 
-/** Pieces of a file (half a megabyte each) that a worker makes ahead of the reader. */
+/** Pieces of a file (512 KiB each) that a worker prefetches for the reader. */
 export const PIECES_AHEAD = 4;
-/** How often a snapshot for a peer is begun anew because a commit slipped in between, before it is given up. */
+/** Maximum attempts to pin the store consistently with the v2 store. A concurrent commit can invalidate an attempt. */
 export const MAX_PIN_TRIES = 50;
-/** Nodes of the v2 tree encoded in one go. */
+/** Nodes of the v2 tree that are encoded before yielding to the event loop. */
 export const V2_NODES_PER_SLICE = 2_000;
-/** Bytes read from a view at a time where there is no worker. */
+/** Bytes per read from a view of an in-memory backend, which uses no worker. */
 export const VIEW_PORTION_BYTES = 256 * 1024;
-/** An import tells how far it is every so many records. */
+/** Records between progress reports of an import. */
 export const BUILD_PROGRESS_RECORDS = 500_000;
-/** Young objects of a worker: what it makes is short-lived, and a small nursery keeps its memory small. */
+/** A worker's objects are short-lived, so a small young generation keeps its memory usage low. */
 export const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8 } as const;
-/** The checksum behind a store that goes as pages. */
+/** Size of the CRC-32 that follows the pages of a store in a transfer. */
 export const SUM_BYTES = 4;
-/** Pieces of a store on their way to the thread that takes it in, after which the sender waits; and from when on it goes on. */
+/** Watermarks for pieces in flight to the intake worker: the sender pauses at the first and resumes at the second. */
 export const PIECES_TAKEN_IN = 8;
 export const PIECES_RESUME = 4;
-/** How long the keys of an index are put in order in one go. */
+/** Time spent sorting the keys of an index before yielding to the event loop. */
 export const ORDERING_SLICE_MS = 5;

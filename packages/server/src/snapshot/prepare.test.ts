@@ -13,7 +13,7 @@ after(() => directory.dispose());
 
 class Crash extends Error {}
 
-/** A data directory as Go etcd leaves it: log, a snapshot at 100, and the database. */
+/** Creates a Go etcd data directory: a WAL, a snapshot at index 100, and the database. */
 function goDirectory(name: string, index = 150): { dataDir: string; snap: string } {
   const dataDir = directory.path(name);
   const snap = `${dataDir}/member/snap`;
@@ -40,7 +40,7 @@ const prepare = (dataDir: string, step?: (step: InstallStep) => void): Promise<v
     ...(step === undefined ? {} : { step }),
   });
 
-test('the database of a Go etcd becomes the store; the original stays beside it', async () => {
+test('a Go etcd database is imported, and the original is kept as a backup', async () => {
   const { dataDir, snap } = goDirectory('plain');
   const original = readFileSync(`${snap}/db`);
   await prepare(dataDir);
@@ -53,7 +53,7 @@ test('the database of a Go etcd becomes the store; the original stays beside it'
 
 const steps: readonly InstallStep[] = ['built', 'ready', 'switched', 'removed-old', 'backed-up'];
 for (const at of steps) {
-  test(`an import that is cut short after "${at}" is made good by the next start`, async () => {
+  test(`an import that is interrupted after "${at}" is completed by the next start`, async () => {
     const { dataDir, snap } = goDirectory(`crash-${at}`);
     await assert.rejects(
       prepare(dataDir, (step) => {
@@ -72,7 +72,7 @@ for (const at of steps) {
   });
 }
 
-test('a database behind its log is replaced by the one that came with the newest snapshot', async () => {
+test('a database that lags its WAL is replaced by the database of the newest snapshot', async () => {
   const { dataDir, snap } = goDirectory('behind', 50);
   makeFile(`${snap}/0000000000000064.snap.db`, 100, 30, 'snp');
   await prepare(dataDir);
@@ -83,7 +83,7 @@ test('a database behind its log is replaced by the one that came with the newest
   );
 });
 
-test('a database that a Go etcd has taken further is imported anew; the store is set aside', async () => {
+test('a database that Go etcd has advanced past the store is imported again, and the old store is kept', async () => {
   const { dataDir, snap } = goDirectory('further');
   await makeStore(`${snap}/db.lmdb`, 120, 10, 'our');
   await prepare(dataDir);
@@ -91,7 +91,7 @@ test('a database that a Go etcd has taken further is imported anew; the store is
   assert.equal((await describeStore(`${snap}/db.lmdb${ASIDE_SUFFIX}`)).value, 'our');
 });
 
-test('the imported database stays when a Go etcd was started since and got nowhere', async () => {
+test('the store and its backup are kept if Go etcd has since created an empty database', async () => {
   const { dataDir, snap } = goDirectory('tried-again');
   await prepare(dataDir);
   const original = readFileSync(`${snap}/db${BACKUP_SUFFIX}`);
@@ -113,14 +113,14 @@ test('a file that is not a database is neither imported nor removed', async () =
   assert.equal(existsSync(`${snap}/db.lmdb`), false);
 });
 
-test('a database under authentication is not imported, and stays for the Go etcd that can disable it', async () => {
+test('a database with authentication enabled is imported', async () => {
   const { dataDir, snap } = goDirectory('authenticated');
   makeFile(`${snap}/db`, 150, 2_000, 'goo', [[Buffer.from('authEnabled'), Buffer.of(1)]]);
   await prepare(dataDir);
   assert.deepEqual(await describeStore(`${snap}/db.lmdb`), IMPORTED);
 });
 
-test('nobody else may be at work in the directory', async () => {
+test('a data directory that is already locked is refused', async () => {
   const { dataDir } = goDirectory('locked');
   const held = nodeDisk.lockDirectory(`${dataDir}/member/wal`);
   await assert.rejects(prepare(dataDir), { name: 'FatalError', message: /^the data directory is in use: / });
@@ -128,7 +128,7 @@ test('nobody else may be at work in the directory', async () => {
   await prepare(dataDir);
 });
 
-test('a database without its log is left alone', async () => {
+test('a database without its WAL is refused and kept', async () => {
   const { dataDir, snap } = goDirectory('logless');
   rmSync(`${dataDir}/member/wal`, { recursive: true });
   await assert.rejects(prepare(dataDir), {
@@ -138,7 +138,7 @@ test('a database without its log is left alone', async () => {
   assert.ok(existsSync(`${snap}/db`));
 });
 
-test('nothing is done where nothing is to be done', async () => {
+test('a missing data directory is not created', async () => {
   await prepare(directory.path('absent'));
   assert.equal(existsSync(directory.path('absent')), false);
   rmSync(directory.path('absent'), { recursive: true, force: true });

@@ -1,5 +1,4 @@
-// The thread that makes a store out of a file that came from elsewhere. When it reports success the store is complete
-// and on stable storage.
+// Worker thread that builds a store from an external bbolt file. When it reports success, the store is complete and durable.
 import { emitTaskEvent, nodeDisk, parkIfAsked, serveTasks } from '@quorate/base';
 import {
   type LoadedFile,
@@ -10,7 +9,7 @@ import {
 } from '@quorate/storage';
 import { BUILD_PROGRESS_RECORDS } from './limits.ts';
 
-/** Its events are the number of records so far. */
+/** Emits the number of records imported so far as progress events. */
 async function build(
   file: string,
   directory: string,

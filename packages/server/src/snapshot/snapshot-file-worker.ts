@@ -1,5 +1,5 @@
-// The thread that turns the store into a file: it opens the store beside the thread that writes, holds on to one moment
-// of it, lays a file out and hands it over piece by piece.
+// Worker thread that serializes the store. It opens the store alongside the writing thread, pins a read transaction,
+// computes the file layout and returns the file in pieces.
 import { createHash } from 'node:crypto';
 import { assert, serveTasks } from '@quorate/base';
 import {
@@ -14,13 +14,13 @@ import {
 import { SUM_BYTES } from './limits.ts';
 import { transferChecksum } from './transfer-checksum.ts';
 
-/** After the last piece comes the SHA-256 of a bbolt file. */
+/** The digest follows the last piece. It is the SHA-256 of the file for the bbolt format only. */
 export type FilePiece = { readonly bytes: Uint8Array } | { readonly digest: Uint8Array };
 
 let view: StoreView | undefined;
 let chunks: Iterator<Uint8Array, void> | undefined;
 const digest = createHash('sha256');
-/** Pieces that have been sent. */
+/** Buffers of sent pieces, returned for reuse. */
 const spare: Buffer[] = [];
 
 function* pagesAndSum(packer: PagePacker): Generator<Uint8Array, void> {
@@ -42,7 +42,7 @@ function* digested(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void> {
 }
 
 const tasks = {
-  /** The file will show the store as it is now. */
+  /** Pins the latest committed state, which the file will contain. */
   pin(directory: string): StorePosition {
     view ??= new StoreView(directory);
     return view.pin();
@@ -64,7 +64,7 @@ const tasks = {
     return packer.sizeBytes + SUM_BYTES;
   },
 
-  /** @param memory of an earlier piece of pages, for reuse */
+  /** @param memory the buffer of an earlier piece of pages, for reuse */
   next(memory: ArrayBuffer | undefined): FilePiece {
     assert(chunks !== undefined, 'pieces come after the plan');
     if (memory !== undefined) spare.push(Buffer.from(memory));

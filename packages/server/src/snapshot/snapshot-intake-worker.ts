@@ -1,11 +1,11 @@
-// The thread that takes in a store page by page. When it reports success the store is complete and on stable storage.
+// Worker thread that verifies and writes a received store. When it reports success, the store is complete and durable.
 import { rmSync } from 'node:fs';
 import { assert, emitTaskEvent, serveTasks } from '@quorate/base';
 import { type IndexPortion, memoryOfPortion, PagedStore, type PagedStoreResult } from '@quorate/storage';
 import { SUM_BYTES } from './limits.ts';
 import { transferChecksum } from './transfer-checksum.ts';
 
-/** What the index needs of the next records, or `indexed` after the last. */
+/** Key index data for the next batch of records, or `indexed` after the last batch. */
 export type IntakeEvent = IndexPortion | 'indexed';
 
 let store: PagedStore | undefined;
@@ -33,7 +33,7 @@ const tasks = {
     );
   },
 
-  /** Takes a whole piece, and returns its memory. */
+  /** Processes a full piece, and returns its buffer for reuse. */
   take(memory: ArrayBuffer): ArrayBuffer {
     take(Buffer.from(memory));
     return memory;
@@ -43,7 +43,7 @@ const tasks = {
     store?.reuse(portion);
   },
 
-  /** Takes the last bytes, which end with the checksum. */
+  /** Processes the last piece, which ends with the checksum. */
   finish(memory: ArrayBuffer, length: number): Promise<PagedStoreResult> {
     const bytes = Buffer.from(memory);
     const end = length - SUM_BYTES;

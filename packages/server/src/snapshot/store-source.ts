@@ -1,5 +1,6 @@
-// The store as of one moment, as a file to be read piece by piece. The moment is taken in two steps, because a view of
-// LMDB cannot be handed from one thread to another: commit here, look there, and compare what was seen.
+// Exposes a point-in-time view of the store as a file that is read in pieces. An LMDB read transaction cannot be passed between
+// threads, so pinning takes two steps: this thread commits, then the worker opens its own transaction. Another commit can happen
+// in between, so a caller that needs an exact position must check the one that `pin` returns.
 import { createHash } from 'node:crypto';
 import { assert, TaskThread, workerUrl } from '@quorate/base';
 import {
@@ -28,24 +29,24 @@ export interface StoreFile {
   readonly sizeBytes: number;
   /** The next bytes, at most `maxBytes`; an empty array at the end. One call at a time. Pages are valid until the next call. */
   read(maxBytes: number): Promise<Uint8Array>;
-  /** SHA-256 of the whole file, once all of it has been read. */
+  /** SHA-256 of a bbolt file, once all of it has been read. Not meaningful for pages. */
   digest(): Promise<Uint8Array>;
-  /** Harmless when called again, or while a read is under way. */
+  /** Idempotent, and safe to call during a read. */
   close(): void;
 }
 
-/** A store about to become a file: `pin` once or several times, then `plan` once. */
+/** Serializes a store to a file. Call `pin` one or more times, then `plan` once. */
 export interface StoreSource {
-  /** Commits what has been written, then holds on to that moment or one a little later. @returns which it is */
+  /** Commits pending writes, then pins that state or a slightly later one. @returns the pinned position */
   pin(): Promise<StorePosition>;
-  /** Lays the file out. `extraMeta`: records for its bucket `meta` that the store does not have. */
+  /** Lays out a bbolt file. `extraMeta` adds records to its `meta` bucket, replacing any with the same key. */
   plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile>;
-  /** Instead of `plan`: the pages of the store, and their CRC-32. Undefined when it has none. */
+  /** Alternative to `plan`: the pages of the store, followed by their CRC-32. Undefined for a backend without pages. */
   readonly planPages: (() => Promise<StoreFile>) | undefined;
   close(): void;
 }
 
-/** A source for any backend: LMDB is read by a thread of its own; what is in memory anyway is laid out here. */
+/** Creates a source for any backend. LMDB is read on a worker thread, and an in-memory backend on the calling thread. */
 export function storeSource(backend: Backend): StoreSource {
   return backend instanceof LmdbBackend ? new ThreadSource(backend) : new ViewSource(backend);
 }
@@ -57,7 +58,7 @@ class ThreadSource implements StoreSource {
     workerUrl('snapshot-file-worker', import.meta.url),
     WORKER_LIMITS,
   );
-  /** Keeps the store's files where they are while the thread has them open. */
+  /** Prevents the store's files from being moved while the worker has them open. */
   #hold: BackendSnapshot | undefined;
   #ended: Promise<void> | undefined;
 
@@ -104,7 +105,7 @@ class ThreadSource implements StoreSource {
   readonly #end = (): Promise<void> => {
     this.#ended ??= this.#thread
       .call('close', [])
-      .catch(() => {}) // A thread that has failed has nothing open.
+      .catch(() => {}) // A failed thread has no open files.
       .then(() => this.#thread.close())
       .then(() => this.#hold?.close())
       .catch(() => {})
@@ -113,13 +114,13 @@ class ThreadSource implements StoreSource {
   };
 }
 
-/** Has a few pieces made ahead, so that making and sending overlap. */
+/** Prefetches a few pieces, so that serialization overlaps with sending. */
 class ThreadFile implements StoreFile {
   readonly sizeBytes: number;
   readonly close: () => void;
   readonly #call: FileCall;
   readonly #ahead: Promise<FilePiece>[] = [];
-  /** Whether a piece that has been read goes back to the thread: hundreds of large ones are work for the collector. */
+  /** Whether consumed buffers return to the worker for reuse. Allocating hundreds of large ones burdens the garbage collector. */
   readonly #returnsMemory: boolean;
   #piece: Uint8Array<ArrayBufferLike> = new Uint8Array(0);
   #digest: Uint8Array | undefined;
@@ -163,12 +164,12 @@ class ThreadFile implements StoreFile {
 
   #askNext(memory?: ArrayBuffer): void {
     const answer = this.#call('next', [memory], memory === undefined ? [] : [memory]);
-    answer.catch(() => {}); // told by the next read, if there is one
+    answer.catch(() => {}); // The read that reaches this piece, if any, reports the error.
     this.#ahead.push(answer);
   }
 }
 
-/** For backends in memory: small, and a thread could not see them. */
+/** Serializes an in-memory backend on the calling thread, because it is small and a worker cannot access it. */
 class ViewSource implements StoreSource {
   readonly planPages = undefined;
   readonly #backend: Backend;

@@ -75,7 +75,7 @@ const statusOf = (path: string) => {
   return step.value;
 };
 
-test('a file becomes a store, and the store the same file again', async () => {
+test('importing a bbolt file and exporting it again preserves its snapshot status', async () => {
   const path = writeFile((bucket) => contents[bucket] ?? []);
   const { directory, loaded } = await load(path);
   assert.deepEqual(loaded, {
@@ -92,7 +92,7 @@ test('a file becomes a store, and the store the same file again', async () => {
   assert.deepEqual(statusOf(again), statusOf(path));
 });
 
-test('a store that was built is one that a member opens', async () => {
+test('an imported store opens as an MVCC store', async () => {
   const { directory } = await load(writeFile((bucket) => contents[bucket] ?? []));
   const onError = (error: Error): void => {
     throw error;
@@ -112,7 +112,7 @@ test('a store that was built is one that a member opens', async () => {
   await backend.close();
 });
 
-test('a view shows one moment, while its owner goes on writing', async () => {
+test('a pinned view does not see later writes until it is pinned again', async () => {
   const directory = fresh();
   const onError = (error: Error): void => {
     throw error;
@@ -134,7 +134,7 @@ test('a view shows one moment, while its owner goes on writing', async () => {
   await backend.close();
 });
 
-test('runs of a view hold what its entries are, whatever their sizes', async () => {
+test('the runs of a view match its entries for all key and value sizes', async () => {
   const directory = fresh();
   const onError = (error: Error): void => {
     throw error;
@@ -170,7 +170,7 @@ test('runs of a view hold what its entries are, whatever their sizes', async () 
   await backend.close();
 });
 
-test('a store behind the place it was sent for is taken to stand there; one ahead keeps its place', async () => {
+test('`atLeast` advances the position of a lagging store, but never lowers a position', async () => {
   const path = writeFile((bucket) => contents[bucket] ?? []);
   const behind = await load(path, { atLeast: { index: 3000, term: 9 } });
   assert.deepEqual(behind.loaded.position, { index: 3000, term: 9 });
@@ -181,7 +181,7 @@ test('a store behind the place it was sent for is taken to stand there; one ahea
   assert.deepEqual(ahead.loaded.position, { index: 2005, term: 3 });
 });
 
-test('a store that begins another log leaves members and configuration behind', async () => {
+test('a store imported for a new log omits the members and the ConfState', async () => {
   const path = writeFile((bucket) =>
     bucket === 'meta'
       ? [[confStateKey, Buffer.from('{}')], ...(contents.meta ?? [])]
@@ -228,7 +228,7 @@ test('a file that is not an etcd store is rejected with a reason', async () => {
   await assert.rejects(load(key([[huge, keyValue(2)]])), /invalid revision \w+ in the key bucket/);
 });
 
-test('a store is made where nothing is, and nowhere else', () => {
+test('StoreBuilder refuses a path that already exists', () => {
   const directory = fresh();
   writeFileSync(directory, '');
   assert.throws(() => new StoreBuilder(directory), { code: 'EEXIST' });

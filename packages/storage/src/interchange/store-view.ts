@@ -1,5 +1,5 @@
-// Everything in a store as of one moment, for a thread (or a tool) that is not the one that writes. It opens the
-// environment beside its owner; LMDB keeps the pages of that moment as long as the view lives.
+// A point-in-time view of a whole store, for a thread or tool other than the writer. It opens the LMDB environment alongside
+// the store's owner. LMDB does not reuse the pinned pages until the view is closed or pinned again.
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, parkIfAsked } from '@quorate/base';
@@ -17,8 +17,8 @@ import { readPosition, type StorePosition } from './position.ts';
 const firstKey = Buffer.from([0]);
 
 /**
- * A store opened for reading. While it is open its directory must stay where it is: the owner of the store holds a
- * `Backend.snapshot()` meanwhile, or there is no owner.
+ * A store opened for reading. Its directory must not move while the view is open, so the store's owner, if there is one,
+ * must hold a `Backend.snapshot()` for that time.
  */
 export class StoreView {
   readonly #environment: LmdbEnvironment;
@@ -26,13 +26,13 @@ export class StoreView {
   #transaction: LmdbTransaction | undefined;
   #state: PinnedState | undefined;
 
-  /** @throws what LMDB says when the directory holds no store */
+  /** Creates an empty store if the directory has none. @throws Error if the store cannot be opened */
   constructor(directory: string, mapSizeBytes = defaultMapSizeBytes) {
     this.#environment = new LmdbEnvironment(directory, mapSizeBytes);
     this.#file = openSync(join(directory, dataFileName), 'r');
   }
 
-  /** From now on the view shows what is committed at this moment. @returns where in the log that is */
+  /** Pins the view to the latest committed state. @returns the applied index and term of that state */
   pin(): StorePosition {
     let position: StorePosition | undefined;
     this.#state = pinState(this.#file, () => {
@@ -45,7 +45,7 @@ export class StoreView {
     return position;
   }
 
-  /** The store as pages, which are read as they are asked for. @throws PageError when it is laid out otherwise */
+  /** The store as pages, which are read on demand. @throws PageError if the file does not have the layout of a store */
   pages(makePiece?: () => Buffer): PagePacker {
     assert(this.#state !== undefined, 'the view is pinned before it is read');
     return new PagePacker(this.#file, this.#state, makePiece);
@@ -65,8 +65,8 @@ export class StoreView {
   }
 
   /**
-   * The same in runs, read without LMDB, which could crash on a damaged page. The pass for sizes leaves the values out and
-   * verifies no checksums.
+   * All records of a bucket in runs. They are read without LMDB, which could crash on a damaged page. The `sizes` pass omits
+   * the values and verifies no checksums.
    * @throws StoreDamageError
    */
   *runs(bucket: BucketName, pass: LayoutPass): Generator<EntryRun, void, void> {

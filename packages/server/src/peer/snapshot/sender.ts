@@ -56,7 +56,7 @@ export interface SnapshotSenderOptions {
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
   readonly #sending = new Map<bigint, ClientRequest | undefined>();
-  /** Peers whose last transfer of pages failed. Making a bbolt file verifies every record, so it finds damage on this side. */
+  /** Peers whose last page transfer failed. The retry builds a bbolt file, which verifies every record and finds local damage. */
   readonly #fallsBack = new WeakSet<Peer>();
   /** Failed transfers since the last successful one. */
   readonly #failures = new WeakMap<Peer, number>();
@@ -105,7 +105,7 @@ export class SnapshotSender {
     for (const call of this.#sending.values()) call?.destroy();
   }
 
-  /** Raft retries as soon as it hears of a failure. A lasting one, such as a full disk, is therefore reported late. */
+  /** Raft retries as soon as a failure is reported, so a persistent one, such as a full disk, is reported with backoff. */
   #reportFailure(peer: Peer): void {
     const { clock, receiver } = this.#options;
     const retries = this.#failures.get(peer) ?? 0;
@@ -230,7 +230,7 @@ export class SnapshotSender {
     // Awaited below. Until then, a failure only stops the write loop.
     outcome.catch(() => {});
     let timer: Timer | undefined;
-    // A timeout starts again while the peer is still emptying the send buffer.
+    // The timeout restarts as long as the peer is still draining the send buffer.
     const arm = (ms: number): void => {
       timer?.cancel();
       const before = deliveredBytes(call.socket);
