@@ -12,8 +12,6 @@ const CALLS_BEFORE_MAGLEV = 100;
 
 /** How far the heap may grow between full collections before Node.js 26. V8 itself chooses up to 300. */
 const HEAP_GROWTH_PERCENT = 200;
-/** In Node.js 26, buffers add an allowance of their own. With 40, small writes at full load take a tenth more CPU time. */
-const HEAP_GROWTH_PERCENT_OF_NODE_26 = 50;
 /** With a lower heap limit, as in a small container, the collector keeps its defaults. */
 const MIN_HEAP_LIMIT_BYTES = 2 ** 30;
 
@@ -37,7 +35,6 @@ function collectorFlags(version: number): string[] {
   if (version === V8_OF_NODE_26) {
     return [
       '--external-memory-accounted-in-global-limit',
-      `--heap-growing-percent=${HEAP_GROWTH_PERCENT_OF_NODE_26}`,
       // Free pages of the heap stay resident for this many seconds, in place of 8.
       '--memory-pool-timeout=1',
     ];
