@@ -69,12 +69,15 @@ export function pathThrough(prefix) {
  * unprivileged, and can write only to their working directory, which allows no execution.
  */
 export function runInRoot(system, commands, script) {
-  for (const path of ['etc', 'mnt', 'proc', 'usr/local/bin'])
+  for (const path of ['dev', 'etc', 'mnt', 'proc', 'usr/local/bin'])
     mkdirSync(join(system, path), { recursive: true });
   writeFileSync(join(system, 'etc/hosts'), '127.0.0.1 localhost\n');
+  // LMDB's addon uses std::random_device, for which GCC 8's library opens this device unless the CPU is Intel's.
+  writeFileSync(join(system, 'dev/urandom'), '');
   chmodSync(system, 0o755);
   const mounts = `mount --bind -o ro "$ROOT" "$ROOT"; mount --bind -o ro "$COPIES" "$ROOT/usr/local/bin"
-    mount -t proc none "$ROOT/proc"; mount -t tmpfs -o noexec none "$ROOT/mnt"`;
+    mount -t proc none "$ROOT/proc"; mount -t tmpfs -o noexec none "$ROOT/mnt"
+    mount --bind /dev/urandom "$ROOT/dev/urandom"`;
   const PATH = pathThrough('unshare --root="$ROOT" --wd=/mnt --setuid=4711 --setgid=4711 /usr/local/bin/');
   // A missing symbol then fails at once, and not at its first call.
   const env = { PATH, ROOT: system, COPIES: commands, LD_BIND_NOW: '1' };
