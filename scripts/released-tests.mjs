@@ -3,7 +3,16 @@
 // wrong result that it expects.
 //   node scripts/released-tests.mjs RELEASE [PATTERN …]    RELEASE is a built checkout; the patterns are those of `npm test`
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, relative } from 'node:path';
 import { filesUnder, root, setUp } from './setup.mjs';
 
@@ -28,6 +37,14 @@ const SUITES = [
   'test/dist/snapshot/',
 ];
 
+/** Replacements in a release's tests, so that their assertions still run: file, old text and new text. */
+const EDITS = [
+  // A password file may now end with a newline, so the test gets another input that is refused.
+  ['packages/server/dist/embed/initial-auth.test.js', "'secret\\n'", "'two\\nlines'"],
+  // Two helpers that the package does not export have moved.
+  ['packages/testing/dist/test-cluster.long.test.js', './test-member.js', './temporary-directory.js'],
+];
+
 const [release = '', ...patterns] = process.argv.slice(2);
 if (release === '' || !existsSync(join(release, 'test', 'dist'))) {
   console.error(`"${release}" is not a built release; run .ci/run previous_release`);
@@ -49,6 +66,8 @@ function assembleTree() {
   for (const path of ['test', 'examples', 'docs']) copy(release, path);
   for (const file of filesUnder(join(release, 'packages')).filter(isTestCode))
     copy(release, relative(release, file));
+  for (const [path, before, after] of EDITS)
+    writeFileSync(join(tree, path), readFileSync(join(tree, path), 'utf8').replace(before, after));
   for (const name of readdirSync(join(root, 'node_modules')))
     if (name !== '@quorate') link(root, join('node_modules', name));
   for (const name of readdirSync(join(root, 'packages')))
