@@ -159,9 +159,12 @@ const INCIDENTS: Record<string, (hosts: Hosts) => Promise<void>> = {
   'DIAGNOSE.md': (hosts) => hosts.run(['m2'], 'systemctl crash'),
 };
 
+/** It needs no cluster, so pages.long.test.ts runs it. */
+const ONE_MEMBER_GUIDE = 'SMALL-DEVICES.md';
+
 test('every guide with commands is run', () => {
   const guides = readdirSync(GUIDES).filter((guide) => examplesOf(guide).length > 0);
-  assert.deepEqual(guides.sort(), Object.keys(INCIDENTS).sort());
+  assert.deepEqual(guides.sort(), [...Object.keys(INCIDENTS), ONE_MEMBER_GUIDE].sort());
 });
 
 test('the commands of the operations guides print what they show', { skip, timeout: 600_000 }, async (t) => {
