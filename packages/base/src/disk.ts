@@ -38,6 +38,12 @@ export function lockedError(directory: string, who: string): DiskError {
   });
 }
 
+/** Whether the disk failed a read, or such a failure caused the error. */
+export function isBadSector(error: unknown): error is Error {
+  if (error instanceof DiskError) return error.code === 'EIO' && error.operation === 'read';
+  return error instanceof Error && isBadSector(error.cause);
+}
+
 /** Completion of an asynchronous operation: undefined on success. */
 export type DiskCallback = (error: DiskError | undefined) => void;
 

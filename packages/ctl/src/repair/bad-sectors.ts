@@ -1,16 +1,10 @@
 /** Reads files past the sectors that a disk can no longer read. */
-import { type Disk, DiskError, type DiskFile } from '@quorate/base';
+import { type Disk, type DiskFile, isBadSector } from '@quorate/base';
 
 /** The kernel reads whole pages, so smaller reads would save no more. */
 const PAGE_BYTES = 4096;
 /** Not zero, which in a WAL means that nothing was written. This is no valid record length, and fails any checksum. */
 const FILLER = 0xff;
-
-/** Also true for an error that such a read has caused. */
-export function isBadSector(error: unknown): error is Error {
-  if (error instanceof DiskError) return error.code === 'EIO' && error.operation === 'read';
-  return error instanceof Error && isBadSector(error.cause);
-}
 
 /** A disk on which an unreadable sector reads as damaged data instead of failing. */
 export function pastBadSectors(disk: Disk): Disk {

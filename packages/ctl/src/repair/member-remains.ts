@@ -1,5 +1,5 @@
 /** What is left of a stopped member, read without changing its files. See DESIGN.md. */
-import { FatalError, hex64, nodeDisk } from '@quorate/base';
+import { FatalError, hex64, isBadSector, nodeDisk } from '@quorate/base';
 import { type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
 import { type DataPaths, rolesOf } from '@quorate/server/internal';
 import {
@@ -21,7 +21,7 @@ import {
   WalError,
   WalRemains,
 } from '@quorate/storage';
-import { isBadSector, pastBadSectors } from './bad-sectors.ts';
+import { pastBadSectors } from './bad-sectors.ts';
 
 export interface Damage {
   readonly store: string | undefined;

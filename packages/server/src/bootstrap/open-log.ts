@@ -1,6 +1,6 @@
 // Opens a member's WAL, or creates one when the member founds or joins a cluster.
 
-import { coverageMark, type Disk, DiskError, FatalError, hex64, joinPath } from '@quorate/base';
+import { coverageMark, type Disk, FatalError, hex64, isBadSector, joinPath } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import type { Snapshot } from '@quorate/raft';
 import {
@@ -118,10 +118,9 @@ function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    const failure = error instanceof FatalError ? error.cause : undefined;
-    if (failure instanceof DiskError && failure.code === 'EIO' && failure.operation === 'read') {
+    if (error instanceof FatalError && isBadSector(error.cause)) {
       throw new FatalError(
-        `${(error as Error).message}. Check the disk. If the file stays unreadable, this member cannot start. ${LOST_WAL_ADVICE}`,
+        `${error.message}. Check the disk. If the file stays unreadable, this member cannot start. ${LOST_WAL_ADVICE}`,
         { cause: error },
       );
     }
