@@ -80,3 +80,28 @@ test('the memory of dead buffers returns to the system, also while full collecti
     console.log(buffers.length && released());`);
   assert.ok(releasedBytes >= 64 * MIB, `${releasedBytes} bytes`);
 });
+
+test('free memory stays with the process while it has many page faults', { skip }, async () => {
+  const checksUntilRelease = await inTunedProcess(`
+    const { cFunction } = await ${loading('../../base/dist/c-library.js')};
+    cFunction('int getpid()');
+    const ticks = [];
+    globalThis.setInterval = (tick) => ({ unref: () => ticks.push(tick) });
+    let minorPageFault = 0;
+    process.resourceUsage = () => ({ minorPageFault });
+    performance.eventLoopUtilization = () => ({ utilization: 0 });
+    let buffers = Array.from({ length: 3000 }, () => Buffer.allocUnsafeSlow(32 * 1024).fill(1));
+    const peakBytes = process.memoryUsage.rss();
+    buffers = buffers.filter((_, at) => at % 100 === 99);
+    tuneMemory();
+    // The second collection waits until the first has freed its buffers.
+    gc();
+    gc();
+    let checks = 0;
+    while (peakBytes - process.memoryUsage.rss() < 64 * ${MIB} && checks < 20) {
+      if (++checks <= 3) minorPageFault += 20_000;
+      for (const tick of ticks) tick();
+    }
+    console.log(buffers.length && checks);`);
+  assert.equal(checksUntilRelease, 4);
+});

@@ -14,6 +14,8 @@ const MIN_SCAVENGE_BYTES = 3 * MIB;
 
 /** A main thread that is busier than this would soon need the memory again. Waiting for the WAL's sync counts as busy. */
 const BUSY_UTILIZATION = 0.9;
+/** So would a process with this many page faults between two checks. Large values cause them while the main thread waits. */
+const BUSY_PAGE_FAULTS = 8000;
 const BUSY_ALLOCATOR: AllocatorThresholds = { trimBytes: 64 * MIB, mmapBytes: 32 * MIB };
 const QUIET_ALLOCATOR: AllocatorThresholds = { trimBytes: MIB / 8, mmapBytes: 2 * MIB };
 const RELEASE_CHECK_MS = 1000;
@@ -38,15 +40,27 @@ function scavengePeriodically(): void {
   }, SCAVENGE_INTERVAL_MS).unref();
 }
 
+/** @returns a function that tells whether the process has been busy since its previous call */
+function watchLoad(): () => boolean {
+  let loop = performance.eventLoopUtilization();
+  let faults = process.resourceUsage().minorPageFault;
+  return () => {
+    const { utilization } = performance.eventLoopUtilization(loop);
+    const newFaults = process.resourceUsage().minorPageFault - faults;
+    loop = performance.eventLoopUtilization();
+    faults += newFaults;
+    return utilization > BUSY_UTILIZATION || newFaults > BUSY_PAGE_FAULTS;
+  };
+}
+
 /** Buffers come from the C allocator, which keeps their memory after V8 has freed them. */
 function releaseMemoryPeriodically(): void {
-  let before = performance.eventLoopUtilization();
+  const hasBeenBusy = watchLoad();
   let checksSinceRelease = 0;
   // The most memory in use since the last release. Reading the WAL and building the index have left free memory too.
   let peakBytes = Number.POSITIVE_INFINITY;
   setInterval(() => {
-    const isBusy = performance.eventLoopUtilization(before).utilization > BUSY_UTILIZATION;
-    before = performance.eventLoopUtilization();
+    const isBusy = hasBeenBusy();
     setAllocatorThresholds(isBusy ? BUSY_ALLOCATOR : QUIET_ALLOCATOR);
     const usedBytes = getHeapStatistics().external_memory;
     peakBytes = Math.max(peakBytes, usedBytes);
