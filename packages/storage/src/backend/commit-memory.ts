@@ -1,9 +1,10 @@
-// The buffers that carry commits to the writer thread. Each is transferred there and back, so only one thread can see it.
+// The buffers that carry commits to the writer thread. Each is transferred, so only one thread can see it.
 import { markReleased } from '@quorate/base';
 import {
   commitBufferGrowth,
   maxCommitBufferSlack,
   maxFreeCommitBuffers,
+  maxReusedCommitBytes,
   minCommitBufferBytes,
 } from './limits.ts';
 
@@ -12,7 +13,9 @@ export class CommitMemory {
 
   /** An uninitialized buffer of at least `bytes`. */
   take(bytes: number): ArrayBuffer {
-    const wanted = Math.max(minCommitBufferBytes, Math.ceil(bytes * commitBufferGrowth));
+    if (bytes > maxReusedCommitBytes) return Buffer.allocUnsafeSlow(bytes).buffer;
+    const roomy = Math.max(minCommitBufferBytes, Math.ceil(bytes * commitBufferGrowth));
+    const wanted = Math.min(roomy, maxReusedCommitBytes);
     for (let buffer = this.#free.pop(); buffer !== undefined; buffer = this.#free.pop()) {
       if (buffer.byteLength >= bytes && buffer.byteLength <= wanted * maxCommitBufferSlack) return buffer;
     }

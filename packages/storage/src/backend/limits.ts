@@ -10,6 +10,8 @@ export const commitBufferGrowth = 1.5;
 export const minCommitBufferBytes = 128 * 1024;
 /** It is dropped when it is more than this many times as large as a new one would be. */
 export const maxCommitBufferSlack = 8;
+/** A larger one is not reused: V8 would count each arrival as growth, and run a full collection of the writer's heap. */
+export const maxReusedCommitBytes = 4 * 2 ** 20;
 /** As many commits as are usually under way. */
 export const maxFreeCommitBuffers = 2;
 /** Longest key LMDB takes with 4 KiB pages. */

@@ -61,7 +61,7 @@ export type WriterReply =
       readonly durationMs: number;
       readonly size: BackendSize | undefined;
       readonly portion: IndexPortion | undefined;
-      /** The buffer of a commit. */
+      /** The buffer of a commit, if it is small enough to reuse. */
       readonly memory: ArrayBuffer | undefined;
     }
   | {

@@ -13,6 +13,7 @@ import {
   fullDiskBytes,
   hashSliceBytes,
   indexPortionRecords,
+  maxReusedCommitBytes,
   spacePollMs,
   spacePollsPerRetry,
 } from './limits.ts';
@@ -70,7 +71,8 @@ export class LmdbWriter {
     const startedMs = performance.now();
     const done = (hash = 0, size?: BackendSize, portion?: IndexPortion): void => {
       const durationMs = performance.now() - startedMs;
-      const memory = request.kind === 'commit' ? request.bytes.buffer : undefined;
+      const isReused = request.kind === 'commit' && request.bytes.buffer.byteLength <= maxReusedCommitBytes;
+      const memory = isReused ? request.bytes.buffer : undefined;
       const transfer = portion === undefined ? [] : memoryOfPortion(portion);
       if (memory !== undefined) transfer.push(memory);
       this.reply({ kind: 'done', id: request.id, hash, durationMs, size, portion, memory }, transfer);
