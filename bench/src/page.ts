@@ -30,7 +30,7 @@ of the release archives. Most sections take 3 to 30 minutes, \`incidents\` takes
 | \`npm run bench -- SECTION...\` | Measures, prints its own rounds, and regenerates this page and the README's table. On another machine than the one below, it saves only the rounds of changed code. |
 | \`npm run bench -- SECTION... --no-write\` | Measures, and saves nothing. |
 | \`npm run bench -- SECTION... --against PATH\` | Compares with another Quorate's \`bin/etcd\`, and saves nothing. |
-| \`npm run bench -- --show\` | Prints every stored figure, including those of proxies, authentication and Node.js 20. |
+| \`npm run bench -- --show\` | Prints every stored figure, including those that this page omits. |
 
 The lists below give each section's number of rounds in parentheses. Compare absolute figures only within a section, because the machines differ.`;
 

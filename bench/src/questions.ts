@@ -55,8 +55,7 @@ spend most of their pauses waiting for one of the two cores.`,
   {
     title: 'CPU',
     text: `How much CPU does a member need? In the kube-apiserver row, 16 clients create, list, update and delete 3200 config maps without a pause.
-That favours Quorate, which spends more than Go etcd on starting and on compiling its code. With 2000 config maps, a crash and a restart,
-it needed 1.1 to 1.3 times Go etcd's CPU time in three pairs of runs.
+That favours Quorate, which spends more than Go etcd on starting and on compiling its code. In a shorter run, or one with restarts, Go etcd can need less.
 The ceiling is the inverse of the time that the leader's main thread spends on a request, with 1000 clients.`,
     render: figureTable,
     figures: [
@@ -84,14 +83,13 @@ the last row: the Raft log, the record cache, the key index, dead buffers that a
   },
   {
     title: 'Large stores',
-    text: `What takes longer as the store grows? The 0.2 and 2.0 GB stores have 4 KiB values, and the millions of keys 32-byte values. The 20 GB store has
-10 million keys and takes 200 puts a second. A new member is timed from its start until it has all keys. The page cache is not controlled.`,
+    text: `What takes longer as the store grows? The 0.2 and 2.0 GB stores have 4 KiB values, and the millions of keys 32-byte values.
+A new member is timed from its start until it has all keys. The page cache is not controlled.`,
     render: figureTable,
     figures: [
       ['large-store', /: new member$|^2\.0 GB: (restart|database|snapshot)$/],
       ['scale', /^5 M keys: (RSS|restart)$/],
       ['stalls', /^(watch catch-up|snapshot|compaction|defragment): get p99$/, '1 M revisions, during $'],
-      ['huge-store', /^20 GB, (new member|restart|snapshot): duration$/],
     ],
   },
   {

@@ -13,6 +13,7 @@ const ROWS: readonly (readonly [string, string, RegExp])[] = [
   ['p99 watch delay for 5000 Kubernetes nodes', 'kube-nodes', /^5000 nodes, 3 .*: watch delay/],
   ["A member's private memory under that load", 'kube-nodes', /^5000 nodes, 3 .*: private memory/],
   ['Restart of one empty member', 'single', /^empty member: restart$/],
+  ['CPU time of that restart', 'single', /^empty member: CPU of a restart$/],
 ];
 
 const BETWEEN_MARKERS = /(?<=^<!-- speed: .*-->\n)[\s\S]*?(?=^<!-- end of speed -->$)/m;

@@ -1,6 +1,6 @@
 // `npm run soak [-- --minutes M] [--members N] [--write]`: mixed load that churns, then a verdict: memory, open files and
-// latencies must be at the end what they were in the middle. `--write` puts the plot into docs/reference/soak.svg.
-import { writeFileSync } from 'node:fs';
+// latencies must be at the end what they were in the middle. `--write` puts the plot into .cache/soak.svg.
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { TestCluster } from '../harness/cluster.ts';
@@ -63,7 +63,8 @@ try {
   }
   if (values.write) {
     const title = `${minutes} minutes of mixed load on ${members === 1 ? 'one member' : `${members} members`}`;
-    writeFileSync(join(projectRoot, 'docs', 'reference', 'soak.svg'), plot(taken, title));
+    mkdirSync(join(projectRoot, '.cache'), { recursive: true });
+    writeFileSync(join(projectRoot, '.cache', 'soak.svg'), plot(taken, title));
   }
   process.exitCode = verdicts.every(({ flat }) => flat) ? 0 : 1;
 } finally {
