@@ -40,13 +40,22 @@ function scavengePeriodically(): void {
   }, SCAVENGE_INTERVAL_MS).unref();
 }
 
+/** @returns 0 if a sandbox denies `getrusage` */
+function pageFaults(): number {
+  try {
+    return process.resourceUsage().minorPageFault;
+  } catch {
+    return 0;
+  }
+}
+
 /** @returns a function that tells whether the process has been busy since its previous call */
 function watchLoad(): () => boolean {
   let loop = performance.eventLoopUtilization();
-  let faults = process.resourceUsage().minorPageFault;
+  let faults = pageFaults();
   return () => {
     const { utilization } = performance.eventLoopUtilization(loop);
-    const newFaults = process.resourceUsage().minorPageFault - faults;
+    const newFaults = pageFaults() - faults;
     loop = performance.eventLoopUtilization();
     faults += newFaults;
     return utilization > BUSY_UTILIZATION || newFaults > BUSY_PAGE_FAULTS;
