@@ -173,7 +173,8 @@ export async function startServer(
     rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
   };
 
-  process.on('exit', cleanUp);
+  // The newest member stops first, because it may write into an earlier one's directory.
+  process.prependListener('exit', cleanUp);
   await launch();
   return {
     contender,
