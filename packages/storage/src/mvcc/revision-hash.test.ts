@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { sliceMs } from './limits.ts';
+import { indexSliceKeys, sliceMs } from './limits.ts';
 import { bytes, ManualClock, memoryBackend, openTestStore } from './testing/fixtures.ts';
+import { smallStore } from './testing/small-store.ts';
 import type { MvccStore } from './types.ts';
 
 type Op =
@@ -180,6 +181,15 @@ test('a hash under way at the close is refused, be it at the index or at the bac
     await refused;
     t.mock.restoreAll();
   }
+});
+
+test('a hash yields after as many keys as a compaction does, however little time they took', async (t) => {
+  const { clock, store, put } = await smallStore();
+  put(Array.from({ length: 2 * indexSliceKeys + 1 }, (_, n) => `${n}`));
+  await clock.until(store.compact(2));
+  const defer = t.mock.method(clock, 'defer');
+  await clock.until(store.hashByRevision(0));
+  assert.ok(defer.mock.callCount() >= 2, `it yielded ${defer.mock.callCount()} times`);
 });
 
 test('a compaction at revision 0 does not freeze the current hash', async () => {

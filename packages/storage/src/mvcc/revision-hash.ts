@@ -8,7 +8,7 @@ import type { Clock } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import type { Compaction } from './compaction.ts';
 import type { KeyIndex } from './key-index.ts';
-import { sliceMs } from './limits.ts';
+import { indexSliceKeys, sliceMs } from './limits.ts';
 import { MvccError, MvccErrorKind, type RevisionHash } from './types.ts';
 
 const CLOCK_SLOTS = 1024;
@@ -73,11 +73,12 @@ function walk(
         return;
       }
       const untilMs = clock.nowMs() + sliceMs;
+      const untilSlot = slot + indexSliceKeys;
       while (slot < index.slots.capacity) {
         if (!index.slots.isFree(slot) && index.supersededAt(slot, compactRevision, revision, skip))
           exists = true;
         slot++;
-        if (slot % CLOCK_SLOTS === 0 && clock.nowMs() >= untilMs) {
+        if (slot === untilSlot || (slot % CLOCK_SLOTS === 0 && clock.nowMs() >= untilMs)) {
           clock.defer(slice);
           return;
         }
