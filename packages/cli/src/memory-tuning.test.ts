@@ -105,3 +105,21 @@ test('free memory stays with the process while it has many page faults', { skip 
     console.log(buffers.length && checks);`);
   assert.equal(checksUntilRelease, 4);
 });
+
+/** The bytes of 64 MiB of buffers that have died of old age and are still held when a start is over. */
+const deadBytesAfterStart = (before = ''): Promise<number> =>
+  inTunedProcess(`
+    ${before}
+    let buffer = new ArrayBuffer(64 * ${MIB});
+    const reference = new WeakRef(buffer);
+    await nextTurn();
+    gc();
+    gc();
+    buffer = undefined;
+    tuneMemory();
+    console.log(reference.deref()?.byteLength ?? 0);`);
+
+test('the dead buffers of a large start are collected, unless a large heap would make that a long pause', async () => {
+  assert.equal(await deadBytesAfterStart(), 0);
+  assert.equal(await deadBytesAfterStart('globalThis.tree = new Array(2 ** 24).fill(0);'), 64 * MIB);
+});

@@ -24,19 +24,35 @@ const MIN_RELEASE_BYTES = MIB;
 /** and any member does after this many checks, because compilers and other threads free memory too. */
 const MAX_CHECKS_PER_RELEASE = 10;
 
+/** A start that ends with this many bytes of buffers is followed by a full collection, */
+const MIN_START_BUFFER_BYTES = 32 * MIB;
+/** unless the heap is larger than this, as with a large v2 store. The pause could then cost a leader its term. */
+const MAX_START_HEAP_BYTES = 64 * MIB;
+
+type Collector = (options?: { type: 'minor' }) => void;
+let collector: Collector | undefined;
+
+function loadCollector(): Collector {
+  // Only contexts that are created after `setV8Flags` have the function.
+  collector ??= runInNewContext('globalThis.gc ?? (() => {})') as Collector;
+  return collector;
+}
+
+/** Sorting the index leaves 20 bytes of dead buffers for each key, and an idle member may never collect them. */
+function collectAfterStart(): void {
+  const { external_memory, used_heap_size } = getHeapStatistics();
+  if (external_memory >= MIN_START_BUFFER_BYTES && used_heap_size <= MAX_START_HEAP_BYTES) loadCollector()();
+}
+
 /**
  * V8 doubles the young generation whenever enough objects have survived in it, however long that took. Every write leaves
  * some, so at any rate it would fill its maximum of 64 MiB, and keep dead buffers for as much longer. If it is collected by
  * the clock, only the pages that one interval needs become resident.
  */
 function scavengePeriodically(): void {
-  let collect: ((options: { type: 'minor' }) => void) | undefined;
   setInterval(() => {
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
-    if ((young?.space_used_size ?? 0) < MIN_SCAVENGE_BYTES) return;
-    // Only contexts that are created after `setV8Flags` have the function.
-    collect ??= runInNewContext('globalThis.gc ?? (() => {})');
-    collect?.({ type: 'minor' });
+    if ((young?.space_used_size ?? 0) >= MIN_SCAVENGE_BYTES) loadCollector()({ type: 'minor' });
   }, SCAVENGE_INTERVAL_MS).unref();
 }
 
@@ -85,6 +101,7 @@ function releaseMemoryPeriodically(): void {
 /** Call when the service has started. */
 export function tuneMemory(): void {
   if ('bun' in process.versions || 'deno' in process.versions) return;
+  collectAfterStart();
   scavengePeriodically();
   releaseMemoryPeriodically();
 }
