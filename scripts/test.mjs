@@ -50,7 +50,9 @@ process.env.QUORATE_OVERWRITE_RELEASED ??= '1';
 process.env.TEST_TIMEOUT_SECONDS ??= '600';
 // The guard's timer cannot fire in a blocked event loop; the runner's own, slightly later, can.
 const timeoutMs = (Number(process.env.TEST_TIMEOUT_SECONDS) + 10) * 1000;
-const guard = `--require=${join(root, 'scripts', 'test-guard.cjs')}`;
+const preloads = ['test-guard.cjs', 'test-workers.cjs'].map(
+  (name) => `--require=${join(root, 'scripts', name)}`,
+);
 const reporters = [
   process.stdout.isTTY ? 'spec' : 'tap',
   pathToFileURL(join(root, 'scripts', 'test-reporter.mjs')),
@@ -58,7 +60,13 @@ const reporters = [
 
 function runTests(some, jobs) {
   if (some.length === 0) return;
-  const args = [guard, '--test', ...reporters, `--test-concurrency=${jobs}`, `--test-timeout=${timeoutMs}`];
+  const args = [
+    ...preloads,
+    '--test',
+    ...reporters,
+    `--test-concurrency=${jobs}`,
+    `--test-timeout=${timeoutMs}`,
+  ];
   const { status } = spawnSync(process.execPath, [...args, ...some], { cwd: root, stdio: 'inherit' });
   if (status !== 0) process.exitCode = status ?? 1;
 }
