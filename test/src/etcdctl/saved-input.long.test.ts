@@ -37,6 +37,19 @@ test('txn reads a file without its last newline, and sends nothing of one that e
     );
 });
 
+test('txn sends nothing if the file ends inside a deletion, whose key may have been cut short', async (t) => {
+  const { run, succeed } = await start(t);
+  await succeed('put /app/keep 1');
+  for (const deletion of ['del --prefix /app', 'del /app/keep', ' "del" /a /b']) {
+    const { code, stderr } = await run('txn', `version("none") > "0"\n\n\n${deletion}`);
+    assert.deepEqual([code, /EOF: nothing was sent/.test(stderr)], [3, true], deletion);
+  }
+  assert.equal(
+    (await succeed('txn', 'version("none") > "0"\n\n\ndel --prefix /app\n')).stdout,
+    'FAILURE\n\n1\n',
+  );
+});
+
 test('a new password is the one that was typed, and its file logs in', async (t) => {
   const { path, run, succeed } = await start(t, '--enable-v2');
   const file = '\ufeffsecret\r\n';

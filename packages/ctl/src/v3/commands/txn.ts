@@ -43,13 +43,18 @@ async function readPart<T>(
 ): Promise<T[]> {
   const items: T[] = [];
   for (;;) {
-    const bytes = (await reader.next()) ?? (mayEndInput ? reader.takeRest() : undefined);
+    const wholeLine = await reader.next();
+    const bytes = wholeLine ?? (mayEndInput ? reader.takeRest() : undefined);
     if (bytes === undefined)
       throw invalid('EOF: nothing was sent; end the compares and each list of requests with an empty line');
     if (['fffe', 'feff'].includes(bytes.toString('hex', 0, 2)))
       throw invalid('the input is UTF-16; save it as UTF-8');
     const line = bytesArgument(bytes).trim();
     if (line === '') return items;
+    if (wholeLine === undefined && parseRequest(line).requestDeleteRange !== undefined)
+      throw invalid(
+        'EOF: nothing was sent; end a deletion with a newline, because a truncated key would delete others',
+      );
     items.push(parse(line));
   }
 }
