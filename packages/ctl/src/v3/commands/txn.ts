@@ -29,34 +29,44 @@ export async function txn(invocation: Invocation): Promise<void> {
   const success = await readPart(reader, parseRequest);
   prompt('failure requests (get, put, del):');
   // On a terminal, the end of input cancels the transaction.
-  const failure = await readPart(reader, parseRequest, { mayEndInput: !isatty(0) });
+  const failure = await readPart(reader, parseRequest, isatty(0) ? undefined : parseLastRequest);
   reader.close();
   const response = await context.call(client.kv.txn(TxnRequest.create({ compare, success, failure })));
   context.printer.txn(response);
 }
 
-/** Reads lines up to an empty one. Input that ends before the last part may have been truncated. */
+/** Reads lines up to an empty one. Without `atEnd`, input that ends first is refused, because it may have been truncated. */
 async function readPart<T>(
   reader: LineReader,
   parse: (line: string) => T,
-  { mayEndInput = false } = {},
+  atEnd?: (unfinishedLine: string) => T[],
 ): Promise<T[]> {
   const items: T[] = [];
-  for (;;) {
-    const wholeLine = await reader.next();
-    const bytes = wholeLine ?? (mayEndInput ? reader.takeRest() : undefined);
-    if (bytes === undefined)
-      throw invalid('EOF: nothing was sent; end the compares and each list of requests with an empty line');
-    if (['fffe', 'feff'].includes(bytes.toString('hex', 0, 2)))
-      throw invalid('the input is UTF-16; save it as UTF-8');
-    const line = bytesArgument(bytes).trim();
+  for (let bytes = await reader.next(); bytes !== undefined; bytes = await reader.next()) {
+    const line = textOf(bytes);
     if (line === '') return items;
-    if (wholeLine === undefined && parseRequest(line).requestDeleteRange !== undefined)
-      throw invalid(
-        'EOF: nothing was sent; end a deletion with a newline, because a truncated key would delete others',
-      );
     items.push(parse(line));
   }
+  if (atEnd === undefined)
+    throw invalid('EOF: nothing was sent; end the compares and each list of requests with an empty line');
+  return [...items, ...atEnd(textOf(reader.takeRest()))];
+}
+
+function textOf(line: Buffer): string {
+  if (['fffe', 'feff'].includes(line.toString('hex', 0, 2)))
+    throw invalid('the input is UTF-16; save it as UTF-8');
+  return bytesArgument(line).trim();
+}
+
+/** Parses what follows the last newline of the input. */
+function parseLastRequest(line: string): RequestOp[] {
+  if (line === '') return [];
+  const request = parseRequest(line);
+  if (request.requestDeleteRange !== undefined)
+    throw invalid(
+      'EOF: nothing was sent; end a deletion with a newline, because a truncated key would delete others',
+    );
+  return [request];
 }
 
 function invalid(message: string): ExitError {
