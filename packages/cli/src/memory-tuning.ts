@@ -24,8 +24,8 @@ const MIN_RELEASE_BYTES = MIB;
 /** and any member does after this many checks, because compilers and other threads free memory too. */
 const MAX_CHECKS_PER_RELEASE = 10;
 
-/** A start that ends with this many bytes of buffers is followed by a full collection, */
-const MIN_START_BUFFER_BYTES = 32 * MIB;
+/** A start that ends with this many bytes of buffers, of which an empty member has 23 MiB, is followed by a full collection, */
+const MIN_START_BUFFER_BYTES = 64 * MIB;
 /** unless the heap is larger than this, as with a large v2 store. The pause could then cost a leader its term. */
 const MAX_START_HEAP_BYTES = 64 * MIB;
 
