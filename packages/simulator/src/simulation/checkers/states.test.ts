@@ -2,13 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Member } from '@quorate/server';
 import type { MemoryBackend } from '@quorate/storage';
-import { inMacrotask } from '../microtasks.ts';
-import { drawSettings } from '../settings.ts';
-import { World } from '../world.ts';
+import { simulate } from '../simulate.ts';
 
-/** What is said of a busy cluster without faults, one of whose members is tampered with. */
+/** The violation that is reported when one member of a busy cluster without faults is tampered with. */
 async function complaint(tamper: (member: Member, backend: MemoryBackend) => void): Promise<string> {
-  const settings = drawSettings(1, {
+  const settings = {
     members: 3,
     durationMs: 5000,
     restMs: 0,
@@ -20,10 +18,12 @@ async function complaint(tamper: (member: Member, backend: MemoryBackend) => voi
     corruptCheckMs: 0,
     faults: {},
     operations: { put: 1, v2Put: 1 },
+  };
+  const { violation } = await simulate(1, {
+    settings,
+    script: (world) =>
+      world.scheduler.after(3000, () => tamper(world.nodes[1]!.member!, world.nodes[1]!.backend!)),
   });
-  const world = new World(1, settings);
-  world.scheduler.after(3000, () => tamper(world.nodes[1]!.member!, world.nodes[1]!.backend!));
-  const { violation } = await inMacrotask(() => world.run());
   return violation === undefined ? '' : `${violation.checker} ${violation.message}`;
 }
 
