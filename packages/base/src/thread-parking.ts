@@ -3,6 +3,7 @@
 import { parentPort, Worker, type WorkerOptions, workerData } from 'node:worker_threads';
 import { hostProcess } from './host-process.ts';
 import { isPauseRequest, pauseFor } from './thread-pause.ts';
+import { deletedDirectoryFlags } from './working-directory.ts';
 
 /** How long an exit waits for a thread that has not called `requireParking`. */
 const MAX_WAIT_MS = 1000;
@@ -27,7 +28,8 @@ export class ManagedWorker extends Worker {
     );
     shared[Field.isCommand] = Number(isCommand);
     // The flags of the process, such as loaders and profilers, are not meant for this thread.
-    super(url, { execArgv: [], ...options, workerData: { ...options.workerData, quorateThread: shared } });
+    const execArgv = deletedDirectoryFlags();
+    super(url, { execArgv, ...options, workerData: { ...options.workerData, quorateThread: shared } });
     if (workers.set(this, shared).size === 1) hostProcess().on('exit', parkWorkers);
   }
 

@@ -1,8 +1,15 @@
 // Node.js cannot start a worker thread in a working directory that has been deleted, as an installer's unpacked folder often is.
 import { realpathSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
 
 /** Nobody can create a file there, so relative paths go on failing as they do in a deleted directory. */
 const UNWRITABLE_DIRECTORY = '/sys';
+
+/**
+ * A new thread dies if its first `process.cwd()` fails. Preloading any module makes that call earlier, where Node.js ignores the
+ * error and caches an empty path.
+ */
+const EARLY_CWD_FLAG = '--require=node:process';
 
 let mayLeave = false;
 
@@ -23,6 +30,12 @@ export function leaveDeletedDirectory(): void {
   } catch {
     // The worker reports the deleted directory.
   }
+}
+
+/** The `execArgv` with which a worker thread survives a deletion between `leaveDeletedDirectory` and its start. */
+export function deletedDirectoryFlags(): string[] {
+  if ('bun' in process.versions || 'deno' in process.versions) return [];
+  return (isMainThread ? mayLeave : process.execArgv.includes(EARLY_CWD_FLAG)) ? [EARLY_CWD_FLAG] : [];
 }
 
 function isDeleted(): boolean {
