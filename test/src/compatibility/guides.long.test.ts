@@ -9,6 +9,7 @@ import { isolated, noIsolation } from '../harness/isolation.ts';
 import { temporaryDirectory } from '../harness/process.ts';
 import { LAST_RELEASE, missing, projectRoot, released } from '../harness/tools.ts';
 import { compile, createApplication } from './application.ts';
+import { withoutSlownessWarnings } from './slowness-warnings.ts';
 
 const baseline = released(LAST_RELEASE);
 const skip = noIsolation || missing(baseline, 'curl', 'dnsmasq');
@@ -98,7 +99,7 @@ async function follow(
   const record = async (name: string, command: string): Promise<void> => {
     const printed = await shell.run(`${command}; echo "exit $?"`);
     assert.match(printed, /exit 0\n$/, `${name} failed on ${build}:\n${printed}`);
-    outputs[name] = printed.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME');
+    outputs[name] = withoutSlownessWarnings(printed).replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME');
   };
   const embeds = ({ file }: Block): boolean => file.startsWith('EMBEDDING');
   try {
