@@ -20,7 +20,8 @@ let root = '';
 let directory = '';
 let warnings: string[] = [];
 const options = (segmentBytes = 64_000): WalOptions => ({
-  clock: systemClock,
+  // Time stands still, so that a slow disk adds no warning. wal.syncs.test.ts covers that warning.
+  clock: { ...systemClock, nowMs: () => 0 },
   segmentBytes,
   warn: (message) => warnings.push(message),
 });
@@ -155,7 +156,7 @@ test('segments are cut when full, repeat metadata and state, and chain their crc
 });
 
 test('the next segment is prepared ahead of time and taken by an asynchronous cut', async () => {
-  const wal = Wal.create(nodeDisk, directory, METADATA, options(2_000_000));
+  const wal = Wal.create(nodeDisk, directory, METADATA, { ...options(2_000_000), clock: systemClock });
   const sync = () =>
     new Promise<void>((resolve, reject) => wal.syncAsync((e) => (e ? reject(e) : resolve())));
   for (let round = 0; round < 30; round++) {
