@@ -210,7 +210,7 @@ etcd_robustness() { offline npm run --silent conformance -- robustness; }
 # LMDB's pages are 16 KiB on Apple Silicon.
 large_pages() {
   NODE_OPTIONS=--require=$PWD/scripts/emulate/16k-pages.cjs \
-    npm test -- storage/src/{backend,interchange,pages} server/src/snapshot/{intake,prepare,store-source}
+    npm test -- storage/src/{backend,interchange,pages} server/src/peer/snapshot-files/{intake,prepare,store-source}
 }
 
 arm64() {

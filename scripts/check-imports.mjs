@@ -46,23 +46,32 @@ const libraries = {
   ws: ['server'],
   yaml: ['server', 'admin', 'console'],
 };
-/** The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included. */
+/**
+ * The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included.
+ * A file belongs to the innermost folder that is listed.
+ */
 const serverLayers = [
   ['embed'],
   ['lifecycle', 'switch-back'],
-  ['bootstrap'],
-  ['gateway', 'ops'],
+  ['lifecycle/bootstrap'],
+  ['api/gateway', 'api/ops'],
   ['api'],
-  ['dispatch'],
-  ['corruption', 'compactor', 'backup', 'archive', 'tls'],
-  ['peer', 'snapshot', 'discovery'],
+  ['api/dispatch'],
+  [
+    'maintenance/corruption',
+    'maintenance/compactor',
+    'maintenance/backup',
+    'maintenance/archive',
+    'lifecycle/tls',
+  ],
+  ['peer', 'peer/snapshot-files', 'peer/discovery'],
   ['member'],
-  ['admission'],
-  ['evidence'],
-  ['apply', 'datadir'],
-  ['auth', 'lease', 'membership'],
+  ['member/admission'],
+  ['datadir/evidence'],
+  ['state/apply', 'datadir'],
+  ['state/auth', 'state/lease', 'state/membership'],
   ['config'],
-  ['log'],
+  ['logging'],
   ['contracts'],
 ];
 /** The same for `packages/client/src`. */
@@ -92,8 +101,10 @@ function withoutComments(text) {
 
 /** The folder of a file and its row; the entry points in `src` itself are above every row. */
 function layerOf(name, file) {
-  const [folder, ...rest] = relative(join(root, 'packages', name, 'src'), file).split(sep);
+  const [outer, ...rest] = relative(join(root, 'packages', name, 'src'), file).split(sep);
   if (rest.length === 0) return { folder: 'src', row: -1 };
+  const inner = `${outer}/${rest[0]}`;
+  const folder = layers[name].flat().includes(inner) ? inner : outer;
   const row = layers[name].findIndex((folders) => folders.includes(folder));
   return { folder, row: row === -1 ? undefined : row };
 }

@@ -9,7 +9,7 @@ import { filesUnder } from '../setup.mjs';
 const TARGETS = [
   /^packages\/raft\/dist\//,
   /^packages\/storage\/dist\/(wal|mvcc)\//,
-  /^packages\/server\/dist\/(apply|lease|auth|admission|member\/log|api\/v3)\//,
+  /^packages\/server\/dist\/(state\/(apply|lease|auth)|member\/(admission|log)|api\/v3)\//,
   /^packages\/base\/dist\/(disk(?!-lock-windows)|durable-file|file-lock|sync-thread|bounded-write)/,
 ];
 const OPERATOR_PAIRS = [

@@ -1,42 +1,43 @@
 // Internals that earlier releases exported. They keep working, gain no names, and only index.ts imports this file.
-import { ArchiveError } from './archive/archive-error.ts';
-import { isSameHistory, restorableRanges, uploadedBases } from './archive/catalog.ts';
-import { describeMark } from './archive/format/names.ts';
-import { archiveHoldsData } from './archive/holds-data.ts';
-import { ArchiveReader } from './archive/restore/archive-reader.ts';
-import { decryptWith } from './archive/restore/decryption.ts';
-import { planRestore } from './archive/restore/plan.ts';
-import { Playback, type PlaybackState } from './archive/restore/playback.ts';
-import { MemoryStore } from './archive/stores/memory-store.ts';
-import { openObjectStore } from './archive/stores/open-store.ts';
-import { EntryBuffer } from './archive/upload/entry-buffer.ts';
-import { objectWriter } from './archive/upload/object-writer.ts';
-import { Uploader } from './archive/upload/uploader.ts';
-import { openReplayState } from './bootstrap/replay-state.ts';
+
+import { createGuard, restrictsOrigins } from './api/ops/http-guard.ts';
+import { notifySystemd } from './api/ops/systemd-notify.ts';
 import { flagTable } from './config/flag-table.ts';
 import { helpText, usage } from './config/help.ts';
 import { parseListenUrl } from './config/url-settings.ts';
 import { dataPaths, lockDataDir } from './datadir/data-dir.ts';
-import { findPeerUrls, isClusterFull } from './discovery/find-peers.ts';
+import { openReplayState } from './lifecycle/bootstrap/replay-state.ts';
 import { Healer } from './lifecycle/healer.ts';
 import { listenAll } from './lifecycle/instance/listeners.ts';
 import { archivedMember } from './lifecycle/instance/start-archive.ts';
 import { recoverMember } from './lifecycle/recover/recover.ts';
 import { checkQuorumIsLost } from './lifecycle/recover/running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './lifecycle/recover/survey.ts';
-import { createGuard, restrictsOrigins } from './ops/http-guard.ts';
-import { notifySystemd } from './ops/systemd-notify.ts';
+import { memberTls } from './lifecycle/tls/tls.ts';
+import { ArchiveError } from './maintenance/archive/archive-error.ts';
+import { isSameHistory, restorableRanges, uploadedBases } from './maintenance/archive/catalog.ts';
+import { describeMark } from './maintenance/archive/format/names.ts';
+import { archiveHoldsData } from './maintenance/archive/holds-data.ts';
+import { ArchiveReader } from './maintenance/archive/restore/archive-reader.ts';
+import { decryptWith } from './maintenance/archive/restore/decryption.ts';
+import { planRestore } from './maintenance/archive/restore/plan.ts';
+import { Playback, type PlaybackState } from './maintenance/archive/restore/playback.ts';
+import { MemoryStore } from './maintenance/archive/stores/memory-store.ts';
+import { openObjectStore } from './maintenance/archive/stores/open-store.ts';
+import { EntryBuffer } from './maintenance/archive/upload/entry-buffer.ts';
+import { objectWriter } from './maintenance/archive/upload/object-writer.ts';
+import { Uploader } from './maintenance/archive/upload/uploader.ts';
+import { findPeerUrls, isClusterFull } from './peer/discovery/find-peers.ts';
 import { changeRoster, standingOf } from './peer/requests/healing-service.ts';
-import { memberTls } from './tls/tls.ts';
 
 /** @deprecated Internal to Quorate. */
 export { flagsPage } from './config/index.ts';
 /** @deprecated Internal to Quorate. */
-export { startChecks } from './corruption/checks.ts';
-/** @deprecated Internal to Quorate. */
-export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
+export { startChecks } from './maintenance/corruption/checks.ts';
 /** @deprecated Internal to Quorate. */
 export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
+/** @deprecated Internal to Quorate. */
+export { REMOVED_TEXT, removedFromCluster } from './state/membership/removed.ts';
 
 /** @deprecated Internal to Quorate. */
 export const archiveSupport = {
@@ -59,18 +60,19 @@ export const archiveSupport = {
   archivedMember,
 } as const;
 export declare namespace archiveSupport {
-  type ArchiveError = import('./archive/archive-error.ts').ArchiveError;
-  type Mark = import('./archive/format/names.ts').Mark;
-  type ArchiveReader = import('./archive/restore/archive-reader.ts').ArchiveReader;
-  type ReadSpan = import('./archive/restore/archive-reader.ts').ReadSpan;
-  type RestorePlan = import('./archive/restore/plan.ts').RestorePlan;
-  type Target = import('./archive/restore/plan.ts').Target;
-  type BaseContents = import('./archive/restore/playback.ts').BaseContents;
-  type Playback<State extends PlaybackState> = import('./archive/restore/playback.ts').Playback<State>;
-  type MemoryStore = import('./archive/stores/memory-store.ts').MemoryStore;
-  type EntryBuffer = import('./archive/upload/entry-buffer.ts').EntryBuffer;
-  type Uploader = import('./archive/upload/uploader.ts').Uploader;
-  type ReplayState = import('./bootstrap/replay-state.ts').ReplayState;
+  type ArchiveError = import('./maintenance/archive/archive-error.ts').ArchiveError;
+  type Mark = import('./maintenance/archive/format/names.ts').Mark;
+  type ArchiveReader = import('./maintenance/archive/restore/archive-reader.ts').ArchiveReader;
+  type ReadSpan = import('./maintenance/archive/restore/archive-reader.ts').ReadSpan;
+  type RestorePlan = import('./maintenance/archive/restore/plan.ts').RestorePlan;
+  type Target = import('./maintenance/archive/restore/plan.ts').Target;
+  type BaseContents = import('./maintenance/archive/restore/playback.ts').BaseContents;
+  type Playback<State extends PlaybackState> =
+    import('./maintenance/archive/restore/playback.ts').Playback<State>;
+  type MemoryStore = import('./maintenance/archive/stores/memory-store.ts').MemoryStore;
+  type EntryBuffer = import('./maintenance/archive/upload/entry-buffer.ts').EntryBuffer;
+  type Uploader = import('./maintenance/archive/upload/uploader.ts').Uploader;
+  type ReplayState = import('./lifecycle/bootstrap/replay-state.ts').ReplayState;
 }
 
 /** @deprecated Internal to Quorate. */

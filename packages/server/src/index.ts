@@ -1,5 +1,5 @@
 // `quorate/server`: the public API for embedders. Exports for other workspaces belong in internal.ts.
-export { createMember } from './bootstrap/create-member.ts';
+
 export { type Command, loadCommand, type ServerConfig, SettingsError } from './config/index.ts';
 export type { ProxySettings } from './config/proxy-settings.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
@@ -12,7 +12,8 @@ export * from './deprecated.ts';
 export type { Compaction, MemberFlags, MemberTlsOptions, StartOptions } from './embed/member-settings.ts';
 export { type EmbeddedServer, startServer } from './embed/server.ts';
 export { type RunningMember, startMember } from './embed/start-member.ts';
-export { createLogger, type Logger, type LogLevel, type LogOptions, silentLogger } from './log/logger.ts';
+export { createMember } from './lifecycle/bootstrap/create-member.ts';
+export { createLogger, type Logger, type LogLevel, type LogOptions, silentLogger } from './logging/logger.ts';
 export { Member } from './member/member.ts';
 export type { MemberOptions } from './member/options.ts';
-export { WrongHistoryError } from './membership/wrong-history.ts';
+export { WrongHistoryError } from './state/membership/wrong-history.ts';

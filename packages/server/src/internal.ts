@@ -1,38 +1,23 @@
 // `@quorate/server/internal`: what the other workspaces use beyond the public API. The package does not export it.
 
-export { decodeEntry } from './apply/entry-decode.ts';
-export { ArchiveError } from './archive/archive-error.ts';
-export { isSameHistory, restorableRanges, uploadedBases } from './archive/catalog.ts';
-export { describeMark, type Mark } from './archive/format/names.ts';
-export { archiveHoldsData } from './archive/holds-data.ts';
-export { RESTORE_RETRY_MS } from './archive/limits.ts';
-export { ArchiveReader, type ReadSpan } from './archive/restore/archive-reader.ts';
-export { decryptWith } from './archive/restore/decryption.ts';
-export { planRestore, type RestorePlan, spansWithRevision, type Target } from './archive/restore/plan.ts';
-export { type BaseContents, Playback } from './archive/restore/playback.ts';
-export { describeChoices, isRestorable, type Timeline, timelinesOf } from './archive/restore/timelines.ts';
-export { MemoryStore } from './archive/stores/memory-store.ts';
-export { openObjectStore } from './archive/stores/open-store.ts';
-export { EntryBuffer } from './archive/upload/entry-buffer.ts';
-export { objectWriter } from './archive/upload/object-writer.ts';
-export { Uploader } from './archive/upload/uploader.ts';
-export { rolesOf } from './bootstrap/force-new-cluster.ts';
-export { forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
-export { openHistory } from './bootstrap/open-history.ts';
-export { openReplayState, type ReplayState } from './bootstrap/replay-state.ts';
+export { tryElsewhere } from './api/dispatch/shedding.ts';
+export { createGuard, restrictsOrigins } from './api/ops/http-guard.ts';
+export { createMetrics } from './api/ops/metrics.ts';
+export { notifySystemd } from './api/ops/systemd-notify.ts';
 export { withFlagDefaults } from './config/flag-fields.ts';
 export { flagTable } from './config/flag-table.ts';
 export { helpText, usage } from './config/help.ts';
 export { flagsPage } from './config/index.ts';
 export { parseListenUrl } from './config/url-settings.ts';
 export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.ts';
-export { startChecks } from './corruption/checks.ts';
 export { copyMember } from './datadir/copy-member.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
 export { readRecoveryRecord, writeRecoveryRecord } from './datadir/recovery-record.ts';
 export { sideFile } from './datadir/side-files.ts';
-export { findPeerUrls, isClusterFull } from './discovery/find-peers.ts';
-export { tryElsewhere } from './dispatch/shedding.ts';
+export { rolesOf } from './lifecycle/bootstrap/force-new-cluster.ts';
+export { forcesNewCluster, recordForce } from './lifecycle/bootstrap/forgotten-force.ts';
+export { openHistory } from './lifecycle/bootstrap/open-history.ts';
+export { openReplayState, type ReplayState } from './lifecycle/bootstrap/replay-state.ts';
 export { RunningInstance } from './lifecycle/instance/instance.ts';
 export { listenAll } from './lifecycle/instance/listeners.ts';
 export type { InstanceNetwork, InstancePorts, Platform } from './lifecycle/instance/platform.ts';
@@ -56,14 +41,39 @@ export { survivorPosition } from './lifecycle/recover/survivor-position.ts';
 export type { Instance, InstanceEvents } from './lifecycle/route.ts';
 export { LifecycleState } from './lifecycle/state.ts';
 export { Supervisor } from './lifecycle/supervisor.ts';
+export { memberTls } from './lifecycle/tls/tls.ts';
+export { ArchiveError } from './maintenance/archive/archive-error.ts';
+export { isSameHistory, restorableRanges, uploadedBases } from './maintenance/archive/catalog.ts';
+export { describeMark, type Mark } from './maintenance/archive/format/names.ts';
+export { archiveHoldsData } from './maintenance/archive/holds-data.ts';
+export { RESTORE_RETRY_MS } from './maintenance/archive/limits.ts';
+export { ArchiveReader, type ReadSpan } from './maintenance/archive/restore/archive-reader.ts';
+export { decryptWith } from './maintenance/archive/restore/decryption.ts';
+export {
+  planRestore,
+  type RestorePlan,
+  spansWithRevision,
+  type Target,
+} from './maintenance/archive/restore/plan.ts';
+export { type BaseContents, Playback } from './maintenance/archive/restore/playback.ts';
+export {
+  describeChoices,
+  isRestorable,
+  type Timeline,
+  timelinesOf,
+} from './maintenance/archive/restore/timelines.ts';
+export { MemoryStore } from './maintenance/archive/stores/memory-store.ts';
+export { openObjectStore } from './maintenance/archive/stores/open-store.ts';
+export { EntryBuffer } from './maintenance/archive/upload/entry-buffer.ts';
+export { objectWriter } from './maintenance/archive/upload/object-writer.ts';
+export { Uploader } from './maintenance/archive/upload/uploader.ts';
+export { startChecks } from './maintenance/corruption/checks.ts';
 export type { Member } from './member/member.ts';
-export { storedMembers } from './membership/cluster.ts';
-export { REMOVED_TEXT, removedFromCluster } from './membership/removed.ts';
-export { parseInitialCluster } from './membership/urls.ts';
-export { createGuard, restrictsOrigins } from './ops/http-guard.ts';
-export { createMetrics } from './ops/metrics.ts';
-export { notifySystemd } from './ops/systemd-notify.ts';
+export { findPeerUrls, isClusterFull } from './peer/discovery/find-peers.ts';
 export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
 export { changeRoster, standingOf } from './peer/requests/healing-service.ts';
+export { decodeEntry } from './state/apply/entry-decode.ts';
+export { storedMembers } from './state/membership/cluster.ts';
+export { REMOVED_TEXT, removedFromCluster } from './state/membership/removed.ts';
+export { parseInitialCluster } from './state/membership/urls.ts';
 export { switchBack } from './switch-back/switch-back.ts';
-export { memberTls } from './tls/tls.ts';

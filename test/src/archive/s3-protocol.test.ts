@@ -9,7 +9,10 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { needsUnix } from '@quorate/base/testing';
-import { type S3Options, S3Store } from '../../../packages/server/dist/archive/stores/s3-store.js';
+import {
+  type S3Options,
+  S3Store,
+} from '../../../packages/server/dist/maintenance/archive/stores/s3-store.js';
 import { CertificateAuthority, type CertificatePaths } from '../harness/certificates.ts';
 import { eventually, sleep } from '../harness/cluster.ts';
 import { freePort } from '../harness/process.ts';

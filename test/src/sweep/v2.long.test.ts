@@ -2,8 +2,8 @@
 // also goes to Go etcd 3.4, the last version that has this API.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { type V2Route, v2Routes } from '../../../packages/server/dist/api/dispatch/v2-routes.js';
 import { keyParameters } from '../../../packages/server/dist/api/v2/key-request.js';
-import { type V2Route, v2Routes } from '../../../packages/server/dist/dispatch/v2-routes.js';
 import { type MemberKind, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { GO_ETCD, hasGoEtcd, missing } from '../harness/tools.ts';
 import { metric } from '../proxy/fixtures.ts';

@@ -1,5 +1,5 @@
 // `--enable-log-rotation` and `--log-rotation-config-json`.
-import type { RotationSettings } from '../log/log-rotation.ts';
+import type { RotationSettings } from '../logging/log-rotation.ts';
 import { type Settings, SettingsError } from './settings.ts';
 
 const NO_FILES: ReadonlySet<string> = new Set(['default', 'stderr', 'stdout', 'systemd/journal']);

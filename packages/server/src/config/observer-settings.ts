@@ -1,5 +1,5 @@
 // Settings of the audit log and of distributed tracing.
-import type { RotationSettings } from '../log/log-rotation.ts';
+import type { RotationSettings } from '../logging/log-rotation.ts';
 import { parseRotation } from './log-rotation.ts';
 import { type Settings, SettingsError } from './settings.ts';
 

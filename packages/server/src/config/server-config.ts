@@ -2,7 +2,7 @@
 
 import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { MemberOrigin } from '../contracts/healing.ts';
-import type { RotationSettings } from '../log/log-rotation.ts';
+import type { RotationSettings } from '../logging/log-rotation.ts';
 import { type ArchiveSettings, archiveSettings } from './archive-settings.ts';
 import { authSettings } from './auth-settings.ts';
 import { type BackupSettings, backupSettings } from './backup-settings.ts';

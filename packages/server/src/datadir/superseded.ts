@@ -2,7 +2,7 @@
 // restart until it next hears from the other side.
 
 import type { Disk } from '@quorate/base';
-import { WrongHistoryError, type WrongHistoryReason } from '../membership/wrong-history.ts';
+import { WrongHistoryError, type WrongHistoryReason } from '../state/membership/wrong-history.ts';
 import { sideFile } from './side-files.ts';
 
 /** The reasons that only a person can lift. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
-import { silentLogger } from '../log/logger.ts';
+import { silentLogger } from '../logging/logger.ts';
 import { startServer } from './server.ts';
 import { testConfig } from './testing/fixtures.ts';
 

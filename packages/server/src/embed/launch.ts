@@ -1,7 +1,7 @@
 // Starts the server of an embedded member in the calling thread.
 import type { ServerConfig } from '../config/index.ts';
 import type { Logger as PlainLogger } from '../contracts/logger.ts';
-import { type Logger, silentLogger } from '../log/logger.ts';
+import { type Logger, silentLogger } from '../logging/logger.ts';
 import { startServer } from './server.ts';
 
 export interface LaunchOptions {

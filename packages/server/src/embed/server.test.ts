@@ -10,9 +10,9 @@ import { API_LEVEL, hex64 } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import { V2Store } from '@quorate/v2store';
-import { type LogFields, type Logger, silentLogger } from '../log/logger.ts';
+import { testKeyPair } from '../lifecycle/tls/testing/key-pair.ts';
+import { type LogFields, type Logger, silentLogger } from '../logging/logger.ts';
 import type { Member } from '../member/member.ts';
-import { testKeyPair } from '../tls/testing/key-pair.ts';
 import { startServer } from './server.ts';
 import { testConfig } from './testing/fixtures.ts';
 

@@ -4,7 +4,7 @@ import { isWriterThreadInstalled } from '@quorate/storage';
 import type { ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { assembleServer } from '../lifecycle/assemble.ts';
-import type { Logger } from '../log/logger.ts';
+import type { Logger } from '../logging/logger.ts';
 
 /** A running server. */
 export interface EmbeddedServer {

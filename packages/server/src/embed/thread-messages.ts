@@ -2,7 +2,7 @@
 import { FatalError } from '@quorate/base';
 import { type ServerConfig, SettingsError } from '../config/index.ts';
 import type { LogFields, Logger } from '../contracts/logger.ts';
-import { WrongHistoryError, type WrongHistoryReason } from '../membership/wrong-history.ts';
+import { WrongHistoryError, type WrongHistoryReason } from '../state/membership/wrong-history.ts';
 
 export interface ThreadData {
   readonly config: ServerConfig;

@@ -1,13 +1,12 @@
 // Builds the supervisor of a real server: what its members share, the host that runs them, and the route that the flags choose.
 
 import { type FatalError, nodeDisk, systemClock, systemRandom } from '@quorate/base';
-import { inspectBeforeFounding } from '../archive/holds-data.ts';
-import { forcesNewCluster, recordForce } from '../bootstrap/forgotten-force.ts';
+import { createMetrics } from '../api/ops/metrics.ts';
 import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
-import type { Logger } from '../log/logger.ts';
-import { createMetrics } from '../ops/metrics.ts';
-import { type MemberTls, memberTls } from '../tls/tls.ts';
+import type { Logger } from '../logging/logger.ts';
+import { inspectBeforeFounding } from '../maintenance/archive/holds-data.ts';
+import { forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
 import { RunningInstance } from './instance/instance.ts';
 import { logStart } from './instance/log-start.ts';
 import { listedUrls } from './instance/membership-warning.ts';
@@ -24,6 +23,7 @@ import type { HealParts } from './parts.ts';
 import type { Host, Route } from './route.ts';
 import { LifecycleState } from './state.ts';
 import { Supervisor } from './supervisor.ts';
+import { type MemberTls, memberTls } from './tls/tls.ts';
 
 export interface AssembledServer {
   readonly supervisor: Supervisor<RunningInstance>;

@@ -3,8 +3,8 @@ import { type Disk, DiskError, FatalError, joinPath, makeDirectoryDurable } from
 import { StoreDamageError, storeFilePath, Wal, WalError } from '@quorate/storage';
 import { UnusableData } from '../contracts/healing.ts';
 import { type DataPaths, hasSeparateWal } from '../datadir/data-dir.ts';
-import { WrongHistoryError } from '../membership/wrong-history.ts';
-import { CORRUPT_SUFFIX } from '../snapshot/install.ts';
+import { CORRUPT_SUFFIX } from '../peer/snapshot-files/install.ts';
+import { WrongHistoryError } from '../state/membership/wrong-history.ts';
 
 const list = (disk: Disk, path: string): string[] => (disk.stat(path) === undefined ? [] : disk.list(path));
 

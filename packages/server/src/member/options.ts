@@ -2,7 +2,6 @@
 import type { Clock, Disk, FatalError, Random } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import type { Backend, BackendOptions, IndexBuilder, StorePosition } from '@quorate/storage';
-import type { AuthApplier } from '../apply/applier.ts';
 import type { MemberFields } from '../config/flag-fields.ts';
 import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { MemberOrigin } from '../contracts/healing.ts';
@@ -12,6 +11,7 @@ import type { RaftConfig } from '../contracts/raft-config.ts';
 import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
 import type { Discover, StartingMember } from '../contracts/startup.ts';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '../contracts/transport.ts';
+import type { AuthApplier } from '../state/apply/applier.ts';
 
 /** Earlier names of settings. Each overrides the field that replaced it. */
 interface RenamedOptions {

@@ -2,11 +2,11 @@
 
 import { AssertionError, type Clock, FatalError } from '@quorate/base';
 import type { Backend, MvccStore, Wal } from '@quorate/storage';
-import type { Backlog } from '../admission/backlog.ts';
 import { diagnosisOf } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { PeerTransport } from '../contracts/transport.ts';
-import type { Lessor } from '../lease/lessor.ts';
+import type { Lessor } from '../state/lease/lessor.ts';
+import type { Backlog } from './admission/backlog.ts';
 import type { Elections } from './leadership/elections.ts';
 import type { Succession } from './leadership/succession.ts';
 import type { Lifecycle } from './lifecycle.ts';

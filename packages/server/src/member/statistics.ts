@@ -2,7 +2,7 @@
 import { type Clock, hex64 } from '@quorate/base';
 import type { RoleName } from '@quorate/raft';
 import type { FollowerStats, MemberCounters, SelfStats } from '../contracts/member-api.ts';
-import type { LessorCounters } from '../lease/lessor.ts';
+import type { LessorCounters } from '../state/lease/lessor.ts';
 
 /** Live counters; only the member writes them. */
 export class Counters implements MemberCounters {

@@ -1,5 +1,5 @@
 // Traffic counters of one peer, for the metrics page.
-import { exponentialBounds, Histogram } from '../log/histogram.ts';
+import { exponentialBounds, Histogram } from '../logging/histogram.ts';
 
 export class PeerCounters {
   bytesSent = 0;

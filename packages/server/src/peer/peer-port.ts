@@ -29,7 +29,7 @@ import {
 } from './requests/cluster-handlers.ts';
 import { serveHealing } from './requests/healing.ts';
 import { serveLease } from './requests/lease-handlers.ts';
-import { serveSnapshot } from './snapshot/handlers.ts';
+import { serveSnapshot } from './snapshot-transfer/handlers.ts';
 
 export type { PeerPortParts };
 

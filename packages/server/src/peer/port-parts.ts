@@ -3,8 +3,8 @@ import type { Clock } from '@quorate/base';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { HealingService } from './requests/healing-service.ts';
-import type { SnapshotServer } from './snapshot/download.ts';
-import type { SnapshotReceiver } from './snapshot/receiver.ts';
+import type { SnapshotServer } from './snapshot-transfer/download.ts';
+import type { SnapshotReceiver } from './snapshot-transfer/receiver.ts';
 import type { EtcdTransport } from './transport.ts';
 
 export interface PeerPortParts {

@@ -4,7 +4,7 @@ import { type Message, MessageType } from '@quorate/raft';
 import type { Logger } from '../contracts/logger.ts';
 import type { PeerReport } from '../contracts/peer-report.ts';
 import type { PeerReceiver, PeerSoftware, PeerTransport, SendTime } from '../contracts/transport.ts';
-import { removedFromCluster } from '../membership/removed.ts';
+import { removedFromCluster } from '../state/membership/removed.ts';
 import type { PeerHttpClient } from './http/client.ts';
 import { type Headers, type Identity, requestHeaders } from './http/headers.ts';
 import { REPORT_PATH, type StreamKind } from './http/paths.ts';
@@ -16,7 +16,7 @@ import type { Outgoing } from './raft/stream-writer.ts';
 import { leaseTimeToLive, promoteMember, renewLease, renewLeases } from './requests/leader-requests.ts';
 import { RenewalBatcher } from './requests/renewal-batch.ts';
 import { reportIn } from './requests/report.ts';
-import type { SnapshotSender } from './snapshot/sender.ts';
+import type { SnapshotSender } from './snapshot-transfer/sender.ts';
 
 /** A member outside the local membership: it sent a request, or belongs to the cluster being joined. */
 interface Remote {

@@ -1,17 +1,17 @@
 // What a release of Go etcd cannot start on.
 import { hex64 } from '@quorate/base';
 import { type Entry, EntryType } from '@quorate/raft';
-import { decodeEntry } from '../apply/entry-decode.ts';
 import { holdsKeyRequest } from '../member/features/v2-support.ts';
-import { CLUSTER_VERSION_PATH } from '../membership/cluster.ts';
+import { decodeEntry } from '../state/apply/entry-decode.ts';
+import { CLUSTER_VERSION_PATH } from '../state/membership/cluster.ts';
 import {
   compareVersions,
   parseVersion,
   V2_IS_OURS_VERSION,
   V3_MEMBERSHIP_VERSION,
   type Version,
-} from '../membership/version.ts';
-import { isOneBelow } from '../membership/version-decision.ts';
+} from '../state/membership/version.ts';
+import { isOneBelow } from '../state/membership/version-decision.ts';
 import type { Plan } from './plan.ts';
 
 export const versionText = ({ major, minor }: Version): string => `${major}.${minor}`;

@@ -3,13 +3,13 @@ import { FatalError, hex64, nodeDisk, systemClock, utf8Bytes } from '@quorate/ba
 import { ConfChange, WalMetadata } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { type Backend, MemoryBackend, readHistory, readMemberLog, readPosition } from '@quorate/storage';
-import { concernsBackendOnly } from '../apply/entry-decode.ts';
-import { openReplayState, type ReplayState } from '../bootstrap/replay-state.ts';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { LogPosition } from '../contracts/peer-report.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
+import { openReplayState, type ReplayState } from '../lifecycle/bootstrap/replay-state.ts';
 import { hasV2Data } from '../member/features/v2-support.ts';
-import type { Version } from '../membership/version.ts';
+import { concernsBackendOnly } from '../state/apply/entry-decode.ts';
+import type { Version } from '../state/membership/version.ts';
 
 /** Entries that are applied before the store may commit. */
 const APPLY_BATCH_ENTRIES = 1000;

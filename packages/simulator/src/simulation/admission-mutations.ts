@@ -2,7 +2,7 @@
 import { DEEP_PIPELINES, HELD_PROPOSALS } from './mutation-settings.ts';
 import type { Mutation } from './mutations.ts';
 
-const BACKLOG = 'server/dist/admission/backlog.js';
+const BACKLOG = 'server/dist/member/admission/backlog.js';
 
 export const ADMISSION_MUTATIONS: readonly Mutation[] = [
   {
@@ -23,7 +23,7 @@ export const ADMISSION_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'admission: a write is proposed although its prefix quota refuses it',
-    file: 'server/dist/admission/checks.js',
+    file: 'server/dist/member/admission/checks.js',
     find: 'member.checkPrefixQuota(ticket)',
     replace:
       "{ const verdict = member.checkPrefixQuota(ticket); if (typeof verdict !== 'object') return verdict; ticket.sink.failed(verdict); ticket.sink = undefined; }",
@@ -39,14 +39,14 @@ export const ADMISSION_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'admission: a read that a full queue drops gets no response',
-    file: 'server/dist/admission/read-queue.js',
+    file: 'server/dist/member/admission/read-queue.js',
     find: 'read.failed(errors.tooManyRequests)',
     replace: '{}',
     profile: 'overload',
   },
   {
     name: 'admission: a sick member ends the watches of every client',
-    file: 'server/dist/admission/shed-policy.js',
+    file: 'server/dist/member/admission/shed-policy.js',
     find: "client === 'go' || client === 'quorate'",
     replace: 'true',
     profile: 'sickness',

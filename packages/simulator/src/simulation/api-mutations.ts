@@ -4,28 +4,28 @@ import type { Mutation } from './mutations.ts';
 export const API_MUTATIONS: readonly Mutation[] = [
   {
     name: 'API: a MOD compare reads the create revision',
-    file: 'server/dist/apply/compares.js',
+    file: 'server/dist/state/apply/compares.js',
     find: 'return kv.modRevision -',
     replace: 'return kv.createRevision -',
     profile: 'store',
   },
   {
     name: 'API: a CREATE compare reads the mod revision',
-    file: 'server/dist/apply/compares.js',
+    file: 'server/dist/state/apply/compares.js',
     find: 'return kv.createRevision -',
     replace: 'return kv.modRevision -',
     profile: 'store',
   },
   {
     name: 'API: a range compare reads only its first key',
-    file: 'server/dist/apply/compares.js',
+    file: 'server/dist/state/apply/compares.js',
     find: 'compare.rangeEnd, revision, 0, keysOnly)',
     replace: 'compare.rangeEnd, revision, 1, keysOnly)',
     profile: 'store',
   },
   {
     name: 'API: ignore_lease detaches the lease',
-    file: 'server/dist/apply/txn.js',
+    file: 'server/dist/state/apply/txn.js',
     find: 'put.ignoreLease ? (kv?.lease ?? 0n) : put.lease',
     replace: 'put.lease',
     profile: 'store',
@@ -39,7 +39,7 @@ export const API_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'API: a permission for the first key covers a whole range',
-    file: 'server/dist/auth/key-ranges.js',
+    file: 'server/dist/state/auth/key-ranges.js',
     find: 'endOf(rangeEnd) <= interval.end',
     replace: 'true',
     profile: 'auth',

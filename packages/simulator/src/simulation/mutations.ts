@@ -56,7 +56,7 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a renewal does not stop the countdown of a lease',
-    file: 'server/dist/lease/lessor.js',
+    file: 'server/dist/state/lease/lessor.js',
     find: 'else\n            this.#countdown.cancel(id);',
     replace: '',
     profile: 'checkpoints',
@@ -161,7 +161,7 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a renewal does not extend a lease',
-    file: 'server/dist/lease/lessor.js',
+    file: 'server/dist/state/lease/lessor.js',
     find: `        this.#refresh(lease);
         this.counters.renewed++;`,
     replace: '        this.counters.renewed++;',
@@ -169,7 +169,7 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'an expired lease is revoked after a change of leadership has renewed it',
-    file: 'server/dist/admission/checks.js',
+    file: 'server/dist/member/admission/checks.js',
     find: 'if (isDue)',
     replace: 'if (true)',
     profile: 'leases',
@@ -191,7 +191,7 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a renewal does not wait until a shorter remaining time on record is gone',
-    file: 'server/dist/lease/lessor.js',
+    file: 'server/dist/state/lease/lessor.js',
     find: 'if (lease.mayBeShortened) {',
     replace: 'if (false) {',
     profile: 'checkpoints',
@@ -250,14 +250,14 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'v2 keys expire by the local clock',
-    file: 'server/dist/apply/v2-apply.js',
+    file: 'server/dist/state/apply/v2-apply.js',
     find: 'store.deleteExpired(momentFromUnixNano(request.time), nowMs);',
     replace: 'store.deleteExpired(momentFromUnixNano(BigInt(Math.floor(nowMs)) * 1000000n), nowMs);',
     profile: 'v2',
   },
   {
     name: 'a swap that fails writes nevertheless',
-    file: 'server/dist/apply/txn.js',
+    file: 'server/dist/state/apply/txn.js',
     find: 'const succeeded = comparesHold(store, txn.compare);',
     replace: 'const succeeded = true;',
     profile: 'store',
@@ -307,14 +307,14 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'puts are applied under the alarm NOSPACE',
-    file: 'server/dist/apply/applier.js',
+    file: 'server/dist/state/apply/applier.js',
     find: 'if (this.#alarms.noSpace)',
     replace: 'if (false)',
     profile: 'quota',
   },
   {
     name: 'the quota is not looked at',
-    file: 'server/dist/apply/quota.js',
+    file: 'server/dist/state/apply/quota.js',
     find: 'if (cost === 0 ||',
     replace: 'if (cost >= 0 ||',
     profile: 'quota',
@@ -381,14 +381,14 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'v2 keys expire before their time',
-    file: 'server/dist/apply/v2-apply.js',
+    file: 'server/dist/state/apply/v2-apply.js',
     find: 'momentFromUnixNano(request.time)',
     replace: 'momentFromUnixNano(request.time + 2000000000n)',
     profile: 'v2',
   },
   {
     name: 'hashes of different revisions are compared',
-    file: 'server/dist/corruption/monitor.js',
+    file: 'server/dist/maintenance/corruption/monitor.js',
     find: 'askAll(asking, hashRevision)',
     replace: 'askAll(asking, 0)',
     profile: 'hashes',
@@ -402,21 +402,21 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'permissions-not-checked-at-apply',
-    file: 'server/dist/apply/auth-apply.js',
+    file: 'server/dist/state/apply/auth-apply.js',
     find: 'throw denial;',
     replace: 'return;',
     profile: 'auth',
   },
   {
     name: 'revoked-permission-stays-cached',
-    file: 'server/dist/auth/auth-store.js',
+    file: 'server/dist/state/auth/auth-store.js',
     find: 'this.#grants.clear();',
     replace: '',
     profile: 'auth',
   },
   {
     name: 'old-auth-revision-accepted',
-    file: 'server/dist/auth/rules.js',
+    file: 'server/dist/state/auth/rules.js',
     find: 'who.authRevision < this.#store.revision',
     replace: 'false',
     profile: 'auth',

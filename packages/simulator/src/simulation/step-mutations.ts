@@ -65,14 +65,14 @@ export const STEP_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'dispatcher: a linearizable read skips the read index',
-    file: 'server/dist/dispatch/pending-call.js',
+    file: 'server/dist/api/dispatch/pending-call.js',
     find: 'member.readBarrier(this);',
     replace: 'this.ready();',
     profile: 'reads',
   },
   {
     name: 'dispatcher: a denied request is served',
-    file: 'server/dist/dispatch/pending-call.js',
+    file: 'server/dist/api/dispatch/pending-call.js',
     find: 'if (denial !== undefined) {',
     replace: 'if (this.#refusal !== undefined) {',
     profile: 'auth',

@@ -10,10 +10,10 @@ import {
   restorableRanges,
   type Target,
 } from '@quorate/server/internal';
-import { seal } from '../../../../packages/server/dist/archive/format/envelope.js';
-import { headName } from '../../../../packages/server/dist/archive/format/heads.js';
-import * as names from '../../../../packages/server/dist/archive/format/names.js';
-import * as records from '../../../../packages/server/dist/archive/format/records.js';
+import { seal } from '../../../../packages/server/dist/maintenance/archive/format/envelope.js';
+import { headName } from '../../../../packages/server/dist/maintenance/archive/format/heads.js';
+import * as names from '../../../../packages/server/dist/maintenance/archive/format/names.js';
+import * as records from '../../../../packages/server/dist/maintenance/archive/format/records.js';
 import { type FuzzTarget, text } from '../target.ts';
 
 const WALL_MS = Date.UTC(2026, 0, 1);

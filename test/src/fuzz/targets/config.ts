@@ -21,8 +21,8 @@ import {
   initialClusterText,
   parseInitialCluster,
   verifyInitialCluster,
-} from '../../../../packages/server/dist/membership/urls.js';
-import { parseVersion } from '../../../../packages/server/dist/membership/version.js';
+} from '../../../../packages/server/dist/state/membership/urls.js';
+import { parseVersion } from '../../../../packages/server/dist/state/membership/version.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
 /** Settings make a configuration whose numbers are numbers, or are refused with words. */

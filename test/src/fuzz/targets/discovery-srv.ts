@@ -6,12 +6,12 @@ import {
   type SrvRecord,
   srvMembers,
   usableCluster,
-} from '../../../../packages/server/dist/discovery/dns-srv.js';
-import { DiscoveryFailure } from '../../../../packages/server/dist/discovery/failures.js';
+} from '../../../../packages/server/dist/peer/discovery/dns-srv.js';
+import { DiscoveryFailure } from '../../../../packages/server/dist/peer/discovery/failures.js';
 import {
   parseInitialCluster,
   verifyInitialCluster,
-} from '../../../../packages/server/dist/membership/urls.js';
+} from '../../../../packages/server/dist/state/membership/urls.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
 const PEER_URLS = ['http://10.0.0.1:2380', 'https://[::1]:2381', 'unix://a:1'];

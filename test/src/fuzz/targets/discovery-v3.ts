@@ -11,11 +11,11 @@ import {
 } from '@quorate/proto';
 import { type ChannelState, type ClientStream, GrpcError } from '@quorate/wire';
 import { silentLogger } from '../../../../packages/server/dist/contracts/logger.js';
-import { DiscoveryFailure } from '../../../../packages/server/dist/discovery/failures.js';
-import { joinRegistry } from '../../../../packages/server/dist/discovery/join-registry.js';
-import type { V3Channel } from '../../../../packages/server/dist/discovery/v3-client.js';
-import { V3Registry } from '../../../../packages/server/dist/discovery/v3-registry.js';
-import { parseInitialCluster } from '../../../../packages/server/dist/membership/urls.js';
+import { DiscoveryFailure } from '../../../../packages/server/dist/peer/discovery/failures.js';
+import { joinRegistry } from '../../../../packages/server/dist/peer/discovery/join-registry.js';
+import type { V3Channel } from '../../../../packages/server/dist/peer/discovery/v3-client.js';
+import { V3Registry } from '../../../../packages/server/dist/peer/discovery/v3-registry.js';
+import { parseInitialCluster } from '../../../../packages/server/dist/state/membership/urls.js';
 import { accepts, type FuzzTarget } from '../target.ts';
 
 const SELF = { id: '1f', value: 'a=http://a:1' };

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import {
   DiscoveryFailure,
   RegistryUnavailable,
-} from '../../../../packages/server/dist/discovery/failures.js';
+} from '../../../../packages/server/dist/peer/discovery/failures.js';
 import {
   errorOf,
   nodeOf,
   parseDiscoveryUrl,
-} from '../../../../packages/server/dist/discovery/v2-registry.js';
-import { basicAuth, parseProxyUrl } from '../../../../packages/server/dist/discovery/v2-transport.js';
+} from '../../../../packages/server/dist/peer/discovery/v2-registry.js';
+import { basicAuth, parseProxyUrl } from '../../../../packages/server/dist/peer/discovery/v2-transport.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
 /** The first byte chooses the status. */

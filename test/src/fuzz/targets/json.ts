@@ -9,7 +9,7 @@ import {
   services,
   toJson,
 } from '@quorate/proto';
-import { JsonSplitter } from '../../../../packages/server/dist/gateway/json-splitter.js';
+import { JsonSplitter } from '../../../../packages/server/dist/api/gateway/json-splitter.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 import { randomMessage } from './proto.ts';
 

@@ -21,8 +21,8 @@ import type { PeerReceiver, PeerTransport } from '../../../../packages/server/di
 import type { Member } from '../../../../packages/server/dist/member/member.js';
 import { TestPlace } from '../../../../packages/server/dist/member/testing/fixtures.js';
 import { TestClock } from '../../../../packages/server/dist/member/testing/test-clock.js';
-import { encodeMember } from '../../../../packages/server/dist/membership/cluster-member.js';
-import { parseInitialCluster } from '../../../../packages/server/dist/membership/urls.js';
+import { encodeMember } from '../../../../packages/server/dist/state/membership/cluster-member.js';
+import { parseInitialCluster } from '../../../../packages/server/dist/state/membership/urls.js';
 import { MemoryDisk } from '../memory-disk.ts';
 import { accepts, type FuzzTarget } from '../target.ts';
 import { randomMessage } from './proto.ts';

@@ -8,7 +8,7 @@ import {
   encodeSnapshotHead,
   receiveSnapshot,
   type SinkEvents,
-} from '../../../../packages/server/dist/peer/snapshot/body.js';
+} from '../../../../packages/server/dist/peer/snapshot-transfer/body.js';
 import type { FuzzTarget } from '../target.ts';
 import { hostileMessage } from './raft.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '@quorate/base/testing';
-import { Passwords } from '../../auth/passwords.ts';
 import { basic, startHttpMember } from '../../embed/testing/http-member.ts';
+import { Passwords } from '../../state/auth/passwords.ts';
 
 const root = basic('root:v2-secret');
 const rootUser = { user: 'root', password: 'v2-secret' };

@@ -2,7 +2,7 @@
 import { EtcdError, hex64 } from '@quorate/base';
 import { V2Request } from '@quorate/proto';
 import { compareUtf8 } from '@quorate/v2store';
-import { notFound, V2AuthAdmin, V2AuthError } from '../../auth/v2/admin.ts';
+import { notFound, V2AuthAdmin, V2AuthError } from '../../state/auth/v2/admin.ts';
 import {
   type List,
   type Permissions,
@@ -11,9 +11,9 @@ import {
   patternsOf,
   ROOT,
   type Role,
-} from '../../auth/v2/records.ts';
-import type { V2AuthState } from '../../auth/v2/state.ts';
-import type { V2Call } from '../../dispatch/v2-call.ts';
+} from '../../state/auth/v2/records.ts';
+import type { V2AuthState } from '../../state/auth/v2/state.ts';
+import type { V2Call } from '../dispatch/v2-call.ts';
 import { maxJsonBytes } from './limits.ts';
 import type { V2Needs } from './needs.ts';
 import { sendJson, sendMessage, sendRefusal } from './respond.ts';

@@ -1,11 +1,11 @@
 // The v2 front end: finds a request's route, decodes it, and passes it through the route's policy to its service.
 import type { EtcdError } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
-import type { WaitingRead } from '../../admission/read-queue.ts';
-import { V2AuthState } from '../../auth/v2/state.ts';
-import { V2Call } from '../../dispatch/v2-call.ts';
-import { V2Policy } from '../../dispatch/v2-policy.ts';
-import { findV2Route } from '../../dispatch/v2-routes.ts';
+import type { WaitingRead } from '../../member/admission/read-queue.ts';
+import { V2AuthState } from '../../state/auth/v2/state.ts';
+import { V2Call } from '../dispatch/v2-call.ts';
+import { V2Policy } from '../dispatch/v2-policy.ts';
+import { findV2Route } from '../dispatch/v2-routes.ts';
 import { AuthApi } from './auth.ts';
 import { canonicalPath, escapePath, parseTarget } from './go-url.ts';
 import type { KeyRequest } from './key-request.ts';

@@ -1,5 +1,5 @@
 // Requests on /v2/keys by method, for etcd_http_*: plain numbers. Watches are not counted, as in etcd.
-import { exponentialBounds, Histogram } from '../../log/histogram.ts';
+import { exponentialBounds, Histogram } from '../../logging/histogram.ts';
 
 export class MethodCounters {
   received = 0;

@@ -13,8 +13,8 @@ import {
 import { readBody } from '@quorate/wire';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
 import { V2SpaceError } from '../../contracts/memory.ts';
-import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
-import type { V2Policy } from '../../dispatch/v2-policy.ts';
+import type { V2Call, V2Response } from '../dispatch/v2-call.ts';
+import type { V2Policy } from '../dispatch/v2-policy.ts';
 import { parseMediaType } from './go-url.ts';
 import { KeyCounters, type MethodCounters } from './key-counters.ts';
 import { type KeyRequest, keysNamespace, parseKeyRequest } from './key-request.ts';

@@ -1,7 +1,7 @@
 // Streams a large listing with backpressure, one slice per event loop turn.
 
 import { inlineListingNodes, type ListingJob } from '@quorate/v2store';
-import type { V2Response } from '../../dispatch/v2-call.ts';
+import type { V2Response } from '../dispatch/v2-call.ts';
 import { maxTransferBytes } from './limits.ts';
 import type { V2Needs } from './needs.ts';
 import { PacedWriter, type Transfers } from './transfers.ts';

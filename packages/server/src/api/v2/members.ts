@@ -3,8 +3,8 @@ import { type EtcdError, errors, FatalError, hex64, parseHex64 } from '@quorate/
 import { jsonString } from '@quorate/v2store';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
-import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
-import { parseMemberUrls } from '../../membership/urls.ts';
+import { parseMemberUrls } from '../../state/membership/urls.ts';
+import type { V2Call, V2Response } from '../dispatch/v2-call.ts';
 import type { V2MemberChange, V2Needs } from './needs.ts';
 import { sendJson, sendMessage, sendNoContent, sendTextError } from './respond.ts';
 

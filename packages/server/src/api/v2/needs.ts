@@ -3,9 +3,6 @@
 
 import type { V2Request } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
-import type { QueuedCaller } from '../../admission/held-back.ts';
-import type { FairQueues } from '../../admission/queues.ts';
-import type { AccessControl } from '../../auth/access-control.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type {
@@ -16,8 +13,11 @@ import type {
   ResultSink,
   SelfStats,
 } from '../../contracts/member-api.ts';
-import type { V2Observers } from '../../dispatch/v2-call.ts';
-import type { V2PolicyNeeds } from '../../dispatch/v2-policy.ts';
+import type { QueuedCaller } from '../../member/admission/held-back.ts';
+import type { FairQueues } from '../../member/admission/queues.ts';
+import type { AccessControl } from '../../state/auth/access-control.ts';
+import type { V2Observers } from '../dispatch/v2-call.ts';
+import type { V2PolicyNeeds } from '../dispatch/v2-policy.ts';
 import type { KeyCounters } from './key-counters.ts';
 
 export type V2MemberChange =

@@ -4,7 +4,7 @@ import { type EtcdError, GrpcCode } from '@quorate/base';
 import { jsonString, V2Error, V2ErrorCode } from '@quorate/v2store';
 import type { HttpResponse } from '@quorate/wire';
 import type { InternalErrors } from '../../contracts/internal-errors.ts';
-import type { V2Response } from '../../dispatch/v2-call.ts';
+import type { V2Response } from '../dispatch/v2-call.ts';
 
 const jsonType = 'application/json';
 const textType = 'text/plain; charset=utf-8';

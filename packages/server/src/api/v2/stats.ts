@@ -2,7 +2,7 @@
 import { formatGoDuration } from '@quorate/base';
 import { expireTimeFromMs, formatExpireTime, jsonString } from '@quorate/v2store';
 import type { FollowerStats, SelfStats } from '../../contracts/member-api.ts';
-import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
+import type { V2Call, V2Response } from '../dispatch/v2-call.ts';
 import type { V2Needs } from './needs.ts';
 import { sendJson, sendMessage } from './respond.ts';
 

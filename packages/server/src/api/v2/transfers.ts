@@ -1,7 +1,7 @@
 // Bounds the memory of large v2 request bodies and responses. When it runs short, stalled clients are disconnected; if
 // that is not enough, large requests are refused. Small requests, deletes and responses to applied writes always pass.
 import { EtcdError, GrpcCode } from '@quorate/base';
-import type { V2Response } from '../../dispatch/v2-call.ts';
+import type { V2Response } from '../dispatch/v2-call.ts';
 import { maxTransferBytes, stalledTransferMs, transferPieceBytes } from './limits.ts';
 
 export const transfersFull = new EtcdError(

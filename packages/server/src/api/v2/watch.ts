@@ -2,8 +2,8 @@
 
 import type { EtcdError } from '@quorate/base';
 import { eventJson, type V2Error, type V2Event, type V2Watcher } from '@quorate/v2store';
-import type { OpenWatcher, WatcherSource } from '../../dispatch/activity/recorder.ts';
-import type { V2Call, V2Response } from '../../dispatch/v2-call.ts';
+import type { OpenWatcher, WatcherSource } from '../dispatch/activity/recorder.ts';
+import type { V2Call, V2Response } from '../dispatch/v2-call.ts';
 import { keysNamespace } from './key-request.ts';
 import { transferPieceBytes } from './limits.ts';
 import type { V2Needs } from './needs.ts';

@@ -17,7 +17,7 @@ import {
   WatchRequest,
 } from '@quorate/proto';
 import { connectGrpc, createServer, GrpcRouter } from '@quorate/wire';
-import { createGateway } from '../../gateway/gateway.ts';
+import { createGateway } from '../gateway/gateway.ts';
 import { registerV3 } from './register.ts';
 import { createMemoryMember, testWorld } from './testing/memory-member.ts';
 

@@ -1,10 +1,10 @@
 import type { UnaryCall } from '@quorate/wire';
-import type { FairQueues } from '../../admission/queues.ts';
-import type { AccessControl } from '../../auth/access-control.ts';
 import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
-import type { Admission } from '../../dispatch/admission.ts';
+import type { FairQueues } from '../../member/admission/queues.ts';
+import type { AccessControl } from '../../state/auth/access-control.ts';
+import type { ActivityRecorder } from '../dispatch/activity/recorder.ts';
+import type { Admission } from '../dispatch/availability.ts';
 import type { PredecessorFinder } from './concurrency/predecessors.ts';
 import type { ResponseHeaders } from './encoding/response-header.ts';
 import type { LongRunningCalls } from './long-running-calls.ts';

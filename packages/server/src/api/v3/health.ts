@@ -3,8 +3,8 @@ import { GrpcCode } from '@quorate/base';
 import { HealthCheckResponse, ServingStatus } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
 import { unreadiness } from '../../contracts/fitness.ts';
-import type { Dispatcher } from '../../dispatch/dispatcher.ts';
-import { methods } from '../../dispatch/methods.ts';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import { methods } from '../dispatch/methods.ts';
 import type { V3Context } from './context.ts';
 import type { CarryStream } from './long-running-calls.ts';
 

@@ -1,8 +1,8 @@
 // Maps storage errors to request errors.
 import { AssertionError, EtcdError, errors, FatalError, GrpcCode } from '@quorate/base';
 import { MvccError, MvccErrorKind, StoreDamageError } from '@quorate/storage';
-import { answerTooLarge } from '../../apply/range.ts';
 import type { Logger } from '../../contracts/logger.ts';
+import { answerTooLarge } from '../../state/apply/range.ts';
 
 /** etcd's text for a watch whose range holds no key. */
 export const emptyWatchRangeText = 'mvcc: watcher range is empty';

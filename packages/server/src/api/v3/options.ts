@@ -1,10 +1,10 @@
 // The options of the v3 API.
 import { assert, type Clock, type Random } from '@quorate/base';
-import { MAX_ANSWER_BYTES, MAX_ANSWERS_BYTES } from '../../apply/limits.ts';
 import { type Logger, silentLogger } from '../../contracts/logger.ts';
-import type { SlowRequestLog } from '../../dispatch/activity/recorder.ts';
-import type { PolicyOptions } from '../../dispatch/policy.ts';
-import type { CallCounts } from '../../dispatch/request-counter.ts';
+import { MAX_ANSWER_BYTES, MAX_ANSWERS_BYTES } from '../../state/apply/limits.ts';
+import type { SlowRequestLog } from '../dispatch/activity/recorder.ts';
+import type { PolicyOptions } from '../dispatch/policy.ts';
+import type { CallCounts } from '../dispatch/request-counter.ts';
 import {
   defaultMaxRequestBytes,
   defaultMaxTxnOps,

@@ -1,11 +1,11 @@
 // Registers the v3 API on a router.
 
 import type { GrpcRouter } from '@quorate/wire';
-import type { FairQueues } from '../../admission/queues.ts';
-import type { AccessControl } from '../../auth/access-control.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import type { ActivityRecorder } from '../../dispatch/activity/recorder.ts';
-import { Dispatcher } from '../../dispatch/dispatcher.ts';
+import type { FairQueues } from '../../member/admission/queues.ts';
+import type { AccessControl } from '../../state/auth/access-control.ts';
+import type { ActivityRecorder } from '../dispatch/activity/recorder.ts';
+import { Dispatcher } from '../dispatch/dispatcher.ts';
 import { registerActivity } from './activity/activity.ts';
 import { registerAuth } from './auth/auth.ts';
 import { registerCluster } from './cluster/cluster.ts';

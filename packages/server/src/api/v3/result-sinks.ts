@@ -4,7 +4,7 @@ import type { EtcdError } from '@quorate/base';
 import type { UnaryCall } from '@quorate/wire';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
-import { shedsWaiting, tryElsewhere } from '../../dispatch/shedding.ts';
+import { shedsWaiting, tryElsewhere } from '../dispatch/shedding.ts';
 import type { V3Context } from './context.ts';
 
 /** A sink that responds through a function shared by all calls of a method. */

@@ -1,9 +1,9 @@
 // Runs long work in time slices: tasks step until the budget is spent, then yield to the event loop. All tasks share
 // one budget per turn, so many tasks do not block the loop longer than one. Slices go round by user, connection and task.
 import type { Clock } from '@quorate/base';
-import { FairQueue } from '../../admission/fair-queue.ts';
-import type { QueuedCaller } from '../../admission/held-back.ts';
-import { shareOf } from '../../admission/request-queue.ts';
+import { FairQueue } from '../../member/admission/fair-queue.ts';
+import type { QueuedCaller } from '../../member/admission/held-back.ts';
+import { shareOf } from '../../member/admission/request-queue.ts';
 import { rangeSliceBudgetMs } from './limits.ts';
 
 /** Work that is done in short steps. */

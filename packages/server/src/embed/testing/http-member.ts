@@ -1,7 +1,7 @@
 // An in-process member that tests call over HTTP: the v2 API and the JSON gateway.
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { type Logger, silentLogger } from '../../log/logger.ts';
+import { type Logger, silentLogger } from '../../logging/logger.ts';
 import { startServer } from '../server.ts';
 import { testConfig } from './fixtures.ts';
 

@@ -1,9 +1,9 @@
 // The client side of an instance: the v3 services, and the ports that serve them with the v2 API and the HTTP pages.
 import { GrpcRouter } from '@quorate/wire';
+import { slowRequestLog } from '../../api/ops/slow-requests.ts';
 import { endWatches } from '../../api/v2/watch.ts';
 import { registerV3, type V3Server } from '../../api/v3/register.ts';
 import type { Member } from '../../member/member.ts';
-import { slowRequestLog } from '../../ops/slow-requests.ts';
 import { banner } from './banner.ts';
 import type { ClientGate } from './client-gate.ts';
 import { clientPages } from './client-pages.ts';

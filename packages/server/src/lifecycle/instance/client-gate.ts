@@ -9,14 +9,14 @@ import {
   type ServerStream,
   type UnaryCall,
 } from '@quorate/wire';
-import { clientKindOf, followsRefusals } from '../../admission/shed-policy.ts';
-import { type Waiter, WaitingRoom } from '../../admission/waiting-room.ts';
+import { tryElsewhere } from '../../api/dispatch/shedding.ts';
+import { holdRequest } from '../../api/gateway/deadline.ts';
+import { respond } from '../../api/ops/ops-http.ts';
+import { StartPages } from '../../api/ops/start-pages.ts';
 import type { CarryStream } from '../../api/v3/long-running-calls.ts';
-import { tryElsewhere } from '../../dispatch/shedding.ts';
-import { holdRequest } from '../../gateway/deadline.ts';
+import { clientKindOf, followsRefusals } from '../../member/admission/shed-policy.ts';
+import { type Waiter, WaitingRoom } from '../../member/admission/waiting-room.ts';
 import type { Member } from '../../member/member.ts';
-import { respond } from '../../ops/ops-http.ts';
-import { StartPages } from '../../ops/start-pages.ts';
 import { HANDOVER_REFUSAL_MS, MAX_HANDOVER_MS } from '../limits.ts';
 import { clientUrlsOf } from './console-pages.ts';
 import type { InstancePorts } from './platform.ts';

@@ -1,13 +1,13 @@
 // What HTTP clients find on the client port: the v2 API, health and metrics, the gateway.
 
 import type { GrpcRouter, HttpHandler } from '@quorate/wire';
+import { COMMON_NAME_IGNORED, reliesOnCommonName } from '../../api/gateway/common-name.ts';
+import { createGateway } from '../../api/gateway/gateway.ts';
+import { createGuard, openAccessHeaders } from '../../api/ops/http-guard.ts';
+import { createOpsHandler, respond, serveDebugVars } from '../../api/ops/ops-http.ts';
 import { createV2Handler } from '../../api/v2/index.ts';
 import type { V3Server } from '../../api/v3/register.ts';
-import { COMMON_NAME_IGNORED, reliesOnCommonName } from '../../gateway/common-name.ts';
-import { createGateway } from '../../gateway/gateway.ts';
 import type { Member } from '../../member/member.ts';
-import { createGuard, openAccessHeaders } from '../../ops/http-guard.ts';
-import { createOpsHandler, respond, serveDebugVars } from '../../ops/ops-http.ts';
 import { clientUrlsOf, consolePages } from './console-pages.ts';
 import type { InstanceParts } from './shared.ts';
 

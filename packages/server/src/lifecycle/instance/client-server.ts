@@ -8,11 +8,11 @@ import {
   type UpgradeHandler,
   type WireServer,
 } from '@quorate/wire';
-import { MAX_ANSWERS_BYTES } from '../../apply/limits.ts';
+import { createWebSockets } from '../../api/gateway/websocket.ts';
+import { createUpgradeGuard, type MemberUrls } from '../../api/ops/http-guard.ts';
 import type { ServerConfig } from '../../config/index.ts';
-import { createWebSockets } from '../../gateway/websocket.ts';
-import type { Logger } from '../../log/logger.ts';
-import { createUpgradeGuard, type MemberUrls } from '../../ops/http-guard.ts';
+import type { Logger } from '../../logging/logger.ts';
+import { MAX_ANSWERS_BYTES } from '../../state/apply/limits.ts';
 import { CLIENT_CONNECTIONS, PEER_CONNECTIONS, PROBE_ROOM, refusalLog } from './connection-limits.ts';
 import { connectionErrorLog } from './listeners.ts';
 

@@ -1,8 +1,8 @@
 // How many connections may be open at a time: a member that has no descriptor left for a file of its log or a snapshot ends.
 import type { Clock } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/wire';
+import { limitOf } from '../../api/ops/process-limits.ts';
 import type { Logger } from '../../contracts/logger.ts';
-import { limitOf } from '../../ops/process-limits.ts';
 
 /** Descriptors that clients' connections leave to everything else, as in etcd; where there are few, half of them. */
 const NOT_FOR_CLIENTS = 150;

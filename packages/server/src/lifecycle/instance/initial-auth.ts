@@ -1,10 +1,10 @@
 // --root-password-file: enables v3 authentication before the client port opens, so that it is never open without it.
 import { readFileSync } from 'node:fs';
 import { type Clock, errors, FatalError, passwordWarning, typedPassword } from '@quorate/base';
-import { ROOT } from '../../auth/auth-store.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { Member } from '../../member/member.ts';
+import { ROOT } from '../../state/auth/auth-store.ts';
 
 const RETRY_INTERVAL_MS = 500;
 

@@ -2,12 +2,12 @@
 // the ports, the lock on the data directory, the member, its services and the client API. The simulator runs this class too, on
 // another `Platform`.
 import { type DiskLock, type FatalError, hex64 } from '@quorate/base';
+import { enabledFeatures } from '../../api/ops/features.ts';
+import { createOpsHandler } from '../../api/ops/ops-http.ts';
+import { StartPages } from '../../api/ops/start-pages.ts';
 import { type DataPaths, dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
 import type { Member } from '../../member/member.ts';
-import { enabledFeatures } from '../../ops/features.ts';
-import { createOpsHandler } from '../../ops/ops-http.ts';
-import { StartPages } from '../../ops/start-pages.ts';
-import { exportForDowngrade } from '../../snapshot/downgrade-export.ts';
+import { exportForDowngrade } from '../../peer/snapshot-files/downgrade-export.ts';
 import { explainWait } from '../explain-wait.ts';
 import { MAX_CALLERS } from '../limits.ts';
 import { DamageResponse } from '../resync/damage-response.ts';

@@ -5,7 +5,7 @@ import { FatalError } from '@quorate/base';
 import { RejectedHandshake, rejectionLog } from '@quorate/tls';
 import type { ListenAddress, Listener, ServerTlsOptions, WireServer } from '@quorate/wire';
 import { isTlsUrl, type ListenUrl } from '../../config/index.ts';
-import type { Logger } from '../../log/logger.ts';
+import type { Logger } from '../../logging/logger.ts';
 
 /** Logs rejected handshakes as warnings, and other connection errors too if they are on the peer port. */
 export function connectionErrorLog(

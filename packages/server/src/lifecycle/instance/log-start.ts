@@ -1,6 +1,6 @@
 // The first lines of a server's log, as etcd writes them.
 import { formatGoDuration, type ServerConfig } from '../../config/index.ts';
-import type { Logger } from '../../log/logger.ts';
+import type { Logger } from '../../logging/logger.ts';
 
 export function logStart(config: ServerConfig, logger: Logger): void {
   const urls = (list: ServerConfig['listenPeerUrls']): string[] => list.map(({ url }) => url);

@@ -2,11 +2,11 @@
 // that was given other flags.
 import { emptyBytes } from '@quorate/base';
 import type { Backend } from '@quorate/storage';
-import { sameAddresses } from '../../bootstrap/resolve.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../contracts/logger.ts';
-import { storedMembers } from '../../membership/cluster.ts';
-import { type InitialCluster, parseInitialCluster } from '../../membership/urls.ts';
+import { storedMembers } from '../../state/membership/cluster.ts';
+import { type InitialCluster, parseInitialCluster } from '../../state/membership/urls.ts';
+import { sameAddresses } from '../bootstrap/resolve.ts';
 
 /** Reads the store before it returns, and resolves names afterwards. Never rejects. */
 export async function warnAboutMembership(

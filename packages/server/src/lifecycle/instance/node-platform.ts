@@ -1,11 +1,11 @@
 // The platform of a server: the system's clock and disk, sockets, LMDB and bcrypt's threads.
 import { nodeDisk, systemClock, systemRandom } from '@quorate/base';
 import { LmdbBackend } from '@quorate/storage';
-import { openObjectStore } from '../../archive/stores/open-store.ts';
-import { bcryptHasher } from '../../auth/passwords.ts';
-import type { MemberTls } from '../../tls/tls.ts';
+import { openObjectStore } from '../../maintenance/archive/stores/open-store.ts';
+import { bcryptHasher } from '../../state/auth/passwords.ts';
 import { readyStore } from '../resync/ready-store.ts';
 import { writeOrder } from '../resync/resync-order.ts';
+import type { MemberTls } from '../tls/tls.ts';
 import { PeerNetwork } from './peer-network.ts';
 import type { Platform } from './platform.ts';
 import { Ports } from './ports.ts';

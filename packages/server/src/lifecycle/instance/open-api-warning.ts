@@ -1,8 +1,8 @@
 // v2 and v3 auth are separate. An operator who enables only one is told what the other API leaves open.
 import type { Clock, Timer } from '@quorate/base';
-import { V2AuthState } from '../../auth/v2/state.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { Member } from '../../member/member.ts';
+import { V2AuthState } from '../../state/auth/v2/state.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
 

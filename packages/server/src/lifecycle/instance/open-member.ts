@@ -1,14 +1,14 @@
 // Verifies or resyncs the store, and starts the member.
 
-import { createMember } from '../../bootstrap/create-member.ts';
-import type { StartupOptions } from '../../bootstrap/startup.ts';
-import { checkInitially } from '../../corruption/initial-check.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
-import { createDiscovery } from '../../discovery/discover.ts';
+import { checkInitially } from '../../maintenance/corruption/initial-check.ts';
 import type { Member } from '../../member/member.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
-import type { StagedIndex } from '../../snapshot/index.ts';
+import { createDiscovery } from '../../peer/discovery/discover.ts';
+import type { StagedIndex } from '../../peer/snapshot-files/index.ts';
+import { createMember } from '../bootstrap/create-member.ts';
+import type { StartupOptions } from '../bootstrap/startup.ts';
 import { checkFirstStart } from '../recover/first-start.ts';
 import type { DamageResponse } from '../resync/damage-response.ts';
 import { memberOptions } from './member-options.ts';

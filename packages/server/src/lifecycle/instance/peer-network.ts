@@ -6,14 +6,13 @@ import type { Message } from '@quorate/raft';
 import { readHistory } from '@quorate/storage';
 import type { ClientTlsOptions } from '@quorate/tls';
 import type { HttpHandler } from '@quorate/wire';
+import type { PeerView } from '../../api/ops/metrics/network-metrics.ts';
 import { isTlsUrl, type ServerConfig } from '../../config/index.ts';
 import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import { stoppedReport } from '../../contracts/peer-report.ts';
 import type { PeerReceiver, TransportCluster } from '../../contracts/transport.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
-import type { Logger } from '../../log/logger.ts';
-import { compareVersions, parseVersion, SERVER_VERSION } from '../../membership/version.ts';
-import type { PeerView } from '../../ops/metrics/network-metrics.ts';
+import type { Logger } from '../../logging/logger.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
 import type { Identity } from '../../peer/http/headers.ts';
 import { HEAL_PATH } from '../../peer/http/paths.ts';
@@ -22,13 +21,6 @@ import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { type AskHash, createHashAsker } from '../../peer/requests/hash.ts';
 import { askStanding, respondWithStanding } from '../../peer/requests/healing.ts';
 import type { HealingService } from '../../peer/requests/healing-service.ts';
-import type { SinkEvents, StoreSink } from '../../peer/snapshot/body.ts';
-import { SnapshotServer } from '../../peer/snapshot/download.ts';
-import { fetchSnapshot } from '../../peer/snapshot/fetch.ts';
-import type { SnapshotReceiveCounters } from '../../peer/snapshot/receive-counters.ts';
-import { SnapshotReceiver, type StagedPages } from '../../peer/snapshot/receiver.ts';
-import { SnapshotSender } from '../../peer/snapshot/sender.ts';
-import { EtcdTransport } from '../../peer/transport.ts';
 import {
   dropStaged,
   IntakeThread,
@@ -36,7 +28,15 @@ import {
   type StagedIndex,
   StoreIntake,
   stageSnapshot,
-} from '../../snapshot/index.ts';
+} from '../../peer/snapshot-files/index.ts';
+import type { SinkEvents, StoreSink } from '../../peer/snapshot-transfer/body.ts';
+import { SnapshotServer } from '../../peer/snapshot-transfer/download.ts';
+import { fetchSnapshot } from '../../peer/snapshot-transfer/fetch.ts';
+import type { SnapshotReceiveCounters } from '../../peer/snapshot-transfer/receive-counters.ts';
+import { SnapshotReceiver, type StagedPages } from '../../peer/snapshot-transfer/receiver.ts';
+import { SnapshotSender } from '../../peer/snapshot-transfer/sender.ts';
+import { EtcdTransport } from '../../peer/transport.ts';
+import { compareVersions, parseVersion, SERVER_VERSION } from '../../state/membership/version.ts';
 import type { PeerLinks } from '../explain-wait.ts';
 import { survivorPosition } from '../recover/survivor-position.ts';
 

@@ -1,13 +1,13 @@
 // Everything outside the process that an instance touches. A server and the simulator differ in this and in nothing else.
 import type { Clock, Disk, Random } from '@quorate/base';
 import type { Backend, BackendOptions, StoreDamageError } from '@quorate/storage';
-import type { ObjectStore } from '../../archive/stores/object-store.ts';
-import type { PasswordHasher } from '../../auth/passwords.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import type { LifecycleView } from '../../contracts/lifecycle.ts';
-import type { Logger } from '../../log/logger.ts';
+import type { Logger } from '../../logging/logger.ts';
+import type { ObjectStore } from '../../maintenance/archive/stores/object-store.ts';
 import type { MemberOptions } from '../../member/options.ts';
-import type { StagedIndex } from '../../snapshot/index.ts';
+import type { StagedIndex } from '../../peer/snapshot-files/index.ts';
+import type { PasswordHasher } from '../../state/auth/passwords.ts';
 import type { ReadyStoreOptions } from '../resync/ready-store.ts';
 import type { writeOrder } from '../resync/resync-order.ts';
 import type { PeerNetwork } from './peer-network.ts';

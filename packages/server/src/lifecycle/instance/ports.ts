@@ -7,11 +7,11 @@ import {
   type Listener,
   type WireServer,
 } from '@quorate/wire';
+import { respond } from '../../api/ops/ops-http.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import { type LifecycleView, lifecycleLine } from '../../contracts/lifecycle.ts';
-import type { Logger } from '../../log/logger.ts';
-import { respond } from '../../ops/ops-http.ts';
-import type { MemberTls } from '../../tls/tls.ts';
+import type { Logger } from '../../logging/logger.ts';
+import type { MemberTls } from '../tls/tls.ts';
 import { createClientServer } from './client-server.ts';
 import { PEER_CONNECTIONS } from './connection-limits.ts';
 import { connectionErrorLog, listenAll } from './listeners.ts';

@@ -1,9 +1,9 @@
 // Starts the audit log and the tracer, if the settings ask for them.
 import { systemClock } from '@quorate/base';
+import { type AuditCounters, AuditLog, openAuditFile } from '../../api/dispatch/audit-log.ts';
+import { combineObservers, type RequestObserver } from '../../api/dispatch/completion.ts';
 import type { ServerConfig } from '../../config/index.ts';
-import { type AuditCounters, AuditLog, openAuditFile } from '../../dispatch/audit-log.ts';
-import { combineObservers, type RequestObserver } from '../../dispatch/completion.ts';
-import type { Logger } from '../../log/logger.ts';
+import type { Logger } from '../../logging/logger.ts';
 
 export interface RequestObservers {
   readonly observer: RequestObserver | undefined;
@@ -30,7 +30,7 @@ export async function startRequestObservers(
     );
   }
   if (tracing !== undefined) {
-    const { Tracing } = await import('../../dispatch/tracing.ts');
+    const { Tracing } = await import('../../api/dispatch/tracing.ts');
     observers.push(new Tracing(tracing, logger.named('server/tracing')));
   }
   return {

@@ -1,12 +1,13 @@
 // The background work beside a running member: backups, compaction, defragmentation, corruption checks, the quarantine, and the
 // search for other recovered survivors.
-import { AutoDefrag } from '../../compactor/auto-defrag.ts';
-import type { Asking } from '../../corruption/ask-all.ts';
-import { startChecks } from '../../corruption/checks.ts';
-import { GoComparison } from '../../corruption/go-comparison.ts';
-import { GoDisputes } from '../../corruption/go-disputes.ts';
+
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { sideFile } from '../../datadir/side-files.ts';
+import { AutoDefrag } from '../../maintenance/compactor/auto-defrag.ts';
+import type { Asking } from '../../maintenance/corruption/ask-all.ts';
+import { startChecks } from '../../maintenance/corruption/checks.ts';
+import { GoComparison } from '../../maintenance/corruption/go-comparison.ts';
+import { GoDisputes } from '../../maintenance/corruption/go-disputes.ts';
 import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';

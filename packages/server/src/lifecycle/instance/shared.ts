@@ -1,9 +1,10 @@
 // What outlives an instance: the process creates it once, and gives it to one member after the other.
+
+import type { RequestObserver } from '../../api/dispatch/completion.ts';
+import type { Metrics } from '../../api/ops/metrics.ts';
 import type { ServerConfig, withFlagDefaults } from '../../config/index.ts';
-import type { RequestObserver } from '../../dispatch/completion.ts';
-import type { Logger } from '../../log/logger.ts';
-import type { Metrics } from '../../ops/metrics.ts';
-import { SnapshotReceiveCounters } from '../../peer/snapshot/receive-counters.ts';
+import type { Logger } from '../../logging/logger.ts';
+import { SnapshotReceiveCounters } from '../../peer/snapshot-transfer/receive-counters.ts';
 import type { ResyncAttempts } from '../resync/resync.ts';
 import type { LifecycleState } from '../state.ts';
 import type { Platform } from './platform.ts';

@@ -2,26 +2,26 @@
 
 import type { Clock } from '@quorate/base';
 import { ConfState } from '@quorate/proto';
-import type { ApplySettings } from '../../archive/format/manifest.ts';
-import { NO_HISTORY } from '../../archive/format/names.ts';
-import type { ArchivedMember } from '../../archive/upload/archived-member.ts';
-import { EncryptionThread } from '../../archive/upload/encryption-thread.ts';
-import { EntryBuffer } from '../../archive/upload/entry-buffer.ts';
-import { objectWriter } from '../../archive/upload/object-writer.ts';
-import { recipientsDigest } from '../../archive/upload/recipients.ts';
-import { readStopPoint, writeStopPoint } from '../../archive/upload/stop-point.ts';
-import { Uploader } from '../../archive/upload/uploader.ts';
 import type { ArchiveSettings } from '../../config/archive-settings.ts';
 import { memberFields } from '../../config/flag-fields.ts';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../corruption/alarm.ts';
-import { readBarrier } from '../../corruption/ask-all.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
+import type { ApplySettings } from '../../maintenance/archive/format/manifest.ts';
+import { NO_HISTORY } from '../../maintenance/archive/format/names.ts';
+import type { ArchivedMember } from '../../maintenance/archive/upload/archived-member.ts';
+import { EncryptionThread } from '../../maintenance/archive/upload/encryption-thread.ts';
+import { EntryBuffer } from '../../maintenance/archive/upload/entry-buffer.ts';
+import { objectWriter } from '../../maintenance/archive/upload/object-writer.ts';
+import { recipientsDigest } from '../../maintenance/archive/upload/recipients.ts';
+import { readStopPoint, writeStopPoint } from '../../maintenance/archive/upload/stop-point.ts';
+import { Uploader } from '../../maintenance/archive/upload/uploader.ts';
+import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../maintenance/corruption/alarm.ts';
+import { readBarrier } from '../../maintenance/corruption/ask-all.ts';
 import type { MemberOptions } from '../../member/options.ts';
-import { votersOf } from '../../snapshot/conf-state.ts';
-import { SnapshotProvider } from '../../snapshot/provider.ts';
+import { votersOf } from '../../peer/snapshot-files/conf-state.ts';
+import { SnapshotProvider } from '../../peer/snapshot-files/provider.ts';
 import type { InstanceParts } from './shared.ts';
 
 export interface Archiving {

@@ -1,14 +1,14 @@
 // Connects scheduled backups to a member.
 import { type Clock, hex64 } from '@quorate/base';
-import { BackupDirectory } from '../../backup/backup-directory.ts';
-import { BackupScheduler } from '../../backup/scheduler.ts';
+import type { Metrics } from '../../api/ops/metrics.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../corruption/alarm.ts';
-import { readBarrier } from '../../corruption/ask-all.ts';
-import type { Metrics } from '../../ops/metrics.ts';
-import { openMaintenanceSnapshot, type StoreFile } from '../../snapshot/index.ts';
+import { BackupDirectory } from '../../maintenance/backup/backup-directory.ts';
+import { BackupScheduler } from '../../maintenance/backup/scheduler.ts';
+import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../maintenance/corruption/alarm.ts';
+import { readBarrier } from '../../maintenance/corruption/ask-all.ts';
+import { openMaintenanceSnapshot, type StoreFile } from '../../peer/snapshot-files/index.ts';
 
 /** Backups run from when the member is ready until it stops. */
 export function startBackups(

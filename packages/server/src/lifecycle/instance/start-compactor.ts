@@ -1,11 +1,11 @@
 // Automatic compaction for a member.
 import { type Clock, type EtcdError, errors } from '@quorate/base';
 import { CompactionRequest } from '@quorate/proto';
-import type { Compactor, CompactorHost } from '../../compactor/compactor.ts';
-import { createCompactor } from '../../compactor/create-compactor.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import type { Logger } from '../../log/logger.ts';
+import type { Logger } from '../../logging/logger.ts';
+import type { Compactor, CompactorHost } from '../../maintenance/compactor/compactor.ts';
+import { createCompactor } from '../../maintenance/compactor/create-compactor.ts';
 
 /** Starts automatic compaction where it is on; only a leader compacts. */
 export function startCompactor(

@@ -10,11 +10,11 @@ import {
   overrules,
   restoredMinorityAdvice,
   sharesUrl,
-} from '../../evidence/authority.ts';
-import { type Claim, objectionTo, type Step } from '../../evidence/gate.ts';
-import { areSiblings } from '../../evidence/history-rules.ts';
-import { shellWord } from '../../membership/replacement.ts';
-import { setUrlBack } from '../../membership/wrong-history.ts';
+} from '../../datadir/evidence/authority.ts';
+import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
+import { areSiblings } from '../../datadir/evidence/history-rules.ts';
+import { shellWord } from '../../state/membership/replacement.ts';
+import { setUrlBack } from '../../state/membership/wrong-history.ts';
 import {
   type Decision,
   type Observation,

@@ -3,8 +3,8 @@
 import { assert, hex64 } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
-import { sharesUrl } from '../../evidence/authority.ts';
-import { parseMemberUrls } from '../../membership/urls.ts';
+import { sharesUrl } from '../../datadir/evidence/authority.ts';
+import { parseMemberUrls } from '../../state/membership/urls.ts';
 import type { HealParts } from '../parts.ts';
 import type { RetryPacer } from '../retry-pacer.ts';
 import type { Learner } from '../route.ts';

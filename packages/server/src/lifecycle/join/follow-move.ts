@@ -2,8 +2,8 @@
 // leader over the connections that it opens itself, but nobody could send it a snapshot.
 
 import { hex64 } from '@quorate/base';
-import { MOVE_SILENCE_MS, objectionTo, permit } from '../../evidence/gate.ts';
-import { shellWord } from '../../membership/replacement.ts';
+import { MOVE_SILENCE_MS, objectionTo, permit } from '../../datadir/evidence/gate.ts';
+import { shellWord } from '../../state/membership/replacement.ts';
 import { MOVE_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { HealParts } from '../parts.ts';
 import type { Instance } from '../route.ts';

@@ -1,13 +1,13 @@
 // The real network of --self-heal: DNS, the peers' ports, and this member's own ports while it waits.
 import { hex64, nodeDisk, parseHex64 } from '@quorate/base';
 import type { HttpHandler } from '@quorate/wire';
+import type { Metrics } from '../../api/ops/metrics.ts';
+import { StartPages } from '../../api/ops/start-pages.ts';
 import type { JoinCredentials } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
 import { dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
-import { sharesUrl } from '../../evidence/authority.ts';
-import type { Metrics } from '../../ops/metrics.ts';
-import { StartPages } from '../../ops/start-pages.ts';
+import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
 import { headerText, senderOf } from '../../peer/http/headers.ts';
 import { HEAL_PATH } from '../../peer/http/paths.ts';

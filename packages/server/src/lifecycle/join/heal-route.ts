@@ -2,7 +2,7 @@
 
 import { type FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
-import { sharesUrl } from '../../evidence/authority.ts';
+import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { asUnusable, expectWalDirectory, hasData, lacksStore, setAsideDirectories } from '../local-data.ts';
 import type { HealParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';

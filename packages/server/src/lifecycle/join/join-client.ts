@@ -5,8 +5,8 @@ import { type ClientTlsOptions, clientTls } from '@quorate/tls';
 import type { JoinCredentials } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
-import { RegistryUnavailable } from '../../discovery/failures.ts';
-import { V3Client } from '../../discovery/v3-client.ts';
+import { RegistryUnavailable } from '../../peer/discovery/failures.ts';
+import { V3Client } from '../../peer/discovery/v3-client.ts';
 import { NotYet } from './engine.ts';
 import { diagnose } from './join-diagnosis.ts';
 

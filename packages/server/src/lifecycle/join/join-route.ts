@@ -7,7 +7,7 @@ import type { JoinSettings } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths, lockDataDir, makeDataDirs } from '../../datadir/data-dir.ts';
-import { permit } from '../../evidence/gate.ts';
+import { permit } from '../../datadir/evidence/gate.ts';
 import type { RunningInstance } from '../instance/instance.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Route } from '../route.ts';

@@ -2,8 +2,9 @@
 // for this process and for each member. Once the former identity is removed, nobody dials this member, and after a crash its
 // --initial-cluster alone might let it found a cluster. Lines before that of this process are the candidates of trust.ts.
 // Every function throws DiskError.
+
+import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { sideFile } from '../../datadir/side-files.ts';
-import { sharesUrl } from '../../evidence/authority.ts';
 import type { HealParts } from '../parts.ts';
 
 type Parts = Pick<HealParts, 'disk' | 'paths' | 'peerURLs'>;

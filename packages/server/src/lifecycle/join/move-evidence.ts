@@ -1,7 +1,7 @@
 // Gathers the facts from which the evidence gate decides whether a member may change its own peer URL.
 import { compareHistories } from '@quorate/storage';
-import { lists, sharesUrl } from '../../evidence/authority.ts';
-import type { Step } from '../../evidence/gate.ts';
+import { lists, sharesUrl } from '../../datadir/evidence/authority.ts';
+import type { Step } from '../../datadir/evidence/gate.ts';
 import type { HealParts } from '../parts.ts';
 import type { Instance } from '../route.ts';
 

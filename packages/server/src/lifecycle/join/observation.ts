@@ -1,7 +1,7 @@
 import type { FoundedCluster, History } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberStanding, Standing, UnusableData } from '../../contracts/healing.ts';
-import type { Step } from '../../evidence/gate.ts';
+import type { Step } from '../../datadir/evidence/gate.ts';
 
 export interface Peer {
   readonly urls: readonly string[];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createDiscovery } from '../../discovery/discover.ts';
-import type { DnsResolver } from '../../discovery/dns-srv.ts';
-import { hurriedClock } from '../../discovery/testing/hurried-clock.ts';
-import { silentLogger } from '../../log/logger.ts';
+import { silentLogger } from '../../logging/logger.ts';
+import { createDiscovery } from '../../peer/discovery/discover.ts';
+import type { DnsResolver } from '../../peer/discovery/dns-srv.ts';
+import { hurriedClock } from '../../peer/discovery/testing/hurried-clock.ts';
 import { readSeeds } from './seeds.ts';
 
 const config = {

@@ -1,10 +1,10 @@
 // Reads --initial-cluster or the SRV records for --self-heal.
 import { foundCluster } from '@quorate/storage';
-import { sameAddresses, unresolvedNames } from '../../bootstrap/resolve.ts';
 import type { ServerConfig } from '../../config/index.ts';
-import { type DnsResolver, dnsResolver, srvMembers } from '../../discovery/dns-srv.ts';
-import { silentLogger } from '../../log/logger.ts';
-import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../membership/urls.ts';
+import { silentLogger } from '../../logging/logger.ts';
+import { type DnsResolver, dnsResolver, srvMembers } from '../../peer/discovery/dns-srv.ts';
+import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../state/membership/urls.ts';
+import { sameAddresses, unresolvedNames } from '../bootstrap/resolve.ts';
 import type { Seeds } from '../parts.ts';
 
 type SeedConfig = Pick<

@@ -1,9 +1,9 @@
 // Which addresses lead to the cluster that this member's settings name. A cluster that was made from a copy of another one's data
 // has that cluster's IDs, and lists its addresses until they are updated. It may dial its source, and an operator may list it there by mistake.
 import { hex64 } from '@quorate/base';
-import { lists, overrules, sharesUrl } from '../../evidence/authority.ts';
-import { shellWord } from '../../membership/replacement.ts';
-import { setUrlBack } from '../../membership/wrong-history.ts';
+import { lists, overrules, sharesUrl } from '../../datadir/evidence/authority.ts';
+import { shellWord } from '../../state/membership/replacement.ts';
+import { setUrlBack } from '../../state/membership/wrong-history.ts';
 import type { Peer, RunningPeer } from './observation.ts';
 
 export class Trust {

@@ -2,7 +2,7 @@
 // quorum until that member runs, and the operator's next command may name its ID.
 import { compareHistories } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import { hasStarted, sharesUrl } from '../../evidence/authority.ts';
+import { hasStarted, sharesUrl } from '../../datadir/evidence/authority.ts';
 import { type Decision, type Observation, ownUrlsOf, type RunningPeer } from './observation.ts';
 
 /** The member at this process's peer URL, if it has never started. @param via the peer whose list is read */

@@ -3,7 +3,7 @@
 
 import { readHistory } from '@quorate/storage';
 import type { OpenedIdentity } from '../../contracts/healing.ts';
-import { isRestoredMinority, restoredMinorityAdvice } from '../../evidence/authority.ts';
+import { isRestoredMinority, restoredMinorityAdvice } from '../../datadir/evidence/authority.ts';
 import { START_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { HealParts } from '../parts.ts';
 import type { AttemptContext, Instance } from '../route.ts';

@@ -4,15 +4,11 @@
 import { assert, emptyBytes, FatalError, joinPath } from '@quorate/base';
 import { AlarmMember, ConfState, WalMetadata } from '@quorate/proto';
 import { type Backend, bumpRevision, readMeta, Snapshotter } from '@quorate/storage';
-import { forceNewCluster } from '../../bootstrap/force-new-cluster.ts';
-import { openHistory } from '../../bootstrap/open-history.ts';
-import type { OpenedLog } from '../../bootstrap/open-log.ts';
-import { checkBackend, openBackend } from '../../bootstrap/open-store.ts';
-import { openReplayState } from '../../bootstrap/replay-state.ts';
 import { memberFields } from '../../config/flag-fields.ts';
 import type { LogPosition } from '../../contracts/peer-report.ts';
 import { copyMember } from '../../datadir/copy-member.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { contentsOf } from '../../datadir/evidence/sibling-rules.ts';
 import { readLog } from '../../datadir/read-log.ts';
 import {
   type RecoveryRecord,
@@ -20,10 +16,14 @@ import {
   writeRecoveryRecord,
 } from '../../datadir/recovery-record.ts';
 import { sideFile } from '../../datadir/side-files.ts';
-import { contentsOf } from '../../evidence/sibling-rules.ts';
 import type { MemberOptions } from '../../member/options.ts';
-import { storedMembers } from '../../membership/cluster.ts';
-import { withV2Snapshot } from '../../snapshot/rebuild-v2.ts';
+import { withV2Snapshot } from '../../peer/snapshot-files/rebuild-v2.ts';
+import { storedMembers } from '../../state/membership/cluster.ts';
+import { forceNewCluster } from '../bootstrap/force-new-cluster.ts';
+import { openHistory } from '../bootstrap/open-history.ts';
+import type { OpenedLog } from '../bootstrap/open-log.ts';
+import { checkBackend, openBackend } from '../bootstrap/open-store.ts';
+import { openReplayState } from '../bootstrap/replay-state.ts';
 import { recordFormerPeers } from './running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
 import { completeRecovery, recordRecovery } from './survivor-position.ts';

@@ -2,9 +2,9 @@
 import { type Disk, FatalError } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import { compareHistories, type History, readHistory, readMemberLog } from '@quorate/storage';
-import { rolesOf } from '../../bootstrap/force-new-cluster.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
+import { rolesOf } from '../bootstrap/force-new-cluster.ts';
 
 export interface Survivor {
   readonly dataDir: string;

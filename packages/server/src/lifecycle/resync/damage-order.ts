@@ -12,8 +12,8 @@ import {
 import { V2Store } from '@quorate/v2store';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { isAboutPosition } from '../../datadir/read-log.ts';
-import { Cluster } from '../../membership/cluster.ts';
-import { parseMemberContext } from '../../membership/cluster-member.ts';
+import { Cluster } from '../../state/membership/cluster.ts';
+import { parseMemberContext } from '../../state/membership/cluster-member.ts';
 import type { ResyncOrder } from './resync-order.ts';
 
 /** Undefined if the member is alone. @throws WalError */

@@ -3,9 +3,13 @@
 import type { Clock, Timer } from '@quorate/base';
 import { StoreDamageError } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
-import { hasCorruptAlarm, raiseCorruptAlarm } from '../../corruption/alarm.ts';
-import type { CheckedMember } from '../../corruption/checked-member.ts';
-import { DAMAGE_ALARM_TRIES, MAX_RESYNCS, QUARANTINE_INTERVAL_MS } from '../../corruption/limits.ts';
+import { hasCorruptAlarm, raiseCorruptAlarm } from '../../maintenance/corruption/alarm.ts';
+import type { CheckedMember } from '../../maintenance/corruption/checked-member.ts';
+import {
+  DAMAGE_ALARM_TRIES,
+  MAX_RESYNCS,
+  QUARANTINE_INTERVAL_MS,
+} from '../../maintenance/corruption/limits.ts';
 import type { ResyncAttempts } from './resync.ts';
 
 export interface DamageResponseOptions {

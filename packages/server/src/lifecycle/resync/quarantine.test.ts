@@ -2,10 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MvccStore } from '@quorate/storage';
-import { raiseCorruptAlarm } from '../../corruption/alarm.ts';
-import { MAX_RESYNCS, QUARANTINE_INTERVAL_MS } from '../../corruption/limits.ts';
-import { alarmed, openCluster, put, type TestCluster } from '../../corruption/testing/fixtures.ts';
-import { judge } from '../../corruption/verdict.ts';
+import { raiseCorruptAlarm } from '../../maintenance/corruption/alarm.ts';
+import { MAX_RESYNCS, QUARANTINE_INTERVAL_MS } from '../../maintenance/corruption/limits.ts';
+import {
+  alarmed,
+  openCluster,
+  put,
+  type TestCluster,
+} from '../../maintenance/corruption/testing/fixtures.ts';
+import { judge } from '../../maintenance/corruption/verdict.ts';
 import { TestClock } from '../../member/testing/test-clock.ts';
 import { Quarantine } from './quarantine.ts';
 import type { ResyncOrder } from './resync-order.ts';

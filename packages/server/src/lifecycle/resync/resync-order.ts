@@ -3,7 +3,7 @@
 
 import { FatalError, hex64, nodeDisk } from '@quorate/base';
 import { SideFile, sidePath } from '../../datadir/side-files.ts';
-import { parseHexId } from '../../membership/cluster-member.ts';
+import { parseHexId } from '../../state/membership/cluster-member.ts';
 
 export interface ResyncOrder {
   readonly memberId: bigint;

@@ -11,10 +11,10 @@ import { dataPaths } from '../../datadir/data-dir.ts';
 import { readLog } from '../../datadir/read-log.ts';
 import { interferingDisk } from '../../member/testing/interfering-disk.ts';
 import type { HashAnswer } from '../../peer/requests/hash.ts';
-import { buildStore } from '../../snapshot/build.ts';
-import { prepareStore } from '../../snapshot/index.ts';
-import { CORRUPT_SUFFIX, storedPosition } from '../../snapshot/install.ts';
-import { describeStore, makeFile, makeStore, scratch } from '../../snapshot/testing/fixtures.ts';
+import { buildStore } from '../../peer/snapshot-files/build.ts';
+import { prepareStore } from '../../peer/snapshot-files/index.ts';
+import { CORRUPT_SUFFIX, storedPosition } from '../../peer/snapshot-files/install.ts';
+import { describeStore, makeFile, makeStore, scratch } from '../../peer/snapshot-files/testing/fixtures.ts';
 import { type ResyncOptions, type ResyncStep, resyncIfOrdered } from './resync.ts';
 import { orderPath, type ResyncOrder, readOrder, writeOrder } from './resync-order.ts';
 

@@ -9,12 +9,12 @@ import { type Clock, type Disk, FatalError, hex64, systemClock, systemRandom } f
 import type { Message, Snapshot } from '@quorate/raft';
 import { LmdbBackend, openMvccStore, Snapshotter, storeFilePath } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
-import { RESYNC_PAUSE_MS, RESYNC_ROUNDS } from '../../corruption/limits.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { objectionTo, permit, type Step } from '../../datadir/evidence/gate.ts';
 import { readLog } from '../../datadir/read-log.ts';
-import { objectionTo, permit, type Step } from '../../evidence/gate.ts';
+import { RESYNC_PAUSE_MS, RESYNC_ROUNDS } from '../../maintenance/corruption/limits.ts';
 import { type AskHash, hashTimeoutMs, type PeerHash } from '../../peer/requests/hash.ts';
-import { buildStore } from '../../snapshot/build.ts';
+import { buildStore } from '../../peer/snapshot-files/build.ts';
 import {
   CORRUPT_SUFFIX,
   fetchedPath,
@@ -23,7 +23,7 @@ import {
   stageStore,
   storedPosition,
   switchStore,
-} from '../../snapshot/install.ts';
+} from '../../peer/snapshot-files/install.ts';
 import { resyncShortage } from '../local-data.ts';
 import { orderPath, type ResyncOrder, readOrder, removeOrder } from './resync-order.ts';
 

@@ -4,8 +4,8 @@ import { systemClock } from '@quorate/base';
 import { MemoryBackend } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { PeerSoftware } from '../../contracts/transport.ts';
-import { Cluster } from '../../membership/cluster.ts';
-import { newMember } from '../../membership/cluster-member.ts';
+import { Cluster } from '../../state/membership/cluster.ts';
+import { newMember } from '../../state/membership/cluster-member.ts';
 import { checkpointRule } from './checkpoint-rule.ts';
 import { FeatureGate } from './feature-gate.ts';
 

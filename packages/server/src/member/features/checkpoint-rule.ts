@@ -1,7 +1,7 @@
 // When leases may be checkpointed. By default a Go etcd leader writes no checkpoints, and does not clear another leader's on
 // renewal, so a lease that its client keeps renewing would expire.
-import type { CheckpointRule } from '../../lease/lessor.ts';
-import { CHECKPOINT_VERSION } from '../../membership/version.ts';
+import type { CheckpointRule } from '../../state/lease/lessor.ts';
+import { CHECKPOINT_VERSION } from '../../state/membership/version.ts';
 import type { Feature, FeatureGate } from './feature-gate.ts';
 
 const LEASE_CHECKPOINTS: Feature = {

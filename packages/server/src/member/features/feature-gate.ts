@@ -2,8 +2,8 @@
 // The result depends on what peers have announced to this member, so it may decide what is proposed or sent, but never how an
 // entry is applied.
 import type { PeerSoftware, PeerTransport } from '../../contracts/transport.ts';
-import type { Cluster } from '../../membership/cluster.ts';
-import type { Version } from '../../membership/version.ts';
+import type { Cluster } from '../../state/membership/cluster.ts';
+import type { Version } from '../../state/membership/version.ts';
 
 /** Something that this member supports and other members may not. */
 export interface Feature {

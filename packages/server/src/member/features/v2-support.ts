@@ -4,11 +4,11 @@ import { EtcdError, GrpcCode, hex64 } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { type Entry, EntryType, type Options } from '@quorate/raft';
 import type { V2Store } from '@quorate/v2store';
-import { concernsBackendOnly, decodeEntry } from '../../apply/entry-decode.ts';
-import { ROLES_PATH, USERS_PATH } from '../../auth/v2/records.ts';
 import type { PeerSoftware, PeerTransport } from '../../contracts/transport.ts';
-import { type Cluster, KEYS_PATH } from '../../membership/cluster.ts';
-import { compareVersions, parseVersion, V2_IS_OURS_VERSION } from '../../membership/version.ts';
+import { concernsBackendOnly, decodeEntry } from '../../state/apply/entry-decode.ts';
+import { ROLES_PATH, USERS_PATH } from '../../state/auth/v2/records.ts';
+import { type Cluster, KEYS_PATH } from '../../state/membership/cluster.ts';
+import { compareVersions, parseVersion, V2_IS_OURS_VERSION } from '../../state/membership/version.ts';
 import type { Feature, FeatureGate } from './feature-gate.ts';
 
 const V2_ENTRIES: Feature = { isSupportedBy: (software) => !hasNoV2(software) };

@@ -8,12 +8,12 @@ import { type DiskCallback, errors, GrpcCode, seededRandom } from '@quorate/base
 import { eventually } from '@quorate/base/testing';
 import { type MethodInfo, ServingStatus, services, WatchCreateRequest } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
+import { maxRefusalPauseMs, refusalsBeforeServing } from '../../api/dispatch/limits.ts';
+import { tryElsewhere } from '../../api/dispatch/shedding.ts';
+import { checkHealth } from '../../api/ops/health.ts';
 import { registerV3 } from '../../api/v3/register.ts';
 import { FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
 import { sickText } from '../../contracts/fitness.ts';
-import { maxRefusalPauseMs, refusalsBeforeServing } from '../../dispatch/limits.ts';
-import { tryElsewhere } from '../../dispatch/shedding.ts';
-import { checkHealth } from '../../ops/health.ts';
 import type { Member } from '../member.ts';
 import type { MemberOptions } from '../options.ts';
 import { TestPlace } from '../testing/fixtures.ts';

@@ -1,7 +1,7 @@
 // What this member can show of its committed entries, so that a peer can tell whether it has the same ones.
 import { EntryType, type LogView } from '@quorate/raft';
 import type { EntryIdentity, LogPosition } from '../../contracts/peer-report.ts';
-import { fingerprintOf } from '../../evidence/log-position.ts';
+import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
 
 /** Elections add entries without a request, which are alike in every log. */

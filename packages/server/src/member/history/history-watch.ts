@@ -5,23 +5,23 @@ import { hex64 } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import { compareHistories, historyHash } from '@quorate/storage';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
-import { REMEMBERED } from '../../datadir/superseded.ts';
-import { permit } from '../../evidence/gate.ts';
+import { permit } from '../../datadir/evidence/gate.ts';
 import {
   isRecoveredCopy,
   type LocalView,
   rejectionOf,
   verdictOf,
   verdictOnUnknown,
-} from '../../evidence/history-rules.ts';
-import { storedMembers } from '../../membership/cluster.ts';
+} from '../../datadir/evidence/history-rules.ts';
+import { REMEMBERED } from '../../datadir/superseded.ts';
+import { storedMembers } from '../../state/membership/cluster.ts';
 import {
   copiedOrRecovered,
   duplicate,
   rescueAdvice,
   setUrlBack,
   type WrongHistoryError,
-} from '../../membership/wrong-history.ts';
+} from '../../state/membership/wrong-history.ts';
 import {
   DUPLICATE_EXIT_MS,
   REJECTION_REPORT_INTERVAL_MS,

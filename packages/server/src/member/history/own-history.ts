@@ -14,11 +14,11 @@ import {
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
+import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
 import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 import { markSuperseded } from '../../datadir/superseded.ts';
-import { survivorHash } from '../../evidence/history-rules.ts';
-import type { WrongHistoryError } from '../../membership/wrong-history.ts';
+import type { WrongHistoryError } from '../../state/membership/wrong-history.ts';
 import { TermStarts } from './term-starts.ts';
 
 export interface OwnHistoryOptions {

@@ -7,7 +7,7 @@ import { nodeDisk } from '@quorate/base';
 import { EntryType } from '@quorate/raft';
 import { silentLogger } from '../../contracts/logger.ts';
 import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';
-import { rejectionOf } from '../../evidence/history-rules.ts';
+import { rejectionOf } from '../../datadir/evidence/history-rules.ts';
 import { encodeReport, parseReport } from '../../peer/requests/report.ts';
 import { TermStarts } from './term-starts.ts';
 

@@ -5,8 +5,8 @@ import { crc32c, type Disk, DiskError, utf8Bytes } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import { type LogPosition, parseTermStarts, type TermStart } from '../../contracts/peer-report.ts';
+import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
 import { type SideFile, sideFile } from '../../datadir/side-files.ts';
-import { fingerprintOf } from '../../evidence/log-position.ts';
 
 export const MAX_TERM_STARTS = 10_000;
 /** In every report, and in one response to a peer that lacks the earlier ones. */

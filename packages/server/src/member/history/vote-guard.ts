@@ -2,7 +2,7 @@
 // forgets, and then this guard changes no result. It matters after a disk was reverted or a WAL was truncated.
 import { hex64 } from '@quorate/base';
 import type { LogPosition, PeerReport } from '../../contracts/peer-report.ts';
-import { comparePositions, mayHold } from '../../evidence/log-position.ts';
+import { comparePositions, mayHold } from '../../datadir/evidence/log-position.ts';
 import { REJECTION_REPORT_INTERVAL_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 

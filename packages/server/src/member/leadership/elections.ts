@@ -3,7 +3,7 @@ import { type Clock, errors, hex64, type Random } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import type { Cluster } from '../../membership/cluster.ts';
+import type { Cluster } from '../../state/membership/cluster.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import {
   CAMPAIGN_SPREAD,

@@ -8,7 +8,7 @@ import { GrpcRouter } from '@quorate/wire';
 import { registerV3 } from '../../api/v3/register.ts';
 import { FakeStream, failure } from '../../api/v3/testing/fake-calls.ts';
 import { testWorld } from '../../api/v3/testing/memory-member.ts';
-import { MAX_EAGER_CHECKPOINTS } from '../../lease/limits.ts';
+import { MAX_EAGER_CHECKPOINTS } from '../../state/lease/limits.ts';
 import type { Member } from '../member.ts';
 import { request } from '../testing/fixtures.ts';
 import { ELECTION_MS, Trio } from '../testing/trio.ts';

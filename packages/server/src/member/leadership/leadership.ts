@@ -2,8 +2,8 @@
 import { type Clock, type EtcdError, errors } from '@quorate/base';
 import type { ConfState, Consensus } from '@quorate/raft';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import type { Lessor } from '../../lease/lessor.ts';
-import type { Cluster } from '../../membership/cluster.ts';
+import type { Lessor } from '../../state/lease/lessor.ts';
+import type { Cluster } from '../../state/membership/cluster.ts';
 import { Listeners } from '../listeners.ts';
 import type { MemberSettings } from '../settings.ts';
 import type { Counters } from '../statistics.ts';

@@ -4,7 +4,7 @@
 
 import { assert, type Clock } from '@quorate/base';
 import { type Entry, EntryType, payloadBytes } from '@quorate/raft';
-import type { Steps } from '../../apply/large-deletes.ts';
+import type { Steps } from '../../state/apply/large-deletes.ts';
 import { APPLY_SLICE_MS, ENTRY_OVERHEAD_BYTES, STORE_POLL_MS } from '../limits.ts';
 
 export interface ApplyHooks {

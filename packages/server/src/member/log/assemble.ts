@@ -1,7 +1,7 @@
 // Assembles the path of an entry: from Raft to the WAL, through the apply loop to the state machine, and into snapshots.
 import { FatalError } from '@quorate/base';
 import type { ConfState, Entry } from '@quorate/raft';
-import type { Ticket } from '../../admission/ticket.ts';
+import type { Ticket } from '../admission/ticket.ts';
 import { MAX_UNCOMMITTED_BYTES, SLOW_DISK_SYNC_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { ApplyLoop, changesMembership } from './apply-loop.ts';

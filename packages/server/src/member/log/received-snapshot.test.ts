@@ -8,7 +8,7 @@ import { MessageType } from '@quorate/raft';
 import { foundCluster } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { PeerReceiver } from '../../contracts/transport.ts';
-import { parseInitialCluster } from '../../membership/urls.ts';
+import { parseInitialCluster } from '../../state/membership/urls.ts';
 import type { MemberOptions } from '../options.ts';
 import { noPeers, TestPlace } from '../testing/fixtures.ts';
 import { type Interference, interferingDisk } from '../testing/interfering-disk.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errors, FatalError } from '@quorate/base';
 import { ConfChange, ConfChangeType, Entry, EntryType } from '@quorate/proto';
-import type { Ticket } from '../../admission/ticket.ts';
+import type { Ticket } from '../admission/ticket.ts';
 import { StateMachine, type StateMachineOptions } from './state-machine.ts';
 
 /** Applies entry 5, which this member has proposed, and lists the effects. */

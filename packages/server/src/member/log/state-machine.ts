@@ -6,17 +6,17 @@ import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
-import type { Ticket } from '../../admission/ticket.ts';
-import type { Applier, ApplyOutcome } from '../../apply/applier.ts';
-import { concernsBackendOnly, decodeEntry } from '../../apply/entry-decode.ts';
-import { type InternalOp, type LogOp, toLogOp } from '../../apply/internal-op.ts';
-import type { Steps } from '../../apply/large-deletes.ts';
-import { applyV2Request, type V2Membership } from '../../apply/v2-apply.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ApplyResult, MembershipResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
 import type { V2Applied } from '../../contracts/v2-applied.ts';
-import { type Cluster, memberOfAttributesPath } from '../../membership/cluster.ts';
-import { parseMemberContext } from '../../membership/cluster-member.ts';
+import type { Applier, ApplyOutcome } from '../../state/apply/applier.ts';
+import { concernsBackendOnly, decodeEntry } from '../../state/apply/entry-decode.ts';
+import { type InternalOp, type LogOp, toLogOp } from '../../state/apply/internal-op.ts';
+import type { Steps } from '../../state/apply/large-deletes.ts';
+import { applyV2Request, type V2Membership } from '../../state/apply/v2-apply.ts';
+import { type Cluster, memberOfAttributesPath } from '../../state/membership/cluster.ts';
+import { parseMemberContext } from '../../state/membership/cluster-member.ts';
+import type { Ticket } from '../admission/ticket.ts';
 
 export interface StateMachineHooks {
   /** Applies a membership change to Raft. */

@@ -4,7 +4,7 @@ import { type Consensus, type Message, MessageType } from '@quorate/raft';
 import { UnusableData } from '../../contracts/healing.ts';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
-import { replacementAdvice } from '../../membership/replacement.ts';
+import { replacementAdvice } from '../../state/membership/replacement.ts';
 import { v2MustWait, v2Rejection } from '../features/v2-support.ts';
 import type { HistoryWatch } from '../history/history-watch.ts';
 import type { Leading } from '../leadership/assemble.ts';

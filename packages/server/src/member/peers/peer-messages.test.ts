@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfChange, InternalRaftRequest, PutRequest, V2Request } from '@quorate/proto';
 import { ConfChangeType, EntryType } from '@quorate/raft';
-import { encodeMember, newMember } from '../../membership/cluster-member.ts';
+import { encodeMember, newMember } from '../../state/membership/cluster-member.ts';
 import { isApplicable } from './peer-messages.ts';
 
 const entry = (data: Uint8Array, type: number = EntryType.EntryNormal) => ({ type, term: 0, index: 0, data });

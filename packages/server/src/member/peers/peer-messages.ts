@@ -9,10 +9,10 @@ import {
   type Message,
   MessageType,
 } from '@quorate/raft';
-import { decodeEntry } from '../../apply/entry-decode.ts';
-import { toLogOp } from '../../apply/internal-op.ts';
 import type { Logger } from '../../contracts/logger.ts';
-import { parseMemberContext } from '../../membership/cluster-member.ts';
+import { decodeEntry } from '../../state/apply/entry-decode.ts';
+import { toLogOp } from '../../state/apply/internal-op.ts';
+import { parseMemberContext } from '../../state/membership/cluster-member.ts';
 import { holdsKeyRequest } from '../features/v2-support.ts';
 import { REJECTION_REPORT_INTERVAL_MS } from '../limits.ts';
 

@@ -1,7 +1,7 @@
 // What a write may do to the keys. A txn's branches are decided at apply, so before that it can have several effects.
 import type { Compare, DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '@quorate/proto';
-import type { InternalOp } from '../../apply/internal-op.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
+import type { InternalOp } from '../../state/apply/internal-op.ts';
 
 export type KeyWrite = Extract<RaftOp, { kind: 'put' | 'deleteRange' | 'txn' }>;
 

@@ -1,6 +1,6 @@
 // Keys and key ranges as latin-1 strings, which sort as the bytes do.
 import { latin1Key } from '@quorate/base';
-import { isFromKey } from '../../apply/key-range.ts';
+import { isFromKey } from '../../state/apply/key-range.ts';
 
 /** `start` ≤ key < `end`. */
 export interface KeyInterval {

@@ -3,12 +3,12 @@
 import { assert, type Clock, prefixRangeEnd } from '@quorate/base';
 import type { Compare } from '@quorate/proto';
 import type { CountedPrefix, MvccStore, PrefixUsage } from '@quorate/storage';
-import type { Verdict } from '../../admission/checks.ts';
-import type { Ticket } from '../../admission/ticket.ts';
-import { comparesHold } from '../../apply/compares.ts';
 import { describeLimit, type PrefixLimits, parsePrefixQuotas } from '../../config/prefix-quota.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { PrefixQuotaError, type PrefixQuotaState } from '../../contracts/prefix-quota.ts';
+import { comparesHold } from '../../state/apply/compares.ts';
+import type { Verdict } from '../admission/checks.ts';
+import type { Ticket } from '../admission/ticket.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { MemberSettings } from '../settings.ts';
 import { type Effect, effectsOf, isKeyWrite, type KeyWrite, unpredictable, visitWrites } from './effects.ts';

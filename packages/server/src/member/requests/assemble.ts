@@ -1,8 +1,9 @@
 // Assembles the request queues: proposals, linearizable reads and lease requests.
-import { Backlog } from '../../admission/backlog.ts';
-import type { Conditions } from '../../admission/checks.ts';
+
 import type { Sickness } from '../../contracts/fitness.ts';
-import { LEASE_TICK_MS } from '../../lease/limits.ts';
+import { LEASE_TICK_MS } from '../../state/lease/limits.ts';
+import { Backlog } from '../admission/backlog.ts';
+import type { Conditions } from '../admission/checks.ts';
 import { isAboutKeys, v2MustWait, v2Rejection } from '../features/v2-support.ts';
 import type { FitnessWatch } from '../fitness/fitness-watch.ts';
 import type { Leadership } from '../leadership/leadership.ts';

@@ -9,8 +9,8 @@ import {
   RequestHeader,
   V2Request,
 } from '@quorate/proto';
-import { decodeEntry, isBareV2 } from '../../apply/entry-decode.ts';
-import { toLogOp } from '../../apply/internal-op.ts';
+import { decodeEntry, isBareV2 } from '../../state/apply/entry-decode.ts';
+import { toLogOp } from '../../state/apply/internal-op.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { encodeEntry, randomLeaseId } from './entry-encode.ts';
 import { idVarintSize, RequestIds, writeIdVarint } from './request-id.ts';

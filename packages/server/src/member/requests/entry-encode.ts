@@ -35,7 +35,7 @@ import {
   varintSize,
   writeVarint,
 } from '@quorate/proto';
-import { type LogOp, type LogOpKind, logOpFields } from '../../apply/internal-op.ts';
+import { type LogOp, type LogOpKind, logOpFields } from '../../state/apply/internal-op.ts';
 import { allocateEntry } from './entry-memory.ts';
 import { idVarintSize, type RequestIds, writeIdVarint } from './request-id.ts';
 

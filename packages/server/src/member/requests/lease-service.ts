@@ -1,8 +1,6 @@
 // Keep-alive and TTL requests. Only the leader responds, after confirming its leadership: a partitioned leader would renew
 // leases that its successor has revoked, and deny those that it has granted.
 import { EtcdError, errors } from '@quorate/base';
-import { MAX_ANSWER_BYTES } from '../../apply/limits.ts';
-import { answerTooLarge } from '../../apply/range.ts';
 import type {
   KeepAliveSink,
   LeaseApi,
@@ -11,8 +9,10 @@ import type {
   TimeToLiveSink,
 } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import type { Lease, RenewSink } from '../../lease/lease.ts';
-import type { Lessor } from '../../lease/lessor.ts';
+import { MAX_ANSWER_BYTES } from '../../state/apply/limits.ts';
+import { answerTooLarge } from '../../state/apply/range.ts';
+import type { Lease, RenewSink } from '../../state/lease/lease.ts';
+import type { Lessor } from '../../state/lease/lessor.ts';
 import { LEADER_RETRY_MS } from '../limits.ts';
 
 export interface LeaseServiceOptions {

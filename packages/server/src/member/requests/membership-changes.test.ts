@@ -4,7 +4,7 @@ import { errors, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, EntryType, MessageType, newEntry, newMessage } from '@quorate/raft';
 import type { MembershipResult, RaftOp } from '../../contracts/member-api.ts';
-import { encodeMember, encodePromotion, newMember } from '../../membership/cluster-member.ts';
+import { encodeMember, encodePromotion, newMember } from '../../state/membership/cluster-member.ts';
 import type { Member } from '../member.ts';
 import { putOp, request, TestPlace, whenReady } from '../testing/fixtures.ts';
 import { Trio } from '../testing/trio.ts';

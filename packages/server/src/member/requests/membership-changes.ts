@@ -4,10 +4,10 @@ import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, type Consensus } from '@quorate/raft';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import type { Cluster } from '../../membership/cluster.ts';
-import { encodeMember, encodePromotion, newMember } from '../../membership/cluster-member.ts';
-import { parseMemberUrls } from '../../membership/urls.ts';
-import { parseVersion } from '../../membership/version.ts';
+import type { Cluster } from '../../state/membership/cluster.ts';
+import { encodeMember, encodePromotion, newMember } from '../../state/membership/cluster-member.ts';
+import { parseMemberUrls } from '../../state/membership/urls.ts';
+import { parseVersion } from '../../state/membership/version.ts';
 import { HEALTHY_SINCE_MS, LEARNER_READY_SHARE } from '../limits.ts';
 import type { MemberSettings } from '../settings.ts';
 

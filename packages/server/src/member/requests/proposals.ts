@@ -3,13 +3,13 @@
 import { assert, type Clock, coverageMark, EtcdError, errors, type Random } from '@quorate/base';
 import { ConfChange, DowngradeInfoSetRequest } from '@quorate/proto';
 import { type Consensus, type Entry, EntryType, newEntry } from '@quorate/raft';
-import type { Backlog } from '../../admission/backlog.ts';
-import { Deque } from '../../admission/fair-queue.ts';
-import type { Ticket } from '../../admission/ticket.ts';
-import type { InternalOp, LogOp } from '../../apply/internal-op.ts';
 import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
-import type { Lessor } from '../../lease/lessor.ts';
+import type { InternalOp, LogOp } from '../../state/apply/internal-op.ts';
+import type { Lessor } from '../../state/lease/lessor.ts';
+import type { Backlog } from '../admission/backlog.ts';
+import { Deque } from '../admission/fair-queue.ts';
+import type { Ticket } from '../admission/ticket.ts';
 import { MAX_BATCH_BYTES, MAX_BATCH_ENTRIES } from '../limits.ts';
 import type { MemberSettings } from '../settings.ts';
 import { encodeEntry, randomLeaseId } from './entry-encode.ts';

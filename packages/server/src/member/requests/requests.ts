@@ -3,10 +3,6 @@
 import { type Clock, EtcdError, errors } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
 import type { MvccStore } from '@quorate/storage';
-import type { Backlog } from '../../admission/backlog.ts';
-import { earlyRefusal, type RefusalState } from '../../admission/early-refusal.ts';
-import type { QueuedCaller } from '../../admission/held-back.ts';
-import type { InternalOp } from '../../apply/internal-op.ts';
 import type {
   ApplyResult,
   MemberPromoteChange,
@@ -15,7 +11,11 @@ import type {
   ResultSink,
 } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import type { Cluster } from '../../membership/cluster.ts';
+import type { InternalOp } from '../../state/apply/internal-op.ts';
+import type { Cluster } from '../../state/membership/cluster.ts';
+import type { Backlog } from '../admission/backlog.ts';
+import { earlyRefusal, type RefusalState } from '../admission/early-refusal.ts';
+import type { QueuedCaller } from '../admission/held-back.ts';
 import type { DiskRoom } from '../fitness/disk-room.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import type { Lifecycle } from '../lifecycle.ts';

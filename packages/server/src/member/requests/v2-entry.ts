@@ -2,8 +2,8 @@
 // version is not known yet: etcd 3.4 crashes on their v3 form, and 3.7.1 on a bare v2 request. So these entries hold both
 // forms. etcd up to 3.6 and Quorate apply the `v2` field; 3.7 no longer knows that field and applies the other.
 import { InternalRaftRequest, RequestHeader, V2Request } from '@quorate/proto';
-import { CLUSTER_VERSION_PATH, memberOfAttributesPath } from '../../membership/cluster.ts';
-import { parseAttributes } from '../../membership/cluster-member.ts';
+import { CLUSTER_VERSION_PATH, memberOfAttributesPath } from '../../state/membership/cluster.ts';
+import { parseAttributes } from '../../state/membership/cluster-member.ts';
 import { isAboutKeys } from '../features/v2-support.ts';
 
 export function encodeV2Entry(request: V2Request): Uint8Array {

@@ -15,10 +15,10 @@ import {
 } from '@quorate/base';
 import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '@quorate/proto';
 import { type Backend, type BackendOptions, MemoryBackend } from '@quorate/storage';
-import { createMember } from '../../bootstrap/create-member.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { ApplyResult, RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
+import { createMember } from '../../lifecycle/bootstrap/create-member.ts';
 import type { Member } from '../member.ts';
 import type { MemberOptions } from '../options.ts';
 

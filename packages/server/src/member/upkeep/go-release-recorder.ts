@@ -1,6 +1,6 @@
 // Keeps the log's record of the Go members' release current. Every Quorate member does this, because a Go member may be the leader.
 import { AlarmAction, AlarmRequest } from '@quorate/proto';
-import { recordHeader } from '../../membership/go-release.ts';
+import { recordHeader } from '../../state/membership/go-release.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { Submit } from './quota-alarm.ts';
 

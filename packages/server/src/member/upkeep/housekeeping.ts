@@ -12,9 +12,9 @@ import {
 } from '@quorate/proto';
 import { expireTimeFromMs, unixNanoOf, type V2Store } from '@quorate/v2store';
 import type { Requester } from '../../contracts/member-api.ts';
-import type { LeaseCheckpointRecord, Lessor } from '../../lease/lessor.ts';
-import { attributesPath } from '../../membership/cluster.ts';
-import { encodeAttributes } from '../../membership/cluster-member.ts';
+import type { LeaseCheckpointRecord, Lessor } from '../../state/lease/lessor.ts';
+import { attributesPath } from '../../state/membership/cluster.ts';
+import { encodeAttributes } from '../../state/membership/cluster-member.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import { V2_SYNC_MS } from '../limits.ts';
 import type { Counters } from '../statistics.ts';

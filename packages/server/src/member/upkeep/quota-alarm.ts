@@ -2,11 +2,11 @@
 // when space is available again.
 import { type Clock, coverageMark, type EtcdError, errors } from '@quorate/base';
 import { AlarmAction, AlarmRequest, AlarmType } from '@quorate/proto';
-import type { Alarms } from '../../apply/alarms.ts';
-import type { InternalOp } from '../../apply/internal-op.ts';
-import type { Quota } from '../../apply/quota.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { ApplyResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
+import type { Alarms } from '../../state/apply/alarms.ts';
+import type { InternalOp } from '../../state/apply/internal-op.ts';
+import type { Quota } from '../../state/apply/quota.ts';
 import { ALARM_CLEAR_MS } from '../limits.ts';
 
 /** Proposes something of the member's own. */

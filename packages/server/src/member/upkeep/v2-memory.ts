@@ -4,9 +4,9 @@
 import type { Clock, EtcdError } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { textBytes, type V2Store } from '@quorate/v2store';
-import { ROLES_PATH, USERS_PATH } from '../../auth/v2/records.ts';
 import { V2SpaceError } from '../../contracts/memory.ts';
-import { KEYS_PATH } from '../../membership/cluster.ts';
+import { ROLES_PATH, USERS_PATH } from '../../state/auth/v2/records.ts';
+import { KEYS_PATH } from '../../state/membership/cluster.ts';
 import { MAX_V2_VALUE_BYTES } from '../limits.ts';
 
 /** The parts of the tree that clients can grow. */

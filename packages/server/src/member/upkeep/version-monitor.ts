@@ -3,7 +3,7 @@
 import { ClusterVersionSetRequest, V2Request } from '@quorate/proto';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import { CLUSTER_VERSION_PATH, type Cluster } from '../../membership/cluster.ts';
+import { CLUSTER_VERSION_PATH, type Cluster } from '../../state/membership/cluster.ts';
 import {
   clusterVersionText,
   compareVersions,
@@ -11,8 +11,8 @@ import {
   SERVER_VERSION,
   V3_MEMBERSHIP_VERSION,
   type Version,
-} from '../../membership/version.ts';
-import { decideVersion, isDowngraded } from '../../membership/version-decision.ts';
+} from '../../state/membership/version.ts';
+import { decideVersion, isDowngraded } from '../../state/membership/version-decision.ts';
 import { VERSION_MONITOR_MS } from '../limits.ts';
 import type { Requests } from '../requests/requests.ts';
 import type { MemberSettings } from '../settings.ts';

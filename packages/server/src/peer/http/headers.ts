@@ -3,7 +3,7 @@
 import { hex64, MIN_CLUSTER_VERSION, parseHex64 } from '@quorate/base';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerSoftware } from '../../contracts/transport.ts';
-import { parseVersion } from '../../membership/version.ts';
+import { parseVersion } from '../../state/membership/version.ts';
 import { encodeReport, parseReport } from '../requests/report.ts';
 
 /** etcd 2.0 sends no version headers, so a missing header means this version. */

@@ -1,7 +1,7 @@
 // Checks a peer's version, cluster and history.
 import { hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
 import type { Rejection } from '../../contracts/peer-report.ts';
-import { compareVersions, parseVersion, type Version } from '../../membership/version.ts';
+import { compareVersions, parseVersion, type Version } from '../../state/membership/version.ts';
 import {
   DEFAULT_VERSION,
   type Headers,

@@ -1,6 +1,6 @@
 // Keeps the entries that earlier releases logged from harming a Go member that catches up.
 import { EntryType, type Message } from '@quorate/raft';
-import { canonicalEntry } from '../../apply/canonical-entry.ts';
+import { canonicalEntry } from '../../state/apply/canonical-entry.ts';
 
 /** The message with its entries in the canonical encoding. The log's own entries are not changed. */
 export function withCanonicalEntries(message: Message): Message {

@@ -2,7 +2,7 @@
 import type { Clock } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
-import { REMOVED_TEXT } from '../../membership/removed.ts';
+import { REMOVED_TEXT } from '../../state/membership/removed.ts';
 import type { Call, PeerAnswer, PeerHttpClient } from '../http/client.ts';
 import { type Identity, requestHeaders } from '../http/headers.ts';
 import { RAFT_PATH } from '../http/paths.ts';

@@ -4,7 +4,7 @@ import { Backoff, type Clock, hex64, type Timer } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
-import { REMOVED_TEXT } from '../../membership/removed.ts';
+import { REMOVED_TEXT } from '../../state/membership/removed.ts';
 import type { PeerHttpClient } from '../http/client.ts';
 import { type Identity, requestHeaders } from '../http/headers.ts';
 import { STREAM_PATHS, type StreamKind } from '../http/paths.ts';

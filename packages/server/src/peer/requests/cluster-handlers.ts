@@ -3,11 +3,11 @@
 import { type EtcdError, errors, hex64 } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ReadSink } from '../../contracts/member-api.ts';
-import { setClusterHeader } from '../http/admission.ts';
 import { headerText, senderReport } from '../http/headers.ts';
 import { PROMOTE_PATH } from '../http/paths.ts';
 import { rejectionIn } from '../http/refusal.ts';
 import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
+import { setClusterHeader } from '../http/sender-check.ts';
 import { MAX_LEASE_REQUEST_BYTES, QUORUM_WAIT_MS } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
 import { probingBody } from '../prober.ts';

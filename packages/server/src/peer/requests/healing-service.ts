@@ -10,7 +10,7 @@ import type {
   SurvivorPosition,
 } from '../../contracts/healing.ts';
 import type { MemberApi, MembershipResult, RaftOp, ReadSink } from '../../contracts/member-api.ts';
-import { contentsOf } from '../../evidence/sibling-rules.ts';
+import { contentsOf } from '../../datadir/evidence/sibling-rules.ts';
 import { QUORUM_WAIT_MS } from '../limits.ts';
 
 export interface HealingService

@@ -1,6 +1,6 @@
 // The JSON member list of the peer protocol. IDs are bare 64-bit numbers, which JSON.parse would round.
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import { encodeMember, parseMemberContext } from '../../membership/cluster-member.ts';
+import { encodeMember, parseMemberContext } from '../../state/membership/cluster-member.ts';
 
 /** The response body of `/members`. */
 export function membersBody(members: readonly ClusterMember[]): string {

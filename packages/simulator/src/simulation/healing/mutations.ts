@@ -80,7 +80,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'data of a predecessor is not set aside',
-    '../evidence/gate',
+    '../datadir/evidence/gate',
     "step.relation === 'successor' ||",
     '',
     'overrule',
@@ -103,21 +103,21 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a copy runs under the identity of its source',
-    '../bootstrap/check-identity',
+    'bootstrap/check-identity',
     'if (!(isCopy || isRelocated) ||',
     'if (true ||',
     'copy',
   ),
   mutation(
     'a name is enough to remove a member',
-    '../evidence/gate',
+    '../datadir/evidence/gate',
     "case 'name':",
     "case 'name': return undefined;",
     'namesake',
   ),
   mutation(
     'a fork in the same term goes unnoticed',
-    '../evidence/history-rules',
+    '../datadir/evidence/history-rules',
     'const theirs = peer.lastRequest;',
     'const theirs = undefined; peer = { ...peer, terms: [] };',
     'fork',
@@ -145,7 +145,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a sole member does not start from its store',
-    '../bootstrap/start-from-store',
+    'bootstrap/start-from-store',
     'if (last === undefined ||',
     'if (true ||',
     'soleLostTail',
@@ -180,7 +180,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a recovered survivor with writes of its own is set aside',
-    '../evidence/sibling-rules',
+    '../datadir/evidence/sibling-rules',
     'b.isUnchanged === true &&',
     '',
     'recoverApart',

@@ -4,17 +4,17 @@ import { createServer, type Server } from 'node:http';
 import { errors, hex64 } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { momentFromUnixNano, permanent, V2Store } from '@quorate/v2store';
-import { applyV2Request } from '../../../apply/v2-apply.ts';
-import { Passwords } from '../../../auth/passwords.ts';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
 import type { ReadSink, ResultSink } from '../../../contracts/member-api.ts';
-import { attributesPath } from '../../../membership/cluster.ts';
+import { applyV2Request } from '../../../state/apply/v2-apply.ts';
+import { Passwords } from '../../../state/auth/passwords.ts';
+import { attributesPath } from '../../../state/membership/cluster.ts';
 import {
   computeClusterId,
   computeMemberId,
   encodeAttributes,
   encodeRaftAttributes,
-} from '../../../membership/cluster-member.ts';
+} from '../../../state/membership/cluster-member.ts';
 import { crashingInternalErrors } from '../../v3/testing/crashing-errors.ts';
 import { createHandler } from '../handler.ts';
 import type { V2MemberChange, V2Needs } from '../needs.ts';

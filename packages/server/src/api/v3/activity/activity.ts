@@ -2,10 +2,10 @@
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { type SpaceRequest, SpaceResponse, TopResponse } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
-import { failWith } from '../../../dispatch/status.ts';
-import { v2SnapshotAccess } from '../../../dispatch/v2-snapshot-access.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { failWith } from '../../dispatch/status.ts';
+import { v2SnapshotAccess } from '../../dispatch/v2-snapshot-access.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { maxActivityReports, maxSpaceScans } from '../limits.ts';
 import { failureOf } from '../mvcc-errors.ts';

@@ -1,7 +1,7 @@
 // Reports the connections that the fair queues throttle most.
 import type { TopResponse } from '@quorate/proto';
-import type { HeldBack } from '../../../admission/held-back.ts';
-import { maxReportedRows } from '../../../dispatch/activity/limits.ts';
+import type { HeldBack } from '../../../member/admission/held-back.ts';
+import { maxReportedRows } from '../../dispatch/activity/limits.ts';
 import { sourceMessage, type Visibility } from './requests.ts';
 
 export function reportHeldBack(heldBack: HeldBack, { showsV2 }: Visibility): Partial<TopResponse> {

@@ -2,11 +2,11 @@
 
 import { keyFromLatin1 } from '@quorate/base';
 import type { TopResponse } from '@quorate/proto';
-import { hostOf, shortName, userOf } from '../../../admission/caller-names.ts';
 import type { OwnedLease } from '../../../contracts/member-api.ts';
-import { HeavyHitters, otherRow } from '../../../dispatch/activity/heavy-hitters.ts';
-import { maxReportedRows, maxWorkingRows } from '../../../dispatch/activity/limits.ts';
-import type { Origin } from '../../../dispatch/activity/recorder.ts';
+import { hostOf, shortName, userOf } from '../../../member/admission/caller-names.ts';
+import { HeavyHitters, otherRow } from '../../dispatch/activity/heavy-hitters.ts';
+import { maxReportedRows, maxWorkingRows } from '../../dispatch/activity/limits.ts';
+import type { Origin } from '../../dispatch/activity/recorder.ts';
 import { activityStepItems } from '../limits.ts';
 
 /** The owner of a connection's last lease, so that its leases share one string. */

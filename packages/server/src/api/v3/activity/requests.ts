@@ -1,15 +1,15 @@
 // Merges the recorder's periods into the request tables of a TopResponse.
 import { keyFromLatin1 } from '@quorate/base';
 import type { ActivitySource, ActivityUsage, TopResponse } from '@quorate/proto';
-import { type HeavyHitters, otherRow } from '../../../dispatch/activity/heavy-hitters.ts';
-import { maxReportedRows, maxSlowestRequests, maxWorkingRows } from '../../../dispatch/activity/limits.ts';
+import { type HeavyHitters, otherRow } from '../../dispatch/activity/heavy-hitters.ts';
+import { maxReportedRows, maxSlowestRequests, maxWorkingRows } from '../../dispatch/activity/limits.ts';
 import {
   type ActivityRecorder,
   createTables,
   rowTags,
   type Source,
   tableNames,
-} from '../../../dispatch/activity/recorder.ts';
+} from '../../dispatch/activity/recorder.ts';
 
 export interface Visibility {
   /** Whether the caller may see v2 keys and user names. */

@@ -3,10 +3,10 @@
 import { equalBytes, keyFromLatin1, latin1Key } from '@quorate/base';
 import type { ActivitySpace, SpaceRequest } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
-import { shortName } from '../../../admission/caller-names.ts';
-import { HeavyHitters, otherRow } from '../../../dispatch/activity/heavy-hitters.ts';
-import { maxReportedRows, maxSpaceNameBytes, maxWorkingRows } from '../../../dispatch/activity/limits.ts';
-import { parentOfPrefix, prefixOfKey } from '../../../dispatch/activity/prefix.ts';
+import { shortName } from '../../../member/admission/caller-names.ts';
+import { HeavyHitters, otherRow } from '../../dispatch/activity/heavy-hitters.ts';
+import { maxReportedRows, maxSpaceNameBytes, maxWorkingRows } from '../../dispatch/activity/limits.ts';
+import { parentOfPrefix, prefixOfKey } from '../../dispatch/activity/prefix.ts';
 
 const SLASH = 0x2f;
 

@@ -1,9 +1,9 @@
 // Groups the open watchers by connection, user and prefix, and keeps the groups that lag most or are largest.
 import { keyFromLatin1, latin1Key, prefixRangeEnd } from '@quorate/base';
 import type { TopResponse } from '@quorate/proto';
-import { maxReportedRows, maxWorkingRows } from '../../../dispatch/activity/limits.ts';
-import { prefixOfRange } from '../../../dispatch/activity/prefix.ts';
-import { type Source, sourceOf, type WatcherSource } from '../../../dispatch/activity/recorder.ts';
+import { maxReportedRows, maxWorkingRows } from '../../dispatch/activity/limits.ts';
+import { prefixOfRange } from '../../dispatch/activity/prefix.ts';
+import { type Source, sourceOf, type WatcherSource } from '../../dispatch/activity/recorder.ts';
 import { activityStepItems } from '../limits.ts';
 import { sourceMessage, type Visibility } from './requests.ts';
 

@@ -12,14 +12,14 @@ import {
   PermissionType,
 } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
-import { ROOT } from '../../../auth/auth-store.ts';
-import type { LoginRequest } from '../../../auth/authenticator.ts';
 import type { AuthResult, RaftOp } from '../../../contracts/member-api.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import type { Method } from '../../../dispatch/method.ts';
-import { methods } from '../../../dispatch/methods.ts';
-import { failWithThrown } from '../../../dispatch/status.ts';
+import { ROOT } from '../../../state/auth/auth-store.ts';
+import type { LoginRequest } from '../../../state/auth/authenticator.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import type { Method } from '../../dispatch/method.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { failWithThrown } from '../../dispatch/status.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { CallSink } from '../result-sinks.ts';
 

@@ -8,8 +8,8 @@ import {
   RequestOp,
   TxnRequest,
 } from '@quorate/proto';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
 import { registerObserve } from './election-observe.ts';
 import type { SessionContext } from './session.ts';
 import { createRevisionIs, oldestUnder, plainError, putOp, type Session, waitersPrefix } from './session.ts';

@@ -1,7 +1,7 @@
 // The Lock service. The oldest key under a lock's name holds it, and each key is attached to its owner's lease.
 import { LockResponse } from '@quorate/proto';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
 import type { SessionContext } from './session.ts';
 import { runSession } from './session-call.ts';
 import { takeTurn } from './wait-queue.ts';

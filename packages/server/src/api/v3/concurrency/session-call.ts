@@ -1,7 +1,7 @@
 // Runs a Lock or Election method: an async body on a unary call, with the call's cancellation.
 import type { UnaryCall } from '@quorate/wire';
-import type { Caller } from '../../../dispatch/caller.ts';
-import { asClientSide } from '../../../dispatch/status.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import { asClientSide } from '../../dispatch/status.ts';
 import { refusalOf } from '../mvcc-errors.ts';
 import type { SessionContext } from './session.ts';
 import { type Cancellation, Session } from './session.ts';

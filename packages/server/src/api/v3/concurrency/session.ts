@@ -19,12 +19,12 @@ import {
   TxnResponse,
 } from '@quorate/proto';
 import { EventType, type WatchEvent, type Watcher } from '@quorate/storage';
-import { authorizeWrite, type UserWrite } from '../../../admission/authorized-write.ts';
-import { answerTooLarge } from '../../../apply/range.ts';
 import type { ApplyResult, ResultSink, TxnResult } from '../../../contracts/member-api.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
-import { checkDeleteRange, checkTxnShape } from '../../../dispatch/validation/request-shape.ts';
-import { checkOverlaps } from '../../../dispatch/validation/txn-overlap.ts';
+import { authorizeWrite, type UserWrite } from '../../../member/admission/authorized-write.ts';
+import { answerTooLarge } from '../../../state/apply/range.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import { checkDeleteRange, checkTxnShape } from '../../dispatch/validation/request-shape.ts';
+import { checkOverlaps } from '../../dispatch/validation/txn-overlap.ts';
 import type { V3Context } from '../context.ts';
 import { cleanupRetryMs, defaultSessionTtlSeconds } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';

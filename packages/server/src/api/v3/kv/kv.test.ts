@@ -16,7 +16,7 @@ import {
   TxnRequest,
 } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
-import { answerTooLarge } from '../../../apply/range.ts';
+import { answerTooLarge } from '../../../state/apply/range.ts';
 import { rangeAtOnceKeys, responseMemoryGraceMs, responseMemoryTimeoutMs } from '../limits.ts';
 import { registerV3 } from '../register.ts';
 import { responseBufferFull } from '../response-memory/response-memory.ts';

@@ -1,8 +1,8 @@
 // A large range, read at one pinned revision in time slices.
 import type { RangeRequest } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
-import { RangeReading } from '../../../apply/ranges/range-reading.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
+import { RangeReading } from '../../../state/apply/ranges/range-reading.ts';
+import type { Caller } from '../../dispatch/caller.ts';
 import type { V3Context } from '../context.ts';
 import { rangeStepKeys } from '../limits.ts';
 import { type ReadAttempt, runLargeRead } from './large-read.ts';

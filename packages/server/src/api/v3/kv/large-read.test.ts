@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { type EtcdError, errors } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
 import type { UnaryCall } from '@quorate/wire';
-import { answerTooLarge } from '../../../apply/range.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
+import { answerTooLarge } from '../../../state/apply/range.ts';
+import type { Caller } from '../../dispatch/caller.ts';
 import type { V3Context } from '../context.ts';
 import {
   maxRangeRestarts,

@@ -1,9 +1,9 @@
 // Runs a large range or txn in time slices, within the response memory, so that the event loop keeps running.
 import { type EtcdError, errors } from '@quorate/base';
 import type { UnaryCall } from '@quorate/wire';
-import { answerTooLarge } from '../../../apply/range.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
-import { failWith } from '../../../dispatch/status.ts';
+import { answerTooLarge } from '../../../state/apply/range.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import { failWith } from '../../dispatch/status.ts';
 import type { V3Context } from '../context.ts';
 import { maxRangeRestarts, responseMemoryGraceMs, responseMemoryTimeoutMs } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';

@@ -16,8 +16,8 @@ import {
   TxnResponse,
 } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
-import { LargeDeletes } from '../../../apply/large-deletes.ts';
-import { runLargeTxn, runReadTxn } from '../../../apply/txn.ts';
+import { LargeDeletes } from '../../../state/apply/large-deletes.ts';
+import { runLargeTxn, runReadTxn } from '../../../state/apply/txn.ts';
 import { registerV3 } from '../register.ts';
 import { call, FakeStream, failure, start } from '../testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../testing/memory-member.ts';

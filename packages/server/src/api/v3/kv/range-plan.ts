@@ -1,8 +1,8 @@
 // Chooses how to serve a RangeRequest: as a single get, in one step, or in time slices.
 import type { RangeRequest } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
-import { hasFilter } from '../../../apply/ranges/range-order.ts';
-import { rangeWork } from '../../../apply/ranges/range-work.ts';
+import { hasFilter } from '../../../state/apply/ranges/range-order.ts';
+import { rangeWork } from '../../../state/apply/ranges/range-work.ts';
 import { rangeAtOnceKeys } from '../limits.ts';
 
 /** Whether the request reads the current value of one key, whole and unfiltered. */

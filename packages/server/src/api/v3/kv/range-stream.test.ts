@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RangeRequest, SortTarget, services } from '@quorate/proto';
 import type { GrpcRouter } from '@quorate/wire';
-import { unsortableStream } from '../../../dispatch/validation/arguments.ts';
+import { unsortableStream } from '../../dispatch/validation/arguments.ts';
 import { rangeAtOnceKeys } from '../limits.ts';
 import { FakeStream } from '../testing/fake-calls.ts';
 import { startApi } from '../testing/test-api.ts';

@@ -2,13 +2,13 @@
 // slices. A linearizable read first waits for a read index, shared by all reads of its turn.
 import type { RangeRequest } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
-import { answerTooLarge } from '../../../apply/range.ts';
-import { RangeBody } from '../../../apply/ranges/range-body.ts';
 import type { RangeOutcome } from '../../../contracts/member-api.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
-import { failWithThrown } from '../../../dispatch/status.ts';
+import { answerTooLarge } from '../../../state/apply/range.ts';
+import { RangeBody } from '../../../state/apply/ranges/range-body.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { failWithThrown } from '../../dispatch/status.ts';
 import type { V3Context } from '../context.ts';
 import { rangeAtOnceBytes, responseChunkBytes } from '../limits.ts';
 import { serveLargeRange } from './large-range.ts';

@@ -3,17 +3,17 @@
 
 import { varintSize, writeVarint } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
-import { answerTooLarge } from '../../../apply/range.ts';
 import type {
   CompactionResult,
   DeleteRangeResult,
   PutResult,
   TxnResult,
 } from '../../../contracts/member-api.ts';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
-import { failWith, failWithThrown } from '../../../dispatch/status.ts';
-import { isReadOnlyTxn, readsRevision } from '../../../dispatch/validation/request-shape.ts';
+import { answerTooLarge } from '../../../state/apply/range.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { failWith, failWithThrown } from '../../dispatch/status.ts';
+import { isReadOnlyTxn, readsRevision } from '../../dispatch/validation/request-shape.ts';
 import type { V3Context } from '../context.ts';
 import { bytesTag, fieldPrefix, varintTag } from '../encoding/protobuf-bytes.ts';
 import { CallSink } from '../result-sinks.ts';

@@ -10,19 +10,19 @@ import {
   LeaseTimeToLiveResponse,
 } from '@quorate/proto';
 import type { ServerStream, UnaryCall } from '@quorate/wire';
-import { clientKindOf } from '../../../admission/shed-policy.ts';
 import type {
   KeepAliveSink,
   LeaseGrantResult,
   LeaseRevokeResult,
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
-import type { LeaderBound } from '../../../dispatch/admission.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
-import { undecodable } from '../../../dispatch/status.ts';
-import type { StreamAccess } from '../../../dispatch/stream-access.ts';
+import { clientKindOf } from '../../../member/admission/shed-policy.ts';
+import type { LeaderBound } from '../../dispatch/availability.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { undecodable } from '../../dispatch/status.ts';
+import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import { leaseOwnerOf } from '../activity/leases.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { firstRenewalMs, maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';

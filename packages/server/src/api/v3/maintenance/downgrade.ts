@@ -3,11 +3,11 @@ import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { DowngradeAction, type DowngradeRequest, DowngradeResponse } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import type { DowngradeInfo, PlainResult } from '../../../contracts/member-api.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
-import { failWith } from '../../../dispatch/status.ts';
-import { isDowngradeTarget } from '../../../membership/version.ts';
+import { isDowngradeTarget } from '../../../state/membership/version.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { failWith } from '../../dispatch/status.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { CallSink } from '../result-sinks.ts';
 

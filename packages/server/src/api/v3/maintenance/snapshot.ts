@@ -3,12 +3,15 @@
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { SnapshotResponse } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
-import type { LeaderBound } from '../../../dispatch/admission.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
-import { v2SnapshotAccess } from '../../../dispatch/v2-snapshot-access.ts';
-import { type MaintenanceSnapshot, openMaintenanceSnapshot } from '../../../snapshot/maintenance.ts';
+import {
+  type MaintenanceSnapshot,
+  openMaintenanceSnapshot,
+} from '../../../peer/snapshot-files/maintenance.ts';
+import type { LeaderBound } from '../../dispatch/availability.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
+import { v2SnapshotAccess } from '../../dispatch/v2-snapshot-access.ts';
 import type { V3Context } from '../context.ts';
 import { bytesTag, fieldPrefix } from '../encoding/protobuf-bytes.ts';
 import { maxSnapshots, snapshotChunkBytes, snapshotStallMs } from '../limits.ts';

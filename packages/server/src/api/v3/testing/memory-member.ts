@@ -4,9 +4,6 @@ import { EtcdError, errors, hex64, seededRandom, systemClock } from '@quorate/ba
 import type { AlarmMember } from '@quorate/proto';
 import { MemoryBackend, openMvccStore } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
-import { runRange, toEtcdError } from '../../../apply/range.ts';
-import { checkWriteTxn, putInto, runReadTxn, runWriteTxn } from '../../../apply/txn.ts';
-import { createAuth } from '../../../bootstrap/create-auth.ts';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
 import { silentLogger } from '../../../contracts/logger.ts';
 import type {
@@ -17,7 +14,10 @@ import type {
   ResultSink,
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
-import { rulesOf } from '../../../membership/go-release.ts';
+import { createAuth } from '../../../lifecycle/bootstrap/create-auth.ts';
+import { runRange, toEtcdError } from '../../../state/apply/range.ts';
+import { checkWriteTxn, putInto, runReadTxn, runWriteTxn } from '../../../state/apply/txn.ts';
+import { rulesOf } from '../../../state/membership/go-release.ts';
 import type { V3Member } from '../register.ts';
 import { crashingInternalErrors } from './crashing-errors.ts';
 

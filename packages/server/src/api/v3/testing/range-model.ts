@@ -1,7 +1,7 @@
 // A naive model of RangeRequest for tests: filter, sort, truncate.
 import { compareBytes } from '@quorate/base';
 import { type KeyValue, type RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
-import { hasFilter } from '../../../apply/ranges/range-order.ts';
+import { hasFilter } from '../../../state/apply/ranges/range-order.ts';
 
 /** The result of the request on key-values that are in key order. */
 export function modelRange(

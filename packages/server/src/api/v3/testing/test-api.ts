@@ -2,8 +2,8 @@
 import type { TestContext } from 'node:test';
 import { seededRandom } from '@quorate/base';
 import { GrpcRouter, type ServerStream } from '@quorate/wire';
-import { TestAuth } from '../../../auth/testing/test-auth.ts';
 import { TestClock } from '../../../member/testing/test-clock.ts';
+import { TestAuth } from '../../../state/auth/testing/test-auth.ts';
 import type { CarryStream } from '../long-running-calls.ts';
 import type { V3Observer, V3Options } from '../options.ts';
 import { registerV3, type V3Member } from '../register.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { WatchEvent } from '@quorate/storage';
-import { answerTooLarge } from '../../../apply/range.ts';
+import { answerTooLarge } from '../../../state/apply/range.ts';
 import { EventsPartCache, takeAtLeast } from './encoded-events.ts';
 
 /** A run is encoded already. */

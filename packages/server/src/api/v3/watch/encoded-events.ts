@@ -2,7 +2,7 @@
 import { type Allocator, emptyBytes, Scratch } from '@quorate/base';
 import { eventFieldSize, type WatchEvent, writeEventField } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
-import { answerTooLarge } from '../../../apply/range.ts';
+import { answerTooLarge } from '../../../state/apply/range.ts';
 
 /** The encoded fields of events[from, to). @throws EtcdError answerTooLarge if they exceed `maxBytes` */
 export function layOutEvents(

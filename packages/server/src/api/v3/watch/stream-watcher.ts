@@ -3,8 +3,8 @@
 import { keyFromLatin1, latin1Key } from '@quorate/base';
 import { type ExactWatchCreateRequest, FilterType } from '@quorate/proto';
 import type { Watcher, WatchQuery } from '@quorate/storage';
-import { maxNameBytes } from '../../../admission/caller-names.ts';
-import type { KeyRange } from '../../../dispatch/completion.ts';
+import { maxNameBytes } from '../../../member/admission/caller-names.ts';
+import type { KeyRange } from '../../dispatch/completion.ts';
 import type { WatchedRange } from './watch-access.ts';
 import { watchIdField } from './watch-response.ts';
 

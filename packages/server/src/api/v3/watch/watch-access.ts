@@ -3,9 +3,9 @@
 import { type EtcdError, GrpcCode, keyFromLatin1 } from '@quorate/base';
 import { ExactWatchCreateRequest, ExactWatchRequest } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
-import { usualRequestBytes } from '../../../admission/limits.ts';
-import type { StreamAccess } from '../../../dispatch/stream-access.ts';
-import { enumName } from '../../../dispatch/subjects.ts';
+import { usualRequestBytes } from '../../../member/admission/limits.ts';
+import type { StreamAccess } from '../../dispatch/stream-access.ts';
+import { enumName } from '../../dispatch/subjects.ts';
 import type { V3Context } from '../context.ts';
 
 /** A watcher's range as latin-1 strings, which keep no network buffer alive. */

@@ -5,7 +5,7 @@
 import type { EtcdError } from '@quorate/base';
 import { countEvents, eventFieldSize, type WatchEvent, type Watcher } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
-import type { Caller } from '../../../dispatch/caller.ts';
+import type { Caller } from '../../dispatch/caller.ts';
 import type { V3Context } from '../context.ts';
 import { requestOverheadBytes } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';

@@ -10,7 +10,7 @@ import {
   type WatchResponse,
 } from '@quorate/proto';
 import type { GrpcRouter } from '@quorate/wire';
-import { freeReadsPerTurn, readTurnMs, usualRequestBytes } from '../../../admission/limits.ts';
+import { freeReadsPerTurn, readTurnMs, usualRequestBytes } from '../../../member/admission/limits.ts';
 import { progressRetryMs } from '../limits.ts';
 import { FakeStream } from '../testing/fake-calls.ts';
 import { startApi } from '../testing/test-api.ts';

@@ -10,12 +10,12 @@ import {
   type WatchSink,
 } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
-import type { WaitingRead } from '../../../admission/read-queue.ts';
-import type { OpenWatcher, WatcherSource } from '../../../dispatch/activity/recorder.ts';
-import type { LeaderBound } from '../../../dispatch/admission.ts';
-import type { Caller } from '../../../dispatch/caller.ts';
-import { undecodable } from '../../../dispatch/status.ts';
-import type { StreamAccess } from '../../../dispatch/stream-access.ts';
+import type { WaitingRead } from '../../../member/admission/read-queue.ts';
+import type { OpenWatcher, WatcherSource } from '../../dispatch/activity/recorder.ts';
+import type { LeaderBound } from '../../dispatch/availability.ts';
+import type { Caller } from '../../dispatch/caller.ts';
+import { undecodable } from '../../dispatch/status.ts';
+import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import type { V3Context } from '../context.ts';
 import { maxWatchersPerStream, progressRetryMs } from '../limits.ts';
 import type { CarryStream } from '../long-running-calls.ts';

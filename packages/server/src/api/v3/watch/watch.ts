@@ -1,5 +1,5 @@
-import type { Dispatcher } from '../../../dispatch/dispatcher.ts';
-import { methods } from '../../../dispatch/methods.ts';
+import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import { methods } from '../../dispatch/methods.ts';
 import type { V3Context } from '../context.ts';
 import { EventsPartCache } from './encoded-events.ts';
 import { type CarriedWatches, WatchStream } from './watch-stream.ts';

@@ -16,7 +16,7 @@ function mutation(name: string, file: string, find: string, replace: string, run
 export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   mutation(
     'one restored member rolls the cluster back',
-    'evidence/authority',
+    'datadir/evidence/authority',
     'export function displaces(other, own) {',
     'export function displaces(other, own) { return true;',
     'found 0,1,2; restore 2 bare-offline',
@@ -44,14 +44,14 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a reboot undoes member update',
-    'evidence/gate',
+    'datadir/evidence/gate',
     'if (!step.hasMoved)',
     'if (false)',
     'found 0,1,2; move 0 reboot',
   ),
   mutation(
     'a clone takes the peer URL of its source',
-    'evidence/gate',
+    'datadir/evidence/gate',
     'if (!step.isConfigured)',
     'if (false)',
     'found 0,1,2; neighbour 1 clone',
@@ -79,7 +79,7 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a cluster gives way to a copy after member update',
-    'evidence/history-rules',
+    'datadir/evidence/history-rules',
     'export function isRecoveredCopy(own, other, listedUrls) {',
     'export function isRecoveredCopy(own, other, listedUrls) { return false;',
     'found 0,1,2; neighbour 1 force-misdirected',

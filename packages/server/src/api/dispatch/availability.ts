@@ -1,0 +1,170 @@
+// Decides whether this member can serve a call now, and enforces the `hasleader` metadata.
+
+import { assert, type Clock, type EtcdError, errors, type Timer } from '@quorate/base';
+import type { CallContext } from '@quorate/wire';
+import type { Fitness, HasFitness } from '../../contracts/fitness.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
+import { electionWaitTimeouts } from '../../member/admission/limits.ts';
+import { WaitingRoom } from '../../member/admission/waiting-room.ts';
+import { leaderlessElectionTimeouts } from './limits.ts';
+import type { Column, Method } from './method.ts';
+import { methods } from './methods.ts';
+import { type CallCounts, RequestCounter } from './request-counter.ts';
+import { type Diversion, requiresLeader, Shedding } from './shedding.ts';
+
+/** A stream that asked for a leader and is ended when there has been none for long. */
+export interface LeaderBound {
+  /** Ends the stream with this error. */
+  abort(error: EtcdError): void;
+}
+
+export type AdmittingMember = Pick<MemberApi, 'isLearner' | 'isQuarantined' | 'leaderId' | 'onLeaderChange'> &
+  HasFitness;
+
+export interface AdmissionOptions {
+  readonly clock: Clock;
+  readonly electionTimeoutMs: number;
+  readonly observer: CallCounts | undefined;
+}
+
+const versionHeader = 'client-api-version';
+
+function holds<Request>(column: Column<Request, boolean>, request: Request | undefined): boolean {
+  if (typeof column === 'boolean') return column;
+  assert(request !== undefined, 'the admission of a stream does not depend on its request');
+  return column(request);
+}
+
+export class Admission {
+  /**
+   * Carries calls that require a leader through an election. A Quorate follower notices a dead leader at once, whereas
+   * etcd's still names it for up to two election timeouts, so etcd's clients rarely see `no leader` during a failover.
+   */
+  readonly election: WaitingRoom = new WaitingRoom();
+  readonly shedding: Shedding;
+  readonly fitness: Fitness | undefined;
+  readonly #member: AdmittingMember;
+  readonly #counter: RequestCounter | undefined;
+  readonly #options: AdmissionOptions;
+  readonly #leaderBound = new Set<LeaderBound>();
+  readonly #unsubscribe: () => void;
+  /** Runs while the leader was lost so recently that a new one is expected. */
+  #electionTimer: Timer | undefined;
+  #monitor: Timer | undefined;
+  #leaderlessChecks = 0;
+
+  constructor(member: AdmittingMember, options: AdmissionOptions) {
+    this.#member = member;
+    const { observer, clock } = options;
+    if (observer !== undefined) this.#counter = new RequestCounter(observer, clock);
+    this.#options = options;
+    this.#unsubscribe = member.onLeaderChange((leaderId) => {
+      if (leaderId !== 0n) this.#endElection();
+      else
+        this.#electionTimer ??= clock.setTimer(
+          electionWaitTimeouts * options.electionTimeoutMs,
+          this.#endElection,
+        );
+    });
+    this.fitness = member.fitness;
+    this.shedding = new Shedding(member.fitness, { ...options, lacksLeader: () => this.#lacksLeader() });
+  }
+
+  /** Whether a sick member sends a unary call elsewhere. What it can serve from local state stays. */
+  divert<Request>(
+    method: Method<Request>,
+    call: CallContext,
+    request: Request,
+    bytes: Uint8Array,
+  ): Diversion | undefined {
+    if (!this.shedding.isActive) return undefined;
+    const barrier = typeof method.barrier === 'string' ? method.barrier : method.barrier(request);
+    const isLocal = barrier === 'never' && method.codec.path !== methods.Auth.Authenticate.codec.path;
+    return isLocal ? undefined : this.shedding.divertCall(call, bytes);
+  }
+
+  /** Whether a unary call should wait for the election under way. Streams open at once; `bindToLeader` guards them. */
+  awaitsElection(call: CallContext, bytes: number): boolean {
+    return this.#expectsLeader && requiresLeader(call) && this.election.hasRoomFor(bytes);
+  }
+
+  /** Whether the member can get an entry committed and applied, once an election that is under way has had its time. */
+  async awaitLeader(call: CallContext): Promise<boolean> {
+    if (this.#expectsLeader)
+      await new Promise<void>((ready, failed) => this.election.hold({ call, ready, failed }));
+    return (
+      this.#member.leaderId() !== 0n &&
+      this.fitness?.reasons.some((reason) => reason !== 'disk-full') !== true
+    );
+  }
+
+  /** Whether the call asked for a leader and is due the error `no leader`. */
+  lacksLeaderFor(call: CallContext): boolean {
+    return this.#lacksLeader() && requiresLeader(call);
+  }
+
+  /** Why the call cannot be served now, if so. A stream is admitted when it opens, before it has a request. */
+  refuse<Request>(method: Method<Request>, call: CallContext, request?: Request): EtcdError | undefined {
+    const member = this.#member;
+    const lacksLeader = this.lacksLeaderFor(call);
+    if (method.isProbe) return lacksLeader || this.shedding.failsProbe(call) ? errors.noLeader : undefined;
+    if (member.isLearner() && !holds(method.onLearner, request)) return errors.notSupportedForLearner;
+    const version = call.header(versionHeader) ?? 'unknown';
+    if (request === undefined) this.#counter?.stream(version);
+    else this.#counter?.unary(version);
+    if (lacksLeader) return errors.noLeader;
+    return member.isQuarantined() && holds(method.readsData, request) ? errors.corrupt : undefined;
+  }
+
+  /** Ends an admitted stream when the member is sick, or lacks the leader that it asked for. Returns the function that stops this. */
+  bindToLeader(call: CallContext, stream: LeaderBound): () => void {
+    this.shedding.add(call, stream);
+    if (requiresLeader(call)) {
+      this.#leaderBound.add(stream);
+      if (this.#monitor === undefined) this.#scheduleMonitor();
+    }
+    return () => {
+      this.shedding.delete(stream);
+      this.#leaderBound.delete(stream);
+    };
+  }
+
+  /** Stops the monitor; for the end of the process and of tests. */
+  close(): void {
+    this.#counter?.close();
+    this.#unsubscribe();
+    this.#endElection();
+    this.shedding.close();
+    this.#monitor?.cancel();
+    this.#monitor = undefined;
+    this.#leaderBound.clear();
+  }
+
+  get #expectsLeader(): boolean {
+    return this.#electionTimer !== undefined && this.election.hasRoomFor(0);
+  }
+
+  readonly #endElection = (): void => {
+    this.#electionTimer?.cancel();
+    this.#electionTimer = undefined;
+    this.election.releaseSoon(this.#options.clock);
+  };
+
+  #lacksLeader(): boolean {
+    return this.#member.leaderId() === 0n && !this.#expectsLeader;
+  }
+
+  #scheduleMonitor(): void {
+    this.#monitor = this.#options.clock.setTimer(this.#options.electionTimeoutMs, () => {
+      this.#monitor = undefined;
+      this.#leaderlessChecks = this.#member.leaderId() === 0n ? this.#leaderlessChecks + 1 : 0;
+      if (this.#leaderlessChecks >= leaderlessElectionTimeouts) {
+        const bound = [...this.#leaderBound];
+        this.#leaderBound.clear();
+        for (const stream of bound) stream.abort(errors.noLeader);
+      }
+      if (this.#leaderBound.size > 0) this.#scheduleMonitor();
+      else this.#leaderlessChecks = 0;
+    });
+  }
+}

@@ -1,0 +1,15 @@
+// quorate_member_sick and quorate_disk_*: whether the member can serve, and how much disk space it has.
+import { type Fitness, SICK_REASONS } from '../../../contracts/fitness.ts';
+import type { Exposition } from './exposition.ts';
+
+export function addFitnessMetrics(page: Exposition, fitness: Fitness): void {
+  page.gauges('quorate_member_sick', 'Whether the member cannot serve, by reason.', () =>
+    SICK_REASONS.map((reason) => [{ reason }, Number(fitness.reasons.includes(reason))]),
+  );
+  page.gauges('quorate_disk_free_bytes', 'Free space on the file system of the data directory.', () =>
+    fitness.space === undefined ? [] : [[{}, fitness.space.freeBytes]],
+  );
+  page.gauges('quorate_disk_size_bytes', 'Size of the file system of the data directory.', () =>
+    fitness.space === undefined ? [] : [[{}, fitness.space.totalBytes]],
+  );
+}

@@ -1,0 +1,120 @@
+// The one gate for steps that can cost data or a member's place. A caller states what it has observed; the gate decides whether
+// that is proof, and logs it. No I/O and no state. See ../../lifecycle/DESIGN.md.
+import { assert, hex64 } from '@quorate/base';
+import type { HistoryRelation } from '@quorate/storage';
+import type { Logger } from '../../contracts/logger.ts';
+
+/** A member that has moved with its own data directory waits this long for a process at its old peer URL, in case the disk is a clone. */
+export const MOVE_SILENCE_MS = 10_000;
+
+/** Why a process takes a member for its own former identity. */
+export type Claim =
+  | { readonly by: 'own addition'; readonly isLearner: boolean }
+  /** `leadsHere`: this process has responded at the URL, or the cluster has dialled it. */
+  | { readonly by: 'peer URL'; readonly leadsHere: boolean }
+  /** This process has that member's own data directory, and not a copy, so the member cannot restart elsewhere. */
+  | { readonly by: 'own disk' }
+  /** Never enough: that member may be restarting, however long it takes. */
+  | { readonly by: 'name' };
+
+export type Step =
+  | { readonly step: 'remove a member'; readonly id: bigint; readonly claim: Claim }
+  | {
+      readonly step: 'change the peer URL';
+      readonly silentMs: number;
+      readonly wasDialled: boolean;
+      /** The flags have changed since they last agreed with the cluster. Otherwise an operator has changed the cluster's list. */
+      readonly hasMoved: boolean;
+      /** The settings name another member of the cluster, or it has none. */
+      readonly isConfigured: boolean;
+      readonly leadsHere: boolean;
+    }
+  | {
+      readonly step: 'set data aside';
+      /** How the running cluster's history relates to the data's. */
+      readonly relation: HistoryRelation | 'sibling';
+      /** The data is intact, so only a newer history justifies it. */
+      readonly needsNewerHistory: boolean;
+      readonly hasQuorum: boolean;
+    }
+  /** `leadsHere`: the cluster lists the member at a peer URL of this process. */
+  | { readonly step: 'run a copy'; readonly id: bigint; readonly leadsHere: boolean }
+  | { readonly step: 'discard an unfinished join'; readonly isListed: boolean }
+  | {
+      readonly step: 'resync';
+      readonly isDamaged: boolean;
+      readonly agreeing: number;
+      readonly members: number;
+    }
+  | { readonly step: 'give way'; readonly reason: string; readonly witnesses: readonly (bigint | string)[] }
+  | {
+      readonly step: 'replace a history';
+      /** The peer URLs of a running majority of the old cluster, and of its members that have applied more. */
+      readonly majority: readonly string[];
+      readonly ahead: readonly string[];
+    };
+
+/** Why the observations do not justify the step. Undefined if they do. */
+export function objectionTo(step: Step): string | undefined {
+  switch (step.step) {
+    case 'remove a member':
+      return objectionToRemoval(hex64(step.id), step.claim);
+    case 'change the peer URL':
+      if (step.wasDialled) return 'the other members reach this member at its listed peer URL';
+      if (!step.hasMoved) return 'the listed peer URL was set with "etcdctl member update"';
+      if (!step.isConfigured)
+        return '--initial-cluster names no other member, so this disk may be a clone from another cluster';
+      if (step.silentMs < MOVE_SILENCE_MS) return 'a process at the listed peer URL may be restarting';
+      return step.leadsHere ? undefined : 'this member does not respond at --initial-advertise-peer-urls';
+    case 'set data aside': {
+      if (!step.hasQuorum) return 'the cluster has no quorum';
+      const isNewer = step.relation === 'successor' || step.relation === 'sibling';
+      const isSame = step.relation === 'same' || step.relation === 'unknown';
+      if (isNewer || (isSame && !step.needsNewerHistory)) return undefined;
+      return 'the running cluster does not continue the history of this data';
+    }
+    case 'run a copy':
+      if (step.leadsHere) return undefined;
+      return `this data directory is a copy of that of member ${hex64(step.id)}, which has another peer URL and may only be restarting`;
+    case 'discard an unfinished join':
+      return step.isListed ? 'the cluster still lists this member' : undefined;
+    case 'resync':
+      return step.isDamaged || 2 * step.agreeing > step.members ? undefined : 'no majority has other data';
+    case 'give way':
+      return step.witnesses.length > 0 ? undefined : 'no peer has responded';
+    case 'replace a history':
+      if (step.majority.length > 0)
+        return `a majority of its former cluster is running (${step.majority.join(', ')}), and may have newer writes`;
+      if (step.ahead.length > 0)
+        return `a member of its former cluster is running (${step.ahead.join(', ')}), and has applied entries that this one lacks`;
+      return undefined;
+  }
+}
+
+/** To be called just before the step. The caller has asked `objectionTo`, or has the proof by construction. */
+export function permit(logger: Pick<Logger, 'info'>, step: Step): void {
+  const objection = objectionTo(step);
+  assert(objection === undefined, `cannot ${step.step}: ${objection}`);
+  const { step: name, ...proof } = step;
+  const evidence = JSON.stringify(proof, (_key, value: unknown) =>
+    typeof value === 'bigint' ? hex64(value) : value,
+  );
+  logger.info('acting on evidence', { step: name, evidence });
+}
+
+function objectionToRemoval(id: string, claim: Claim): string | undefined {
+  switch (claim.by) {
+    case 'own addition':
+      return claim.isLearner ? undefined : `member ${id} votes`;
+    case 'peer URL':
+      if (claim.leadsHere) return undefined;
+      return `member ${id} has this member's peer URL, but nothing shows that the URL leads to this process; check --initial-advertise-peer-urls and --listen-peer-urls`;
+    case 'own disk':
+      return undefined;
+    case 'name':
+      return (
+        `member ${id} has this member's name and another peer URL, and may only be restarting. If it will return, change --name. ` +
+        `If it is gone for good, run "etcdctl member remove ${id}", and this member joins`
+      );
+  }
+}

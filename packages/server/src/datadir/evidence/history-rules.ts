@@ -1,0 +1,190 @@
+// Decides from reports whether two members may exchange Raft messages, and whether this member must stop. No I/O and no state.
+import { compareHistories, type History, historyHash } from '@quorate/storage';
+import type { EntryIdentity, PeerReport, Rejection, TermStart } from '../../contracts/peer-report.ts';
+import {
+  forked,
+  lostData,
+  outvoted,
+  refounded,
+  replacedByUnrelated,
+  superseded,
+  type WrongHistoryError,
+} from '../../state/membership/wrong-history.ts';
+
+/** What the rules need of this member beyond its report. */
+export interface LocalView {
+  /** The term of an applied entry; undefined if that is no longer known. */
+  termAt(index: number): number | undefined;
+  /** A committed entry; undefined if it is compacted, or not known to be committed. */
+  identityAt?(index: number): EntryIdentity | undefined;
+  /** Where the terms began, without a gap up to the last committed entry. */
+  termStarts?(): readonly TermStart[];
+  /** Whether this member leads as the only voter, so that nothing can be committed without it. */
+  leadsAlone?(): boolean;
+  /** Whether a peer of this history knows that member as started. */
+  isVouchedFor(id: bigint): boolean;
+}
+
+/** Why `own` must not exchange messages with a peer of the same cluster ID. `own` must not be newer than `peer`. */
+export function rejectionOf(own: PeerReport, peer: PeerReport, local: LocalView): Rejection | undefined {
+  const relation = compareHistories(own.history, peer.history);
+  if (relation !== 'same' && relation !== 'unknown') return relation;
+  if (own.isFresh && peer.started.includes(own.memberId)) return 'own-data-lost';
+  if (peer.isFresh && own.started.includes(peer.memberId)) return 'data-lost';
+  if (isForked(own, peer, local)) return 'forked';
+  if (isStranger(own, peer) && !local.isVouchedFor(peer.memberId)) return 'stranger';
+  return undefined;
+}
+
+/** Applied entries are committed. In one log they have one term each, and terms never decrease. */
+function isForked(own: PeerReport, peer: PeerReport, local: LocalView): boolean {
+  // Both sides of a fork may have reached the same term.
+  const theirs = peer.lastRequest;
+  const ours = theirs && local.identityAt?.(theirs.index);
+  if (theirs && ours && (ours.term !== theirs.term || ours.fingerprint !== theirs.fingerprint)) return true;
+  if (termsDiffer(own, peer, local.termStarts?.() ?? [])) return true;
+  const isAhead = peer.appliedTerm > own.term || peer.appliedIndex > (own.last?.index ?? Infinity);
+  if (isAhead && local.leadsAlone?.() === true) return true;
+  if (own.appliedIndex === 0 || peer.appliedIndex === 0) return false;
+  if (peer.appliedIndex > own.appliedIndex) return peer.appliedTerm < own.appliedTerm;
+  const term = peer.appliedIndex === own.appliedIndex ? own.appliedTerm : local.termAt(peer.appliedIndex);
+  return term === undefined ? peer.appliedTerm > own.appliedTerm : peer.appliedTerm !== term;
+}
+
+/** Compares the stretch of the log that both have committed, and for which both know every start of a term. */
+function termsDiffer(own: PeerReport, peer: PeerReport, starts: readonly TermStart[]): boolean {
+  const { terms = [] } = peer;
+  if (starts[0] === undefined || terms[0] === undefined) return false;
+  const from = Math.max(starts[0].index, terms[0].index);
+  const to = Math.min(own.committed?.index ?? 0, peer.committed?.index ?? 0);
+  const isShared = ({ index }: TermStart): boolean => index >= from && index <= to;
+  const [ours, theirs] = [starts.filter(isShared), terms.filter(isShared)];
+  if (ours.length !== theirs.length) return true;
+  return ours.some(({ index, term, fingerprint }, at) => {
+    const other = theirs[at] as TermStart;
+    const isComparable = fingerprint !== undefined && other.fingerprint !== undefined;
+    return (
+      index !== other.index || term !== other.term || (isComparable && fingerprint !== other.fingerprint)
+    );
+  });
+}
+
+function isStranger(own: PeerReport, peer: PeerReport): boolean {
+  if (peer.history !== undefined || !peer.hasRunBefore) return false;
+  if (own.history?.id === undefined || own.history.kind === 'adopted') return false;
+  // Until it has applied its own attributes, a late starter does not know who else has started.
+  return own.started.includes(own.memberId) && !own.started.includes(peer.memberId);
+}
+
+/**
+ * Whether this member must stop, given what responds at the other voters' peer URLs. Requests do not count here: anybody's
+ * test copy can send them.
+ * @param responses by the ID of the voter that was asked; only those of this cluster ID
+ * @param rescue says how to save the writes that only this member has
+ */
+export function verdictOf(
+  own: PeerReport,
+  voters: number,
+  responses: ReadonlyMap<bigint, { readonly report: PeerReport; readonly rejection: Rejection | undefined }>,
+  rescue: () => string = () => '',
+): WrongHistoryError | undefined {
+  const against: bigint[] = [];
+  let isFork = false;
+  for (const [id, { report, rejection }] of responses) {
+    const isNamed = report.history?.id !== undefined;
+    if (own.isFresh) {
+      // A restored member waits instead, because its peers may be about to be restored too.
+      const exists = rejection === 'own-data-lost' || (rejection === 'unrelated' && isNamed);
+      if (exists && own.history?.kind === 'founded') return lostData(own.memberId);
+      continue;
+    }
+    if (isNamed && report.memberId === id && replaces(report, own, voters)) return superseded(id);
+    const isOther = isNamed && (rejection === 'unrelated' || rejection === 'successor');
+    // Followers trim their logs earlier than their leader, which may be the only one that can still tell.
+    const leader = responses.get(report.leaderId);
+    const isLed = leader?.report.leaderId === report.leaderId && leader.report.term === report.term;
+    // A reverted founder can lead alone in the very term in which it led the others.
+    const isLedByFork = isLed && leader.report.started.includes(id) && showsFork(leader);
+    const hasForked = showsFork({ report, rejection }) || isLedByFork;
+    if (isOther || hasForked || report.rejection === 'stranger') against.push(id);
+    isFork ||= hasForked && compareHistories(own.history, report.history) === 'same';
+  }
+  if (2 * against.length <= voters) return undefined;
+  return isFork ? forked(against, rescue()) : outvoted(against);
+}
+
+function showsFork({
+  report,
+  rejection,
+}: {
+  readonly report: PeerReport;
+  readonly rejection: Rejection | undefined;
+}): boolean {
+  return rejection === 'forked' || report.rejection === 'forked';
+}
+
+/**
+ * A recovery replaces its predecessor at once, and a restore once most of the members have started in it. Both are deliberate, so with
+ * a leader they also replace an older history that the snapshot file did not name.
+ */
+function replaces(
+  { history: other, leaderId, started }: PeerReport,
+  { history: own }: PeerReport,
+  voters: number,
+): boolean {
+  if (other?.kind === 'restored' && 2 * started.length <= voters) return false;
+  const relation = compareHistories(own, other);
+  if (relation !== 'unrelated' || own?.id === undefined || other === undefined)
+    return relation === 'successor';
+  const isDeliberate = other.kind === 'restored' || other.kind === 'recovered';
+  return isDeliberate && leaderId !== 0n && other.beganMs > own.beganMs;
+}
+
+/**
+ * Whether this member has refounded the cluster of a sender that it does not know, and so never asks. That cluster still
+ * exists if it has a leader, or if the sender was running when this member founded its own. If the sender's history began later,
+ * this member also stops, but it is the others who began again.
+ */
+export function verdictOnUnknown(
+  own: PeerReport,
+  sender: PeerReport,
+  wallMs: number,
+): WrongHistoryError | undefined {
+  const { history } = own;
+  if (history?.kind !== 'founded' || history.id === undefined || sender.history?.id === undefined)
+    return undefined;
+  if (sender.history.id === history.id || !sender.started.includes(own.memberId)) return undefined;
+  const ageMs = wallMs - history.beganMs;
+  const exists = sender.leaderId !== 0n || (ageMs >= 0 && sender.uptimeMs > ageMs);
+  if (!exists) return undefined;
+  const isOlder = history.beganMs < sender.history.beganMs;
+  return isOlder ? replacedByUnrelated(sender.memberId) : refounded(sender.memberId);
+}
+
+/** An item of `History.survivors`. */
+export function survivorHash(peerURLs: readonly string[]): string {
+  return historyHash(...[...peerURLs].sort());
+}
+
+/**
+ * Whether `other`, which responds at a member's listed URLs, was recovered from data in which that member had other URLs. This cluster
+ * has then committed a `member update` since. The recovery may thus not have been ordered for it.
+ */
+export function isRecoveredCopy(
+  own: History | undefined,
+  other: History | undefined,
+  listedUrls: readonly string[],
+): boolean {
+  if (own?.id === undefined || other?.survivors === undefined) return false;
+  const relation = compareHistories(own, other);
+  // The copy may be older than this cluster's history.
+  if (relation === 'unrelated') return !other.survivors.includes(survivorHash(listedUrls));
+  const survivor = other.survivors[other.ancestors.indexOf(own.id)];
+  return survivor !== undefined && survivor !== survivorHash(listedUrls);
+}
+
+/** Whether two histories were each recovered from the same one. */
+export function areSiblings(own: History | undefined, other: History | undefined): boolean {
+  if (own?.kind !== 'recovered' || other?.kind !== 'recovered') return false;
+  return own.id !== other.id && own.ancestors[0] === other.ancestors[0];
+}

@@ -1,0 +1,21 @@
+// Compares places in a Raft log, and recognizes an entry without its data.
+import { crc32c } from '@quorate/base';
+import type { LogPosition } from '../../contracts/peer-report.ts';
+
+/** A request's ID is at one end of its entry, depending on who encoded it. */
+const FINGERPRINT_BYTES = 64;
+
+/** False if a log that ends at `last` certainly lacks the entry at `position`. */
+export function mayHold(last: LogPosition, position: LogPosition): boolean {
+  return last.index >= position.index && last.term >= position.term;
+}
+
+/** Positive if `a` is more up-to-date (Raft, section 5.4.1). */
+export function comparePositions(a: LogPosition, b: LogPosition): number {
+  return a.term - b.term || a.index - b.index;
+}
+
+export function fingerprintOf(data: Uint8Array): number {
+  const [head, tail] = [data.subarray(0, FINGERPRINT_BYTES), data.subarray(-FINGERPRINT_BYTES)];
+  return (crc32c(head) + 31 * crc32c(tail) + data.length) >>> 0;
+}

@@ -1,0 +1,39 @@
+// Catches a data directory that was copied from another member. Two processes with one ID could each vote in the same term.
+import { coverageMark, hex64 } from '@quorate/base';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import { RelocatedData, UnusableData } from '../../contracts/healing.ts';
+import type { MemberOptions } from '../../member/options.ts';
+import { sameAddresses } from './resolve.ts';
+
+/**
+ * etcd ignores --name and the --initial-* flags after the first start, so they may be outdated. Without --self-heal, they
+ * therefore count only if they name another member exactly.
+ * @throws UnusableData (rejects)
+ */
+export async function checkIdentity(
+  { name, peerURLs, origin, dataDir, initialCluster }: MemberOptions,
+  memberId: bigint,
+  members: readonly ClusterMember[],
+): Promise<void> {
+  const own = members.find(({ id }) => id === memberId);
+  if (own === undefined && members.length > 0)
+    coverageMark('a member restarts before it has applied its own addition');
+  const isAtOwnUrl = (member: ClusterMember): boolean =>
+    member.peerURLs.some((url) => peerURLs.includes(url));
+  if (own === undefined || own.name === '' || isAtOwnUrl(own)) return;
+  const isRenamed = own.name !== name;
+  const namesOther = members.some((member) => member.name === name && isAtOwnUrl(member));
+  const hasCompany = members.length > 1 || own.peerURLs.some((url) => initialCluster.includes(`=${url}`));
+  const isCopy = origin === undefined ? namesOther && isRenamed : namesOther || (isRenamed && hasCompany);
+  const isRelocated = origin?.isCopy === true && members.length > 1;
+  if (!(isCopy || isRelocated) || (await sameAddresses(own.peerURLs, peerURLs))) return;
+  if (!isCopy) {
+    const reason = `${dataDir} is a copy of the data of member ${hex64(memberId)} at ${own.peerURLs}, but this process is at ${peerURLs}`;
+    throw new RelocatedData(own, reason);
+  }
+  throw new UnusableData(
+    'copied',
+    `${dataDir} belongs to member ${hex64(memberId)} (${own.name} at ${own.peerURLs}), but this process is ${name} at ${peerURLs}. ` +
+      'If the directory is a copy, move it aside and replace this member; otherwise correct --name and --initial-advertise-peer-urls',
+  );
+}

@@ -1,0 +1,137 @@
+// Creates a member: opens or founds its log, restores its state, and starts Raft.
+
+import { FatalError, hex64 } from '@quorate/base';
+import { type Backend, Snapshotter } from '@quorate/storage';
+import type { TransportCluster } from '../../contracts/transport.ts';
+import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
+import { openReserves } from '../../datadir/space-reserve.ts';
+import { DEFAULT_V2_QUOTA_BYTES } from '../../member/limits.ts';
+import { Member } from '../../member/member.ts';
+import type { MemberParts } from '../../member/member-parts.ts';
+import type { MemberOptions } from '../../member/options.ts';
+import { memberSettings } from '../../member/settings.ts';
+import { V2Memory } from '../../member/upkeep/v2-memory.ts';
+import { storedMembers } from '../../state/membership/cluster.ts';
+import { checkIdentity } from './check-identity.ts';
+import { checkForceIsNew } from './forgotten-force.ts';
+import { checkHistoryFiles, openHistory } from './open-history.ts';
+import { type OpenedLog, openLog } from './open-log.ts';
+import { createApplier, restoreState } from './restore-state.ts';
+import { startFromStore } from './start-from-store.ts';
+import { startRaft } from './start-raft.ts';
+import type { Startup } from './startup.ts';
+
+/**
+ * Creates and starts a member. It serves requests once `onReady` fires.
+ * @throws FatalError (rejects): nothing was started, and everything opened has been closed
+ */
+export async function createMember(options: MemberOptions): Promise<Member> {
+  const paths = dataPaths(options.dataDir, options.walDir);
+  makeDataDirs(options.disk, paths);
+  const startup: Startup = { options, settings: memberSettings(options), paths, cleanups: [] };
+  try {
+    return await assemble(startup);
+  } catch (error) {
+    for (const cleanup of startup.cleanups.reverse()) {
+      try {
+        await cleanup();
+      } catch (cleanupError) {
+        options.logger.warn('cleaning up after a failed start', { error: String(cleanupError) });
+      }
+    }
+    throw error;
+  }
+}
+
+async function assemble(startup: Startup): Promise<Member> {
+  const { options, settings, paths } = startup;
+  const { clock, random, logger, observer, onReplaced, onFatal } = options;
+  const reserves = options.reservesSpace === true ? openReserves(options.disk, paths) : [];
+  const snapshotter = new Snapshotter(options.disk, paths.snapDir, {
+    clock,
+    warn: (message, fields) => logger.warn(message, fields),
+    onMarshalled: (durationMs) => observer?.snapshotMarshalled(durationMs),
+    onSynced: (durationMs) => observer?.snapshotSynced(durationMs),
+  });
+  checkHistoryFiles(startup);
+  const opened = await openLog(startup, snapshotter);
+  // No closure may capture the log, here or in the steps: its snapshot and entries would stay in memory as long as the member runs.
+  const { wal, memberId, clusterId, remotes } = opened;
+  startup.cleanups.push(() => wal.close());
+  options.origin?.onOpened?.({ memberId, clusterId });
+  const history = openHistory(startup, opened);
+
+  const { state, log } = await restoreState(
+    startup,
+    opened,
+    snapshotter,
+    repairOf(startup, opened, snapshotter),
+  );
+  if (!settings.forceNewCluster) await checkIdentity(options, memberId, storedMembers(state.backend));
+  await checkForceIsNew(startup, log, storedMembers(state.backend));
+  const applying = createApplier(startup, state);
+  if (options.createTransport === undefined && (log.founding?.members.length ?? 1) > 1) {
+    throw new FatalError('a cluster of several members needs a peer transport');
+  }
+  const node = startRaft(startup, log, { ...state, history });
+  const { kv, backend, v2, cluster } = state;
+  // The backend's members, because `cluster` is still at the snapshot: later entries are replayed after the start.
+  await options.beforeStart?.({ memberId, clusterId, kv, backend, members: storedMembers(backend) });
+  const v2QuotaBytes = settings.quotaV2Bytes || DEFAULT_V2_QUOTA_BYTES;
+  const member = new Member({
+    ...state,
+    ...applying,
+    node,
+    settings,
+    clock,
+    random,
+    logger,
+    observer,
+    wal,
+    snapshotter,
+    reserves,
+    history,
+    v2Memory: new V2Memory(v2, clock, v2QuotaBytes < 0 ? Number.POSITIVE_INFINITY : v2QuotaBytes),
+    createTransport: transportFactory(startup, { memberId, clusterId, remotes }),
+    onApplied: options.onApplied,
+    onReplaced,
+    onFatal,
+    snapshotIndex: log.snapshot?.metadata.index ?? 0,
+    snapshotTerm: log.snapshot?.metadata.term ?? 0,
+  });
+  startup.member = member;
+  logger.info('starting etcd server', {
+    'local-member-id': hex64(memberId),
+    'cluster-id': hex64(clusterId),
+    'cluster-version': cluster.clusterVersion() ?? 'to_be_decided',
+  });
+  start(member);
+  return member;
+}
+
+function repairOf(startup: Startup, log: OpenedLog, snapshotter: Snapshotter) {
+  return (backend: Backend): Promise<OpenedLog> | undefined =>
+    startup.options.distrustsWal === true ? startFromStore(startup, log, backend, snapshotter) : undefined;
+}
+
+function transportFactory(startup: Startup, cluster: TransportCluster): MemberParts['createTransport'] {
+  const { createTransport } = startup.options;
+  if (createTransport === undefined) return undefined;
+  return (receiver) => {
+    const transport = createTransport(receiver, cluster);
+    startup.transport = transport;
+    startup.cleanups.push(() => transport.stop());
+    return transport;
+  };
+}
+
+function start(member: Member): void {
+  try {
+    member.start();
+  } catch (error) {
+    // This stops its timers.
+    member.reportFailure(new FatalError(`startup failed: ${String(error)}`, { cause: error }));
+    throw error;
+  }
+  if (member.failure !== undefined) throw member.failure;
+}

@@ -1,0 +1,109 @@
+// `--force-new-cluster`: the other members are permanently lost. Discards uncommitted entries, and appends the removal of every
+// other member.
+
+import { FatalError, hex64, utf8Bytes } from '@quorate/base';
+import { ConfChange } from '@quorate/proto';
+import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
+import { committedIndex } from '@quorate/storage';
+import type { MemberOptions } from '../../member/options.ts';
+import { encodeMember, encodePromotion, sortedIds } from '../../state/membership/cluster-member.ts';
+import type { OpenedLog } from './open-log.ts';
+
+type Role = 'voter' | 'learner' | 'removed';
+
+/** The status of every member that the committed log has ever added. */
+export function rolesOf(confState: ConfState | undefined, entries: readonly Entry[]): Map<bigint, Role> {
+  const { voters, learners } = confState ?? { voters: [], learners: [] };
+  const roles = new Map<bigint, Role>();
+  for (const id of voters) roles.set(id, 'voter');
+  for (const id of learners) roles.set(id, 'learner');
+  for (const entry of entries) {
+    if (entry.type !== EntryType.EntryConfChange) continue;
+    const { type, nodeID } = ConfChange.decode(entry.data);
+    if (type === ConfChangeType.ConfChangeRemoveNode) roles.set(nodeID, 'removed');
+    else if (type === ConfChangeType.ConfChangeAddLearnerNode) roles.set(nodeID, 'learner');
+    else if (type === ConfChangeType.ConfChangeAddNode) roles.set(nodeID, 'voter');
+  }
+  roles.delete(0n);
+  return roles;
+}
+
+/**
+ * Appends the removals and returns the new log.
+ * @param applied the index that the store has applied
+ * @throws FatalError, before anything is written, if this member was removed from its cluster
+ */
+export function forceNewCluster(
+  options: Pick<MemberOptions, 'logger' | 'peerURLs' | 'name'>,
+  log: OpenedLog,
+  applied: number,
+  wasRemoved: boolean,
+  beginHistory: () => void,
+): OpenedLog {
+  const { logger, peerURLs, name } = options;
+  const { contents, memberId, wal } = log;
+  const committed = Math.max(applied, committedIndex(contents, log.snapshot?.metadata.confState));
+  const kept = contents.entries.filter(({ index }) => index <= committed);
+  if (kept.length < contents.entries.length) {
+    logger.info('dropping the log after the commit index', {
+      'commit-index-from-wal': committed,
+      'number-of-discarded-entries': contents.entries.length - kept.length,
+    });
+  }
+  const roles = rolesOf(log.snapshot?.metadata.confState, kept);
+  const own = roles.get(memberId);
+  if (wasRemoved || own === 'removed') {
+    throw new FatalError(
+      `member ${hex64(memberId)} has been removed from its cluster and cannot start a new one. To keep its data, run "etcdutl export", then "etcdutl snapshot restore"`,
+    );
+  }
+  const changes: ConfChange[] = [];
+  const self = (type: number, urls: readonly string[]): ConfChange =>
+    ConfChange.create({
+      type,
+      nodeID: memberId,
+      context: utf8Bytes(
+        encodeMember({ id: memberId, name, peerURLs: urls, clientURLs: [], isLearner: false }),
+      ),
+    });
+  // The cluster must always have a voter, so this member is added first. It starts with a placeholder URL, because a member
+  // that is about to be removed may have its real ones.
+  const isNew = own === undefined;
+  if (isNew) changes.push(self(ConfChangeType.ConfChangeAddNode, [`http://${hex64(memberId)}.invalid:2380`]));
+  if (own === 'learner') {
+    const context = utf8Bytes(encodePromotion(memberId));
+    changes.push(ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeID: memberId, context }));
+  }
+  for (const nodeID of sortedIds(roles.keys())) {
+    if (nodeID !== memberId && roles.get(nodeID) !== 'removed') {
+      changes.push(ConfChange.create({ type: ConfChangeType.ConfChangeRemoveNode, nodeID }));
+    }
+  }
+  if (isNew) changes.push(self(ConfChangeType.ConfChangeUpdateNode, peerURLs));
+  const { term, vote } = contents.hardState;
+  const appended = changes.map(
+    (change, at): Entry => ({
+      type: EntryType.EntryConfChange,
+      term,
+      index: committed + 1 + at,
+      data: ConfChange.encode(change),
+    }),
+  );
+  const hardState = { term, vote, commit: committed + appended.length };
+  // First, so that the removals never exist under the old history.
+  if (changes.length > 0) beginHistory();
+  wal.save(hardState, appended);
+  wal.sync();
+  const removed = changes.filter(({ type }) => type === ConfChangeType.ConfChangeRemoveNode);
+  if (removed.length > 0) {
+    logger.warn('--force-new-cluster removed the other members; remove the flag before the next start', {
+      'removed-member-ids': removed.map(({ nodeID }) => hex64(nodeID)),
+    });
+  }
+  logger.info('restarting as the only member of a new cluster', {
+    'cluster-id': hex64(log.clusterId),
+    'local-member-id': hex64(memberId),
+    'commit-index': hardState.commit,
+  });
+  return { ...log, contents: { ...contents, hardState, entries: [...kept, ...appended] } };
+}

@@ -1,0 +1,81 @@
+// Catches a --force-new-cluster that was left in the configuration. The file `member/forced` exists from a start with the flag
+// until the next start without it.
+
+import { type Disk, FatalError, hex64 } from '@quorate/base';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { Logger } from '../../contracts/logger.ts';
+import type { DataPaths } from '../../datadir/data-dir.ts';
+import { hasStarted } from '../../datadir/evidence/authority.ts';
+import { sideFile } from '../../datadir/side-files.ts';
+import type { OpenedLog } from './open-log.ts';
+import type { Startup } from './startup.ts';
+
+/** After a power failure, the other members may be starting too. */
+const ATTEMPTS = 5;
+const ATTEMPT_MS = 1000;
+const REFUSED = 'refused\n';
+
+export function recordForce(disk: Disk, paths: DataPaths, logger: Logger): void {
+  try {
+    sideFile(disk, paths, 'forced').write('');
+  } catch (error) {
+    logger.warn('cannot record that --force-new-cluster has acted', { error: String(error) });
+  }
+}
+
+/**
+ * Whether --force-new-cluster acts at this start of the process. With --self-heal, a refusal is remembered: a later start could
+ * pass while the other members reboot, and they would give way with every write that this member has missed.
+ */
+export function forcesNewCluster(
+  disk: Disk,
+  paths: DataPaths,
+  logger: Logger,
+  flags: { readonly forceNewCluster?: boolean | undefined; readonly selfHeal?: unknown },
+): boolean {
+  const marker = sideFile(disk, paths, 'forced');
+  try {
+    if (flags.forceNewCluster !== true) marker.remove();
+    else if (flags.selfHeal && marker.read() === REFUSED) {
+      logger.warn(
+        `--force-new-cluster has already acted on this member, and is ignored: remove the flag. To use it again on purpose, delete ${marker.path}`,
+      );
+      return false;
+    }
+  } catch {
+    // The start reports an unusable data directory.
+  }
+  return flags.forceNewCluster === true;
+}
+
+/** @throws FatalError (rejects) if the flag has acted before, and a member that was added since is running or may be ahead */
+export async function checkForceIsNew(
+  { options, settings, paths }: Startup,
+  { memberId, clusterId }: OpenedLog,
+  members: readonly ClusterMember[],
+): Promise<void> {
+  const { disk, clock, inquirer } = options;
+  const urls = members.flatMap(({ id, peerURLs }) => (id === memberId ? [] : peerURLs));
+  if (!settings.forceNewCluster || inquirer === undefined || urls.length === 0) return;
+  const marker = sideFile(disk, paths, 'forced');
+  if (!marker.exists()) return;
+  const selfHeals = options.origin !== undefined;
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    if (attempt > 0) await new Promise<void>((resolve) => clock.setTimer(ATTEMPT_MS, resolve));
+    const clusters = await Promise.all(urls.map((url) => inquirer.members([url], ATTEMPT_MS)));
+    const at = clusters.findIndex((cluster) => cluster?.clusterId === clusterId);
+    if (at < 0) continue;
+    if (selfHeals) marker.write(REFUSED);
+    throw new FatalError(
+      `--force-new-cluster has already acted on member ${hex64(memberId)}, and would now remove the running member at ${urls[at]}: remove the flag. To use it again on purpose, stop the other members first${selfHeals ? `, and delete ${marker.path}` : ''}`,
+    );
+  }
+  // Self-healing members would rejoin without the writes that they committed on their own, and nothing would look wrong.
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const others = voters.filter((voter) => voter.id !== memberId && hasStarted(voter));
+  if (!selfHeals || 2 * others.length <= voters.length) return;
+  marker.write(REFUSED);
+  throw new FatalError(
+    `--force-new-cluster has already acted on member ${hex64(memberId)}, and the members at ${urls.join(', ')} may have newer writes, although they do not respond: remove the flag. If they are lost for good, delete ${marker.path} and start again`,
+  );
+}

@@ -1,0 +1,211 @@
+// Opens a member's WAL, or creates one when the member founds or joins a cluster.
+
+import { coverageMark, type Disk, FatalError, hex64, isBadSector, joinPath } from '@quorate/base';
+import { WalMetadata } from '@quorate/proto';
+import type { Snapshot } from '@quorate/raft';
+import {
+  type FoundedCluster,
+  foundCluster,
+  type Snapshotter,
+  Wal,
+  type WalContents,
+  WalError,
+  type WalOptions,
+} from '@quorate/storage';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import { type MemberOrigin, type NewIdentity, UnusableData } from '../../contracts/healing.ts';
+import { LOST_WAL_ADVICE } from '../../datadir/check-store-position.ts';
+import type { DataPaths } from '../../datadir/data-dir.ts';
+import { LogDoubt } from '../../datadir/log-doubt.ts';
+import { isAboutPosition, readLog } from '../../datadir/read-log.ts';
+import type { MemberOptions } from '../../member/options.ts';
+import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../state/membership/urls.ts';
+import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
+import { sameOnceResolved } from './resolve.ts';
+import type { Startup } from './startup.ts';
+
+/** The WAL and its contents. */
+export interface OpenedLog {
+  readonly wal: Wal;
+  readonly contents: WalContents;
+  readonly snapshot: Snapshot | undefined;
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  /** Set when the WAL is empty and the cluster is new: Raft must be bootstrapped. */
+  readonly founding: FoundedCluster | undefined;
+  /** Members of the running cluster that this one joins; empty when it does not. */
+  readonly remotes: readonly ClusterMember[];
+  /** Whether this start has removed the end of the last segment, so that a `.broken` copy is not an earlier start's. */
+  readonly wasTruncated?: boolean;
+}
+
+/** @throws FatalError (rejects): corrupt log, settings that do not fit, directory in use */
+export async function openLog(
+  { options, settings, paths }: Startup,
+  snapshotter: Snapshotter,
+): Promise<OpenedLog> {
+  const { disk, logger, clock, observer } = options;
+  let wasTruncated = false;
+  const walOptions: WalOptions = {
+    clock,
+    unsafeNoSync: settings.unsafeNoFsync,
+    keepsErased: options.distrustsWal === true,
+    warn: (message, fields) => {
+      logger.warn(message, fields);
+      const hasTruncated = fields['broken-path'] !== undefined;
+      wasTruncated ||= hasTruncated;
+      if (hasTruncated && options.distrustsWal === true) new LogDoubt(disk, paths.memberDir).raise(0);
+    },
+    ...(options.walSegmentBytes === undefined ? {} : { segmentBytes: options.walSegmentBytes }),
+    ...(observer === undefined
+      ? {}
+      : {
+          onSync: (durationMs: number) => observer.walSynced(durationMs),
+          onWrite: (bytes: number, durationMs: number) => observer.walWritten(bytes, durationMs),
+        }),
+  };
+  if (!Wal.exists(disk, paths.walDir)) return createLog(options, paths, walOptions);
+
+  const {
+    wal,
+    contents: found,
+    snapshot,
+  } = readOrAdvise(disk, paths, () =>
+    readLog(disk, paths.walDir, snapshotter, walOptions, options.stagedIndex?.position.index),
+  );
+  // Entries without a persisted term mean that the first write was torn, so none of them was acknowledged.
+  const contents = found.hardState.term === 0 ? { ...found, entries: [] } : found;
+  try {
+    const { nodeID, clusterID } = WalMetadata.decode(contents.metadata);
+    logger.info('restarting local member', {
+      'cluster-id': hex64(clusterID),
+      'local-member-id': hex64(nodeID),
+      'commit-index': contents.hardState.commit,
+      'snapshot-index': snapshot?.metadata.index ?? 0,
+      entries: contents.entries.length,
+    });
+    const isEmpty = snapshot === undefined && contents.entries.length === 0;
+    // The history and any refusal went with the store. A recovered WAL would make this member a cluster of its own.
+    if (!isEmpty && options.origin?.lacksStore === true) {
+      throw new UnusableData('no store', `${paths.walDir} holds a WAL, but ${paths.dataDir} has no store`);
+    }
+    if (options.discover !== undefined && !isEmpty) {
+      logger.warn('discovery is ignored since cluster already initialized; valid logs are found', {
+        'wal-dir': paths.walDir,
+      });
+    }
+    // The process exited between creating the WAL and writing its first entries: founding or joining resumes.
+    const identity = isEmpty ? await resumeAs(options, paths, nodeID, clusterID) : undefined;
+    const { founding, remotes } = identity ?? { founding: undefined, remotes: [] };
+    return {
+      wal,
+      contents,
+      snapshot,
+      memberId: nodeID,
+      clusterId: clusterID,
+      founding,
+      remotes,
+      wasTruncated,
+    };
+  } catch (error) {
+    wal.close();
+    throw error;
+  }
+}
+
+/** A damaged WAL cannot be repaired locally, so the error gets advice for the operator. @throws FatalError */
+function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof FatalError && isBadSector(error.cause)) {
+      throw new FatalError(
+        `${error.message}. Check the disk. If the file stays unreadable, this member cannot start. ${LOST_WAL_ADVICE}`,
+        { cause: error },
+      );
+    }
+    if (!(error instanceof WalError) || error.code === 'DISK' || error.code === 'POISONED') throw error;
+    if (isAboutPosition(error)) {
+      const broken = disk.list(paths.snapDir).findLast((name) => name.endsWith('.snap.broken'));
+      const reason =
+        broken === undefined
+          ? `A WAL segment, or the snapshot file in ${paths.snapDir} that the WAL continues from, is missing`
+          : `The WAL cannot be replayed without the damaged snapshot file ${joinPath(paths.snapDir, broken)}`;
+      throw new FatalError(`${error.message}. ${reason}. ${LOST_WAL_ADVICE}`, { cause: error });
+    }
+    throw new FatalError(
+      `${error.message}. The WAL is damaged, so this member cannot start safely. ${LOST_WAL_ADVICE}`,
+      { cause: error },
+    );
+  }
+}
+
+/** @param resuming whether an empty WAL exists */
+async function findIdentity(given: MemberOptions, resuming: boolean): Promise<NewIdentity> {
+  if (given.origin !== undefined) return decidedIdentity(given, given.origin);
+  const options = given.discover === undefined ? given : { ...given, ...(await given.discover(resuming)) };
+  const { name, peerURLs } = options;
+  const initial = parseInitialCluster(options.initialCluster);
+  if (options.initialClusterState === 'existing') {
+    // The cluster knows where this member can be reached.
+    verifyInitialCluster(initial, name, initial.get(name) ?? []);
+    const { memberId, clusterId, members } = await joinCluster(options, initial);
+    return { memberId, clusterId, founding: undefined, remotes: members };
+  }
+  const listed = initial.get(name);
+  // The same addresses under other names are fine: localhost here, 127.0.0.1 there.
+  const isSame = listed !== undefined && (await sameOnceResolved(parseMemberUrls(peerURLs), listed, options));
+  verifyInitialCluster(initial, name, isSame ? listed : peerURLs);
+  const founding = foundCluster(initial, options.initialClusterToken, name);
+  await checkNotBootstrapped(options, initial, founding);
+  return { memberId: founding.local.id, clusterId: founding.clusterId, founding, remotes: [] };
+}
+
+/** @throws UnusableData if --self-heal expected a WAL with entries */
+function decidedIdentity({ stagedIndex, dataDir }: MemberOptions, { identity }: MemberOrigin): NewIdentity {
+  if (identity !== undefined) return identity;
+  if ((stagedIndex?.position.index ?? 0) === 0)
+    throw new UnusableData('blank', `${dataDir} holds no log entries`);
+  throw new UnusableData(
+    'damaged log',
+    `the store in ${dataDir} holds data, but the WAL is empty. ${LOST_WAL_ADVICE}`,
+  );
+}
+
+async function resumeAs(
+  options: MemberOptions,
+  paths: DataPaths,
+  memberId: bigint,
+  clusterId: bigint,
+): Promise<NewIdentity> {
+  if (options.initialClusterState === 'existing' && (options.discover ?? options.origin) === undefined) {
+    // Membership was verified when the WAL was created. --initial-cluster may be out of date by now, and so may the member list
+    // of a peer that has just restarted.
+    const remotes = await joinedMembers(options, clusterId);
+    coverageMark('a joined member restarts with an empty log');
+    return { memberId, clusterId, founding: undefined, remotes };
+  }
+  const identity = await findIdentity(options, true);
+  if (identity.memberId === memberId && identity.clusterId === clusterId) return identity;
+  throw new FatalError(
+    `the WAL in ${paths.walDir} belongs to member ${hex64(memberId)} of cluster ${hex64(clusterId)}, but --initial-cluster identifies this member as ${hex64(identity.memberId)} of cluster ${hex64(identity.clusterId)}`,
+  );
+}
+
+async function createLog(
+  options: MemberOptions,
+  paths: DataPaths,
+  walOptions: WalOptions,
+): Promise<OpenedLog> {
+  const { disk, logger } = options;
+  const { memberId, clusterId, founding, remotes } = await findIdentity(options, false);
+  const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: memberId, clusterID: clusterId }));
+  const wal = Wal.create(disk, paths.walDir, metadata, walOptions);
+  logger.info('starting local member', {
+    'local-member-id': hex64(memberId),
+    'cluster-id': hex64(clusterId),
+  });
+  const hardState = { term: 0, vote: 0n, commit: 0 };
+  const contents: WalContents = { metadata, hardState, entries: [], confState: undefined };
+  return { wal, contents, snapshot: undefined, memberId, clusterId, founding, remotes };
+}

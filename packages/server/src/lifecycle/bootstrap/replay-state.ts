@@ -1,0 +1,140 @@
+// The replicated state without a member around it: no Raft, no WAL and no lease expiry. Archived entries, and those of
+// a recovery, go through the same state machine as on a member.
+import { type Clock, nodeDisk, seededRandom } from '@quorate/base';
+import { ConfState } from '@quorate/proto';
+import type { Entry } from '@quorate/raft';
+import { type Backend, type MvccStore, readMeta } from '@quorate/storage';
+import { V2Store } from '@quorate/v2store';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import { silentLogger } from '../../contracts/logger.ts';
+import { dataPaths } from '../../datadir/data-dir.ts';
+import type { BaseContents, PlaybackState } from '../../maintenance/archive/restore/playback.ts';
+import { MAX_UNCOMMITTED_BYTES, STORE_POLL_MS, V2_HISTORY_BYTES } from '../../member/limits.ts';
+import { StateMachine } from '../../member/log/state-machine.ts';
+import type { MemberOptions } from '../../member/options.ts';
+import { memberSettings } from '../../member/settings.ts';
+import { Alarms } from '../../state/apply/alarms.ts';
+import type { AccessControl } from '../../state/auth/access-control.ts';
+import { Cluster } from '../../state/membership/cluster.ts';
+import { openKv } from './open-store.ts';
+import { createApplier, createLessor } from './restore-state.ts';
+import type { Startup } from './startup.ts';
+
+export interface ReplayState extends PlaybackState {
+  readonly kv: MvccStore;
+  readonly v2: V2Store;
+  readonly auth: AccessControl;
+  readonly cluster: Cluster;
+  members(): readonly ClusterMember[];
+  apply(record: Entry & { readonly wallMs: number }): void;
+  /** Resolves when compaction has finished and everything is committed. */
+  settle(): Promise<void>;
+}
+
+const ignore = (): undefined => undefined;
+
+/** @param backend holds the base's store; the caller closes it, after `kv` */
+export async function openReplayState(
+  {
+    clusterId,
+    manifest,
+    v2: savedV2,
+    maxLearners,
+  }: Pick<BaseContents, 'clusterId'> &
+    Partial<Pick<BaseContents, 'manifest'>> & {
+      readonly v2: Uint8Array | undefined;
+      readonly maxLearners?: number;
+    },
+  backend: Backend,
+  clock: Clock,
+): Promise<ReplayState> {
+  let failure: Error | undefined;
+  const onFatal = (error: Error): void => {
+    failure ??= error;
+  };
+  const { bcryptCost, ...applySettings } = manifest?.settings ?? {};
+  const options: MemberOptions = {
+    ...applySettings,
+    authSettings: bcryptCost === undefined ? {} : { bcryptCost },
+    quotaBackendBytes: -1,
+    name: '',
+    dataDir: '',
+    peerURLs: [],
+    clientURLs: [],
+    initialCluster: '',
+    initialClusterToken: '',
+    initialClusterState: 'existing',
+    clock,
+    random: seededRandom(1),
+    disk: nodeDisk,
+    logger: silentLogger,
+    onFatal,
+  };
+  const settings = memberSettings(options);
+  const startup: Startup = { options, settings, paths: dataPaths('', undefined), cleanups: [] };
+  const lessor = createLessor(startup, backend);
+  lessor.restore();
+  const kv = await openKv(options, settings, backend, lessor, onFatal);
+  const v2 = new V2Store(undefined, { historyBytes: V2_HISTORY_BYTES });
+  if (savedV2 !== undefined) v2.recover(savedV2);
+  const cluster = new Cluster({
+    localId: 0n,
+    clusterId,
+    v2,
+    backend,
+    maxLearners: maxLearners ?? settings.maxLearners,
+  });
+  cluster.recover();
+  const alarms = new Alarms(backend);
+  alarms.restore();
+  const state = { backend, kv, v2, lessor, cluster, alarms };
+
+  let wallMs = 0;
+  const applying = createApplier(startup, state);
+  const machine = new StateMachine({
+    ...state,
+    ...applying,
+    listener: { memberAdded: ignore, memberUpdated: ignore, memberRemoved: ignore },
+    hooks: {
+      applyConfChange: () => ConfState.create({}),
+      voters: () => cluster.votingMembers().map(({ id }) => id),
+      confState: ignore,
+      termBegan: ignore,
+      takeForwarded: ignore,
+      nowWallMs: () => wallMs,
+      quotaExceeded: ignore,
+      requestSpace: () => true,
+    },
+  });
+  const isCompacting = (): boolean => {
+    const { scheduledCompact, finishedCompact } = readMeta(backend);
+    return scheduledCompact > finishedCompact;
+  };
+  return {
+    kv,
+    v2,
+    auth: applying.auth,
+    cluster,
+    get revision() {
+      return kv.revision;
+    },
+    members: () => cluster.members(),
+    apply(record) {
+      wallMs = record.wallMs;
+      const steps = machine.apply(record, undefined);
+      while (steps?.next().done === false);
+    },
+    async drain() {
+      if (backend.pendingBytes > MAX_UNCOMMITTED_BYTES) await backend.forceCommit();
+      else await new Promise<void>((resolve) => clock.defer(resolve));
+      if (failure !== undefined) throw failure;
+    },
+    async settle() {
+      while (failure === undefined && isCompacting()) {
+        await new Promise<void>((resolve) => clock.setTimer(STORE_POLL_MS, resolve));
+      }
+      if (failure !== undefined) throw failure;
+      await backend.forceCommit();
+    },
+  };
+}

@@ -1,0 +1,74 @@
+// Creates the Raft core from the opened log.
+
+import { tunable } from '@quorate/base';
+import { SnapshotMetadata } from '@quorate/proto';
+import { Consensus, committedByChanges, type Options, type Stored } from '@quorate/raft';
+import { foundingEntries } from '@quorate/storage';
+import { withholdV2Entries } from '../../member/features/v2-support.ts';
+import { COMMIT_NOTIFY_DELAY_MS, RAFT_LIMITS } from '../../member/limits.ts';
+import type { MemberParts } from '../../member/member-parts.ts';
+import { storedMembers } from '../../state/membership/cluster.ts';
+import { callCreateRaftNode } from './create-raft-node.ts';
+import { forceNewCluster } from './force-new-cluster.ts';
+import type { OpenedLog } from './open-log.ts';
+import type { Startup } from './startup.ts';
+
+/** @throws FatalError when --force-new-cluster is given to a removed member */
+export function startRaft(
+  startup: Startup,
+  opened: OpenedLog,
+  { kv, backend, cluster, history }: Pick<MemberParts, 'kv' | 'backend' | 'cluster' | 'history'>,
+): Consensus {
+  const { options, settings } = startup;
+  // Whatever the store has applied was committed, even if the WAL's commit index is lower.
+  const committed = Math.max(
+    opened.contents.hardState.commit,
+    committedByChanges(opened.contents.entries),
+    kv.consistentIndex,
+    opened.snapshot?.metadata.index ?? 0,
+  );
+  const isForced = settings.forceNewCluster && opened.founding === undefined && opened.remotes.length === 0;
+  const log = isForced
+    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), () =>
+        history.recover(storedMembers(backend)),
+      )
+    : opened;
+  const core: Options = {
+    id: log.memberId,
+    stored: makeDurable(log, committed),
+    nowMs: options.clock.nowMs(),
+    heartbeatMs: settings.heartbeatIntervalMs,
+    electionTimeoutMs: settings.electionTicks * settings.heartbeatIntervalMs,
+    commitDelayMs: COMMIT_NOTIFY_DELAY_MS,
+    preVote: settings.preVote,
+    random: options.random,
+    logger: options.logger,
+    limits: {
+      ...RAFT_LIMITS,
+      appendBytes: tunable('appendBytes', RAFT_LIMITS.appendBytes),
+      windowAppends: tunable('inflightAppends', RAFT_LIMITS.windowAppends),
+    },
+    // The transport is created later.
+    firstWithheld: withholdV2Entries((id) => startup.transport?.softwareOf(id)),
+    isQuorate: (peer) => startup.transport?.softwareOf(peer)?.isOurs === true,
+    bindsProposals: (leader) =>
+      startup.transport?.softwareOf(leader)?.capabilities?.includes('term-bound-proposals') === true,
+  };
+  const node = new Consensus(core);
+  callCreateRaftNode(startup, core, node.log);
+  return node;
+}
+
+/** Writes what the start adds to the WAL: a founder's first entries, or a higher commit index. */
+function makeDurable({ wal, contents, snapshot, founding }: OpenedLog, committed: number): Stored {
+  const added = foundingEntries(founding?.members ?? []);
+  const hardState =
+    founding === undefined
+      ? { ...contents.hardState, commit: Math.max(contents.hardState.commit, committed) }
+      : { term: 1, vote: 0n, commit: added.length };
+  if (hardState.commit > contents.hardState.commit) wal.save(hardState, added);
+  wal.sync();
+  const metadata = snapshot?.metadata ?? SnapshotMetadata.create();
+  const entries = contents.entries.filter(({ index }) => index > metadata.index).concat(added);
+  return { hardState, snapshot: metadata, entries };
+}

@@ -1,0 +1,69 @@
+// From a member's flags to its TLS. Verification itself is tested in test/src/tls.
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { createServer } from '@quorate/wire';
+import { loadCommand } from '../../config/index.ts';
+import { silentLogger } from '../../logging/logger.ts';
+import { PeerHttpClient } from '../../peer/http/client.ts';
+import { sourceMismatch } from './peer-source.ts';
+import { testKeyPair } from './testing/key-pair.ts';
+import { type MemberTls, memberTls } from './tls.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'quorate-tls-'));
+const path = (name: string): string => join(directory, name);
+const pair = await testKeyPair(directory, ['cluster.example']);
+const other = await testKeyPair(path('other'), ['fe80::1', '10.0.0.1']);
+after(() => rmSync(directory, { recursive: true }));
+
+async function tlsOf(...flags: string[]): Promise<MemberTls> {
+  const command = loadCommand(flags, {});
+  assert.ok(command.kind === 'serve');
+  return memberTls(command.config, silentLogger);
+}
+
+test('the pair for outgoing connections is checked at startup', async () => {
+  for (const prefix of ['--', '--peer-']) {
+    const flags = [
+      `${prefix}cert-file`,
+      path('cert.pem'),
+      `${prefix}key-file`,
+      path('key.pem'),
+      `${prefix}client-cert-file`,
+      path('other/cert.pem'),
+    ];
+    await assert.rejects(tlsOf(...flags), /must be given together/);
+    await assert.rejects(tlsOf(...flags, `${prefix}client-key-file`, path('key.pem')), /does not match/);
+    await tlsOf(...flags, `${prefix}client-key-file`, path('other/key.pem'));
+  }
+});
+
+test('link-local and IPv4-mapped source addresses are matched with the certificate', () => {
+  const verdict = (remoteAddress: string): unknown =>
+    sourceMismatch(new X509Certificate(other.cert), { remoteAddress });
+  assert.equal(verdict('fe80::1%eth0'), undefined);
+  assert.equal(verdict('::ffff:10.0.0.1'), undefined);
+  assert.match(String(verdict('fe80::2%eth0')), /^x509: certificate is valid for .*, not fe80::2$/);
+});
+
+test("without a CA file the system's roots verify peers, which may name only their SRV domain", async (t) => {
+  const server = createServer({ http: (_request, response) => response.end() });
+  t.after(() => server.destroy());
+  const { port } = await server.listen({ host: '127.0.0.1', port: 0, tls: pair });
+  const request = { method: 'GET', url: `https://127.0.0.1:${port}`, path: '/', timeoutMs: 60_000 } as const;
+  const statusWith = async (...flags: string[]): Promise<number> => {
+    const client = new PeerHttpClient((await tlsOf(...flags)).toPeers);
+    return (await client.fetch(request).finally(() => client.close())).status;
+  };
+  await assert.rejects(statusWith('--discovery-srv=cluster.example'), /unknown authority/);
+  process.env['SSL_CERT_FILE'] = path('cert.pem');
+  assert.equal(await statusWith('--discovery-srv=cluster.example'), 200);
+  await assert.rejects(
+    statusWith('--discovery-srv=other.example'),
+    /valid for cluster.example, not 127.0.0.1/,
+  );
+  await assert.rejects(statusWith(), /valid for cluster.example, not 127.0.0.1/);
+});

@@ -1,0 +1,89 @@
+// A member's TLS, from its settings: the client listeners, the peer listeners, and connections to peers.
+
+import { join } from 'node:path';
+import { hostInterfaces } from '@quorate/base';
+import {
+  type ClientTlsOptions,
+  clientTls,
+  earliestExpiry,
+  type ServerTlsOptions,
+  type ServerTlsSettings,
+  selfSignedFiles,
+  serverTls,
+} from '@quorate/tls';
+import type { ListenUrl, ServerConfig } from '../../config/index.ts';
+import type { Logger } from '../../logging/logger.ts';
+import { sourceMismatch } from './peer-source.ts';
+
+export interface MemberTls {
+  /** Undefined if the listeners have no certificate. */
+  readonly clients: ServerTlsOptions | undefined;
+  readonly peers: ServerTlsOptions | undefined;
+  readonly toPeers: ClientTlsOptions;
+  /** For each readable certificate or CA file, when its first certificate expires, in Unix seconds. */
+  expiries(): (readonly [labels: { readonly file: string }, seconds: number])[];
+}
+
+/** The hosts that a generated certificate names. */
+function ownHosts(urls: readonly ListenUrl[]): string[] {
+  const addresses = Object.values(hostInterfaces()).flatMap((list) =>
+    (list ?? []).map(({ address }) => address),
+  );
+  return ['localhost', '127.0.0.1', ...urls.map(({ host }) => host), ...addresses].filter(
+    (host) => !['', '0.0.0.0', '::'].includes(host) && !host.includes('%'),
+  );
+}
+
+async function settingsOf(
+  config: ServerConfig,
+  kind: 'client' | 'peer',
+  logger: Logger,
+): Promise<ServerTlsSettings> {
+  const [files, urls] =
+    kind === 'peer' ? [config.peerTls, config.listenPeerUrls] : [config.clientTls, config.listenClientUrls];
+  const generated =
+    files.auto && files.certFile === ''
+      ? await selfSignedFiles(
+          join(config.dataDir, 'fixtures', kind),
+          ownHosts(urls),
+          config.selfSignedCertYears,
+        )
+      : {};
+  return {
+    ...files,
+    ...generated,
+    caFile: files.trustedCaFile,
+    cipherSuites: config.cipherSuites,
+    minVersion: config.tlsMinVersion,
+    maxVersion: config.tlsMaxVersion,
+    verifyClient: kind === 'peer' && !files.skipSanVerification ? sourceMismatch : undefined,
+    logger: logger.named('embed/tls'),
+  };
+}
+
+/** @throws FatalError naming the file or flag that cannot be used */
+export async function memberTls(config: ServerConfig, logger: Logger): Promise<MemberTls> {
+  const { peerTls, discovery } = config;
+  const client = await settingsOf(config, 'client', logger);
+  const peer = await settingsOf(config, 'peer', logger);
+  // Nothing uses this pair, but a broken one stops the start, as in etcd.
+  if (client.certFile)
+    clientTls({ certFile: config.clientTls.clientCertFile, keyFile: config.clientTls.clientKeyFile });
+  const files = new Set([client.certFile, client.caFile, peer.certFile, peer.caFile, peerTls.clientCertFile]);
+  return {
+    clients: client.certFile ? serverTls(client) : undefined,
+    peers: peer.certFile ? serverTls(peer) : undefined,
+    toPeers: clientTls({
+      ...peer,
+      certFile: peerTls.clientCertFile || peer.certFile,
+      keyFile: peerTls.clientKeyFile || peer.keyFile,
+      insecureSkipVerify: peerTls.auto && peerTls.certFile === '',
+      domain: discovery.kind === 'srv' && !peer.caFile ? discovery.domain : undefined,
+    }),
+    expiries: () =>
+      [...files].flatMap((file = '') => {
+        const expiry = earliestExpiry(file);
+        return expiry === undefined ? [] : [[{ file }, expiry.getTime() / 1000] as const];
+      }),
+  };
+}

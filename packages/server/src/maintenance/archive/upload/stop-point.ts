@@ -1,0 +1,23 @@
+// The point at which a member last stopped, in its data directory. Without it, a restart may begin a new span.
+import { type Disk, readWholeFile, replaceSmallFile } from '@quorate/base';
+import { sidePath } from '../../../datadir/side-files.ts';
+import { seal, unseal } from '../format/envelope.ts';
+import type { Point } from '../format/records.ts';
+
+const NAME = 'archive-point';
+
+export function readStopPoint(disk: Disk, memberDir: string): Point | undefined {
+  try {
+    return JSON.parse(unseal(NAME, readWholeFile(disk, sidePath({ memberDir }, NAME))).toString()) as Point;
+  } catch {
+    return undefined;
+  }
+}
+
+export function writeStopPoint(disk: Disk, memberDir: string, point: Point): Promise<void> {
+  return replaceSmallFile(
+    disk,
+    sidePath({ memberDir }, NAME),
+    seal(NAME, [Buffer.from(JSON.stringify(point))]),
+  );
+}

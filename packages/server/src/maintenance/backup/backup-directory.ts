@@ -1,0 +1,108 @@
+// One member's backups in a directory that others may share. All I/O is asynchronous, so a slow backup disk does not
+// stall the member, and a file gets its final name only after it has been verified.
+import { type FileHandle, mkdir, readdir, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { measureSpace, TaskThread, workerUrl, writeFileDurablyAsync } from '@quorate/base';
+import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
+import type { VerifyTasks } from './backup-verify-worker.ts';
+import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
+
+const PARTIAL = '.part';
+const STAMP = /^(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)\.db$/;
+
+export interface Backup {
+  readonly path: string;
+  readonly wallMs: number;
+}
+
+export class BackupDirectory {
+  readonly #path: string;
+  readonly #prefix: string;
+  readonly #dataDirectories: readonly string[];
+
+  /** @param dataDirectories those whose disk a backup must not fill */
+  constructor(path: string, prefix: string, dataDirectories: readonly string[]) {
+    this.#path = path;
+    this.#prefix = prefix;
+    this.#dataDirectories = dataDirectories;
+  }
+
+  /** Creates the directory, and removes what an interrupted backup left. @returns the backups, oldest first */
+  async prepare(): Promise<Backup[]> {
+    await mkdir(this.#path, { recursive: true, mode: 0o700 });
+    const backups: Backup[] = [];
+    for (const name of (await readdir(this.#path)).sort()) {
+      const isPartial = name.endsWith(PARTIAL);
+      const stamp = STAMP.exec(name.slice(this.#prefix.length, isPartial ? -PARTIAL.length : undefined));
+      if (!name.startsWith(this.#prefix) || stamp === null) continue;
+      const path = join(this.#path, name);
+      if (isPartial) await rm(path, { force: true });
+      else backups.push({ path, wallMs: Date.parse(stamp.slice(1).join(':')) });
+    }
+    return backups;
+  }
+
+  /** Writes and closes the snapshot. @returns the path of the durable file @throws Error (rejects), leaving no partial file */
+  async add(snapshot: StoreFile, wallMs: number, signal: AbortSignal): Promise<string> {
+    const path = join(this.#path, `${this.#prefix}${new Date(wallMs).toISOString().replaceAll(':', '')}.db`);
+    const close = (): void => snapshot.close();
+    signal.addEventListener('abort', close);
+    try {
+      signal.throwIfAborted();
+      await this.#checkRoom(snapshot.sizeBytes);
+      await writeFileDurablyAsync(path, (file) => writeSnapshot(snapshot, file), {
+        temporary: path + PARTIAL,
+        exclusive: true,
+        verify: (partial) => {
+          close();
+          return verify(partial, signal);
+        },
+      });
+      return path;
+    } finally {
+      signal.removeEventListener('abort', close);
+      close();
+    }
+  }
+
+  async #checkRoom(sizeBytes: number): Promise<void> {
+    const [own, ...others] = await Promise.all(
+      [this.#path, ...this.#dataDirectories].map(async (path) => (await stat(path)).dev),
+    );
+    const neededBytes = sizeBytes + (others.some((device) => device === own) ? SHARED_DISK_SPARE_BYTES : 0);
+    const { freeBytes } = await measureSpace(this.#path);
+    if (freeBytes >= neededBytes) return;
+    throw new Error(
+      `not enough disk space in ${this.#path}: ${neededBytes} bytes are needed, ${freeBytes} are free`,
+    );
+  }
+}
+
+async function writeSnapshot(snapshot: StoreFile, file: FileHandle): Promise<void> {
+  let unsyncedBytes = 0;
+  for (
+    let piece = await snapshot.read(WRITE_BYTES);
+    piece.length > 0;
+    piece = await snapshot.read(WRITE_BYTES)
+  ) {
+    await file.writeFile(piece);
+    unsyncedBytes += piece.length;
+    if (unsyncedBytes < SYNC_BYTES) continue;
+    await file.datasync();
+    unsyncedBytes = 0;
+  }
+  await file.writeFile(await snapshot.digest());
+}
+
+async function verify(path: string, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  const thread = new TaskThread<VerifyTasks>('backup', workerUrl('backup-verify-worker', import.meta.url));
+  const close = (): void => void thread.close();
+  signal.addEventListener('abort', close);
+  try {
+    await thread.call('verify', [path]);
+  } finally {
+    signal.removeEventListener('abort', close);
+    await thread.close();
+  }
+}

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { systemClock } from '@quorate/base';
+import { needsUnix } from '@quorate/base/testing';
+import { MemoryBackend } from '@quorate/storage';
+import { type StoreFile, storeSource } from '../../peer/snapshot-files/store-source.ts';
+import { BackupDirectory } from './backup-directory.ts';
+import { RETRY_MS } from './limits.ts';
+import { BackupScheduler } from './scheduler.ts';
+
+const HOUR_MS = 3_600_000;
+
+test(
+  'backups are taken when due and rotated; a failed one leaves and removes nothing',
+  needsUnix('file modes'),
+  async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'quorate-backups-'));
+    t.after(() => rmSync(directory, { recursive: true, force: true }));
+    const named = (hour: number): string => `a-2030-01-01T0${hour}0000.000Z.db`;
+    const foreign = ['a-notes.db', 'b-2020-01-01T000000.000Z.db'];
+    for (const name of [...foreign, `${named(0)}.part`]) writeFileSync(join(directory, name), '');
+    const counters = { lastSuccessWallMs: 0, failures: 0 };
+    const errors: unknown[] = [];
+    const ignore = (): void => {};
+    /** A new scheduler each time, as after a restart. */
+    const runAt = (hour: number, fault: Partial<StoreFile> = {}): Promise<number> =>
+      new BackupScheduler({
+        settings: { directory, intervalMs: HOUR_MS, keep: 2 },
+        directory: new BackupDirectory(directory, 'a-', []),
+        openSnapshot: async () => {
+          const source = storeSource(new MemoryBackend({ clock: systemClock, onError: assert.ifError }));
+          await source.pin();
+          return { ...(await source.plan([])), ...fault };
+        },
+        counters,
+        clock: { ...systemClock, wallMs: () => Date.UTC(2030, 0) + hour * HOUR_MS },
+        logger: {
+          debug: ignore,
+          info: ignore,
+          warn: ignore,
+          error: (_text, fields) => void errors.push(fields?.['error']),
+        },
+      }).run();
+    const expectHours = (...hours: number[]): void =>
+      assert.deepEqual(readdirSync(directory).sort(), [...hours.map(named), ...foreign]);
+
+    assert.equal(await runAt(1), HOUR_MS);
+    assert.equal(await runAt(1.5), HOUR_MS / 2);
+    await runAt(2);
+    expectHours(1, 2);
+    assert.equal(statSync(join(directory, named(1))).mode & 0o777, 0o600);
+
+    assert.equal(await runAt(3, { digest: async () => Buffer.alloc(32) }), RETRY_MS);
+    await runAt(3, { read: () => Promise.reject(new Error('unreadable')) });
+    await runAt(3, { sizeBytes: Number.MAX_SAFE_INTEGER });
+    assert.match(errors.join(), /SHA-256.*unreadable.*not enough disk space/);
+    assert.deepEqual(counters, { lastSuccessWallMs: Date.UTC(2030, 0, 1, 2), failures: 3 });
+    expectHours(1, 2);
+
+    await runAt(3);
+    expectHours(2, 3);
+    await runAt(0); // the clock was set back
+    expectHours(0, 3);
+    await runAt(1); // a backup dated in the future does not displace a recent one
+    expectHours(0, 1);
+  },
+);

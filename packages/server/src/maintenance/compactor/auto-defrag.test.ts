@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { seededRandom } from '@quorate/base';
+import { FakeClock } from '@quorate/base/testing';
+import { AlarmType } from '@quorate/proto';
+import type { Standing } from '../../contracts/healing.ts';
+import { silentLogger } from '../../contracts/logger.ts';
+import { AutoDefrag, type DefragMember } from './auto-defrag.ts';
+
+const MIB = 2 ** 20;
+/** Sizes are in MiB, and the quota is 100. */
+const USUAL = {
+  file: 100,
+  used: 10,
+  slack: 0,
+  disk: 1000,
+  alarm: 0,
+  leader: 1n,
+  reasons: [] as string[],
+  peer: {},
+  outcome: 'shrinks',
+};
+
+/** Three members whose requests take 100 ms each way, and whose defragmentations take 10 s. */
+function cluster(given: Partial<typeof USUAL>) {
+  const [clock, random] = [new FakeClock(), seededRandom(1)];
+  const wait = (delayMs: number) => new Promise<void>((resolve) => clock.setTimer(delayMs, resolve));
+  const states = [0, 1, 2].map(() => ({ ...USUAL, ...given }));
+  const counts = { runs: 0, running: 0, mostAtOnce: 0, measurements: 0 };
+  const members = states.map((state, at) => ({
+    memberId: BigInt(at),
+    membership: { members: () => states.map((_, id) => ({ id: BigInt(id), peerURLs: [String(id)] })) },
+    defragmentations: 0,
+    kv: { compacting: false, compactRevision: 1 },
+    get fitness() {
+      return { reasons: state.reasons, space: { freeBytes: state.disk * MIB } };
+    },
+    alarms: () => [{ alarm: state.alarm }],
+    leaderId: () => state.leader,
+    isStopping: () => false,
+    status: () => ({ dbSizeQuota: 100 * MIB }),
+    backend: {
+      size: () => ({ bytes: state.file * MIB, bytesInUse: state.used * MIB, quotaBytes: state.used * MIB }),
+      async slackBytes() {
+        counts.measurements++;
+        return state.slack * MIB;
+      },
+      async defragment({ mergesPages = false }) {
+        counts.runs++;
+        counts.mostAtOnce = Math.max(counts.mostAtOnce, ++counts.running);
+        await wait(10_000);
+        counts.running--;
+        if (state.outcome === 'fails') throw new Error('I/O error');
+        if (state.outcome === 'shrinks') state.file = state.used -= mergesPages ? state.slack : 0;
+      },
+    },
+  }));
+  const ask = async ([url]: readonly string[]): Promise<Standing> => {
+    await wait(100);
+    const isDefragmenting = members[Number(url)]?.defragmentations !== 0;
+    await wait(100);
+    return { kind: 'member', hasQuorum: true, isDefragmenting, ...states[Number(url)]?.peer } as Standing;
+  };
+  for (const member of members)
+    new AutoDefrag({ member: member as unknown as DefragMember, clock, random, logger: silentLogger, ask });
+  return {
+    counts,
+    /** @returns how many runs there have been */
+    async after(minutes: number, change: Partial<typeof USUAL> = {}): Promise<number> {
+      for (const state of states) Object.assign(state, change);
+      await clock.advanceTo(clock.nowMs() + minutes * 60_000, () => nextTurn());
+      return counts.runs;
+    },
+  };
+}
+
+test('members with mostly free files defragment once each, and one at a time', async () => {
+  const { after, counts } = cluster({});
+  for (let round = 1; round <= 20; round++) assert.equal(await after(2, USUAL), 3 * round);
+  assert.equal(counts.mostAtOnce, 1);
+});
+
+for (const [name, state] of Object.entries({
+  'half of the file is in use': { used: 50 },
+  'the file is tiny': { file: 0.5, used: 0.1 },
+  'the disk lacks room': { disk: 12 },
+  'there is no leader': { leader: 0n },
+  'the member is sick': { reasons: ['disk-stalled'] },
+  'CORRUPT is raised': { alarm: AlarmType.CORRUPT },
+  'a peer is silent': { peer: { kind: 'silent' } },
+  'a peer cannot read': { peer: { hasQuorum: false } },
+  'a peer is sick': { peer: { isSick: true } },
+})) {
+  test(`nothing is defragmented while ${name}`, async () => {
+    const { after } = cluster(state);
+    assert.deepEqual([await after(2), await after(2, USUAL)], [0, 3]);
+  });
+}
+
+test('NOSPACE leads to a run only if that clears it', async () => {
+  const { after, counts } = cluster({ alarm: AlarmType.NOSPACE, used: 100, slack: 4 });
+  assert.deepEqual([await after(2), counts.measurements], [0, 3]);
+  assert.equal(await after(2, { used: 99, slack: 6 }), 3);
+});
+
+test('a run that gained nothing is not repeated until there is twice as much to gain', async () => {
+  const { after } = cluster({ outcome: 'stays' });
+  assert.deepEqual(
+    [await after(30), await after(2, { file: 150 }), await after(2, { file: 200 })],
+    [3, 3, 6],
+  );
+});
+
+test('a run that failed is repeated after an hour', async () => {
+  const { after } = cluster({ outcome: 'fails' });
+  assert.deepEqual([await after(59), await after(5)], [3, 6]);
+});

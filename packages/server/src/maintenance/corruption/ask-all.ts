@@ -1,0 +1,43 @@
+// One question to all other members.
+import { hex64 } from '@quorate/base';
+import type { Logger } from '../../contracts/logger.ts';
+import { type AskHash, hashTimeoutMs, type PeerHash } from '../../peer/requests/hash.ts';
+import type { CheckedMember } from './checked-member.ts';
+
+export interface Asking {
+  readonly member: CheckedMember;
+  readonly ask: AskHash;
+  /** How long a member may take to return its hash, not counting the hashing. */
+  readonly timeoutMs: number;
+  readonly logger: Logger;
+}
+
+/** The other members' hashes at a revision (0: what each has now). Those without an answer are logged and left out. */
+export async function askAll(asking: Asking, revision: number): Promise<Map<bigint, PeerHash>> {
+  const { member, ask, logger } = asking;
+  const timeoutMs = hashTimeoutMs(asking.timeoutMs, member.backend);
+  const { memberId, clusterId } = member;
+  const answers = new Map<bigint, PeerHash>();
+  const questions = member.membership.members().map(async ({ id, peerURLs }) => {
+    if (id === memberId || member.agreement?.isForeign(id) === true) return;
+    const answer = await ask({ urls: peerURLs, clusterId, revision, timeoutMs, probe: false });
+    if (answer.kind === 'hash') {
+      answers.set(id, answer.found);
+      return;
+    }
+    logger.warn('a peer did not return its hash', {
+      'remote-peer-id': hex64(id),
+      'requested-revision': revision,
+      error: answer.kind === 'failed' ? answer.error : `the revision is ${answer.kind}`,
+    });
+  });
+  await Promise.all(questions);
+  return answers;
+}
+
+/** Resolves once everything that is committed now has been applied here. */
+export function readBarrier(member: CheckedMember): Promise<void> {
+  return new Promise((resolve, reject) => {
+    member.readBarrier({ cancelled: false, ready: resolve, failed: reject });
+  });
+}

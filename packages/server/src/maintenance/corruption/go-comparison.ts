@@ -1,0 +1,147 @@
+// Compares this member's keys with each Go member's, which have no digests. It only reports: a difference does not say which side is
+// wrong, so it raises no alarm and starts no resync.
+import { type Clock, hex64, type Timer } from '@quorate/base';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import { hashTimeoutMs, type PeerHash } from '../../peer/requests/hash.ts';
+import { type Asking, readBarrier } from './ask-all.ts';
+import { GO_COMPARISON_MS, GO_COMPARISON_PAUSE_FACTOR, GO_RECHECK_MS } from './limits.ts';
+
+interface Finding {
+  /** A peer that is `behind` has the same keys up to its own revision. If it lags behind a compaction, that is `unknown`. */
+  readonly kind: 'equal' | 'different' | 'behind' | 'unknown';
+  readonly revision: number;
+  readonly compactRevision: number;
+}
+
+type Persist = (id: bigint, differs: boolean) => Promise<void>;
+
+export class GoComparison {
+  readonly #asking: Asking;
+  readonly #clock: Clock;
+  readonly #differs: Map<bigint, boolean>;
+  /** Each peer's last finding, and since when it has been the same. */
+  readonly #previous = new Map<bigint, { readonly finding: Finding; readonly sinceMs: number }>();
+  readonly #persist: Persist;
+  #timer: Timer | undefined;
+  #stopped = false;
+
+  /** @param differs receives the result for each Go member that has been compared */
+  constructor(asking: Asking, clock: Clock, differs: Map<bigint, boolean>, persist: Persist) {
+    this.#persist = persist;
+    this.#asking = asking;
+    this.#clock = clock;
+    this.#differs = differs;
+    this.#schedule(GO_RECHECK_MS);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#stopped) return;
+    this.#timer = this.#clock.setTimer(delayMs, () => {
+      void this.run().then((pauseMs) => this.#schedule(pauseMs));
+    });
+  }
+
+  /** Compares once with every Go member. Never rejects. @returns the pause until the next round */
+  async run(): Promise<number> {
+    const { member, logger } = this.#asking;
+    // A member without a name has never caught up.
+    const peers = member.membership.members().filter(({ id, name }) => name !== '' && member.runsGo?.(id));
+    for (const known of [this.#previous, this.#differs]) {
+      for (const id of known.keys()) if (!peers.some((peer) => peer.id === id)) known.delete(id);
+    }
+    let pauseMs = peers.length === 0 ? GO_RECHECK_MS : GO_COMPARISON_MS;
+    let isUnconfirmed = false;
+    for (const peer of peers) {
+      const startedMs = this.#clock.nowMs();
+      try {
+        const finding = await this.#compare(peer);
+        pauseMs = Math.max(pauseMs, GO_COMPARISON_PAUSE_FACTOR * (this.#clock.nowMs() - startedMs));
+        this.#judge(peer.id, finding);
+        const differs = this.#differs.get(peer.id);
+        // After a restart, a member that is `behind` may be the one that skipped a write.
+        if (!this.#stopped && (differs === true || finding.kind === 'equal'))
+          await this.#persist(peer.id, differs === true);
+        isUnconfirmed ||= finding.kind === 'different' && differs !== true;
+      } catch (error) {
+        logger.debug('cannot compare keys with a Go etcd member', {
+          'remote-peer-id': hex64(peer.id),
+          error: String(error),
+        });
+      }
+    }
+    return isUnconfirmed ? GO_RECHECK_MS : pauseMs;
+  }
+
+  async #hashOf(peer: ClusterMember, revision: number): Promise<PeerHash> {
+    const { member, ask } = this.#asking;
+    const timeoutMs = hashTimeoutMs(this.#asking.timeoutMs, member.backend);
+    const response = await ask({
+      urls: peer.peerURLs,
+      clusterId: member.clusterId,
+      revision,
+      timeoutMs,
+      probe: false,
+    });
+    if (response.kind !== 'hash')
+      throw new Error(response.kind === 'failed' ? response.error : response.kind);
+    if (revision !== 0) return { ...response.found, revision };
+    // After a compaction at revision 0, Go etcd takes 0 for a request for the hash of that compaction.
+    const isOutdated = response.found.compactRevision < 0 && member.kv.compactRevision >= 0;
+    return isOutdated ? this.#hashOf(peer, Math.max(response.found.revision, 1)) : response.found;
+  }
+
+  async #compare(peer: ClusterMember): Promise<Finding> {
+    const { member } = this.#asking;
+    const { kv } = member;
+    const { hash, revision, compactRevision } = await this.#hashOf(peer, 0);
+    // After this, everything that the peer had applied is applied here.
+    await readBarrier(member);
+    const found = (kind: Finding['kind']): Finding => ({ kind, revision, compactRevision });
+    if (revision > kv.revision) return found('different');
+    const isCurrent = revision === kv.revision;
+    if (!isCurrent && revision <= kv.compactRevision) return found('unknown');
+    const own = await kv.hashByRevision(isCurrent ? 0 : revision);
+    if (own.hashRevision !== revision || own.compactRevision !== compactRevision) {
+      if (isCurrent) throw new Error('the compact revisions differ');
+      return found('unknown');
+    }
+    if (own.hash !== hash) return found('different');
+    return found(isCurrent ? 'equal' : 'behind');
+  }
+
+  /** A difference must be found twice. A peer that skipped the last write only seems to lag, but it never catches up. */
+  #judge(id: bigint, finding: Finding): void {
+    const { member, logger } = this.#asking;
+    const { kind, revision, compactRevision } = finding;
+    const nowMs = this.#clock.nowMs();
+    const previous = this.#previous.get(id);
+    const isRepeated = previous?.finding.kind === kind;
+    const isUnchanged =
+      isRepeated &&
+      previous.finding.revision === revision &&
+      previous.finding.compactRevision === compactRevision;
+    const sinceMs = isUnchanged ? previous.sinceMs : nowMs;
+    this.#previous.set(id, { finding, sinceMs });
+    const fields = {
+      'remote-peer-id': hex64(id),
+      'remote-peer-revision': revision,
+      'local-member-revision': member.kv.revision,
+    };
+    if (kind === 'different' ? isRepeated : kind !== 'equal' && nowMs - sinceMs >= GO_COMPARISON_MS) {
+      this.#differs.set(id, true);
+      logger.error('keys differ from a Go etcd member; nothing is overwritten', {
+        ...fields,
+        reason: kind === 'different' ? 'it applied an entry differently' : 'it skipped a write, or is stuck',
+        advice: 'save a snapshot of each member, then follow "If members differ" in the migration guide',
+      });
+    } else if (kind === 'equal' || kind === 'behind') {
+      if (this.#differs.get(id) === true) logger.info('keys match the Go etcd member again', fields);
+      this.#differs.set(id, false);
+    }
+  }
+}

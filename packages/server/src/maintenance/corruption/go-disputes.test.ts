@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { nodeDisk } from '@quorate/base';
+import { sideFile } from '../../datadir/side-files.ts';
+import { GoDisputes } from './go-disputes.ts';
+
+test('a dispute that cannot be written is a warning, still counts, and is written later', async (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'quorate-disputes-'));
+  t.after(() => rmSync(root, { recursive: true }));
+  const memberDir = join(root, 'member');
+  const warn = t.mock.fn();
+  const open = () => new GoDisputes(sideFile(nodeDisk, { memberDir }, 'go-disputes'), { warn });
+  const disputes = open();
+  await disputes.record(7n, true);
+  assert.deepEqual([warn.mock.callCount(), disputes.has(7n), open().has(7n)], [1, true, false]);
+  mkdirSync(memberDir);
+  await disputes.record(7n, true);
+  assert.equal(open().has(7n), true);
+});

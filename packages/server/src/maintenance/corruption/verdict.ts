@@ -1,0 +1,47 @@
+// Whether a member's data is the cluster's: what the members hold now, compared without taking anybody's word for more than
+// one vote.
+import type { DigestStatus } from '../../contracts/agreement.ts';
+import type { PeerHash } from '../../peer/requests/hash.ts';
+
+export type Verdict =
+  /** We hold what a majority of all members holds. */
+  | { readonly kind: 'sound' }
+  /** A majority of all members holds the same, and it is not what we hold. */
+  | { readonly kind: 'corrupt'; readonly agreeing: readonly bigint[] }
+  /** Too many do not answer, are somewhere else, or differ among themselves. */
+  | { readonly kind: 'unclear' };
+
+/**
+ * @param members all members of the cluster, including this one and those that did not respond
+ * @param runsGo Go members share their faults, so together they have one vote against this member
+ */
+export function judge(
+  own: PeerHash,
+  others: ReadonlyMap<bigint, PeerHash>,
+  members: number,
+  runsGo: (id: bigint) => boolean = () => false,
+): Verdict {
+  const groups = new Map<string, bigint[]>();
+  for (const [id, hash] of others) {
+    const text = textOf(hash);
+    const same = groups.get(text);
+    if (same === undefined) groups.set(text, [id]);
+    else same.push(id);
+  }
+  const withUs = groups.get(textOf(own)) ?? [];
+  if (withUs.length + 1 > members / 2) return { kind: 'sound' };
+  const votes = (ids: bigint[]): number => new Set(ids.map((id) => (runsGo(id) ? 'go' : id))).size;
+  const agreeing = [...groups.values()].find((ids) => ids !== withUs && votes(ids) > members / 2);
+  return agreeing === undefined ? { kind: 'unclear' } : { kind: 'corrupt', agreeing };
+}
+
+/** HashKV does not cover the v2 store, so equal hashes clear a member only if the digests do not contradict them. */
+export function withDigests(verdict: Verdict, digests: DigestStatus | undefined): Verdict {
+  if (verdict.kind !== 'sound' || digests === undefined) return verdict;
+  if (digests.outvotedBy.length > 0) return { kind: 'corrupt', agreeing: digests.outvotedBy };
+  return digests.isV2Disputed ? { kind: 'unclear' } : verdict;
+}
+
+function textOf({ hash, revision, compactRevision }: PeerHash): string {
+  return `${hash} ${revision} ${compactRevision}`;
+}

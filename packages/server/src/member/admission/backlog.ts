@@ -1,0 +1,368 @@
+// The one place where a write waits until it is proposed, and to which it returns if it certainly had no effect. It is fair among
+// callers, in order within a connection, and bounded. checks.ts has the reasons to wait or to refuse.
+import { assert, type Clock, type EtcdError, errors, type Timer, tunable } from '@quorate/base';
+import type { Sickness } from '../../contracts/fitness.ts';
+import type { RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
+import type { InternalOp } from '../../state/apply/internal-op.ts';
+import { authorizeWrite, type UserWrite } from './authorized-write.ts';
+import { CHECKS, type Conditions, holdsAll } from './checks.ts';
+import { HeldBack, type QueuedCaller } from './held-back.ts';
+import type { StoredKeys } from './keys-scanned.ts';
+import {
+  maxNextWrites,
+  maxQueuedRequests,
+  maxReauthorizations,
+  minWindowUnits,
+  pollIntervalMs,
+} from './limits.ts';
+import { RequestQueue, shareOf } from './request-queue.ts';
+import { Lane, Ticket } from './ticket.ts';
+import { memoryOf, unitsOf } from './write-cost.ts';
+import { Pool, WriteWindow } from './write-window.ts';
+
+export interface BacklogOptions extends Conditions {
+  readonly clock: Clock;
+  readonly kv: StoredKeys;
+  readonly settings: { readonly requestTimeoutMs: number };
+  readonly lifecycle: { readonly isRunning: boolean };
+  readonly counters: { proposalsFailed: number };
+  appliedIndex(): number;
+  isStoreBusy(): boolean;
+  /** Whether it needs no read index to know that it has applied every committed entry. */
+  isCurrent(): boolean;
+  /** Has `deliverRejections` and `drain` called at the end of this turn. @returns the turn's time */
+  scheduleFlush(): number;
+  readBarrier(sink: ReadSink): void;
+  timeoutError(startedMs: number): EtcdError;
+}
+
+export class Backlog {
+  readonly heldBack: HeldBack;
+  readonly window: WriteWindow;
+  readonly #member: BacklogOptions;
+  /** The writes for the next batch. They have room in the window, or need none. */
+  #next: Ticket[] = [];
+  #isSorted = true;
+  /** Clients' writes that found no room, or that a check told to wait. */
+  readonly #queue: RequestQueue<Ticket>;
+  readonly #lanes = new WeakMap<object, Lane>();
+  /** A sink may submit another write, so it is not called while the backlog changes. */
+  readonly #rejections: (() => void)[] = [];
+  /** The order of the latest arrival, and of the latest before a read index was requested, and before one that is applied. */
+  #order = 0;
+  #requestedOrder = 0;
+  #confirmedOrder = 0;
+  #appliedMs = Number.NEGATIVE_INFINITY;
+  #poll: Timer | undefined;
+
+  constructor(member: BacklogOptions) {
+    const { clock } = member;
+    this.#member = member;
+    this.heldBack = new HeldBack(clock);
+    this.window = new WriteWindow(clock, member.appliedIndex);
+    this.#queue = new RequestQueue({
+      name: 'writes',
+      clock,
+      heldBack: this.heldBack,
+      capacity: tunable('queuedRequests', maxQueuedRequests),
+      refuse: (ticket) => this.#refuse(ticket, errors.tooManyRequests),
+    });
+  }
+
+  get length(): number {
+    return this.#next.length + this.#queue.length;
+  }
+
+  get admitted(): number {
+    return this.#next.length;
+  }
+
+  /** Holds the place of a write that waits in the dispatcher, until `leavePlace` or its cancellation. */
+  keepPlace(caller: QueuedCaller, call: { readonly cancelled: boolean }): void {
+    const lane = this.#laneOf(caller);
+    if (lane.firstPlace() > this.#order) lane.places = new Map();
+    caller.place ??= ++this.#order;
+    lane.places?.set(caller.place, call);
+  }
+
+  leavePlace(caller: QueuedCaller): void {
+    if (caller.place === undefined) return;
+    this.#laneOf(caller).places?.delete(caller.place);
+    caller.place = undefined;
+    this.#wake();
+  }
+
+  /** As `MemberApi.propose`. Without a caller, the write goes ahead of the fair queue. */
+  propose(caller: QueuedCaller | undefined, op: RaftOp, sink: ResultSink): void {
+    const ticket = new Ticket(op, sink, caller?.place ?? ++this.#order);
+    if (!this.#member.lifecycle.isRunning) this.reject(sink, errors.stopped);
+    else if (caller !== undefined) {
+      ticket.caller = caller;
+      ticket.lane = this.#laneOf(caller);
+      ticket.units = unitsOf(op, this.#member.kv);
+      if (this.#takeRoom(ticket)) this.#addToNext(ticket);
+      else this.#wait(ticket);
+    } else if (this.#next.length < maxNextWrites) this.#addToNext(ticket);
+    else this.reject(sink, errors.tooManyRequests);
+    const turnMs = this.#member.scheduleFlush();
+    if (caller === undefined || ticket.pool !== undefined) ticket.startedMs = turnMs;
+  }
+
+  proposeInternal(op: RaftOp | InternalOp, sink: ResultSink): void {
+    const ticket = new Ticket(op, sink, ++this.#order);
+    ticket.isInternal = true;
+    ticket.startedMs = this.#member.scheduleFlush();
+    this.#addToNext(ticket);
+  }
+
+  /** Passes the writes that may go to `add`, until that returns false. @returns whether more could go */
+  drain(add: (ticket: Ticket) => boolean): boolean {
+    if (this.length === 0 || holdsAll(this.#member)) return false;
+    if (this.#member.isCurrent()) this.#confirmedOrder = this.#order;
+    const next = this.#isSorted ? this.#next : this.#next.sort((a, b) => a.order - b.order);
+    this.#next = [];
+    this.#isSorted = true;
+    let hasRoom = true;
+    for (const ticket of next) {
+      if (!hasRoom) this.#next.push(ticket);
+      else if (this.#isBehindQueued(ticket) || this.#mustWait(ticket)) this.#wait(ticket);
+      else if (ticket.isProposed) hasRoom = add(ticket);
+    }
+    if (!hasRoom || this.#queue.length === 0) return !hasRoom;
+    const nowMs = this.#member.clock.nowMs();
+    const mustStay = ({ request }: { readonly request: Ticket }): boolean => {
+      request.startedMs = Math.min(request.startedMs, nowMs);
+      return this.#mustWait(request);
+    };
+    this.#queue.resume();
+    while (this.#hasRoom()) {
+      const ticket = this.#queue.next(nowMs, mustStay);
+      if (ticket === undefined) break;
+      this.#queue.charge(ticket.units);
+      if (ticket.isProposed) this.window.admit(ticket, Pool.window);
+      // Refusals take no room in the window, but they take time.
+      if (ticket.isProposed ? !add(ticket) : this.#rejections.length >= minWindowUnits) return true;
+    }
+    return false;
+  }
+
+  /** Returns a write that certainly had no effect to its place, unless a later one of its connection has had one. */
+  giveBack(ticket: Ticket): void {
+    this.#withdraw(ticket);
+    if (ticket.isOvertaken) this.fail(ticket, errors.timeoutDueToLeaderFail);
+    else this.#addToNext(ticket);
+  }
+
+  /** A write's entry is about to be applied. */
+  applying(ticket: Ticket): Ticket {
+    const { lane, op } = ticket;
+    this.window.release(ticket, 'applied');
+    this.#withdraw(ticket);
+    if (lane === undefined || ticket.commutes) return ticket;
+    if (op.requester !== undefined && op.requester.authRevision < this.#member.auth.revision)
+      this.#retryIfOutdated(ticket, lane);
+    lane.appliedOrder = Math.max(lane.appliedOrder, ticket.order);
+    return ticket;
+  }
+
+  /** A batch of entries was applied. */
+  applied(): void {
+    this.window.applied();
+    if (this.#queue.length === 0) this.window.stopProbing();
+    else this.#appliedMs = this.#member.clock.nowMs();
+    this.#wake();
+  }
+
+  tick(nowMs: number): void {
+    if (this.length === 0) return;
+    const timeoutMs = this.#member.settings.requestTimeoutMs;
+    // While the log advances, every write gets its turn. A member that applies nothing lacks a quorum or a disk.
+    const isStuck = nowMs - this.#appliedMs > timeoutMs / 2;
+    const expired = this.#queue.expire(
+      (ticket, waitedMs) => this.expire(ticket, nowMs) || (isStuck && waitedMs >= timeoutMs),
+    );
+    for (const ticket of expired) this.#refuse(ticket, errors.timeout);
+    this.#extract((ticket) => ticket.sink?.cancelled !== false || this.expire(ticket, nowMs));
+    this.#wake();
+  }
+
+  /** Fails a write if it has timed out. */
+  expire(ticket: Ticket, nowMs: number): boolean {
+    if (nowMs - ticket.startedMs < this.#member.settings.requestTimeoutMs) return false;
+    if (ticket.sink !== undefined) this.fail(ticket, this.#member.timeoutError(ticket.startedMs));
+    return true;
+  }
+
+  /** Lets the owners of waiting writes send their clients to another member. */
+  shed(sickness: Sickness): void {
+    this.#extract(({ sink }) => sink?.shed?.(sickness) === true);
+  }
+
+  abandon(): void {
+    this.#poll?.cancel();
+    for (const ticket of this.#extract(() => true)) this.fail(ticket, errors.stopped);
+    this.deliverRejections();
+  }
+
+  /** Ends a write that is not in the backlog, and counts it as a failed proposal. */
+  fail(ticket: Ticket, error: EtcdError): void {
+    this.#member.counters.proposalsFailed++;
+    this.#refuse(ticket, error);
+  }
+
+  reject(sink: ResultSink | ReadSink, error: EtcdError): void {
+    this.#rejections.push(() => sink.cancelled || sink.failed(error));
+    this.#member.scheduleFlush();
+  }
+
+  deliverRejections(): void {
+    if (this.#rejections.length > 0) for (const deliver of this.#rejections.splice(0)) deliver();
+  }
+
+  /** Runs the checks. A write that need not wait is either over or marked as proposed. */
+  #mustWait(ticket: Ticket): boolean {
+    assert(!ticket.isProposed, 'a write that may be in a log is not proposed again');
+    assert(ticket.v2Bytes === 0, 'a write that waits holds no v2 quota');
+    const { sink, lane, op } = ticket;
+    if (sink === undefined || sink.cancelled) {
+      this.#refuse(ticket, errors.requestCanceled);
+      return false;
+    }
+    ticket.hasReadIndex = ticket.order <= this.#confirmedOrder;
+    if (ticket.needsReadIndex && !ticket.hasReadIndex) return true;
+    for (const { judge, isCounted } of CHECKS) {
+      const verdict = judge(ticket, this.#member);
+      if (verdict === undefined) continue;
+      this.#withdraw(ticket);
+      if (verdict === 'read-index') this.#requestReadIndex(ticket);
+      if (verdict === 'read-index' || verdict === 'wait') return true;
+      if (isCounted) this.#member.counters.proposalsFailed++;
+      this.#refuse(ticket, verdict);
+      return false;
+    }
+    ticket.isProposed = true;
+    if (lane === undefined) return false;
+    lane.proposed++;
+    if (op.requester !== undefined) lane.authRevision = op.requester.authRevision;
+    return false;
+  }
+
+  /** One read index serves all writes that have arrived. */
+  #requestReadIndex(ticket: Ticket): void {
+    ticket.needsReadIndex = true;
+    assert(!ticket.hasReadIndex, 'a write waits for one read index');
+    if (ticket.order <= this.#requestedOrder) return;
+    const order = this.#order;
+    this.#requestedOrder = order;
+    this.#member.readBarrier({
+      cancelled: false,
+      ready: () => {
+        this.#confirmedOrder = Math.max(this.#confirmedOrder, order);
+        this.#wake();
+      },
+      failed: (error) => {
+        this.#requestedOrder = 0;
+        for (const one of this.#extract((one) => one.needsReadIndex && one.order <= order))
+          this.#refuse(one, error);
+      },
+    });
+  }
+
+  /** Apply rejects a write if any user or role changed after it was authorized, which is no reason to fail its client. */
+  #retryIfOutdated(ticket: Ticket, lane: Lane): void {
+    const { auth } = this.#member;
+    const { sink, caller } = ticket;
+    const { appliedOrder } = lane;
+    const op = { ...ticket.op, requester: caller?.identity } as UserWrite;
+    const failed = (error: EtcdError): void => {
+      const isOutdated = error === errors.authOldRevision && op.requester !== undefined;
+      if (isOutdated) lane.appliedOrder = appliedOrder;
+      ticket.sink = sink;
+      const failure =
+        isOutdated && ticket.reauthorizations++ < maxReauthorizations ? authorizeWrite(auth, op) : error;
+      ticket.op = { ...op, requester: auth.current(op.requester) };
+      if (failure === undefined) this.giveBack(ticket);
+      else this.#refuse(ticket, failure);
+    };
+    ticket.sink = {
+      cancelled: false,
+      done: (result) => sink?.cancelled === false && sink.done(result),
+      failed,
+    };
+  }
+
+  #takeRoom(ticket: Ticket): boolean {
+    if (this.#isBehindQueued(ticket)) return false;
+    const beyond = ticket.op.kind === 'leaseRevoke' ? Pool.revocations : Pool.spare;
+    if (!this.#queue.isReady && this.#hasRoom()) this.window.admit(ticket, Pool.window);
+    else if (this.window.fitsBeyond(beyond, ticket.units)) this.window.admit(ticket, beyond);
+    return ticket.pool !== undefined;
+  }
+
+  #hasRoom(): boolean {
+    if (!this.#member.isStoreBusy()) return this.window.hasRoom();
+    this.#poll ??= this.#member.clock.setTimer(pollIntervalMs, () => {
+      this.#poll = undefined;
+      this.#wake();
+    });
+    return false;
+  }
+
+  #isBehindQueued({ caller, order }: Ticket): boolean {
+    return caller !== undefined && (this.#queue.firstOf(caller)?.order ?? order) < order;
+  }
+
+  #addToNext(ticket: Ticket): void {
+    assert(!ticket.isProposed, 'a write is withdrawn before it returns to the backlog');
+    this.#isSorted &&= ticket.order === this.#order;
+    this.#next.push(ticket);
+  }
+
+  #wait(ticket: Ticket): void {
+    assert(!ticket.isProposed, 'a write that may be in a log does not wait');
+    const { caller, op, order } = ticket;
+    this.window.release(ticket);
+    if (caller === undefined) this.#next.push(ticket);
+    else this.#queue.add(caller, ticket, memoryOf(op as RaftOp), shareOf(caller), order);
+  }
+
+  #extract(matches: (ticket: Ticket) => boolean): Ticket[] {
+    const extracted: Ticket[] = [];
+    for (const ticket of this.#next.splice(0)) {
+      if (matches(ticket)) extracted.push(ticket);
+      else this.#addToNext(ticket);
+    }
+    for (const ticket of extracted) this.window.release(ticket);
+    return extracted.concat(this.#queue.extract(matches));
+  }
+
+  #refuse(ticket: Ticket, error: EtcdError | 'alarm'): void {
+    const { sink } = ticket;
+    ticket.sink = undefined;
+    this.window.release(ticket);
+    this.#withdraw(ticket);
+    if (error === 'alarm') this.#rejections.push(() => this.#member.outOfSpace(sink));
+    else if (sink !== undefined) this.reject(sink, error);
+    this.#member.scheduleFlush();
+  }
+
+  /** Undoes what `#mustWait` has recorded. */
+  #withdraw(ticket: Ticket): void {
+    const { lane, isProposed, v2Bytes } = ticket;
+    assert(!isProposed || lane === undefined || lane.proposed > 0, 'a lane counts its proposed writes');
+    if (v2Bytes > 0) this.#member.v2Memory.release(v2Bytes);
+    if (isProposed && lane !== undefined && --lane.proposed === 0)
+      lane.authRevision = Number.POSITIVE_INFINITY;
+    ticket.v2Bytes = 0;
+    ticket.isProposed = false;
+  }
+
+  #laneOf({ peer }: QueuedCaller): Lane {
+    const lane = this.#lanes.get(peer);
+    return lane ?? (this.#lanes.set(peer, new Lane()).get(peer) as Lane);
+  }
+
+  #wake(): void {
+    if (this.length > 0) this.#member.scheduleFlush();
+  }
+}

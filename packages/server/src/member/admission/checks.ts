@@ -1,0 +1,133 @@
+// The reasons for which a write waits in the backlog or is refused. It has not been proposed, so a retry is safe.
+import { coverageMark, type EtcdError, errors } from '@quorate/base';
+import type { V2Request } from '@quorate/proto';
+import type { ResultSink } from '../../contracts/member-api.ts';
+import { isCapped, type Quota } from '../../state/apply/quota.ts';
+import type { Lessor } from '../../state/lease/lessor.ts';
+import { earlyRefusal, mayNarrow, type RefusalState } from './early-refusal.ts';
+import type { Ticket } from './ticket.ts';
+import { diskCostOf, storeCostOf } from './write-cost.ts';
+
+/** Undefined means go. `read-index` waits for one. `alarm` raises NOSPACE, and then refuses. */
+export type Verdict = undefined | 'wait' | 'read-index' | 'alarm' | EtcdError;
+
+/** What the checks ask of the member. */
+export interface Conditions extends RefusalState {
+  readonly node: { readonly isLeader: boolean };
+  readonly lessor: Lessor;
+  readonly quota: Quota;
+  readonly v2Memory: { reserve(request: V2Request): number | EtcdError; release(bytes: number): void };
+  hasLeader(): boolean;
+  isUnresponsive(): boolean;
+  hasEarlierTerm(): boolean;
+  isPosting(): boolean;
+  isApplyBehind(): boolean;
+  mayChangeMembership(): boolean;
+  checkPrefixQuota(ticket: Ticket): Verdict;
+  checkV2Support(request: V2Request): Verdict;
+  /** Whether the disk has room for an entry that adds this much data, or for one that adds none. */
+  claimDisk(costBytes: number): boolean;
+  /** True if compaction may still make room for a write. */
+  requestSpace(costBytes: number): boolean;
+  /** Raises the NOSPACE alarm, then fails `sink` with noSpace. */
+  outOfSpace(sink: ResultSink | undefined): void;
+}
+
+/** Whether every write waits. */
+export function holdsAll(member: Conditions): boolean {
+  return (
+    !member.hasLeader() ||
+    // A proposal would probably get no response, and could no longer be sent elsewhere.
+    member.isUnresponsive() ||
+    // Proposals of an earlier term may turn out to be lost, and must then go first.
+    member.hasEarlierTerm() ||
+    // Without a stream to the leader, only one batch at a time keeps its order.
+    member.isPosting() ||
+    member.isApplyBehind()
+  );
+}
+
+interface Check {
+  readonly judge: (ticket: Ticket, member: Conditions) => Verdict;
+  /** Whether a refusal counts in `etcd_server_proposals_failed_total`. */
+  readonly isCounted: boolean;
+}
+
+/** The first verdict decides. A write that waits holds back the later ones of its connection, and is checked again from the top. */
+export const CHECKS: readonly Check[] = [
+  { judge: connectionOrder, isCounted: false },
+  { judge: currentState, isCounted: false },
+  { judge: membership, isCounted: false },
+  { judge: leaseDecision, isCounted: false },
+  { judge: (ticket, member) => member.checkPrefixQuota(ticket), isCounted: false },
+  { judge: v2Quota, isCounted: false },
+  {
+    judge: ({ op }, member) => (op.kind === 'v2' ? member.checkV2Support(op.request) : undefined),
+    isCounted: true,
+  },
+  { judge: diskSpace, isCounted: true },
+  { judge: storeQuota, isCounted: true },
+];
+
+/** An earlier write is still in the dispatcher, or was proposed under older permissions and may come back from apply. */
+function connectionOrder({ lane, order, op }: Ticket): Verdict {
+  if (lane === undefined) return undefined;
+  return lane.firstPlace() < order || lane.authRevision < (op.requester?.authRevision ?? 0)
+    ? 'wait'
+    : undefined;
+}
+
+/** An update carries the member's learner flag, and a refusal must not be stale. */
+function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditions): Verdict {
+  if (isInternal) return undefined;
+  const refusal = earlyRefusal(member, op);
+  if (hasReadIndex) return refusal;
+  return refusal !== undefined || op.kind === 'memberUpdate' || mayNarrow(op) ? 'read-index' : undefined;
+}
+
+/** Raft takes one change at a time. Once committed, it would also force a large delete to be applied in one go. */
+function membership({ op }: Ticket, member: Conditions): Verdict {
+  return op.kind.startsWith('member') && !member.mayChangeMembership() ? 'wait' : undefined;
+}
+
+/** Only the leader expires and checkpoints leases. A change of leadership resets them, and they may since have been renewed. */
+function leaseDecision({ op, isInternal }: Ticket, { node, lessor }: Conditions): Verdict {
+  if (!isInternal || (op.kind !== 'leaseRevoke' && op.kind !== 'leaseCheckpoint')) return undefined;
+  if (!node.isLeader) return errors.notLeader;
+  const isDue =
+    op.kind === 'leaseRevoke'
+      ? lessor.isExpired(op.request.ID)
+      : lessor.isCheckpointDue(
+          op.request.checkpoints.map(({ ID, remainingTTL }) => ({
+            id: ID,
+            remainingTtlSeconds: remainingTTL,
+          })),
+        );
+  if (isDue) return undefined;
+  coverageMark('a queued revocation finds its lease renewed');
+  return errors.leaderChanged;
+}
+
+function v2Quota(ticket: Ticket, { v2Memory }: Conditions): Verdict {
+  if (ticket.op.kind !== 'v2' || ticket.isInternal) return undefined;
+  const reserved = v2Memory.reserve(ticket.op.request);
+  if (typeof reserved !== 'number') return reserved;
+  ticket.v2Bytes = reserved;
+  return undefined;
+}
+
+function diskSpace({ op, isInternal }: Ticket, member: Conditions): Verdict {
+  const isExempt = isInternal && op.kind !== 'leaseRevoke' && op.kind !== 'leaseCheckpoint';
+  return isExempt || member.claimDisk(diskCostOf(op)) ? undefined : errors.noSpace;
+}
+
+/**
+ * Under a NOSPACE alarm, apply rejects the entry, because only the log order tells when the alarm ends. But apply may accept a txn
+ * whose puts are all nested, so that is rejected here.
+ */
+function storeQuota({ op, isInternal }: Ticket, member: Conditions): Verdict {
+  const cost = isInternal ? 0 : storeCostOf(op);
+  const escapesAlarm = member.alarms.noSpace && op.kind === 'txn' && cost > 0 && !isCapped(op.request);
+  if (!escapesAlarm && member.quota.fits(cost)) return undefined;
+  return member.requestSpace(cost) ? 'wait' : 'alarm';
+}

@@ -1,0 +1,73 @@
+// Limits of admission. None of them is a setting; DESIGN.md gives the reasons.
+import { assert } from '@quorate/base';
+import { memoryShare } from '../../contracts/memory.ts';
+
+/** Election timeouts after the loss of a leader during which new `hasleader` calls wait for the next one. */
+export const electionWaitTimeouts = 2;
+
+/** The calls in one waiting room, and their requests. */
+export const maxWaitingCalls = 20_000;
+export const maxWaitingRequestBytes = memoryShare(1 / 8, 256 * 1024 * 1024);
+/** Requests up to this size are not counted. */
+export const usualRequestBytes = 512;
+
+/** Requests that may wait in the write queue, and in the read queue, and the memory that they may take in each. */
+export const maxQueuedRequests = 65_536;
+export const maxQueuedBytes = memoryShare(1 / 8);
+/** Memory of a waiting request, without its content. */
+export const queuedRequestOverheadBytes = 1024;
+/** Admin calls are refused while this many writes wait for the next batch. */
+export const maxNextWrites = 20_000;
+/** A write is authorized again this often before its client gets "revision of auth store is old". */
+export const maxReauthorizations = 8;
+/** How often waiting writes look whether the store is still busy. */
+export const pollIntervalMs = 5;
+
+/** Write costs are in units of one small put. These many bytes, operations of a txn or scanned keys cost one more unit. */
+export const bytesPerUnit = 4 * 1024;
+export const operationsPerUnit = 4;
+export const keysPerUnit = 32;
+/** No write costs more. */
+export const maxWriteUnits = 4096;
+
+/** The units that may be in flight. Smaller batches than the minimum cost noticeably more CPU time for each write. */
+export const minWindowUnits = 512;
+/** If so many take longer than this, latency matters more, and the window may shrink further. */
+export const tolerableLatencyMs = 50;
+export const smallestWindowUnits = 64;
+export const initialWindowUnits = 1024;
+export const maxWindowUnits = 16_384;
+/** The window is sized so that a write takes this multiple of the lowest recent latency, plus the slack. */
+export const targetLatencyFactor = 3;
+export const targetLatencySlackMs = 15;
+/** The lowest latency is measured again in each such period. */
+export const latencyPeriodMs = 10_000;
+/** A full window shrinks to this size for that, until so many writes have been timed or their latencies add up to this. */
+export const probeUnits = 32;
+export const probeSamples = 4;
+export const probeMs = 40;
+/** It also probes when writes take twice the target, at most this often. */
+export const probeIntervalMs = 2000;
+/** A probe replaces the lowest latency if at most this many entries, of all members, were applied during each of its writes. */
+export const probeEntries = 256;
+/** Units beyond the window for connections that have nothing waiting, and for lease revocations. */
+export const spareUnits = 64;
+export const revocationUnits = 256;
+
+/** Reads may take this long in one turn of the event loop. The first few never wait. */
+export const readTurnMs = 4;
+export const freeReadsPerTurn = 8;
+/** Read costs are in units of this time. The limit keeps a pause of the process from being charged to one caller. */
+export const readUnitMs = 0.02;
+export const maxReadUnits = 256;
+
+/** Connections that `top` tells apart, and how long it shows one after its last request was held back. */
+export const maxHeldBackConnections = 1024;
+export const heldBackMemoryMs = 60_000;
+/** Combinations of queue and host that the metrics tell apart. */
+export const maxHeldBackSeries = 100;
+
+assert(
+  minWindowUnits <= initialWindowUnits && initialWindowUnits <= maxWindowUnits,
+  'the window starts in range',
+);

@@ -1,0 +1,70 @@
+// The one record of a write, from its arrival until its response, and the state that orders the writes of a connection.
+
+import type { RaftOp, ResultSink } from '../../contracts/member-api.ts';
+import type { InternalOp } from '../../state/apply/internal-op.ts';
+import type { QueuedCaller } from './held-back.ts';
+import type { Pool } from './write-window.ts';
+
+export class Ticket {
+  op: RaftOp | InternalOp;
+  /** Undefined once it has failed. */
+  sink: ResultSink | undefined;
+  /** Its position among all arrivals at this member. */
+  readonly order: number;
+  /** No write can depend on a login, or on a lease whose ID the member has yet to choose. */
+  readonly commutes: boolean;
+  /** Both are undefined for admin calls and the member's own writes, which need no room in the window. */
+  caller: QueuedCaller | undefined = undefined;
+  lane: Lane | undefined = undefined;
+  /** Made by the member itself: limits of clients do not apply. */
+  isInternal = false;
+  /** Its cost, and the part of the window and of the v2 quota that it holds. */
+  units = 0;
+  pool: Pool | undefined = undefined;
+  v2Bytes = 0;
+  /** Its timeout runs from its first turn. */
+  startedMs = Number.POSITIVE_INFINITY;
+  /** Whether a check has asked for a read index, and whether one from after its arrival is applied. */
+  needsReadIndex = false;
+  hasReadIndex = false;
+  /** Whether it may be in a log. It is then neither refused nor proposed again without proof that it had no effect. */
+  isProposed = false;
+  reauthorizations = 0;
+  /** Its index if this member appended it; its request ID, and whether it can only be appended in one term, if it was forwarded. */
+  index = 0;
+  id = 0n;
+  isTermBound = false;
+
+  constructor(op: RaftOp | InternalOp, sink: ResultSink, order: number) {
+    this.op = op;
+    this.sink = sink;
+    this.order = order;
+    this.commutes = op.kind === 'authenticate' || (op.kind === 'leaseGrant' && op.request.ID === 0n);
+  }
+
+  /** Whether a later write of its connection has taken effect. */
+  get isOvertaken(): boolean {
+    return !this.commutes && this.lane !== undefined && this.lane.appliedOrder > this.order;
+  }
+}
+
+/** The writes of one connection. */
+export class Lane {
+  /** The calls that are still in the dispatcher, by ascending order. */
+  places: Map<number, { readonly cancelled: boolean }> | undefined = undefined;
+  /** How many are proposed, and the lowest auth revision since there were none. */
+  proposed = 0;
+  authRevision = Number.POSITIVE_INFINITY;
+  appliedOrder = 0;
+
+  /** The order of the oldest write in the dispatcher. A cancelled call does not report back, and is dropped here. */
+  firstPlace(): number {
+    if (this.places === undefined) return Number.POSITIVE_INFINITY;
+    for (const [order, call] of this.places) {
+      if (!call.cancelled) return order;
+      this.places.delete(order);
+    }
+    this.places = undefined;
+    return Number.POSITIVE_INFINITY;
+  }
+}

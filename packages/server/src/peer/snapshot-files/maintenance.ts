@@ -1,0 +1,51 @@
+// What Maintenance.Snapshot streams.
+
+import { API_LEVEL, EtcdError, GrpcCode } from '@quorate/base';
+import { type ExtraBucket, lineageMeta, lineageOf } from '@quorate/storage';
+import type { HasAgreement } from '../../contracts/agreement.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
+import { confStateMeta, votersOf } from './conf-state.ts';
+import { pinWithV2, type V2Capture } from './pin-with-v2.ts';
+import { type StoreFile, storeSource } from './store-source.ts';
+
+/** The store as a bbolt file, and the version of its schema (`3.7.0`) for the response. */
+export interface MaintenanceSnapshot extends StoreFile {
+  readonly version: string;
+}
+
+/** What is needed of a member. */
+export type SnapshotMember = Pick<MemberApi, 'backend' | 'membership' | 'status'> & HasAgreement;
+
+/** Opens a snapshot of everything applied so far. @throws EtcdError (rejects) */
+export async function openMaintenanceSnapshot(
+  member: SnapshotMember,
+  v2?: V2Capture,
+): Promise<MaintenanceSnapshot> {
+  const source = storeSource(member.backend);
+  try {
+    let v2Bucket: ExtraBucket | undefined;
+    if (v2 === undefined) await source.pin();
+    else v2Bucket = await pinWithV2(source, v2);
+    const confState = confStateMeta(votersOf(member.membership.members()));
+    const file = await source.plan(
+      [...confState, ...lineageMeta(lineageOf(member.agreement?.history()))],
+      v2Bucket,
+    );
+    const version = member.status().storageVersion || API_LEVEL;
+    return {
+      sizeBytes: file.sizeBytes,
+      version,
+      read: (maxBytes) => file.read(maxBytes).catch(refuse),
+      digest: () => file.digest().catch(refuse),
+      close: () => file.close(),
+    };
+  } catch (error) {
+    source.close();
+    return refuse(error);
+  }
+}
+
+function refuse(error: unknown): never {
+  if (error instanceof EtcdError) throw error;
+  throw new EtcdError(GrpcCode.Unknown, `etcdserver: snapshot failed: ${(error as Error).message}`);
+}

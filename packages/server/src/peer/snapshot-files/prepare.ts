@@ -1,0 +1,214 @@
+// Before a member starts: takes over the data of a Go etcd that ran here, and settles what a crash left half done.
+import { existsSync, renameSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { type Disk, emptyBytes, FatalError, systemClock } from '@quorate/base';
+import type { Snapshot } from '@quorate/raft';
+import {
+  LmdbBackend,
+  readEtcdSnapshot,
+  readPosition,
+  Snapshotter,
+  storageVersionKey,
+  Wal,
+} from '@quorate/storage';
+import { V2Store } from '@quorate/v2store';
+import type { Logger } from '../../contracts/logger.ts';
+import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { Cluster } from '../../state/membership/cluster.ts';
+import { EXPORT_MARKER_SUFFIX } from './downgrade-export.ts';
+import {
+  hasUnfinishedInstall,
+  type InstallHooks,
+  recoverStore,
+  stagedPath,
+  stageSnapshot,
+  storedPosition,
+  switchStore,
+} from './install.ts';
+
+export interface PrepareOptions extends InstallHooks {
+  readonly dataDir: string;
+  readonly walDir?: string;
+  /** Of this process: the store is LMDB, which no simulated disk holds. */
+  readonly disk: Disk;
+  readonly logger: Logger;
+}
+
+/** What a Go etcd's database is renamed to once its contents are ours. */
+export const BACKUP_SUFFIX = '.go-etcd-backup';
+
+/** What our store is renamed to when a Go etcd has been running here since. */
+export const ASIDE_SUFFIX = '.before-import';
+
+/**
+ * Makes the data directory ready for a member of ours. Does nothing, and costs nothing, in the normal case.
+ * A crash in the middle is made good by the next call.
+ * @throws FatalError (rejects) when there is data that cannot be used
+ */
+export async function prepareStore(options: PrepareOptions): Promise<void> {
+  const paths = dataPaths(options.dataDir, options.walDir);
+  if (!needsPreparation(paths)) return;
+  const release = lock(options.disk, paths);
+  try {
+    // The store that is there first: it may be the newer one.
+    if (existsSync(paths.boltPath)) await importDatabase(paths, options);
+    rmSync(paths.boltPath + EXPORT_MARKER_SUFFIX, { force: true });
+    const { index = 0, term = 0 } = newestSnapshot(options.disk, paths)?.metadata ?? {};
+    await recoverStore(paths.backendDir, { index, term }, options.logger, options);
+  } catch (cause) {
+    if (cause instanceof FatalError) throw cause;
+    throw new FatalError(`cannot prepare the key-value store: ${(cause as Error).message}`, { cause });
+  } finally {
+    release();
+  }
+}
+
+/** Whether `prepareStore` has anything to do. */
+export function needsPreparation(paths: DataPaths): boolean {
+  return existsSync(paths.boltPath) || hasUnfinishedInstall(paths.backendDir);
+}
+
+/** Nobody else may be at work here: neither a member of ours nor a Go etcd, which locks its log. */
+function lock(disk: Disk, paths: DataPaths): () => void {
+  if (!existsSync(paths.walDir)) return () => {};
+  try {
+    const held = disk.lockDirectory(paths.walDir);
+    return () => held.release();
+  } catch (cause) {
+    throw new FatalError(`the data directory is in use: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** The newest snapshot that the log names and that is whole. */
+function newestSnapshot(disk: Disk, paths: DataPaths): Snapshot | undefined {
+  if (!Wal.exists(disk, paths.walDir)) return undefined;
+  return new Snapshotter(disk, paths.snapDir).loadNewest(Wal.validSnapshotEntries(disk, paths.walDir));
+}
+
+async function importDatabase(paths: DataPaths, options: PrepareOptions): Promise<void> {
+  const { disk, logger } = options;
+  const { boltPath, backendDir } = paths;
+  const store = await storedPosition(backendDir);
+  // A database that is further than the store means that a Go etcd has been running here since.
+  const behind = store === undefined ? -1 : store.index - databaseIndex(boltPath, disk);
+  if (behind >= 0 && existsSync(boltPath + EXPORT_MARKER_SUFFIX)) {
+    // Go etcd never wrote to the copy, which must not replace the backup of an earlier import.
+    rmSync(boltPath);
+    disk.syncDirectory(paths.snapDir);
+    return;
+  }
+  if (behind > 0 && existsSync(boltPath + BACKUP_SUFFIX)) {
+    // Not the one that was imported, but what a Go etcd began with that was started on our store: the backup stays.
+    logger.warn('removing a Go etcd database that is behind the key-value store', { path: boltPath });
+    rmSync(boltPath);
+    return;
+  }
+  if (behind >= 0) {
+    // An import was cut short after it had done its work.
+    backUp(boltPath, options);
+    return;
+  }
+  if (!Wal.exists(disk, paths.walDir)) {
+    throw new FatalError(
+      `${boltPath} is a Go etcd database, but its WAL is not in ${paths.walDir}: set --wal-dir, or remove the database if it is not needed`,
+    );
+  }
+  logger.info('importing the Go etcd database', {
+    path: boltPath,
+    'size-bytes': disk.stat(boltPath)?.size,
+  });
+  try {
+    const loaded = await stageSnapshot(boltPath, backendDir, {
+      ...options,
+      onProgress: (records) => logger.info('importing the Go etcd database', { records }),
+    });
+    if (loaded.foreignBuckets.length > 0) {
+      logger.warn('skipped unknown buckets', { buckets: loaded.foreignBuckets });
+    }
+    if (hasNoV2Api(boltPath, disk)) supplyMissingSnapFile(disk, paths);
+    const snapshot = newestSnapshot(disk, paths);
+    if (snapshot?.metadata.index === loaded.position.index && snapshot.data.length > 0) {
+      await takeMembersOf(snapshot, stagedPath(backendDir));
+    }
+    setAside(backendDir, logger);
+    switchStore(backendDir, options);
+    logger.info('imported the Go etcd database', {
+      records: loaded.records,
+      revision: loaded.revision,
+      'applied-index': loaded.position.index,
+      backup: boltPath + BACKUP_SUFFIX,
+    });
+  } catch (cause) {
+    throw new FatalError(`cannot import ${boltPath}: ${(cause as Error).message}`, { cause });
+  }
+  backUp(boltPath, options);
+}
+
+/**
+ * A database that `etcdctl snapshot restore` of Go etcd 3.4 made still names the members of the cluster that the snapshot was
+ * taken from; the new ones are in the v2 store beside it, where that etcd looks.
+ */
+async function takeMembersOf(snapshot: Snapshot, storeDirectory: string): Promise<void> {
+  const v2 = new V2Store();
+  v2.recover(snapshot.data);
+  const failures: Error[] = [];
+  const backend = new LmdbBackend({
+    directory: storeDirectory,
+    clock: systemClock,
+    onError: (error) => failures.push(error),
+  });
+  const cluster = new Cluster({ localId: 0n, clusterId: 0n, v2, backend });
+  cluster.recover();
+  cluster.replaceStoredMembers();
+  await backend.close();
+  if (failures[0] !== undefined) throw failures[0];
+}
+
+/** etcd 3.6 introduced the storage version and removed the v2 API. */
+function hasNoV2Api(path: string, disk: Disk): boolean {
+  const file = readEtcdSnapshot(disk, path);
+  try {
+    return file.get('meta', storageVersionKey) !== undefined;
+  } finally {
+    file.close();
+  }
+}
+
+/**
+ * etcd 3.8 records its snapshots only in the WAL. The file written here has no data, which the start then rebuilds.
+ * For an etcd with a v2 API the same would hide the loss of its v2 keys.
+ */
+function supplyMissingSnapFile(disk: Disk, paths: DataPaths): void {
+  const { index = 0, term = 0, confState } = Wal.validSnapshotEntries(disk, paths.walDir).at(-1) ?? {};
+  if (confState === undefined || index <= (newestSnapshot(disk, paths)?.metadata.index ?? 0)) return;
+  new Snapshotter(disk, paths.snapDir).save({ data: emptyBytes, metadata: { index, term, confState } });
+}
+
+/** The index that a database of Go etcd has applied. */
+export function databaseIndex(path: string, disk: Disk): number {
+  const file = readEtcdSnapshot(disk, path);
+  try {
+    return readPosition((key) => file.get('meta', key)).index;
+  } finally {
+    file.close();
+  }
+}
+
+/** A Go etcd has been running on this store's log since: the store is kept, in case that was not meant. */
+function setAside(backendDir: string, logger: Logger): void {
+  if (!existsSync(backendDir)) return;
+  const aside = backendDir + ASIDE_SUFFIX;
+  logger.warn('the Go etcd database is newer than the key-value store; moving the store aside', {
+    path: aside,
+  });
+  rmSync(aside, { recursive: true, force: true });
+  renameSync(backendDir, aside);
+}
+
+/** The database stays beside the store, out of a Go etcd's sight, for whoever wants to go back. */
+function backUp(boltPath: string, options: PrepareOptions): void {
+  rmSync(boltPath + BACKUP_SUFFIX, { force: true });
+  renameSync(boltPath, boltPath + BACKUP_SUFFIX);
+  options.disk.syncDirectory(dirname(boltPath));
+  options.step?.('backed-up');
+}

@@ -1,0 +1,60 @@
+// Serves `/raft/snapshot`: POST receives a snapshot, GET downloads one, and OPTIONS lists the accepted formats.
+import { errors, parseHex64 } from '@quorate/base';
+import { DecodeError } from '@quorate/proto';
+import type { HttpRequest, HttpResponse } from '@quorate/wire';
+import { headerText } from '../http/headers.ts';
+import { deliveredBytes } from '../http/progress.ts';
+import { disconnect, fail, noContent, requireMethod, respond, TEXT } from '../http/respond.ts';
+import { admit, recordSender, rejectRemoved } from '../http/sender-check.ts';
+import type { PeerPortParts } from '../port-parts.ts';
+import { BBOLT_FORM, PAGES_FORM } from './body.ts';
+
+export function serveSnapshot(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
+  if (request.method === 'GET') {
+    serveDownload(parts, request, response);
+    return;
+  }
+  if (request.method === 'OPTIONS') {
+    // A Quorate extension: lists the store formats that this member accepts.
+    response.setHeader('Accept-Post', `${BBOLT_FORM}, ${PAGES_FORM}`);
+    response.setHeader('Allow', 'GET, POST, OPTIONS');
+    respond(response, 200, TEXT, '');
+    return;
+  }
+  if (!requireMethod(request, response, 'POST') || !admit(parts, request, response)) return;
+  recordSender(parts, request);
+  const { snapshots, transport, logger } = parts;
+  if (snapshots === undefined) {
+    request.resume();
+    fail(response, 500, 'this member does not accept snapshots');
+    return;
+  }
+  snapshots.receive(request).then(
+    async (message) => {
+      const isRejected = rejectRemoved(parts, request, message, response);
+      if (!isRejected) transport.receive(message);
+      await snapshots.settle(message);
+      if (!isRejected) noContent(response);
+    },
+    (error: unknown) => {
+      const reason = error instanceof Error ? error.message : String(error);
+      logger.warn('failed to save incoming database snapshot', { error: reason });
+      request.resume();
+      fail(response, error instanceof DecodeError ? 400 : 500, `failed to save KV snapshot (${reason})`);
+    },
+  );
+}
+
+/** Sends the current state to a member of the cluster. A quarantined member refuses, because its data is suspect. */
+function serveDownload(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
+  if (!admit(parts, request, response)) return;
+  const { snapshotServer, member } = parts;
+  const progress = (): number => deliveredBytes(request.socket);
+  const from = parseHex64(headerText(request.headers, 'x-server-from'));
+  if (from === undefined || member.membership.member(from) === undefined) {
+    fail(response, 403, 'error sender not found');
+  } else if (member.isQuarantined()) fail(response, 503, errors.corrupt.message);
+  else if (snapshotServer?.serve(from, response, () => disconnect(request, response), progress) !== true) {
+    fail(response, 503, 'this member cannot provide a snapshot now');
+  }
+}

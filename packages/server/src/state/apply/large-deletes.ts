@@ -1,0 +1,124 @@
+// Deletes of many keys, applied in steps so that heartbeats go out in between. Each runs in a sliced write txn, which
+// readers, watchers and the disk see only once it has ended.
+import { assert } from '@quorate/base';
+import { type DeleteRangeRequest, DeleteRangeResponse, KeyValue, type TxnRequest } from '@quorate/proto';
+import { type MvccStore, repeatedField, type SlicedWriteTxn } from '@quorate/storage';
+import type { DeleteRangeResult } from '../../contracts/member-api.ts';
+import type { Lease } from '../lease/lease.ts';
+import { DELETE_STEP_KEYS } from './limits.ts';
+import { rangeWork } from './ranges/range-work.ts';
+
+/** Work that yields wherever the event loop may turn. */
+export type Steps<Result = void> = Generator<void, Result>;
+
+interface Deletion {
+  readonly deleted: number;
+  /** Encoded `prev_kvs` fields; undefined if they exceed the limit. */
+  readonly prevKvFields: readonly Uint8Array[] | undefined;
+}
+
+/** DeleteRangeResponse.prev_kvs = 3 */
+const TAG_PREV_KVS = 0x1a;
+
+export class LargeDeletes {
+  readonly #kv: MvccStore;
+  readonly stepKeys: number;
+
+  constructor(kv: MvccStore, stepKeys: number) {
+    this.#kv = kv;
+    this.stepKeys = kv.beginSlicedWrite === undefined ? Number.POSITIVE_INFINITY : stepKeys;
+  }
+
+  isLargeRange(request: DeleteRangeRequest): boolean {
+    return this.#keysInRange(request) > this.stepKeys;
+  }
+
+  isLargeTxn(txn: TxnRequest): boolean {
+    return this.#keysInTxn(txn) > this.stepKeys;
+  }
+
+  isLargeLease(lease: Lease): boolean {
+    return lease.keyCount > this.stepKeys;
+  }
+
+  beginWrite(): SlicedWriteTxn {
+    assert(
+      this.#kv.beginSlicedWrite !== undefined,
+      'nothing counts as large in a store without sliced writes',
+    );
+    return this.#kv.beginSlicedWrite();
+  }
+
+  /** Applies a DeleteRange request. A negative `maxPrevBytes` means that nobody waits for the response. */
+  *deleteRange(request: DeleteRangeRequest, maxPrevBytes: number): Steps<DeleteRangeResult> {
+    const write = this.beginWrite();
+    const { deleted, prevKvFields } = yield* this.deleteWithin(write, request, maxPrevBytes);
+    const revision = write.end();
+    if (prevKvFields === undefined) return { kind: 'deleteRange', revision, deleted, prevKvs: undefined };
+    let prevKvs: Uint8Array[] | undefined;
+    return {
+      kind: 'deleteRange',
+      revision,
+      deleted,
+      prevKvFields,
+      // The API sends the fields as they are; only callers in this process pay for an object per key.
+      get prevKvs() {
+        prevKvs ??= prevKvFields.flatMap((fields) =>
+          DeleteRangeResponse.decode(fields).prevKvs.map((kv) => KeyValue.encode(kv)),
+        );
+        return prevKvs;
+      },
+    };
+  }
+
+  /** Deletes a range as a part of a txn. */
+  *deleteWithin(write: SlicedWriteTxn, request: DeleteRangeRequest, maxPrevBytes: number): Steps<Deletion> {
+    const fields: Uint8Array[] = [];
+    let room = maxPrevBytes;
+    let deleted = 0;
+    for (let { key } = request; ; ) {
+      const wantPrev = request.prevKv && room >= 0;
+      const step = write.deleteFirst(key, request.rangeEnd, this.stepKeys, { wantPrev });
+      deleted += step.deleted;
+      if (wantPrev && step.deleted > 0) {
+        const encoded = repeatedField(TAG_PREV_KVS, step.prevKvs ?? []);
+        room -= encoded.length;
+        fields.push(encoded);
+      }
+      yield;
+      if (step.nextKey === undefined) return { deleted, prevKvFields: room >= 0 ? fields : undefined };
+      key = step.nextKey;
+    }
+  }
+
+  /** Deletes the keys of a lease in byte order, as every other member does. */
+  *deleteKeysOf(lease: Lease): Steps {
+    const write = this.beginWrite();
+    yield* write.deleteLeaseKeys(lease.keys(), this.stepKeys);
+    lease.detachAll();
+    write.end();
+  }
+
+  /** Single keys do not count: the request size bounds them. */
+  #keysInRange({ key, rangeEnd }: Pick<DeleteRangeRequest, 'key' | 'rangeEnd'>): number {
+    return rangeEnd.length === 0 ? 0 : this.#kv.count(key, rangeEnd);
+  }
+
+  /** Keys that a txn may delete, compare or read in steps. An upper bound: both branches count. */
+  #keysInTxn({ compare, success, failure }: TxnRequest): number {
+    let keys = this.#keysInOps(success) + this.#keysInOps(failure);
+    for (const one of compare) keys += this.#keysInRange(one);
+    return keys;
+  }
+
+  #keysInOps(ops: TxnRequest['success']): number {
+    let keys = 0;
+    for (const { requestDeleteRange, requestRange, requestTxn } of ops) {
+      if (requestDeleteRange !== undefined) keys += this.#keysInRange(requestDeleteRange);
+      else if (requestTxn !== undefined) keys += this.#keysInTxn(requestTxn);
+      else if (requestRange !== undefined)
+        keys += rangeWork(requestRange, this.#kv, Math.min(this.stepKeys, DELETE_STEP_KEYS));
+    }
+    return keys;
+  }
+}

@@ -1,0 +1,69 @@
+// A lessor for tests, without a log: what it asks for is kept, and applied when the test says so.
+import { TestClock } from '../../../member/testing/test-clock.ts';
+import type { RenewSink } from '../lease.ts';
+import { type CheckpointRule, type LeaseBucket, type LeaseCheckpointRecord, Lessor } from '../lessor.ts';
+
+/** Records of leases in memory. */
+class MapBucket implements LeaseBucket {
+  readonly records = new Map<string, Uint8Array>();
+  put(key: Uint8Array, value: Uint8Array): void {
+    this.records.set(Buffer.from(key).toString('latin1'), value);
+  }
+  delete(key: Uint8Array): void {
+    this.records.delete(Buffer.from(key).toString('latin1'));
+  }
+  *entries(): Iterable<readonly [Uint8Array, Uint8Array]> {
+    for (const [key, value] of [...this.records].sort()) yield [Buffer.from(key, 'latin1'), value];
+  }
+}
+
+/** A lessor whose effects are kept for the test to look at. */
+export function setUp(
+  options: { checkpoints?: CheckpointRule | (() => CheckpointRule); bucket?: MapBucket } = {},
+) {
+  const clock = new TestClock();
+  const rule = options.checkpoints ?? 'left';
+  const bucket = options.bucket ?? new MapBucket();
+  const expired: bigint[][] = [];
+  const checkpoints: (readonly LeaseCheckpointRecord[])[] = [];
+  const lessor = new Lessor({
+    clock,
+    bucket,
+    minTtlSeconds: 2,
+    effects: {
+      expired: (ids) => expired.push([...ids]),
+      checkpoint: (records) => checkpoints.push(records),
+    },
+    checkpoints: () => (typeof rule === 'function' ? rule() : rule),
+  });
+  /** The log has what was given to it at the place `at` in the order of the calls. */
+  const applyCheckpoint = (at: number): void => {
+    const records = checkpoints[at] ?? [];
+    for (const { id, remainingTtlSeconds } of records) lessor.checkpoint(id, remainingTtlSeconds, true);
+    lessor.checkpointEnded(records, true);
+  };
+  return { clock, bucket, lessor, expired, checkpoints, applyCheckpoint };
+}
+
+/** What a renewal was told. */
+class Outcome implements RenewSink {
+  text = 'waiting';
+  renewed(ttl: number): void {
+    this.text = `renewed ${ttl}`;
+  }
+  notFound(): void {
+    this.text = 'notFound';
+  }
+  notPrimary(): void {
+    this.text = 'notPrimary';
+  }
+  overloaded(): void {
+    this.text = 'overloaded';
+  }
+}
+
+export function renew(lessor: Lessor, id: bigint): Outcome {
+  const outcome = new Outcome();
+  lessor.renew(id, outcome);
+  return outcome;
+}
