@@ -5,23 +5,24 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { filesUnder, root } from './setup.mjs';
 
-const below = ['base', 'proto', 'raft', 'tls', 'wire', 'storage', 'v2store'];
+const below = ['base', 'host', 'proto', 'raft', 'tls', 'wire', 'storage', 'v2store'];
 const mayImport = {
   base: [],
+  host: ['base'],
   proto: ['base'],
   raft: ['base', 'proto'],
-  tls: ['base'],
+  tls: ['base', 'host'],
   wire: ['base', 'tls'],
-  storage: ['base', 'proto'],
+  storage: ['base', 'host', 'proto'],
   v2store: ['base'],
   server: [...below, 'admin', 'console', 'client'],
-  client: ['base', 'tls', 'proto', 'wire'],
-  ctl: ['server', 'v2store', 'client', 'admin', 'console', 'tls', 'proto', 'storage', 'base', 'wire'],
-  proxy: ['base', 'proto', 'tls', 'wire', 'client'],
-  cli: ['base', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
+  client: ['base', 'host', 'tls', 'proto', 'wire'],
+  ctl: ['server', 'v2store', 'client', 'admin', 'console', 'tls', 'proto', 'storage', 'base', 'host', 'wire'],
+  proxy: ['base', 'host', 'proto', 'tls', 'wire', 'client'],
+  cli: ['base', 'host', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
   admin: [],
   console: ['admin'],
-  testing: ['base', 'server', 'client'],
+  testing: ['base', 'host', 'server', 'client'],
   simulator: [...below, 'server', 'client'],
 };
 /** Packages from the registry that the product may use, and where. */
@@ -40,7 +41,7 @@ const libraries = {
   diff: ['console'],
   jose: ['server'],
   '@node-rs/crc32': ['base', 'storage'],
-  koffi: ['base', 'storage'],
+  koffi: ['host', 'storage'],
   lmdb: ['storage'],
   'prom-client': ['server', 'proxy'],
   ws: ['server'],

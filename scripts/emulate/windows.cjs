@@ -6,7 +6,7 @@
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
 const { resolve } = require('node:path');
-const { tryFlock } = require('../../packages/base/dist/file-lock.js');
+const { tryFlock } = require('../../packages/host/dist/native/file-lock.js');
 
 const UV_FS_O_EXLOCK = 0x1000_0000;
 

@@ -10,7 +10,7 @@ const TARGETS = [
   /^packages\/raft\/dist\//,
   /^packages\/storage\/dist\/(wal|mvcc)\//,
   /^packages\/server\/dist\/(state\/(apply|lease|auth)|member\/(admission|log)|api\/v3)\//,
-  /^packages\/base\/dist\/(disk(?!-lock-windows)|durable-file|file-lock|sync-thread|bounded-write)/,
+  /^packages\/(base\/dist|host\/dist\/\w+)\/(disk(?!-lock-windows)|durable-file|file-lock|sync-thread|bounded-write)/,
 ];
 const OPERATOR_PAIRS = [
   ['<', '<='],

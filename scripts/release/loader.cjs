@@ -107,6 +107,6 @@ function runCommand(marker) {
   load(name === '*' ? `etcd${/[cu]tl/.exec(basename(process.execPath).toLowerCase())?.[0] ?? ''}` : name);
 }
 
-// packages/base/src/single-file.ts is the product's side of this.
+// packages/host/src/runtime/single-file.ts is the product's side of this.
 globalThis[Symbol.for('quorate.singleFile')] = { workerUrl, load };
 module.exports = { load, runCommand };

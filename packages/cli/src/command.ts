@@ -1,13 +1,13 @@
 // The `etcd` command: chooses between a member, the proxies and the discovery service.
 import { inspect } from 'node:util';
+import { FatalError } from '@quorate/base';
 import {
   exitOnSignalsAsPid1,
   exitProcess,
-  FatalError,
   ignoreHangupUnderNohup,
   nameProcess,
   tolerateDeletedDirectory,
-} from '@quorate/base';
+} from '@quorate/host';
 import { createLogger, type LogLevel, loadCommand, type ServerConfig, SettingsError } from '@quorate/server';
 import { helpText, usage } from '@quorate/server/internal';
 import { preloadMemberModules } from './preload.ts';

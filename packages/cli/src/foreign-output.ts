@@ -1,6 +1,6 @@
 // Turns what native libraries and Node.js print into log records. LMDB prints some errors without a newline, which would
 // corrupt the next record on standard error.
-import { collectNativeOutput } from '@quorate/base';
+import { collectNativeOutput } from '@quorate/host';
 import type { Logger } from '@quorate/server';
 
 const INTERVAL_MS = 1000;

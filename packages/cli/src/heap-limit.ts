@@ -3,7 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
-import { memoryLimitBytes, restartProcess } from '@quorate/base';
+import { memoryLimitBytes, restartProcess } from '@quorate/host';
 import type { Logger, ServerConfig } from '@quorate/server';
 
 /** A tree of short keys takes twice the size of its snapshot, and the collector needs as much again. */

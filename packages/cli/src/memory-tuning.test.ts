@@ -12,7 +12,7 @@ async function inTunedProcess(body: string, nodeFlag = '--expose-gc'): Promise<n
   const program = `
     import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
     import { getHeapSpaceStatistics } from 'node:v8';
-    const { tuneMemory } = await ${loading('./memory-tuning.js')};
+    const { tuneMemory } = await ${loading('../../host/dist/runtime/memory-tuning.js')};
     const young = () => getHeapSpaceStatistics().find((one) => one.space_name === 'new_space');
     const survivors = new Array(20_000);
     const allocate = () => { for (let at = 0; at < survivors.length; at++) survivors[at] = [at, { at }]; };
@@ -67,7 +67,7 @@ test('the memory of dead buffers returns to the system, also while full collecti
   skip,
 }, async () => {
   const releasedBytes = await inTunedProcess(`
-    const { cFunction } = await ${loading('../../base/dist/c-library.js')};
+    const { cFunction } = await ${loading('../../host/dist/native/c-library.js')};
     cFunction('int getpid()');
     // The few that stay keep the allocator from shrinking its heap at the end.
     let buffers = Array.from({ length: 3000 }, () => Buffer.allocUnsafeSlow(32 * 1024).fill(1));
@@ -83,7 +83,7 @@ test('the memory of dead buffers returns to the system, also while full collecti
 
 test('free memory stays with the process while it has many page faults', { skip }, async () => {
   const checksUntilRelease = await inTunedProcess(`
-    const { cFunction } = await ${loading('../../base/dist/c-library.js')};
+    const { cFunction } = await ${loading('../../host/dist/native/c-library.js')};
     cFunction('int getpid()');
     const ticks = [];
     globalThis.setInterval = (tick) => ({ unref: () => ticks.push(tick) });

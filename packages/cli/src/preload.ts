@@ -1,5 +1,5 @@
 // Once `setV8Flags` has run, Node.js compiles its own modules from source, which takes four times as long.
-import { cFunction } from '@quorate/base';
+import { cFunction } from '@quorate/host';
 import type { ServerConfig } from '@quorate/server';
 
 /** Every member needs these. Node.js itself loads the last two to listen on a port. */

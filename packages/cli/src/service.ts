@@ -1,11 +1,10 @@
 // The life cycle of the process, whatever it serves: signals, fatal errors, exit codes and systemd notification.
-import { AssertionError, exitProcess, FatalError } from '@quorate/base';
+import { AssertionError, FatalError } from '@quorate/base';
+import { exitProcess, setV8Flags, tuneMemory } from '@quorate/host';
 import { createLogger, SettingsError } from '@quorate/server';
 import { notifySystemd } from '@quorate/server/internal';
 import { logForeignOutput } from './foreign-output.ts';
-import { tuneMemory } from './memory-tuning.ts';
 import { sandboxHint } from './sandbox-hint.ts';
-import { setV8Flags } from './v8-tuning.ts';
 
 /** A member, a proxy or the discovery service, once it is ready. */
 export interface Service {

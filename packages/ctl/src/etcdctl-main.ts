@@ -5,7 +5,7 @@ import {
   ignoreHangupUnderNohup,
   nameProcess,
   tolerateDeletedDirectory,
-} from '@quorate/base';
+} from '@quorate/host';
 import { commandArguments } from './cli/argument-bytes.ts';
 import { runEtcdctl } from './etcdctl.ts';
 

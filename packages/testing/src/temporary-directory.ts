@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { hostProcess, parkWorkers } from '@quorate/base';
+import { hostProcess, parkWorkers } from '@quorate/host';
 
 /** Supervisors such as systemd signal every process of a job, including this one. */
 const SHELL_CLEANER = 'trap "" HUP INT TERM; read line; command -p rm -rf -- "$0"';

@@ -1,7 +1,7 @@
 // Creates keys and signs certificates, for --auto-tls and `etcdutl certs`.
 import { createPublicKey, generateKeyPairSync, type KeyObject, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
-import { nodeDisk, writeFileDurably } from '@quorate/base';
+import { nodeDisk, writeFileDurably } from '@quorate/host';
 import { TlsError } from './errors.ts';
 import { x509 } from './x509-module.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { Snapshotter } from '@quorate/storage';
 import { falsify, falsifyHistory, storeOf } from '../faults/falsify.ts';
 import { eventually, GatewayError, TestCluster, type TestMember } from '../harness/cluster.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { exitProcess } from '@quorate/base';
+import { exitProcess } from '@quorate/host';
 import { addressesOf, connectGrpc, createServer, GrpcRouter, resolveHost } from '@quorate/wire';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { temporaryDirectory } from '../harness/process.ts';

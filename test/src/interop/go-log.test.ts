@@ -5,7 +5,8 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { systemClock, systemRandom } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   CompactionRequest,
   Compare,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { readEtcdSnapshot } from '@quorate/storage';
 import { temporaryDirectory } from '../harness/process.ts';
 import { describe, fill, goCtl, needsGo, PEER_URL, startGo, startOurs, utl } from './tools.ts';

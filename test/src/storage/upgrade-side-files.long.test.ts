@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { TestCluster } from '../harness/cluster.ts';
 import { temporaryDirectory } from '../harness/process.ts';
 import { needs, projectRoot, released, releasesSince } from '../harness/tools.ts';

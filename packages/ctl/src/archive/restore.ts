@@ -1,7 +1,7 @@
 /** archive restore: replays to a point, saves that state as a snapshot file, and hands the file to `snapshot restore`. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { makeScratchDirectory } from '@quorate/base';
+import { makeScratchDirectory } from '@quorate/host';
 import {
   describeChoices,
   describeMark,

@@ -1,5 +1,5 @@
 /** archive verify: replays each span from base to base, and compares what the replay reaches with the next base. */
-import { makeScratchDirectory } from '@quorate/base';
+import { makeScratchDirectory } from '@quorate/host';
 import {
   ArchiveError,
   type ArchiveReader,

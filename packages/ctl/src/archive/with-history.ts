@@ -1,7 +1,8 @@
 /** Opens the archive of the cluster that a command is connected to. */
 
 import type { KeyHistory } from '@quorate/admin';
-import { hex64, makeScratchDirectory } from '@quorate/base';
+import { hex64 } from '@quorate/base';
+import { makeScratchDirectory } from '@quorate/host';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { ArchiveHistory } from './archive-history.ts';

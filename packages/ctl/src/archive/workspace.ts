@@ -2,7 +2,8 @@
 import { createWriteStream, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { nodeDisk, systemClock } from '@quorate/base';
+import { systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   Playback as ArchivePlayback,
   type ArchiveReader,

@@ -1,7 +1,8 @@
 /** dump-logs: prints the WAL of a Quorate or Go etcd member, which may be running. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { hex64, nodeDisk } from '@quorate/base';
+import { hex64 } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { Entry, EntryType, HardState, WalMetadata, WalSnapshot } from '@quorate/proto';
 import { decodeSnapFile, type InspectedRecord, inspectWal, Wal } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';

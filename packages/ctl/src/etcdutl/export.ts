@@ -1,7 +1,7 @@
 /** export: the store of a member that is not running as a snapshot file. */
 
 import { dirname } from 'node:path';
-import { nodeDisk, writeFileDurably } from '@quorate/base';
+import { nodeDisk, writeFileDurably } from '@quorate/host';
 import {
   checkStoreFile,
   confStateKey,

@@ -1,7 +1,8 @@
 /** hashkv: the hash of a snapshot's key-values, computed by the code that a member computes it with. */
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeScratchDirectory, nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { systemClock, systemRandom } from '@quorate/base';
+import { makeScratchDirectory, nodeDisk } from '@quorate/host';
 import {
   copyStoreFile,
   isStoreFile,

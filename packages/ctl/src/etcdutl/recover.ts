@@ -1,6 +1,7 @@
 /** recover: repairs a damaged single member or, after a lost quorum, makes the most up-to-date survivor a cluster of one. */
 import { resolve } from 'node:path';
-import { hex64, nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { hex64, systemClock, systemRandom } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '@quorate/server';
 import {
   checkQuorumIsLost,

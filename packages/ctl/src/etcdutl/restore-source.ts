@@ -1,7 +1,7 @@
 /** What `snapshot restore` reads: a snapshot file, or a store file copied from a member's data directory. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   BboltError,
   consistentIndexKey,

@@ -2,7 +2,8 @@
 
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
-import { makeDirectoryDurable, nodeDisk } from '@quorate/base';
+import { makeDirectoryDurable } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { historyPath } from '@quorate/storage';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { keepOwnership } from './ownership.ts';

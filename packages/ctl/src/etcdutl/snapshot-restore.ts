@@ -1,7 +1,8 @@
 /** snapshot restore: the data directory of a member of a new cluster, which begins with what a snapshot holds. */
 import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { hex64, nodeDisk, systemClock } from '@quorate/base';
+import { hex64, systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   bumpRevision,
   encodeMember,

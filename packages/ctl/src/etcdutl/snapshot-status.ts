@@ -1,7 +1,7 @@
 /** snapshot status: checks a snapshot file and sums it up. */
 
 import { existsSync } from 'node:fs';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   countLiveKeys,
   type EtcdSnapshotStatus,

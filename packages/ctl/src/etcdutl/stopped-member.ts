@@ -2,7 +2,8 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { DiskError, type DiskLock, nodeDisk } from '@quorate/base';
+import { DiskError, type DiskLock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';

@@ -1,5 +1,5 @@
 /** What a snapshot file holds of the v2 API, for `snapshot save`, `status` and `restore`. */
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { readEtcdSnapshot, readV2Backup } from '@quorate/storage';
 import { V2Error, V2Store } from '@quorate/v2store';
 import type { Flags } from '../cli/flag-set.ts';

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   decodeSnapFile,
   readMemberLog,

@@ -1,5 +1,5 @@
 /** Reads a WAL in two passes, so that a large or damaged one can be listed without loading it. */
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { Entry, HardState, WalMetadata } from '@quorate/proto';
 import { inspectWal, WalError } from '@quorate/storage';
 

@@ -1,7 +1,8 @@
 /** Puts a rebuilt state in the place of a member's damaged files. See "Interruptions" in DESIGN.md. */
 import { linkSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Disk, makeDirectoryDurable, renameDurably, systemClock, systemRandom } from '@quorate/base';
+import { type Disk, makeDirectoryDurable, systemClock, systemRandom } from '@quorate/base';
+import { renameDurably } from '@quorate/host';
 import { ConfState, WalMetadata } from '@quorate/proto';
 import { silentLogger } from '@quorate/server';
 import {

@@ -1,5 +1,6 @@
 /** What is left of a stopped member, read without changing its files. See DESIGN.md. */
-import { FatalError, hex64, isBadSector, nodeDisk } from '@quorate/base';
+import { FatalError, hex64, isBadSector } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
 import { type DataPaths, rolesOf } from '@quorate/server/internal';
 import {

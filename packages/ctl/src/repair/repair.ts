@@ -1,7 +1,8 @@
 /** `etcdutl recover` on a single member with damaged files: rebuilds its state, reports, asks, and installs it. */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Disk, nodeDisk } from '@quorate/base';
+import type { Disk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { dataPaths, readRecoveryRecord } from '@quorate/server/internal';
 import type { EtcdSnapshot } from '@quorate/storage';
 import { openArchive, reportingErrors } from '../archive/open-archive.ts';

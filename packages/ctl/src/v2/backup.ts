@@ -6,7 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { nodeDisk, systemClock } from '@quorate/base';
+import { systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   type Entry,
   EntryType,

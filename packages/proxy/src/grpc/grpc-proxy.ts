@@ -1,6 +1,7 @@
 // The gRPC proxy (`etcd grpc-proxy start`): gives every v3 RPC its handler, and serves health and metrics over HTTP.
-import { GrpcCode, residentBytes, systemClock } from '@quorate/base';
+import { GrpcCode, systemClock } from '@quorate/base';
 import { parseEndpoint } from '@quorate/client';
+import { residentBytes } from '@quorate/host';
 import { type AnyMethodInfo, MemberListResponse, services } from '@quorate/proto';
 import {
   type CallContext,

@@ -1,8 +1,9 @@
 // `<data-dir>/proxy/cluster` holds the peer URLs that a v2 proxy last saw, in etcd's format.
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { FatalError, nodeDisk, writeFileDurably } from '@quorate/base';
+import { FatalError } from '@quorate/base';
 import { parseEndpoint } from '@quorate/client';
+import { nodeDisk, writeFileDurably } from '@quorate/host';
 
 function clusterFile(dataDir: string): string {
   return join(dataDir, 'proxy', 'cluster');

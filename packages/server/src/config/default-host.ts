@@ -1,6 +1,6 @@
 // The address under which other machines reach this one, as far as the system tells.
 import { readFileSync } from 'node:fs';
-import { hostInterfaces } from '@quorate/base';
+import { hostInterfaces } from '@quorate/host';
 
 /** The IPv4 address of the interface behind which the default route begins; empty where that is not known. */
 export function defaultHost(): string {

@@ -1,7 +1,8 @@
 // The memory that a member plans with. Budgets are shares of it, so that they follow the container.
 
 import { getHeapStatistics } from 'node:v8';
-import { EtcdError, GrpcCode, memoryLimitBytes } from '@quorate/base';
+import { EtcdError, GrpcCode } from '@quorate/base';
+import { memoryLimitBytes } from '@quorate/host';
 
 /** V8's heap limit includes the young generation, where nothing can stay; the flag, if given, is more exact. */
 function heapBytes(): number {

@@ -1,14 +1,7 @@
 // Copies a stopped member's files into a new data directory.
 
-import {
-  type Disk,
-  FatalError,
-  joinPath,
-  makeDirectoryDurable,
-  parentPath,
-  renameDurably,
-  writeFileDurably,
-} from '@quorate/base';
+import { type Disk, FatalError, joinPath, makeDirectoryDurable, parentPath } from '@quorate/base';
+import { renameDurably, writeFileDurably } from '@quorate/host';
 import { type DataPaths, dataPaths } from './data-dir.ts';
 import { sideFilesOf, sidePath } from './side-files.ts';
 

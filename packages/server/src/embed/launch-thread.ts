@@ -1,5 +1,6 @@
 // Starts the server of an embedded member in a worker thread.
-import { addAbortListener, FatalError, ManagedWorker, removeAbortListener, workerUrl } from '@quorate/base';
+import { addAbortListener, FatalError, removeAbortListener } from '@quorate/base';
+import { ManagedWorker, workerUrl } from '@quorate/host';
 import type { LaunchedServer, LaunchOptions } from './launch.ts';
 import { type ThreadData, type ThreadMessage, unpackError } from './thread-messages.ts';
 

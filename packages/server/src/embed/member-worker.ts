@@ -1,7 +1,7 @@
 // The thread of a member that was started with `thread: true`.
 import { inspect } from 'node:util';
 import { parentPort, workerData } from 'node:worker_threads';
-import { parkIfAsked } from '@quorate/base';
+import { parkIfAsked } from '@quorate/host';
 import type { Logger } from '../contracts/logger.ts';
 import { launch } from './launch.ts';
 import { packError, type ThreadData, type ThreadMessage } from './thread-messages.ts';

@@ -1,6 +1,7 @@
 // Builds the supervisor of a real server: what its members share, the host that runs them, and the route that the flags choose.
 
-import { type FatalError, nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { type FatalError, systemClock, systemRandom } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { createMetrics } from '../api/ops/metrics.ts';
 import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
 import { dataPaths } from '../datadir/data-dir.ts';

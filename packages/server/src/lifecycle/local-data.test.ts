@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Disk, nodeDisk } from '@quorate/base';
+import type { Disk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { storeFilePath } from '@quorate/storage';
 import { dataPaths } from '../datadir/data-dir.ts';
 import { checkRoomBeside } from './local-data.ts';

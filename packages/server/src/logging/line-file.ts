@@ -1,7 +1,7 @@
 // Appends lines to a file in order, without letting a blocked file system stop the member. Lines that arrive during a write wait in
 // memory, and are written together.
 import { close, closeSync, fstat, ftruncate, writeFileSync } from 'node:fs';
-import { hasSyncThread, type WriteFailure, writeInPool, writeWithin } from '@quorate/base';
+import { hasSyncThread, type WriteFailure, writeInPool, writeWithin } from '@quorate/host';
 
 /** The caller waits this long, so that a crash right after a line does not lose it. */
 const WRITE_WAIT_MS = 100;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { type DiskCallback, DiskError, errors, nodeDisk, systemClock } from '@quorate/base';
+import { type DiskCallback, DiskError, errors, systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { ConfChange, WalMetadata } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { type BackendOptions, foundCluster, type MemoryBackend, Wal } from '@quorate/storage';

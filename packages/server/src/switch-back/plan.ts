@@ -1,5 +1,6 @@
 // Divides a stopped member's log into the part that a new snapshot covers and the tail that Go etcd gets. No file is changed.
-import { FatalError, hex64, nodeDisk, systemClock, utf8Bytes } from '@quorate/base';
+import { FatalError, hex64, systemClock, utf8Bytes } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { ConfChange, WalMetadata } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { type Backend, MemoryBackend, readHistory, readMemberLog, readPosition } from '@quorate/storage';

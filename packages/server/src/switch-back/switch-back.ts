@@ -3,7 +3,8 @@
 // data, so an interrupted run can be repeated or abandoned.
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { FatalError, nodeDisk, renameDurably, systemClock } from '@quorate/base';
+import { FatalError, systemClock } from '@quorate/base';
+import { nodeDisk, renameDurably } from '@quorate/host';
 import { ConfState } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import {

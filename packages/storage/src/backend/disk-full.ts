@@ -1,6 +1,7 @@
 // What the store does about a disk that is full, or nearly so.
 import { constants } from 'node:os';
-import { DiskError, nodeDisk } from '@quorate/base';
+import { DiskError } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   fullDiskBytes,
   maxFreePagesFactor,

@@ -3,7 +3,8 @@
 // written. Several commits may be under way; they are done in the order in which they were cut.
 
 import { dirname, join } from 'node:path';
-import { type Allocator, assert, type Clock, makeMappingPrivate, nodeDisk } from '@quorate/base';
+import { type Allocator, assert, type Clock } from '@quorate/base';
+import { makeMappingPrivate, nodeDisk } from '@quorate/host';
 import { checkStoreFile } from '../pages/scan.ts';
 import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';

@@ -3,7 +3,7 @@ import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { readNewestMeta } from '../pages/packer.ts';
 import { checkPinnedPages } from '../pages/scan.ts';
 import { LmdbCopy } from './lmdb-copy.ts';

@@ -3,7 +3,8 @@
 // in slices, the rest once commits are held. Carrying over reads the state of today, so doing it twice does no harm.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, finishBeforeParking, keyFromLatin1, latin1Key, nodeDisk, syncFile } from '@quorate/base';
+import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
+import { finishBeforeParking, nodeDisk, syncFile } from '@quorate/host';
 import { defragmentSliceBytes, defragmentSliceRecords, repackSlackShare } from './limits.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { LmdbTransaction } from './lmdb-module.ts';

@@ -4,7 +4,8 @@
 
 import { closeSync, existsSync, fchmodSync, fstatSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Allocator, copyBytes, crc32c, requireParking } from '@quorate/base';
+import { type Allocator, copyBytes, crc32c } from '@quorate/base';
+import { requireParking } from '@quorate/host';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
 import type { ChecksumChain } from './checksum-chain.ts';

@@ -2,7 +2,8 @@
 import { renameSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { assert, type Clock, nodeDisk, syncDirectoryAsync } from '@quorate/base';
+import { assert, type Clock } from '@quorate/base';
+import { nodeDisk, syncDirectoryAsync } from '@quorate/host';
 import { defragmentPollMs } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
 import { COPY_SUFFIX, checkRoomForCopy, OLD_SUFFIX, storePlacement } from './store-directory.ts';

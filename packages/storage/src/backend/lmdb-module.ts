@@ -1,6 +1,6 @@
 // The part of the npm package `lmdb` that is used here. Its own declarations do not pass the strict compiler (an
 // `export =` in a module), so it is loaded by name and described here.
-import { loadAddon, openCloseOnExec } from '@quorate/base';
+import { loadAddon, openCloseOnExec } from '@quorate/host';
 
 /** A pinned snapshot. */
 export interface LmdbTransaction {

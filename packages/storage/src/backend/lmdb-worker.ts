@@ -1,7 +1,7 @@
 // The writer thread: the only place that writes to the LMDB environment. It works off what the main thread sends, in
 // order, one transaction a message; hashes and the copy of a defragmentation are cut into slices between messages.
 import { parentPort, workerData } from 'node:worker_threads';
-import { parkIfAsked } from '@quorate/base';
+import { parkIfAsked } from '@quorate/host';
 import type { WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { LmdbWriter } from './lmdb-writer.ts';
 

@@ -2,7 +2,8 @@
 
 import { closeSync, fdatasyncSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, FatalError, nodeDisk } from '@quorate/base';
+import { assert, FatalError } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { bucketRuns } from '../pages/bucket-runs.ts';
 import { readNewestMeta } from '../pages/packer.ts';
 import { checkPinnedPages, isDamage } from '../pages/scan.ts';

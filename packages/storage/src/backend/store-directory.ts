@@ -1,7 +1,7 @@
 // The directory of a store, and the copies that are made beside it.
 import { existsSync, lstatSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { defragmentSpareBytes, defragmentSpareShare } from './limits.ts';
 import { dataFileName } from './lmdb-environment.ts';
 

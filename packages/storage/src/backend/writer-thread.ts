@@ -2,7 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import type { Worker } from 'node:worker_threads';
-import { ManagedWorker, WORKER_CODE_RANGE_MB, workerUrl } from '@quorate/base';
+import { WORKER_CODE_RANGE_MB } from '@quorate/base';
+import { ManagedWorker, workerUrl } from '@quorate/host';
 import type { WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { closedText } from './types.ts';
 

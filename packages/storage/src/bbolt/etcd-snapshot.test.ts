@@ -6,8 +6,8 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
-import { nodeDisk } from '@quorate/base';
 import { eventually, freePort } from '@quorate/base/testing';
+import { nodeDisk } from '@quorate/host';
 import {
   type EtcdBucketReader,
   type EtcdSnapshot,

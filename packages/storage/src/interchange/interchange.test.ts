@@ -3,7 +3,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { systemClock, systemRandom } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { encodeRevisionKey, LmdbBackend } from '../backend/index.ts';
 import {
   type EtcdBucket,

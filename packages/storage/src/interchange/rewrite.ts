@@ -2,7 +2,7 @@
 // The source is only read, and never mapped.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { nodeDisk, renameDurably } from '@quorate/base';
+import { nodeDisk, renameDurably } from '@quorate/host';
 import { readUint64 } from '../backend/revision-key.ts';
 import { checkRoomForCopy, storeFilePath } from '../backend/store-directory.ts';
 import type { StoreFormat } from '../backend/store-format.ts';

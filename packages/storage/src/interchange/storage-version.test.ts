@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { readEtcdSnapshot, writeEtcdSnapshot } from '../bbolt/index.ts';
 import { loadStoreFile } from './load-file.ts';
 import { storageVersionKey, withStorageVersion } from './storage-version.ts';

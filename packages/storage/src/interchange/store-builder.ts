@@ -3,7 +3,8 @@
 
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { assert, nodeDisk, syncFile } from '@quorate/base';
+import { assert } from '@quorate/base';
+import { nodeDisk, syncFile } from '@quorate/host';
 import { defaultMapSizeBytes, maxKeyBytes } from '../backend/limits.ts';
 import { dataFileName, LmdbEnvironment } from '../backend/lmdb-environment.ts';
 import { currentStoreFormat, type StoreFormat } from '../backend/store-format.ts';

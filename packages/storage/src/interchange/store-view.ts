@@ -2,7 +2,8 @@
 // the store's owner. LMDB does not reuse the pinned pages until the view is closed or pinned again.
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert, parkIfAsked } from '@quorate/base';
+import { assert } from '@quorate/base';
+import { parkIfAsked } from '@quorate/host';
 import { defaultMapSizeBytes } from '../backend/limits.ts';
 import { dataFileName, LmdbEnvironment } from '../backend/lmdb-environment.ts';
 import type { LmdbTransaction } from '../backend/lmdb-module.ts';

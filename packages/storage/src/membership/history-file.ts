@@ -8,8 +8,8 @@ import {
   readWholeFile,
   utf8Bytes,
   utf8Text,
-  writeFileDurably,
 } from '@quorate/base';
+import { writeFileDurably } from '@quorate/host';
 import { type History, parseHistory } from './history.ts';
 
 const FORMAT = 1;

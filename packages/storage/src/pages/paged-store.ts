@@ -2,7 +2,7 @@
 // of their records is told.
 import { closeSync, fdatasync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import type { IndexPortion } from '../backend/index-portion.ts';
 import { dataFileName } from '../backend/lmdb-environment.ts';
 import { checkRoomForCopy } from '../backend/store-directory.ts';

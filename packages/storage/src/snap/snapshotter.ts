@@ -14,8 +14,8 @@ import {
   renameDurablySteps,
   runDiskSteps,
   systemClock,
-  writeFileDurably,
 } from '@quorate/base';
+import { writeFileDurably } from '@quorate/host';
 import { RaftSnapshot, type SnapshotMetadata } from '@quorate/proto';
 import { hex16 } from '../wal/names.ts';
 import { findNewestSnapshot, SNAP_SUFFIX, type SnapPosition } from './find-snapshot.ts';

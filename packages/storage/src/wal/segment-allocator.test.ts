@@ -3,7 +3,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Disk, DiskError, nodeDisk } from '@quorate/base';
+import { type Disk, DiskError } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { SegmentAllocator } from './segment-allocator.ts';
 
 /** Opens files at once, through `open`. */

@@ -5,8 +5,9 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
-import { type Disk, DiskError, FatalError, nodeDisk, seededRandom, systemClock } from '@quorate/base';
+import { type Disk, DiskError, FatalError, seededRandom, systemClock } from '@quorate/base';
 import { needsUnix } from '@quorate/base/testing';
+import { nodeDisk } from '@quorate/host';
 import { type Entry, EntryType } from '@quorate/proto';
 import { WalError, type WalErrorCode } from './errors.ts';
 import type { WalContents, WalOptions, WalPosition } from './types.ts';
@@ -482,7 +483,8 @@ test(
     held.sync();
     const base = import.meta.resolve('@quorate/base');
     const script = (body: string): string =>
-      `import { nodeDisk, systemClock } from ${JSON.stringify(base)};
+      `import { systemClock } from ${JSON.stringify(base)};
+     import { nodeDisk } from ${JSON.stringify(import.meta.resolve('@quorate/host'))};
      import { Wal } from ${JSON.stringify(import.meta.resolve('./wal.js'))};
      const open = () => Wal.openAndRead(nodeDisk, ${JSON.stringify(directory)}, { index: 0, term: 0 }, { clock: systemClock });
      ${body}`;

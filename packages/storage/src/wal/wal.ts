@@ -16,12 +16,12 @@ import {
   type DiskWrite,
   joinPath,
   parentPath,
-  renameDurably,
   renameDurablySteps,
   runBlockingSteps,
   runDiskSteps,
   truncateStep,
 } from '@quorate/base';
+import { renameDurably } from '@quorate/host';
 import type { Entry, HardState } from '@quorate/proto';
 import { BEGINNING, createLog } from './create.ts';
 import { WalError } from './errors.ts';

@@ -3,7 +3,8 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Disk, DiskError, nodeDisk, systemClock } from '@quorate/base';
+import { type Disk, DiskError, systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { Wal } from './wal.ts';
 
 /** A drive `C:` in `root` that takes either separator, and records the directories that are synced. */

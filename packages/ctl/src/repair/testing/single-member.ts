@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Disk, emptyBytes, nodeDisk, type Random, systemClock, systemRandom } from '@quorate/base';
+import { type Disk, emptyBytes, type Random, systemClock, systemRandom } from '@quorate/base';
 import { until } from '@quorate/base/testing';
+import { nodeDisk } from '@quorate/host';
 import {
   AuthRoleAddRequest,
   AuthUserAddRequest,

@@ -1,6 +1,7 @@
 // The HTTP pages of operations: /version, /health, /livez, /readyz, /metrics; and /debug/vars, for the client port alone.
 import { getHeapStatistics } from 'node:v8';
-import { API_LEVEL, residentBytes } from '@quorate/base';
+import { API_LEVEL } from '@quorate/base';
+import { residentBytes } from '@quorate/host';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import { publicArguments } from '../../config/index.ts';
 import { type LifecycleView, lifecycleLine } from '../../contracts/lifecycle.ts';

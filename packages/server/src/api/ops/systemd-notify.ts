@@ -1,6 +1,6 @@
 // Reports readiness to systemd, which kills a unit with `Type=notify` that does not. By default it accepts the message
 // only from the unit's main process.
-import { sendUnixDatagram } from '@quorate/base';
+import { sendUnixDatagram } from '@quorate/host';
 import type { Logger } from '../../logging/logger.ts';
 
 /** Does nothing unless systemd asks for the notification. */

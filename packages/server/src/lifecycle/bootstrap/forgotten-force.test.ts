@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { checkForceIsNew, forcesNewCluster, recordForce } from './forgotten-force.ts';

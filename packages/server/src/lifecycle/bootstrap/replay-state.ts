@@ -1,6 +1,7 @@
 // The replicated state without a member around it: no Raft, no WAL and no lease expiry. Archived entries, and those of
 // a recovery, go through the same state machine as on a member.
-import { type Clock, nodeDisk, seededRandom } from '@quorate/base';
+import { type Clock, seededRandom } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { ConfState } from '@quorate/proto';
 import type { Entry } from '@quorate/raft';
 import { type Backend, type MvccStore, readMeta } from '@quorate/storage';

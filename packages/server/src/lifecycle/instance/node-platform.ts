@@ -1,5 +1,6 @@
 // The platform of a server: the system's clock and disk, sockets, LMDB and bcrypt's threads.
-import { nodeDisk, systemClock, systemRandom } from '@quorate/base';
+import { systemClock, systemRandom } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { LmdbBackend } from '@quorate/storage';
 import { openObjectStore } from '../../maintenance/archive/stores/open-store.ts';
 import { bcryptHasher } from '../../state/auth/passwords.ts';

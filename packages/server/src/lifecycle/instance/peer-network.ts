@@ -1,7 +1,8 @@
 // The peer side of a server: its port, which is open before there is a member, and the connections to the others.
 
 import { randomUUID } from 'node:crypto';
-import { API_LEVEL, type Clock, nodeDisk, systemRandom } from '@quorate/base';
+import { API_LEVEL, type Clock, systemRandom } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import type { Message } from '@quorate/raft';
 import { readHistory } from '@quorate/storage';
 import type { ClientTlsOptions } from '@quorate/tls';

@@ -1,5 +1,6 @@
 // The real network of --self-heal: DNS, the peers' ports, and this member's own ports while it waits.
-import { hex64, nodeDisk, parseHex64 } from '@quorate/base';
+import { hex64, parseHex64 } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import type { HttpHandler } from '@quorate/wire';
 import type { Metrics } from '../../api/ops/metrics.ts';
 import { StartPages } from '../../api/ops/start-pages.ts';

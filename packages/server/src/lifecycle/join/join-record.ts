@@ -3,7 +3,8 @@
 
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { hex64, nodeDisk } from '@quorate/base';
+import { hex64 } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 

@@ -1,6 +1,7 @@
 // --join: one attempt through the client API of a running cluster, which is rolled back if it fails or takes too long.
 
-import { FatalError, hex64, nodeDisk, systemClock } from '@quorate/base';
+import { FatalError, hex64, systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { Wal } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
 import type { JoinSettings } from '../../config/join-settings.ts';

@@ -1,7 +1,8 @@
 // The record that tells the next start to resync the store, and from which members. It stays in the data directory from the
 // decision until the new store is in place. The file keeps its released name, refill.json.
 
-import { FatalError, hex64, nodeDisk } from '@quorate/base';
+import { FatalError, hex64 } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { SideFile, sidePath } from '../../datadir/side-files.ts';
 import { parseHexId } from '../../state/membership/cluster-member.ts';
 

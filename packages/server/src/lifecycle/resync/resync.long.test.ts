@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { afterEach, beforeEach, test } from 'node:test';
-import { DiskError, FatalError, nodeDisk, seededRandom, systemClock } from '@quorate/base';
+import { DiskError, FatalError, seededRandom, systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { RaftMessage, WalMetadata } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
 import { LmdbBackend, openMvccStore, Snapshotter, Wal } from '@quorate/storage';

@@ -1,7 +1,7 @@
 // A member's TLS, from its settings: the client listeners, the peer listeners, and connections to peers.
 
 import { join } from 'node:path';
-import { hostInterfaces } from '@quorate/base';
+import { hostInterfaces } from '@quorate/host';
 import {
   type ClientTlsOptions,
   clientTls,

@@ -1,5 +1,5 @@
 // The thread that reads a new backup back from disk.
-import { nodeDisk, parkIfAsked, serveTasks } from '@quorate/base';
+import { nodeDisk, parkIfAsked, serveTasks } from '@quorate/host';
 import { etcdSnapshotStatus, readEtcdSnapshot, readV2Backup } from '@quorate/storage';
 
 /** @throws Error if the hash, the pages or the v2 data are wrong */

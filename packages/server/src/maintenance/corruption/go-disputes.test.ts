@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { sideFile } from '../../datadir/side-files.ts';
 import { GoDisputes } from './go-disputes.ts';
 

@@ -1,7 +1,8 @@
 // A cluster can have v2 keys or members without the v2 API, but not both.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { nodeDisk, systemClock } from '@quorate/base';
+import { systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { V2Request } from '@quorate/proto';
 import { EntryType, MessageType, newEntry, newMessage } from '@quorate/raft';
 import { Wal } from '@quorate/storage';

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { nodeDisk } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { EntryType } from '@quorate/raft';
 import { silentLogger } from '../../contracts/logger.ts';
 import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';

@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { nodeDisk, systemClock } from '@quorate/base';
+import { systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { ConfChange, ConfChangeType, ConfState, EntryType } from '@quorate/proto';
 import { type Entry, type Message, MessageType, newMessage, type Snapshot } from '@quorate/raft';
 import { Snapshotter, Wal } from '@quorate/storage';

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type DiskCallback, nodeDisk } from '@quorate/base';
+import type { DiskCallback } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { MessageType } from '@quorate/raft';
 import { Wal } from '@quorate/storage';
 import type { Member } from '../member.ts';

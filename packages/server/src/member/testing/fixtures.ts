@@ -9,10 +9,10 @@ import {
   type EtcdError,
   errors,
   FatalError,
-  nodeDisk,
   seededRandom,
   systemClock,
 } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '@quorate/proto';
 import { type Backend, type BackendOptions, MemoryBackend } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';

@@ -1,12 +1,6 @@
 // A disk for tests that interferes with the log's files.
-import {
-  type Disk,
-  type DiskCallback,
-  type DiskFile,
-  type DiskOpenMode,
-  type DiskSpace,
-  nodeDisk,
-} from '@quorate/base';
+import type { Disk, DiskCallback, DiskFile, DiskOpenMode, DiskSpace } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 
 /** What a test does to the log's files. */
 export interface Interference {

@@ -1,5 +1,5 @@
 // Tells a slow connection to a peer from a stalled one.
-import { cFunction } from '@quorate/base';
+import { cFunction } from '@quorate/host';
 import { nativeHandle, writeProgress } from '@quorate/wire';
 
 /** Linux's request for the bytes in a socket's send buffer that are not yet acknowledged. */

@@ -1,6 +1,6 @@
 // Builds a store from a bbolt file on a worker thread.
 
-import { TaskThread, workerUrl } from '@quorate/base';
+import { TaskThread, workerUrl } from '@quorate/host';
 import type { LoadedFile, StorePosition } from '@quorate/storage';
 import { WORKER_LIMITS } from './limits.ts';
 import type { BuildTasks } from './snapshot-build-worker.ts';

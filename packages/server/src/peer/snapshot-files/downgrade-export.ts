@@ -1,7 +1,7 @@
 // etcd's downgrade procedure restarts each member with an older binary on the same data directory. That binary is Go
 // etcd, so a member that stops during a downgrade leaves a copy of its store as a bbolt file.
 import { writeFile } from 'node:fs/promises';
-import { writeFileDurablyAsync } from '@quorate/base';
+import { writeFileDurablyAsync } from '@quorate/host';
 import { planStoreFile, StoreView } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';

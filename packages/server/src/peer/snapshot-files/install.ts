@@ -14,7 +14,8 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { FatalError, nodeDisk, renameDurably, renameDurablyAsync, systemClock } from '@quorate/base';
+import { FatalError, systemClock } from '@quorate/base';
+import { nodeDisk, renameDurably, renameDurablyAsync } from '@quorate/host';
 import {
   LmdbBackend,
   type LoadedFile,

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { after, test } from 'node:test';
-import { nodeDisk, systemClock } from '@quorate/base';
+import { systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { Snapshotter, Wal } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { InstallStep } from './install.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { emptyBytes, nodeDisk } from '@quorate/base';
+import { emptyBytes } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import { V2Request } from '@quorate/proto';
 import { Snapshotter } from '@quorate/storage';
 import type { RaftOp } from '../../contracts/member-api.ts';

@@ -1,5 +1,5 @@
 // Worker thread that builds a store from an external bbolt file. When it reports success, the store is complete and durable.
-import { emitTaskEvent, nodeDisk, parkIfAsked, serveTasks } from '@quorate/base';
+import { emitTaskEvent, nodeDisk, parkIfAsked, serveTasks } from '@quorate/host';
 import {
   type LoadedFile,
   loadStoreFile,

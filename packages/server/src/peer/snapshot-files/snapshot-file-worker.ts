@@ -1,7 +1,8 @@
 // Worker thread that serializes the store. It opens the store alongside the writing thread, pins a read transaction,
 // computes the file layout and returns the file in pieces.
 import { createHash } from 'node:crypto';
-import { assert, serveTasks } from '@quorate/base';
+import { assert } from '@quorate/base';
+import { serveTasks } from '@quorate/host';
 import {
   type ExtraBucket,
   type ExtraMeta,

@@ -2,7 +2,8 @@
 // threads, so pinning takes two steps: this thread commits, then the worker opens its own transaction. Another commit can happen
 // in between, so a caller that needs an exact position must check the one that `pin` returns.
 import { createHash } from 'node:crypto';
-import { assert, TaskThread, workerUrl } from '@quorate/base';
+import { assert } from '@quorate/base';
+import { TaskThread, workerUrl } from '@quorate/host';
 import {
   type Backend,
   type BackendSnapshot,

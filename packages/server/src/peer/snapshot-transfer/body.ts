@@ -1,6 +1,7 @@
 // The body of a snapshot transfer: the length-prefixed MsgSnap, then the key-value store as a bbolt file or as pages.
 import { createWriteStream } from 'node:fs';
-import { emptyBytes, syncFileAsync } from '@quorate/base';
+import { emptyBytes } from '@quorate/base';
+import { syncFileAsync } from '@quorate/host';
 import { RaftMessage, Writer } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
 import { MAX_SNAPSHOT_MESSAGE_BYTES } from '../limits.ts';

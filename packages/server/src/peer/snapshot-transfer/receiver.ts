@@ -2,7 +2,7 @@
 // complete, durable and verified.
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { renameDurablyAsync } from '@quorate/base';
+import { renameDurablyAsync } from '@quorate/host';
 import { type Message, MessageType } from '@quorate/raft';
 import { snapDatabaseName } from '@quorate/storage';
 import type { HttpRequest } from '@quorate/wire';

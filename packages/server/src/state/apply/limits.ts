@@ -1,5 +1,5 @@
 // Bounds of apply.
-import { memoryLimitBytes } from '@quorate/base';
+import { memoryLimitBytes } from '@quorate/host';
 import { DEFAULT_LIMITS } from '@quorate/wire';
 
 /** What answers may hold together, while they are made and until their clients have taken them: a quarter of the memory. */

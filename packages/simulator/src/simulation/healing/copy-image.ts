@@ -1,5 +1,6 @@
 // Copies what a stopped machine has stored, as `cp -a` or a VM snapshot does.
-import { emptyBytes, joinPath, makeDirectoryDurable, readWholeFile, writeFileDurably } from '@quorate/base';
+import { emptyBytes, joinPath, makeDirectoryDurable, readWholeFile } from '@quorate/base';
+import { writeFileDurably } from '@quorate/host';
 import { type BucketName, bucketNames, MemoryBackend } from '@quorate/storage';
 import type { SimDisk } from '../../sim-disk.ts';
 import type { DiskImage, SimNode } from '../sim-node.ts';

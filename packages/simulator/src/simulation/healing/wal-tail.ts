@@ -1,5 +1,6 @@
 // Damages the end of a stopped machine's WAL.
-import { readWholeFile, writeFileDurably } from '@quorate/base';
+import { readWholeFile } from '@quorate/base';
+import { writeFileDurably } from '@quorate/host';
 import type { Machine } from './machine.ts';
 
 const FRAME_HEADER_BYTES = 8;

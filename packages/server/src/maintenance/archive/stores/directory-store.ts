@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, opendir, readdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { measureSpace, nodeDisk, renameDurablyAsync, syncDirectoryAsync } from '@quorate/base';
+import { measureSpace, nodeDisk, renameDurablyAsync, syncDirectoryAsync } from '@quorate/host';
 import { ArchiveError } from '../archive-error.ts';
 import { ABANDONED_FILE_MS, LIST_PAGE_NAMES, SPARE_DISK_BYTES } from '../limits.ts';
 import type { ObjectStore } from './object-store.ts';

@@ -1,7 +1,7 @@
 // Credentials from the AWS_* variables, the credentials file or a web identity token. No metadata service is ever asked.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { homeDirectory } from '@quorate/base';
+import { homeDirectory } from '@quorate/host';
 import { type Environment, PermanentError } from './aws-request.ts';
 import type { WebIdentity } from './web-identity.ts';
 

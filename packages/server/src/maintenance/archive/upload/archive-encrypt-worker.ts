@@ -1,5 +1,5 @@
 // The thread that encrypts objects with age.
-import { serveTasks } from '@quorate/base';
+import { serveTasks } from '@quorate/host';
 import { Encrypter } from 'age-encryption';
 
 const encrypter = new Encrypter();

@@ -1,5 +1,6 @@
 // Encrypts on a thread of its own, because the cipher is JavaScript and heartbeats share the main thread.
-import { FatalError, TaskThread, workerUrl } from '@quorate/base';
+import { FatalError } from '@quorate/base';
+import { TaskThread, workerUrl } from '@quorate/host';
 import type { EncryptionTasks } from './archive-encrypt-worker.ts';
 
 export class EncryptionThread {

@@ -1,5 +1,6 @@
 // The point at which a member last stopped, in its data directory. Without it, a restart may begin a new span.
-import { type Disk, readWholeFile, replaceSmallFile } from '@quorate/base';
+import { type Disk, readWholeFile } from '@quorate/base';
+import { replaceSmallFile } from '@quorate/host';
 import { sidePath } from '../../../datadir/side-files.ts';
 import { seal, unseal } from '../format/envelope.ts';
 import type { Point } from '../format/records.ts';

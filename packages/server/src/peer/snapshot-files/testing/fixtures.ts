@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before } from 'node:test';
-import { nodeDisk, systemClock } from '@quorate/base';
+import { systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
 import {
   consistentIndexKey,
   type EtcdSnapshot,

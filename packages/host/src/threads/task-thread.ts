@@ -1,7 +1,6 @@
 // Calls functions in a worker thread. The thread keeps the process alive only during a call, and is parked at an exit.
 import { parentPort, type ResourceLimits } from 'node:worker_threads';
-import { WORKER_CODE_RANGE_MB } from './address-space.ts';
-import { assert } from './assert.ts';
+import { assert, WORKER_CODE_RANGE_MB } from '@quorate/base';
 import { ManagedWorker, parkIfAsked } from './thread-parking.ts';
 
 type Tasks = Record<string, (...parameters: never[]) => unknown>;

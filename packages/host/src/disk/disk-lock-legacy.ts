@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import * as net from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { type DiskLock, lockedError } from './disk.ts';
+import { type DiskLock, lockedError } from '@quorate/base';
 
 const LOCK_PREFIX = '.lock';
 /** How long another owner's socket may take to answer before it counts as alive (it exists, so: better not start). */

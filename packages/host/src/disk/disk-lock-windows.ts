@@ -1,6 +1,6 @@
 // Windows cannot lock a directory. Instead a file in it stays open without sharing, which ends with the process.
 import * as fs from 'node:fs';
-import { type DiskLock, lockedError } from './disk.ts';
+import { type DiskLock, lockedError } from '@quorate/base';
 import { lockPidFile } from './disk-lock-pid-file.ts';
 
 /** libuv's flag for share mode 0. Node.js passes it on but does not export it. */

@@ -4,9 +4,9 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import type { DiskCallback } from './disk.ts';
+import type { DiskCallback } from '@quorate/base';
+import { needsUnix } from '@quorate/base/testing';
 import { nodeDisk } from './disk-node.ts';
-import { needsUnix } from './testing/needs-unix.ts';
 
 const directory = fs.mkdtempSync(join(tmpdir(), 'quorate-disk-'));
 after(() => fs.rmSync(directory, { recursive: true }));

@@ -1,7 +1,5 @@
 // The process's own file system: node:fs behind the Disk interface.
 import * as fs from 'node:fs';
-import { FatalError } from './assert.ts';
-import { callOnSyncThread, MAX_CALL_BYTES, writeInPool, writeWithin } from './bounded-write.ts';
 import {
   type Disk,
   type DiskCallback,
@@ -13,8 +11,10 @@ import {
   type DiskSpace,
   type DiskStat,
   type DiskWrite,
+  FatalError,
   parentPath,
-} from './disk.ts';
+} from '@quorate/base';
+import { callOnSyncThread, MAX_CALL_BYTES, writeInPool, writeWithin } from './bounded-write.ts';
 import { lockNodeDirectory } from './disk-lock.ts';
 import { unreportedSpace, usableSpace } from './disk-space.ts';
 import { withPoolThread } from './pool-share.ts';

@@ -2,7 +2,7 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FatalError } from './assert.ts';
+import { FatalError } from '@quorate/base';
 
 /** Creates a private directory in the temporary directory, or else in the first fallback that allows it. @throws FatalError */
 export function makeScratchDirectory(prefix: string, fallbacks: readonly string[]): string {

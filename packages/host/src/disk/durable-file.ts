@@ -3,9 +3,18 @@
 //
 // The simulator can run the functions that take a `Disk`. The others use the real file system.
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
-import { type Disk, type DiskCallback, DiskError, isDirectorySyncUnsupported, parentPath } from './disk.ts';
+import {
+  type Disk,
+  type DiskCallback,
+  DiskError,
+  type DiskSteps,
+  isDirectorySyncUnsupported,
+  openStep,
+  parentPath,
+  renameDurablySteps,
+  runDiskSteps,
+} from '@quorate/base';
 import { nodeDisk } from './disk-node.ts';
-import { type DiskSteps, openStep, renameDurablySteps, runDiskSteps } from './disk-steps.ts';
 
 export interface DurableRenameOptions {
   /** Succeed even if the directory cannot be synced, as on some network file systems. Never for a member's data. */

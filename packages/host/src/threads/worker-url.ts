@@ -1,7 +1,7 @@
 // Finds the entry file of a worker thread.
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { singleFile } from './single-file.ts';
+import { singleFile } from '../runtime/single-file.ts';
 import { leaveDeletedDirectory } from './working-directory.ts';
 
 /** The file is beside the module at `base`, or one level up if that is a CommonJS chunk. */

@@ -1,7 +1,7 @@
 // A store into a shared file mapping is a write to the file system, and blocks while that is frozen.
 import { closeSync, openSync, realpathSync } from 'node:fs';
+import { readKernelFile } from '../system/kernel-files.ts';
 import { cFunction } from './c-library.ts';
-import { readKernelFile } from './kernel-files.ts';
 
 const PROT_READ_WRITE = 0x3;
 const MAP_PRIVATE_FIXED = 0x12;

@@ -7,9 +7,9 @@ import { createServer } from 'node:net';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
-import { type DiskCallback, DiskError, makeDirectoryDurable, parentPath, readWholeFile } from './disk.ts';
+import { type DiskCallback, DiskError, makeDirectoryDurable, parentPath, readWholeFile } from '@quorate/base';
+import { needsUnix } from '@quorate/base/testing';
 import { nodeDisk } from './disk-node.ts';
-import { needsUnix } from './testing/needs-unix.ts';
 
 let root = '';
 beforeEach(() => {

@@ -1,7 +1,7 @@
 // When a process exits, Node.js terminates its worker threads wherever they are. LMDB's addon aborts the process if that
 // happens during one of its calls, so the threads are first parked: they block at a safe point until they are terminated.
 import { parentPort, Worker, type WorkerOptions, workerData } from 'node:worker_threads';
-import { hostProcess } from './host-process.ts';
+import { hostProcess } from '../runtime/host-process.ts';
 import { isPauseRequest, pauseFor } from './thread-pause.ts';
 import { deletedDirectoryFlags } from './working-directory.ts';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type DiskCallback, DiskError } from './disk.ts';
+import { type DiskCallback, DiskError } from '@quorate/base';
 import { nodeDisk } from './disk-node.ts';
 import { writeFileDurably, writeFileDurablyAsync } from './durable-file.ts';
 

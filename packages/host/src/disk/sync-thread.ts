@@ -1,9 +1,9 @@
 // Writes and syncs on a thread of its own while the caller waits, but only for a limited time. Either call could block the calling
 // thread for ever, and one in the thread pool returns through the event loop, after everything else that is ready.
 import { Worker } from 'node:worker_threads';
-import { WORKER_CODE_RANGE_MB } from './address-space.ts';
-import type { DiskWrite } from './disk.ts';
-import { leaveDeletedDirectory } from './working-directory.ts';
+import type { DiskWrite } from '@quorate/base';
+import { WORKER_CODE_RANGE_MB } from '@quorate/base';
+import { leaveDeletedDirectory } from '../threads/working-directory.ts';
 
 /** The largest write. Its bytes are copied to shared memory. */
 export const MAX_THREAD_WRITE_BYTES = 4 * 1024 * 1024;

@@ -1,8 +1,8 @@
 // Keeps an application's child processes from inheriting a file that an addon opens without O_CLOEXEC.
 import { fstatSync, readdirSync, statSync } from 'node:fs';
+import { threadOwner } from '../threads/thread-parking.ts';
+import { withApplicationPaused } from '../threads/thread-pause.ts';
 import { cFunction } from './c-library.ts';
-import { threadOwner } from './thread-parking.ts';
-import { withApplicationPaused } from './thread-pause.ts';
 
 const F_SETFD = 2;
 const FD_CLOEXEC = 1;

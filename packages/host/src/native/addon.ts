@@ -1,7 +1,7 @@
 // Loads the prebuilt native addons, and explains the usual reason why one does not load.
 import { createRequire } from 'node:module';
-import { FatalError } from './assert.ts';
-import { singleFile } from './single-file.ts';
+import { FatalError } from '@quorate/base';
+import { singleFile } from '../runtime/single-file.ts';
 
 /** The newest glibc that one of the prebuilt addons, lmdb, is linked against. */
 const REQUIRED_GLIBC = '2.34';

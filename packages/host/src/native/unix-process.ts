@@ -2,9 +2,9 @@
 import { closeSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
+import { singleFile } from '../runtime/single-file.ts';
+import { limitParkingWait, markAsCommand } from '../threads/thread-parking.ts';
 import { cAddress, cErrorCode, cFunction, isCLibraryLoaded } from './c-library.ts';
-import { singleFile } from './single-file.ts';
-import { limitParkingWait, markAsCommand } from './thread-parking.ts';
 
 /** Makes `ps`, `pgrep` and `pidof` show the command's name instead of `node`. This overwrites /proc/self/cmdline. */
 export function nameProcess(name: string): void {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { statfsSync } from 'node:fs';
 import { test } from 'node:test';
-import { ext4WithheldBlocks, usableSpace } from './disk-space.ts';
+import { ext4WithheldBlocks, usableSpace } from '../disk/disk-space.ts';
 import { cgroupLimitBytes } from './memory-limit.ts';
 
 const reader = (files: Record<string, string>) => (path: string) => files[path] ?? '';

@@ -1,6 +1,6 @@
 // A write that cannot block its caller for long: on the process's sync thread, or in the thread pool while that is busy.
 import * as fs from 'node:fs';
-import type { DiskWrite } from './disk.ts';
+import type { DiskWrite } from '@quorate/base';
 import {
   type FileCall,
   type FileCallback,

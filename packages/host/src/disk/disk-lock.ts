@@ -4,11 +4,11 @@
 // exclude Go etcd, and other machines on a network file system.
 import * as fs from 'node:fs';
 import { basename } from 'node:path';
-import { DiskError, type DiskLock, lockedError } from './disk.ts';
+import { DiskError, type DiskLock, lockedError } from '@quorate/base';
+import { tryFlock, trySegmentLock } from '../native/file-lock.ts';
 import { lockAgainstLegacy } from './disk-lock-legacy.ts';
 import { lockPidFile } from './disk-lock-pid-file.ts';
 import { lockWindowsDirectory } from './disk-lock-windows.ts';
-import { tryFlock, trySegmentLock } from './file-lock.ts';
 
 /**
  * Every writer of a WAL must lock its last segment. The one before it stays locked for a process that listed the

@@ -2,7 +2,7 @@
 // leaves the file behind, and the id may then belong to any program.
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { type DiskLock, lockedError } from './disk.ts';
+import { type DiskLock, lockedError } from '@quorate/base';
 
 /** A second line, which older releases ignore: the writer also holds a kernel lock, so that lock tells if it is alive. */
 const KERNEL_LOCK_MARK = 'kernel-lock';

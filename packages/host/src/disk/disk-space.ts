@@ -2,9 +2,9 @@
 import { readlinkSync, type StatsFs, statfs, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';
-import { cFunction } from './c-library.ts';
-import type { DiskSpace } from './disk.ts';
-import { type ReadKernelFile, readKernelFile } from './kernel-files.ts';
+import type { DiskSpace } from '@quorate/base';
+import { cFunction } from '../native/c-library.ts';
+import { type ReadKernelFile, readKernelFile } from '../system/kernel-files.ts';
 
 const EXT4 = 0xef53;
 const XFS = 0x58465342;

@@ -3,7 +3,11 @@
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { type AllocatorThresholds, releaseFreeMemory, setAllocatorThresholds } from '@quorate/base';
+import {
+  type AllocatorThresholds,
+  releaseFreeMemory,
+  setAllocatorThresholds,
+} from '../native/unix-process.ts';
 
 const MIB = 2 ** 20;
 
