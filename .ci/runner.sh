@@ -1,4 +1,4 @@
-# Runs CI steps and keeps their logs, which scripts/ci-summary.mjs judges.
+# Runs CI steps and keeps their logs, which scripts/check/ci-summary.mjs judges.
 logs=.cache/ci-logs
 mkdir -p "$logs"
 results=$(mktemp -d)
@@ -70,7 +70,7 @@ summary() {
   local name
   for name in "${!running[@]}"; do await_step "$name"; done
   printf '\n== done in %s s\n' "$SECONDS"
-  node scripts/ci-summary.mjs "$results" "$logs" "$skips_fail"
+  node scripts/check/ci-summary.mjs "$results" "$logs" "$skips_fail"
   exit
 }
 
@@ -86,4 +86,4 @@ use_archive_runtime() {
 }
 
 # A seed has the same run on every Node.js, and is about a third cheaper on that of the release archive, if it has been built.
-simulate() { PATH=$PWD/.cache/archive/lib:$PATH offline node scripts/simulate.mjs "$@"; }
+simulate() { PATH=$PWD/.cache/archive/lib:$PATH offline node scripts/test/simulate.mjs "$@"; }

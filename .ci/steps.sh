@@ -76,7 +76,7 @@ lint() { npm run --silent check; }
 
 quick_tests() { npm test; }
 
-api_report() { node scripts/api-report.mjs --check; }
+api_report() { node scripts/check/api-report.mjs --check; }
 
 # Builds each release from this repository's history, for the tests of upgrades and of old archives.
 previous_release() {
@@ -201,7 +201,7 @@ released_tests() {
   export QUORATE_RELEASES=$tools QUORATE_NEWER_GO_ETCD=$tools/etcd-newest
   export QUORATE_WEED=$tools/seaweedfs/bin/weed QUORATE_MINIO=$tools/minio/bin/minio
   local release status=0
-  for release in 0.4 0.5 0.6; do offline node scripts/released-tests.mjs "$tools/quorate-$release" || status=1; done
+  for release in 0.4 0.5 0.6; do offline node scripts/test/released-tests.mjs "$tools/quorate-$release" || status=1; done
   return $status
 }
 
@@ -209,7 +209,7 @@ etcd_robustness() { offline npm run --silent conformance -- robustness; }
 
 # LMDB's pages are 16 KiB on Apple Silicon.
 large_pages() {
-  NODE_OPTIONS=--require=$PWD/scripts/emulate/16k-pages.cjs \
+  NODE_OPTIONS=--require=$PWD/scripts/test/emulate/16k-pages.cjs \
     npm test -- storage/src/{backend,interchange,pages} server/src/peer/snapshot-files/{intake,prepare,store-source}
 }
 

@@ -54,6 +54,6 @@ export function setUp() {
   if (process.env.QUORATE_BUILT === root) return;
   if (!isInstalled()) run('npm', ['ci', ...INSTALL_FLAGS]);
   run(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b']);
-  run(process.execPath, [join(root, 'scripts', 'prune.mjs')]);
-  run(process.execPath, [join(root, 'scripts', 'bundle.mjs')]);
+  run(process.execPath, [join(root, 'scripts', 'build', 'prune.mjs')]);
+  run(process.execPath, [join(root, 'scripts', 'build', 'bundle.mjs')]);
 }

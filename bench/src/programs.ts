@@ -9,7 +9,7 @@ export const root: string = fileURLToPath(new URL('../..', import.meta.url));
 /** `go-etcd` is the newest release; `go-etcd-v2` is one that still has the v2 API. */
 export type Contender = 'quorate' | 'go-etcd' | 'go-etcd-v2';
 
-/** The Node.js that runs Quorate. scripts/bench.mjs installs that of the release archives. */
+/** The Node.js that runs Quorate. scripts/test/bench.mjs installs that of the release archives. */
 export const memberNode: string =
   process.env['BENCH_NODE'] ?? process.env['BENCH_ARCHIVE_NODE'] ?? process.execPath;
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { SCRIPT_FORMAT } from '../bundle/script-format.mjs';
+import { SCRIPT_FORMAT } from '../build/bundle/script-format.mjs';
 import { codeCaches } from './code-caches.mjs';
 
 const SCRIPT_SUFFIX = '.script.js';

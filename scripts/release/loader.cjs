@@ -3,7 +3,7 @@
 const { readFileSync, writeFileSync } = require('node:fs');
 const { basename, join } = require('node:path');
 const { getAssetKeys, getRawAsset } = require('node:sea');
-const { createLoader } = require('../bundle/runtime/loader.cjs');
+const { createLoader } = require('../build/bundle/runtime/loader.cjs');
 
 const DESCRIPTORS = 'quorate.addonDescriptors';
 const MFD_CLOEXEC = 1;

@@ -196,7 +196,7 @@ test('set-version leaves the old version nowhere that a release uses, and refuse
   const copy = join(scratch, 'versioned');
   await copySources(copy);
   writeFileSync(join(copy, 'CHANGELOG.md'), '# Changelog\n\n## Unreleased\n');
-  const setVersion = (text) => run(process.execPath, [join(copy, 'scripts/set-version.mjs'), text]);
+  const setVersion = (text) => run(process.execPath, [join(copy, 'scripts/release/set-version.mjs'), text]);
   await assert.rejects(setVersion('v9'), /usage/);
   await setVersion('9.8.7-rc.1');
   await setVersion('9.8.7');

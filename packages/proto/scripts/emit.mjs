@@ -100,7 +100,7 @@ export function emitFile(file) {
     emitMessage(code, message, { use, codec, useFrom, module: file.module });
 
   const head = new Code();
-  head.line(`// Generated from proto/${file.source} by scripts/generate.mjs. Do not edit.`);
+  head.line(`// Generated from proto/${file.source} by scripts/build/generate.mjs. Do not edit.`);
   for (const [module, names] of [...imports].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const needed = [...names].filter((name) => !(name.startsWith('type ') && names.has(name.slice(5))));
     head.line(`import { ${needed.sort().join(', ')} } from '${module}';`);
@@ -538,7 +538,7 @@ export function emitServices(services) {
     }
   }
   const code = new Code();
-  code.line('// Generated from the services of proto/** by scripts/generate.mjs. Do not edit.');
+  code.line('// Generated from the services of proto/** by scripts/build/generate.mjs. Do not edit.');
   code.line(`import type { MethodInfo } from '${RUNTIME}message-type.ts';`);
   for (const [module, names] of [...imports].sort(([a], [b]) => (a < b ? -1 : 1))) {
     code.line(`import { ${[...names].sort().join(', ')} } from './${module}.ts';`);
@@ -596,7 +596,7 @@ export function emitServices(services) {
 /** Text of the module that exports every type. */
 export function emitIndex(files) {
   const code = new Code();
-  code.line('// Generated from proto/** by scripts/generate.mjs. Do not edit.');
+  code.line('// Generated from proto/** by scripts/build/generate.mjs. Do not edit.');
   for (const file of files) {
     const names = [
       ...file.enums.flatMap((item) => [item.tsName, `${item.tsName}Names`]),

@@ -6,7 +6,8 @@ import { projectRoot } from '../harness/process.ts';
 
 type Profile = Record<string, string[]>;
 
-const tool = (file: string) => import(pathToFileURL(join(projectRoot, 'scripts', 'bundle', file)).href);
+const tool = (file: string) =>
+  import(pathToFileURL(join(projectRoot, 'scripts', 'build', 'bundle', file)).href);
 
 test('the startup profile has nine in ten of the functions that a start runs', async () => {
   const committed: Profile = (await tool('startup-profile.mjs')).readProfile();
@@ -17,7 +18,7 @@ test('the startup profile has nine in ten of the functions that a start runs', a
     const missing = ran.filter((name) => !committed[script]?.includes(name));
     assert.ok(
       missing.length < ran.length / 10,
-      `run \`node scripts/record-startup.mjs\`; ${script} lacks ${missing}`,
+      `run \`node scripts/build/record-startup.mjs\`; ${script} lacks ${missing}`,
     );
   }
 });

@@ -1,4 +1,4 @@
-// What keeps the commands quick to start, without timing anything. See scripts/bundle/DESIGN.md.
+// What keeps the commands quick to start, without timing anything. See scripts/build/bundle/DESIGN.md.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -93,7 +93,8 @@ test('a cache that is rejected, damaged, truncated, outdated or missing changes 
 });
 
 test('compiling runs none of the code, so no state of the build can be in a cache', async () => {
-  const tool = (path: string) => import(pathToFileURL(join(projectRoot, 'scripts', 'bundle', path)).href);
+  const tool = (path: string) =>
+    import(pathToFileURL(join(projectRoot, 'scripts', 'build', 'bundle', path)).href);
   const { createCodeCache } = await tool('runtime/code-cache.cjs');
   const { positionsOf } = await tool('startup-profile.mjs');
   const source = `(function () {

@@ -26,7 +26,7 @@ function summaryOf(log: string, exitCode: number | null): string {
   write('started', 'step\n');
   write('step.ended', `${exitCode} 1\n`);
   write('step.log', log);
-  const { status, stdout } = node('scripts/ci-summary.mjs', directory.path, directory.path, 'true');
+  const { status, stdout } = node('scripts/check/ci-summary.mjs', directory.path, directory.path, 'true');
   assert.equal(status, 1, stdout);
   assert.match(stdout, /\n\d+ passed, [1-9]\d* failed(, \d+ skipped)?\n$/);
   return stdout;
@@ -42,9 +42,9 @@ test('a test file that fails, dies, exits early, skips or defines no test is rep
     empty: '',
   }).map(([name, code]) => write(`${name}.test.mjs`, `import { test } from 'node:test';\n${code}`));
   const { status, stdout } = node(
-    '--require=./scripts/test-guard.cjs',
+    '--require=./scripts/test/guard.cjs',
     '--test',
-    '--test-reporter=./scripts/test-reporter.mjs',
+    '--test-reporter=./scripts/test/reporter.mjs',
     ...files,
   );
   assert.match(stdout, /\nSkipped 2: no tool\nTests: 2 passed, 5 failed, 2 skipped\n$/);
@@ -69,12 +69,12 @@ test('files that share a process keep their own hooks, and are reported by their
       `import { ok } from 'node:assert';\nimport { after, before, test } from 'node:test';\n${code}`,
     ),
   );
-  const runner = pathToFileURL(join(projectRoot, 'scripts/test-groups.mjs'));
+  const runner = pathToFileURL(join(projectRoot, 'scripts/test/groups.mjs'));
   const group = write(
     'group.test.mjs',
     `import { runGroup } from '${runner}';\nawait runGroup(${JSON.stringify(files)});`,
   );
-  const { status, stdout } = node('--test', '--test-reporter=./scripts/test-reporter.mjs', group);
+  const { status, stdout } = node('--test', '--test-reporter=./scripts/test/reporter.mjs', group);
   assert.match(stdout, /\nTests: 1 passed, 3 failed, 1 skipped\n$/);
   const summary = summaryOf(stdout, status);
   assert.match(summary, /dies\.test\.mjs: outside its tests\n +Error: no fixture\n/);

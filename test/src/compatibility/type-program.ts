@@ -28,7 +28,7 @@ interface Declaration {
   readonly statements: readonly { readonly kind: string; readonly code: string }[];
 }
 
-/** The release's own scripts/declaration-files.mjs. */
+/** The release's own scripts/build/declaration-files.mjs. */
 interface DeclarationReader {
   publicDeclarations(entryPoint: string): (Declaration & { readonly alias: string })[];
   resolve(file: string, name: string): Declaration | undefined;
@@ -114,7 +114,7 @@ class Program {
 
 async function generate(baseline: string, known: string): Promise<Map<string, string>> {
   const load = (path: string): Promise<object> => import(pathToFileURL(join(baseline, path)).href);
-  const reader = (await load('scripts/declaration-files.mjs')) as DeclarationReader;
+  const reader = (await load('scripts/build/declaration-files.mjs')) as DeclarationReader;
   const program = new Program(baseline, known);
   for (const entryPoint of ENTRY_POINTS) {
     const values = await load(`dist/${entryPoint}.js`);

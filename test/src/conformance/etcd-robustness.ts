@@ -67,7 +67,7 @@ export async function etcdRobustness(only: RegExp): Promise<SuiteResult> {
     mkdirSync(join(directory.path, 'tests', 'robustness'));
     const etcd = join(directory.path, 'bin', 'etcd');
     renameSync(etcd, `${etcd}-quorate`);
-    symlinkSync(join(projectRoot, 'scripts', 'emulate', 'no-failpoints.cjs'), `${etcd}-preload.cjs`);
+    symlinkSync(join(projectRoot, 'scripts', 'test', 'emulate', 'no-failpoints.cjs'), `${etcd}-preload.cjs`);
     writeFileSync(etcd, LAUNCHER, { mode: 0o755 });
     const checks: CheckResult[] = [];
     for (const name of SCENARIOS) if (only.test(name)) checks.push(await runScenario(directory.path, name));

@@ -8,7 +8,7 @@ import { projectRoot } from '../harness/process.ts';
 const page = readFileSync(join(projectRoot, 'docs', 'reference', 'API.md'), 'utf8');
 
 test('the API reference matches the type declarations', async () => {
-  const script = pathToFileURL(join(projectRoot, 'scripts', 'api-reference.mjs')).href;
+  const script = pathToFileURL(join(projectRoot, 'scripts', 'build', 'api-reference.mjs')).href;
   const { apiReference } = (await import(script)) as { readonly apiReference: () => string };
   assert.ok(page === apiReference(), 'docs/reference/API.md is outdated; run npm run generate');
 });

@@ -1,4 +1,4 @@
-// `npm run fuzz -- [TARGETS]`: see scripts/fuzz.mjs.
+// `npm run fuzz -- [TARGETS]`: see scripts/test/fuzz.mjs.
 import { fork } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { mapConcurrently } from '../harness/worker-pool.ts';

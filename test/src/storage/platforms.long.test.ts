@@ -61,7 +61,10 @@ test(
   "under Windows' file rules",
   { skip: process.platform !== 'linux' && 'the emulation needs /proc' },
   (t) =>
-    exercise(t, [process.execPath, `--require=${join(projectRoot, 'scripts', 'emulate', 'windows.cjs')}`]),
+    exercise(t, [
+      process.execPath,
+      `--require=${join(projectRoot, 'scripts', 'test', 'emulate', 'windows.cjs')}`,
+    ]),
 );
 
 const arm64Modules = tool('arm64/node_modules');

@@ -1,4 +1,4 @@
-// Generated from proto/authpb/auth.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/authpb/auth.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readLength, readString, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
 import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/etcdserverpb/auth.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/etcdserverpb/auth.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readLength, readString, readTag, readUint64Number, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
 import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';

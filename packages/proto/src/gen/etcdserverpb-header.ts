@@ -1,4 +1,4 @@
-// Generated from proto/etcdserverpb/header.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/etcdserverpb/header.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readInt64Number, readTag, readUint64BigInt, readUint64Number, skipField, wrongWireType } from '../runtime/reader.ts';
 import { wrongType } from '../runtime/type-checks.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/etcdserverpb/kv.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/etcdserverpb/kv.proto by scripts/build/generate.mjs. Do not edit.
 import { MAX_DECODE_DEPTH } from '../runtime/../limits.ts';
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readInt64BigInt, readInt64Number, readLength, readTag, skipField, tooDeep, viewBytes, wrongWireType } from '../runtime/reader.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/etcdserverpb/lease.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/etcdserverpb/lease.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readBool, readInt64BigInt, readInt64Number, readLength, readString, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
 import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';

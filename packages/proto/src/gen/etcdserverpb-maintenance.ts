@@ -1,4 +1,4 @@
-// Generated from proto/etcdserverpb/maintenance.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/etcdserverpb/maintenance.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readInt64Number, readLength, readString, readTag, readUint32, readUint64BigInt, readUint64Number, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
 import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/etcdserverpb/raft_internal.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/etcdserverpb/raft_internal.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readLength, readString, readTag, readUint64BigInt, readUint64Number, skipField, wrongWireType } from '../runtime/reader.ts';
 import { isMessage, wrongType } from '../runtime/type-checks.ts';

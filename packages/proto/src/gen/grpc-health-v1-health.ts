@@ -1,4 +1,4 @@
-// Generated from proto/grpc/health/health.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/grpc/health/health.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readInt32, readLength, readString, readTag, skipField, wrongWireType } from '../runtime/reader.ts';
 import { wrongType } from '../runtime/type-checks.ts';

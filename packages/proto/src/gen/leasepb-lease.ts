@@ -1,4 +1,4 @@
-// Generated from proto/leasepb/lease.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/leasepb/lease.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { cursor, misplacedEnd, readInt64BigInt, readInt64Number, readLength, readTag, skipField, wrongWireType } from '../runtime/reader.ts';
 import { isMessage, wrongType } from '../runtime/type-checks.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/mvccpb/kv.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/mvccpb/kv.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readInt32, readInt64BigInt, readInt64Number, readLength, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
 import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/quorate/activity.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/quorate/activity.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt64Number, readLength, readString, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
 import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/raftpb/raft.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/raftpb/raft.proto by scripts/build/generate.mjs. Do not edit.
 import { MAX_DECODE_DEPTH } from '../runtime/../limits.ts';
 import { MessageType, enumInfo, fieldInfo, type EnumInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readBool, readInt32, readLength, readTag, readUint64BigInt, readUint64Number, sameBytes, skipField, tooDeep, viewBytes, wrongWireType } from '../runtime/reader.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/snappb/snap.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/snappb/snap.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readLength, readTag, readUint32, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
 import { isBytes, wrongType } from '../runtime/type-checks.ts';

@@ -1,4 +1,4 @@
-// Generated from proto/v3lockpb/v3lock.proto by scripts/generate.mjs. Do not edit.
+// Generated from proto/v3lockpb/v3lock.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
 import { EMPTY_BYTES, cursor, misplacedEnd, readInt64BigInt, readLength, readTag, skipField, viewBytes, wrongWireType } from '../runtime/reader.ts';
 import { isBytes, isMessage, wrongType } from '../runtime/type-checks.ts';

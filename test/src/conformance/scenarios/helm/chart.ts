@@ -67,7 +67,7 @@ export const chart: Scenario = {
     const { version } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8'));
     const metadata = parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'));
     assert.deepEqual([metadata.version, metadata.appVersion], [version, version]);
-    await run(process.execPath, [join(projectRoot, 'scripts/generate-deploy.mjs'), '--check']);
+    await run(process.execPath, [join(projectRoot, 'scripts/build/generate-deploy.mjs'), '--check']);
 
     check('bad values are refused by name');
     for (const [values, message] of REFUSED) await assert.rejects(render(values), message);

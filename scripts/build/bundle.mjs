@@ -1,0 +1,83 @@
+// Builds dist/, which is what the package ships: the library entry points and their worker threads, and the commands
+// that bin/ runs.
+//
+// All ES modules land in one folder, so `new URL('./name-worker.js', import.meta.url)` finds a worker from any chunk.
+// The CommonJS chunks in dist/cjs find it one level up.
+
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { build } from 'esbuild';
+import { filesUnder, root } from '../setup.mjs';
+import { buildCommands, COMMANDS_FOLDER } from './bundle/commands.mjs';
+import { ES_ONLY_LIBRARIES, toCommonJs } from './bundle/commonjs.mjs';
+import { declarations } from './bundle/declarations.mjs';
+import { asciiComments } from './bundle/footprint.mjs';
+import { externalLibraries, licenses } from './bundle/libraries.mjs';
+import { buildConsole } from './console.mjs';
+
+const dist = join(root, 'dist');
+const commonJs = join(dist, 'cjs');
+const types = join(dist, 'types');
+const compiled = (name, file = '') => join(root, 'packages', name, 'dist', file);
+const LIBRARIES = ['client', 'server', 'testing'];
+
+const workers = Object.fromEntries(
+  readdirSync(join(root, 'packages'))
+    .flatMap((name) => filesUnder(compiled(name)))
+    .filter((file) => file.endsWith('-worker.js'))
+    .map((file) => [basename(file, '.js'), file]),
+);
+
+/** Entry points of one call share chunks, unless `options` turns `splitting` off. */
+function bundle(entryPoints, options) {
+  return build({
+    entryPoints,
+    splitting: true,
+    absWorkingDir: root,
+    outdir: dist,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    target: 'node20.19',
+    // Unused code can be dropped only from a library's ES modules.
+    mainFields: ['module', 'main'],
+    logLevel: 'warning',
+    write: false,
+    metafile: true,
+    plugins: [externalLibraries],
+    ...options,
+  });
+}
+
+/** Replaces a changed file atomically, because commands may start during a build. */
+function write(path, text) {
+  if (existsSync(path) && readFileSync(path, 'utf8') === text) return;
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(`${path}.${process.pid}`, text);
+  renameSync(`${path}.${process.pid}`, path);
+}
+
+await buildConsole();
+const [commands, ...results] = await Promise.all([
+  buildCommands(bundle, workers),
+  bundle(Object.fromEntries(LIBRARIES.map((name) => [name, compiled(name, 'index.js')]))),
+  bundle(workers, { splitting: false }),
+  bundle(ES_ONLY_LIBRARIES, { splitting: false, format: 'cjs', outdir: commonJs, plugins: [] }),
+]);
+const outputs = new Map([
+  ...results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [path, asciiComments(text)])),
+  ...(await toCommonJs(results[0].outputFiles, commonJs)),
+  ...declarations(LIBRARIES, types),
+  ...commands.files,
+  ...[commonJs, types, COMMANDS_FOLDER].map((folder) => [
+    join(folder, 'package.json'),
+    '{ "type": "commonjs" }\n',
+  ]),
+  [join(dist, 'licenses.txt'), licenses([...results, ...commands.results])],
+]);
+for (const [path, text] of outputs) write(path, text);
+const isCache = (path) => path.startsWith(join(COMMANDS_FOLDER, 'cache'));
+for (const path of filesUnder(dist)) if (!outputs.has(path) && !isCache(path)) rmSync(path, { force: true });
+// It reports a failure itself, and the commands work without the caches.
+spawnSync(process.execPath, [join(COMMANDS_FOLDER, 'compile.js')], { stdio: 'inherit' });

@@ -1,0 +1,105 @@
+// Builds dist/commands: one script for each command and worker, and what runs and compiles them. See DESIGN.md.
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { root } from '../../setup.mjs';
+import { directImports } from './direct-imports.mjs';
+import { externalLibraries } from './libraries.mjs';
+import { SCRIPT_FORMAT } from './script-format.mjs';
+import { positionsOf, readProfile } from './startup-profile.mjs';
+
+export const COMMANDS_FOLDER = join(root, 'dist', 'commands');
+
+const PROGRAMS = {
+  etcd: './packages/cli/dist/main.js',
+  etcdctl: './packages/ctl/dist/etcdctl-main.js',
+  etcdutl: './packages/ctl/dist/etcdutl-main.js',
+};
+
+const CONSOLE_FILES = './packages/console/dist/assets';
+
+/** Large and rarely used, so each is a script of its own. So is each of the console's files. */
+const OPTIONAL = ['@quorate/admin/kubernetes', 'age-encryption', 'jose'];
+
+const scriptName = (path) => basename(path, '.mjs');
+
+const optionalScripts = {
+  name: 'optional-scripts',
+  setup({ onResolve }) {
+    const filter = new RegExp(`^(${OPTIONAL.join('|')}|\\./assets/ui-.*)$`);
+    onResolve({ filter }, ({ path }) => ({ path: scriptName(path), external: true }));
+  },
+};
+
+const LEFT_OUT =
+  'class { constructor() { throw new Error("left out by scripts/build/bundle/commands.mjs"); } }';
+
+/** The store holds plain bytes and has its own cache. These libraries are most of the time that `lmdb` takes to load. */
+const LMDB_REPLACEMENTS = {
+  msgpackr: `export const Encoder = ${LEFT_OUT};`,
+  'weak-lru-cache': `export const WeakLRUCache = ${LEFT_OUT};`,
+  'node-gyp-build-optional-packages': 'export default () => require("addon:lmdb");',
+};
+
+const smallLmdb = {
+  name: 'small-lmdb',
+  setup({ onResolve, onLoad }) {
+    const filter = new RegExp(`^(${Object.keys(LMDB_REPLACEMENTS).join('|')})$`);
+    onResolve({ filter }, ({ path }) => ({ path, namespace: 'replaced' }));
+    onResolve({ filter: /^(addon|bun):/ }, ({ path }) => ({ path, external: true }));
+    onLoad({ filter, namespace: 'replaced' }, ({ path }) => ({ contents: LMDB_REPLACEMENTS[path] }));
+  },
+};
+
+const SCRIPT = {
+  ...SCRIPT_FORMAT,
+  outdir: COMMANDS_FOLDER,
+  entryNames: '[name].script',
+  define: { 'import.meta.url': '__moduleUrl' },
+  banner: {
+    js: `${SCRIPT_FORMAT.banner.js}"use strict";const __moduleUrl = require("node:url").pathToFileURL(__filename).href;`,
+  },
+};
+
+/** Where the profile's functions are in each script. Finding them is slow, so the last build's results are reused. */
+function startupFile(scripts) {
+  const path = join(COMMANDS_FOLDER, 'startup.json');
+  const previous = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {};
+  const entries = Object.entries(readProfile()).map(([name, functions]) => {
+    const source = scripts.get(join(COMMANDS_FOLDER, `${name}.script.js`));
+    const inputs = createHash('sha256').update(source).update(functions.join()).digest('hex');
+    if (previous[name]?.inputs === inputs) return [name, previous[name]];
+    return [name, { inputs, positions: positionsOf(source, functions) }];
+  });
+  return [path, JSON.stringify(Object.fromEntries(entries))];
+}
+
+/** @returns esbuild's results, and [path, text] for each file */
+export async function buildCommands(bundle, allWorkers) {
+  // Only an embedded member runs in a thread.
+  const { 'member-worker': _, ...workers } = allWorkers;
+  const consoleFiles = readdirSync(join(root, CONSOLE_FILES)).map((file) => `${CONSOLE_FILES}/${file}`);
+  const optional = Object.fromEntries([...OPTIONAL, ...consoleFiles].map((path) => [scriptName(path), path]));
+  const names = [...Object.keys({ ...PROGRAMS, ...workers, ...optional }).sort(), 'lmdb'];
+  const lmdbVersion = JSON.parse(readFileSync(join(root, 'node_modules/lmdb/package.json'), 'utf8')).version;
+  const results = await Promise.all([
+    bundle(
+      { ...PROGRAMS, ...workers },
+      { ...SCRIPT, plugins: [optionalScripts, directImports, externalLibraries] },
+    ),
+    bundle(optional, { ...SCRIPT, plugins: [] }),
+    bundle({ lmdb: 'lmdb' }, { ...SCRIPT, plugins: [smallLmdb] }),
+    bundle(['./scripts/build/bundle/runtime/run.cjs', './scripts/build/bundle/runtime/compile.cjs'], {
+      format: 'cjs',
+      splitting: false,
+      outdir: COMMANDS_FOLDER,
+      define: { BUILD: JSON.stringify({ names, lmdbVersion }) },
+    }),
+  ]);
+  const files = new Map(
+    results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [path, text])),
+  );
+  for (const name of Object.keys(workers))
+    files.set(join(COMMANDS_FOLDER, `${name}.js`), `require('./run.js')('${name}');\n`);
+  return { results, files: [...files, startupFile(files)] };
+}

@@ -1,0 +1,243 @@
+// Enforces the architecture's import table: which package may import which, no deep imports into another
+// package, relative imports that stay inside, no cycles between packages, the layers of server and client,
+// no deprecated exports, and the purity of the Raft core (no I/O, no clock, no async, no randomness of its own).
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { filesUnder, root } from '../setup.mjs';
+
+const below = ['base', 'host', 'proto', 'raft', 'tls', 'wire', 'storage', 'v2store'];
+const mayImport = {
+  base: [],
+  host: ['base'],
+  proto: ['base'],
+  raft: ['base', 'proto'],
+  tls: ['base', 'host'],
+  wire: ['base', 'tls'],
+  storage: ['base', 'host', 'proto'],
+  v2store: ['base'],
+  server: [...below, 'admin', 'console', 'client'],
+  client: ['base', 'host', 'tls', 'proto', 'wire'],
+  ctl: ['server', 'v2store', 'client', 'admin', 'console', 'tls', 'proto', 'storage', 'base', 'host', 'wire'],
+  proxy: ['base', 'host', 'proto', 'tls', 'wire', 'client'],
+  cli: ['base', 'host', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
+  admin: [],
+  console: ['admin'],
+  testing: ['base', 'host', 'server', 'client'],
+  simulator: [...below, 'server', 'client'],
+};
+/** Packages from the registry that the product may use, and where. */
+const libraries = {
+  '@peculiar/x509': ['tls', 'client'],
+  'reflect-metadata': ['tls', 'client'],
+  '@node-rs/bcrypt': ['server'],
+  '@opentelemetry/api': ['server'],
+  '@opentelemetry/core': ['server'],
+  '@opentelemetry/otlp-transformer': ['server'],
+  '@opentelemetry/resources': ['server'],
+  '@opentelemetry/sdk-trace': ['server'],
+  'age-encryption': ['server'],
+  aws4fetch: ['server'],
+  croner: ['client'],
+  diff: ['console'],
+  jose: ['server'],
+  '@node-rs/crc32': ['base', 'storage'],
+  koffi: ['host', 'storage'],
+  lmdb: ['storage'],
+  'prom-client': ['server', 'proxy'],
+  ws: ['server'],
+  yaml: ['server', 'admin', 'console'],
+};
+/**
+ * The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included.
+ * A file belongs to the innermost folder that is listed.
+ */
+const serverLayers = [
+  ['embed'],
+  ['lifecycle', 'switch-back'],
+  ['lifecycle/bootstrap'],
+  ['api/gateway', 'api/ops'],
+  ['api'],
+  ['api/dispatch'],
+  [
+    'maintenance/corruption',
+    'maintenance/compactor',
+    'maintenance/backup',
+    'maintenance/archive',
+    'lifecycle/tls',
+  ],
+  ['peer', 'peer/snapshot-files', 'peer/discovery'],
+  ['member'],
+  ['member/admission'],
+  ['datadir/evidence'],
+  ['state/apply', 'datadir'],
+  ['state/auth', 'state/lease', 'state/membership'],
+  ['config'],
+  ['logging'],
+  ['contracts'],
+];
+/** The same for `packages/client/src`. */
+const clientLayers = [['recipes'], ['keyspace'], ['connection', 'v2'], ['common']];
+const layers = { server: serverLayers, client: clientLayers };
+const pure = ['raft'];
+const impure = [
+  [/\bDate\b/, 'Date'],
+  [/\bMath\.random\b/, 'Math.random'],
+  [/\b(setTimeout|setInterval|setImmediate|queueMicrotask)\b/, 'timers'],
+  [/\b(async|await|Promise)\b/, 'async'],
+  [/\bprocess\b\./, 'process'],
+  [/\bperformance\b/, 'performance'],
+];
+
+const problems = [];
+const importPattern =
+  /(?:^|[\s;])(?:import|export)\s(?:[^'"();]*?\sfrom\s)?['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]/gm;
+
+function manifestOf(name) {
+  return JSON.parse(readFileSync(join(root, 'packages', name, 'package.json'), 'utf8'));
+}
+
+function withoutComments(text) {
+  return text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '$1');
+}
+
+/** The folder of a file and its row; the entry points in `src` itself are above every row. */
+function layerOf(name, file) {
+  const [outer, ...rest] = relative(join(root, 'packages', name, 'src'), file).split(sep);
+  if (rest.length === 0) return { folder: 'src', row: -1 };
+  const inner = `${outer}/${rest[0]}`;
+  const folder = layers[name].flat().includes(inner) ? inner : outer;
+  const row = layers[name].findIndex((folders) => folders.includes(folder));
+  return { folder, row: row === -1 ? undefined : row };
+}
+
+function checkLayers(name, where, file, imported) {
+  const from = layerOf(name, file);
+  const to = layerOf(name, imported);
+  const unlisted = [from, to].find((layer) => layer.row === undefined);
+  if (unlisted !== undefined) problems.push(`${where}: add the folder '${unlisted.folder}' to ${name}Layers`);
+  else if (from.folder !== to.folder && to.row <= from.row) {
+    problems.push(`${where}: ${from.folder} may not import ${to.folder}, which is not in a lower layer`);
+  }
+}
+
+/** The names in a package's deprecated.ts, by the package's folder. */
+const deprecatedNames = new Map(
+  readdirSync(join(root, 'packages'))
+    .map((name) => [name, join(root, 'packages', name, 'src', 'deprecated.ts')])
+    .filter(([, file]) => existsSync(file))
+    .map(([name, file]) => [
+      name,
+      [...readFileSync(file, 'utf8').matchAll(/^export (?:const (\w+)|(?:type )?\{([^}]*)\})/gm)].flatMap(
+        ([, constant, list]) => constant ?? list.match(/\w+(?=\s*(?:,|$))/g),
+      ),
+    ]),
+);
+
+/** The package whose index or deprecated.ts an import names, by any route. */
+function entryPointOf(where, target) {
+  const path = target.startsWith('.') ? join(dirname(where), target).replaceAll(sep, '/') : target;
+  const [, byName, byPath, file] =
+    /^@?quorate\/(\w+)$|^packages\/(\w+)\/(?:src|dist)\/(index|deprecated)\.[jt]s$/.exec(path) ?? [];
+  return { name: byName ?? byPath, isDeprecatedFile: file === 'deprecated' };
+}
+
+function checkDeprecated(where, text) {
+  for (const [statement, target, dynamicTarget] of text.matchAll(importPattern)) {
+    const { name, isDeprecatedFile } = entryPointOf(where, target ?? dynamicTarget);
+    if (isDeprecatedFile && where !== join('packages', name, 'src', 'index.ts')) {
+      problems.push(`${where}: only index.ts may import deprecated.ts`);
+    }
+    // A namespace or a dynamic import does not list what it takes.
+    const scope = dynamicTarget !== undefined || statement.includes('* as') ? text : statement;
+    const used = deprecatedNames.get(name)?.find((word) => new RegExp(`\\b${word}\\b`).test(scope));
+    if (used !== undefined) problems.push(`${where}: ${used} is deprecated; use '@quorate/${name}/internal'`);
+  }
+}
+
+function checkSeeded(where, text) {
+  if (text.includes('Math.random'))
+    problems.push(`${where}: a test uses seededRandom or harness/random.ts, not Math.random`);
+}
+
+function checkFile(name, file) {
+  const where = relative(root, file);
+  const text = withoutComments(readFileSync(file, 'utf8'));
+  checkDeprecated(where, text);
+  const isTest = file.endsWith('.test.ts') || /\/src\/(.*\/)?testing\//.test(where);
+  if (isTest) checkSeeded(where, text);
+  for (const match of text.matchAll(importPattern)) {
+    const target = match[1] ?? match[2];
+    if (target.startsWith('.')) {
+      if (!resolve(dirname(file), target).startsWith(join(root, 'packages', name))) {
+        problems.push(`${where}: '${target}' leaves the package`);
+      } else if (!isTest && target.includes('/testing/')) {
+        problems.push(`${where}: product code may not import the test helper '${target}'`);
+      } else if (!isTest && name in layers) {
+        checkLayers(name, where, file, resolve(dirname(file), target));
+      }
+    } else if (target.startsWith('@quorate/')) {
+      const [, other, ...deep] = target.split('/');
+      if (deep.length > 0 && manifestOf(other).exports?.[`./${deep.join('/')}`] === undefined)
+        problems.push(`${where}: deep import of '${target}'`);
+      else if (!isTest && deep[0] === 'testing')
+        problems.push(`${where}: product code may not import '${target}'`);
+      else if (!mayImport[name].includes(other)) problems.push(`${where}: ${name} may not import ${other}`);
+    } else if (target.startsWith('node:')) {
+      if (pure.includes(name) && !isTest)
+        problems.push(`${where}: ${name} is pure and imports no '${target}'`);
+    } else if (!(isTest && target === 'fast-check') && !libraries[target]?.includes(name)) {
+      problems.push(`${where}: library '${target}' is not allowed here`);
+    }
+  }
+  if (pure.includes(name) && !isTest) {
+    const code = text.replace(/(['"`])(?:\\.|(?!\1)[^\\])*\1/g, "''");
+    for (const [pattern, what] of impure) {
+      if (pattern.test(code)) problems.push(`${where}: ${name} is pure and uses no ${what}`);
+    }
+  }
+}
+
+let files = 0;
+for (const name of readdirSync(join(root, 'packages'))) {
+  if (mayImport[name] === undefined) {
+    problems.push(`packages/${name}: not in the import table`);
+    continue;
+  }
+  const sources = join(root, 'packages', name, 'src');
+  for (const entry of readdirSync(sources, { withFileTypes: true, recursive: true })) {
+    if (!entry.isFile() || !entry.name.endsWith('.ts')) continue;
+    files++;
+    checkFile(name, join(entry.parentPath ?? entry.path, entry.name));
+  }
+  for (const dependency of Object.keys(manifestOf(name).dependencies ?? {})) {
+    const other = dependency.replace('@quorate/', '');
+    const allowed = dependency.startsWith('@quorate/')
+      ? mayImport[name].includes(other)
+      : libraries[dependency]?.includes(name);
+    if (!allowed) problems.push(`packages/${name}/package.json: '${dependency}' is not allowed here`);
+  }
+}
+
+const otherFolders = ['test/src', 'test/package', 'bench/src', 'examples', 'scripts'];
+for (const file of otherFolders.flatMap((folder) => filesUnder(join(root, folder)))) {
+  if (!/\.[cm]?[jt]s$/.test(file)) continue;
+  const [where, text] = [relative(root, file), readFileSync(file, 'utf8')];
+  checkDeprecated(where, text);
+  if (where.startsWith('test')) checkSeeded(where, text);
+}
+
+// The table itself has no cycle: a package may be removed once all that it may import are gone.
+const left = new Map(Object.entries(mayImport));
+for (let shrank = true; shrank; ) {
+  shrank = false;
+  for (const [name, targets] of left) {
+    if (targets.some((target) => left.has(target))) continue;
+    left.delete(name);
+    shrank = true;
+  }
+}
+if (left.size > 0) problems.push(`import cycle between ${[...left.keys()].join(', ')}`);
+
+for (const problem of problems) console.error(problem);
+console.log(`imports: ${files} files, ${problems.length} problems`);
+process.exit(problems.length === 0 ? 0 : 1);
