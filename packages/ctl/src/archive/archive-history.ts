@@ -7,6 +7,7 @@ import {
   RECENT_REVISIONS,
   UNBOUNDED,
 } from '@quorate/admin';
+import { latin1Key } from '@quorate/base';
 import { hasReason } from '@quorate/client';
 import { RangeRequest } from '@quorate/proto';
 import {
@@ -23,10 +24,9 @@ import {
   uploadedBases,
 } from '@quorate/server/internal';
 import { decodeKeyValue } from '@quorate/storage';
-import { ExitCode, ExitError } from '../cli/exit.ts';
-import { toBytes } from '../edits/grpc-key-space.ts';
-import type { OpenArchive } from './open-archive.ts';
-import { type LoadedState, type Playback, replay, type Workspace } from './workspace.ts';
+import { RecoveryError } from '../etcdutl/recovery-error.ts';
+import type { OpenArchive } from './workspace.ts';
+import { type LoadedState, type Playback, type Workspace } from './workspace.ts';
 
 type Report = (event: KeyEvent) => void;
 
@@ -85,9 +85,15 @@ export class ArchiveHistory implements KeyHistory {
     const found = { ...playback.mark, endsEarly: plan.endsEarly === true };
     if (!playback.isNextUndated) return { ...found, undatedUntil: found.revision };
     // Of the entries that a restart replays, only the last has a revision.
-    await replay(playback, { isReached: () => false, isBeyond: ({ revision }) => revision !== 0 });
+    await this.#workspace.replay(playback, {
+      isReached: () => false,
+      isBeyond: ({ revision }) => revision !== 0,
+    });
     const lastIndex = playback.mark.index + 1;
-    await replay(playback, { isReached: ({ index }) => index >= lastIndex, isBeyond: () => false });
+    await this.#workspace.replay(playback, {
+      isReached: ({ index }) => index >= lastIndex,
+      isBeyond: () => false,
+    });
     const undatedUntil = playback.mark.revision;
     // Back to the time, because its revision alone may not identify the history.
     await this.#open(plan);
@@ -118,7 +124,7 @@ export class ArchiveHistory implements KeyHistory {
     const { kvs, more } = state.kv.range(RangeRequest.create({ key, rangeEnd, limit }));
     const keys = kvs.map((bytes) => {
       const { key, value, modRevision, lease } = decodeKeyValue(bytes);
-      return { key: toBytes(key), value: toBytes(value), modRevision, isLeased: lease !== 0n };
+      return { key: latin1Key(key), value: latin1Key(value), modRevision, isLeased: lease !== 0n };
     });
     return { keys, more, currentRevision: span.end.revision };
   }
@@ -206,7 +212,7 @@ export class ArchiveHistory implements KeyHistory {
       ? open
       : await this.#open({ span, bases: bases.reverse(), isReached: () => true, isBeyond: () => false });
     let reached = after;
-    await replay(
+    await this.#workspace.replay(
       playback,
       { isReached: ({ index }) => index >= last.index, isBeyond: () => false },
       (mark) => {
@@ -223,10 +229,7 @@ export class ArchiveHistory implements KeyHistory {
       this.#playback?.mark.revision === revision ? this.#playback : await this.#open(this.#planFor(revision));
     if (playback.mark.revision === revision) return playback;
     const nearest = describeMark(playback.mark);
-    throw new ExitError(
-      ExitCode.Error,
-      `revision ${revision} is not in the archive; the nearest is ${nearest}`,
-    );
+    throw new RecoveryError(`revision ${revision} is not in the archive; the nearest is ${nearest}`);
   }
 
   /** Of the spans of one history that hold the revision, the newest is the most likely to open with the current key. */
@@ -245,7 +248,7 @@ export class ArchiveHistory implements KeyHistory {
   async #open(plan: RestorePlan): Promise<Playback> {
     this.#playback = undefined;
     this.#playback = await this.#workspace.open(this.#archive.reader, plan);
-    await replay(this.#playback, plan);
+    await this.#workspace.replay(this.#playback, plan);
     return this.#playback;
   }
 }
@@ -265,7 +268,7 @@ function reportRevision(
   const all = Number.MAX_SAFE_INTEGER;
   for (const { tombstone, value } of backend.readRevisions(revision, 0, revision + 1, all, all)) {
     const stored = decodeKeyValue(value);
-    const key = toBytes(stored.key);
+    const key = latin1Key(stored.key);
     if (key < range.start || (range.end !== UNBOUNDED && key >= range.end)) continue;
     const [holder] = tombstone
       ? kv.range(RangeRequest.create({ key: stored.key, revision: revision - 1 })).kvs

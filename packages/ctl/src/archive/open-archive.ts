@@ -8,20 +8,15 @@ import {
   describeChoices,
   openObjectStore,
   RESTORE_RETRY_MS,
-  type ReadSpan,
 } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { logWarning } from '../etcdutl/log.ts';
+import { RecoveryError } from '../etcdutl/recovery-error.ts';
+import type { OpenArchive } from './workspace.ts';
 
 const RETRY_WARNING_INTERVAL_MS = 10_000;
-
-export interface OpenArchive {
-  readonly reader: ArchiveReader;
-  /** Those that --span selects. Never empty. */
-  readonly spans: readonly ReadSpan[];
-}
 
 export function urlOf({ args }: Invocation): string {
   if (args.length !== 1) throw badArgs('expected one archive URL: file:///path or s3://bucket/prefix');
@@ -34,7 +29,9 @@ export async function reportingErrors<Result>(work: () => Promise<Result>): Prom
     return await work();
   } catch (error) {
     if (error instanceof SettingsError) throw badArgs(error.message);
-    throw error instanceof ArchiveError ? new ExitError(ExitCode.Error, error.message) : error;
+    throw error instanceof ArchiveError || error instanceof RecoveryError
+      ? new ExitError(ExitCode.Error, error.message)
+      : error;
   }
 }
 

@@ -1,7 +1,7 @@
 /** The members of a cluster may be restored one by one, each on its own host. They must all start from the same state. */
-import { describeChoices, type ReadSpan, type Target, timelinesOf } from '@quorate/server/internal';
+import { describeChoices, type ReadSpan, timelinesOf } from '@quorate/server/internal';
 import type { FoundedCluster } from '@quorate/storage';
-import { ExitCode, ExitError } from '../cli/exit.ts';
+import { RecoveryError } from '../etcdutl/recovery-error.ts';
 import type { Playback } from './workspace.ts';
 
 /**
@@ -9,7 +9,7 @@ import type { Playback } from './workspace.ts';
  * from it begins yet another history, and cannot join. Such a member shows by having no client URLs, which it would have
  * published at its first start.
  * @param spans those that the restore may choose from
- * @throws ExitError
+ * @throws RecoveryError
  */
 export function checkIsNotLate(
   { span, state }: Playback,
@@ -21,16 +21,7 @@ export function checkIsNotLate(
   const ownAt = timelines.findIndex((one) => one.spans.includes(span));
   const earlier = timelines.slice(0, ownAt).map(({ newest }) => newest);
   if (!isAwaited || earlier.length === 0) return;
-  throw new ExitError(
-    ExitCode.Error,
+  throw new RecoveryError(
     `span ${span.id} belongs to a cluster in which this member has never started. To join that cluster, restore this member like the others: from their snapshot file, or with the flags that their restore printed. If that cluster is lost too, pass --span ${span.id}. The earlier histories are:\n${describeChoices(earlier)}`,
   );
-}
-
-/** Flags that select the same state later and on another host, where "newest" and "10m ago" mean something else. */
-export function flagsForPeers(span: ReadSpan, target: Target, bump: number): string {
-  const words = ['--span', span.id];
-  if (target.kind === 'time') words.push('--time', new Date(target.wallMs).toISOString());
-  if (target.kind === 'revision') words.push('--revision', String(target.revision));
-  return [...words, '--bump-revision', bump].join(' ');
 }

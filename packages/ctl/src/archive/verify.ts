@@ -1,85 +1,17 @@
-/** archive verify: replays each span from base to base, and compares what the replay reaches with the next base. */
-import { makeScratchDirectory } from '@quorate/host';
-import {
-  ArchiveError,
-  type ArchiveReader,
-  describeMark,
-  planRestore,
-  type ReadSpan,
-  uploadedBases,
-} from '@quorate/server/internal';
+/** archive verify: reports the damage in an archive. */
+
 import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
-import { stderr, stdout } from '../cli/output.ts';
-import { logWarning } from '../etcdutl/log.ts';
+import { stderr } from '../cli/output.ts';
+import { terminal } from '../etcdutl/terminal.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
-import { type Playback, replay, Workspace } from './workspace.ts';
+import { verifySpans } from './verify-spans.ts';
 
 export function verifyArchive(invocation: Invocation): Promise<void> {
   return reportingErrors(async () => {
-    const { reader, spans } = await openArchive(urlOf(invocation), invocation.flags);
-    if (reader.unknown.length > 0) {
-      logWarning('ignoring unknown objects', {
-        count: reader.unknown.length,
-        first: reader.unknown.slice(0, 5),
-      });
-    }
-    const problems: string[] = [];
-    const attempt = (work: () => Promise<unknown>): Promise<unknown> =>
-      work().catch((error: unknown) => {
-        if (!(error instanceof ArchiveError) || error.code === 'UNAVAILABLE') throw error;
-        problems.push(error.message);
-      });
-    const workspace = new Workspace(makeScratchDirectory('etcdutl-archive-', ['.']));
-    try {
-      for (const span of spans) await verifySpan(reader, span, workspace, attempt);
-    } finally {
-      await workspace.remove();
-    }
-    // An earlier span without a base is only a gap. The newest one makes a restore fail.
-    await attempt(async () => planRestore(spans.slice(-1), { kind: 'newest' }, Date.now()));
-    for (const problem of new Set(problems)) stderr.write(`${problem}\n`);
+    const archive = await openArchive(urlOf(invocation), invocation.flags);
+    const problems = await verifySpans(archive, terminal);
+    for (const problem of problems) stderr.write(`${problem}\n`);
     if (problems.length > 0) throw new ExitError(ExitCode.Error, 'the archive failed verification');
   });
-}
-
-async function verifySpan(
-  reader: ArchiveReader,
-  span: ReadSpan,
-  workspace: Workspace,
-  attempt: (work: () => Promise<unknown>) => Promise<unknown>,
-): Promise<void> {
-  const bases = uploadedBases(span);
-  // A base can be uploaded before the log reaches it, so entries after the head are not missing.
-  const loggedIndex =
-    span.head instanceof ArchiveError
-      ? span.end.index
-      : span.logs.reduce((last, { index }) => Math.max(last, index), span.head.point.index);
-  let replayed: { readonly index: number; readonly summary: string } | undefined;
-  for (const [at, base] of bases.entries()) {
-    await attempt(async () => {
-      const playback = await workspace.open(reader, { span, bases: [base] });
-      if (replayed?.index === base.index) {
-        const summary = await summarize(playback);
-        if (summary !== replayed.summary) {
-          throw new ArchiveError(
-            'DAMAGED',
-            `base ${base.stem} has ${summary}, but the log leads to ${replayed.summary}`,
-          );
-        }
-      }
-      const next = bases[at + 1];
-      const lastIndex = Math.min(next?.index ?? loggedIndex, loggedIndex);
-      await replay(playback, { isReached: ({ index }) => index >= lastIndex, isBeyond: () => false });
-      if (next !== undefined) replayed = { index: playback.mark.index, summary: await summarize(playback) };
-      stdout.write(
-        `Span ${span.id}: verified from ${describeMark(base)} to ${describeMark(playback.mark)}\n`,
-      );
-    });
-  }
-}
-
-async function summarize({ state }: Playback): Promise<string> {
-  await state.settle();
-  return `revision ${state.revision} and HashKV ${(await state.kv.hashByRevision(0)).hash}`;
 }

@@ -5,6 +5,7 @@ import { hex64 } from '@quorate/base';
 import { makeScratchDirectory } from '@quorate/host';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
+import { terminal } from '../etcdutl/terminal.ts';
 import { ArchiveHistory } from './archive-history.ts';
 import { openArchive, reportingErrors } from './open-archive.ts';
 import { Workspace } from './workspace.ts';
@@ -24,7 +25,7 @@ export function withArchiveHistory<Result>(
     const spans = archive.spans.filter((span) => flags.changed('span') || span.clusterId === clusterId);
     if (spans.length === 0)
       throw new ExitError(ExitCode.Error, `the archive holds nothing of cluster ${hex64(clusterId)}`);
-    const workspace = new Workspace(makeScratchDirectory('etcdctl-archive-', ['.']));
+    const workspace = new Workspace(makeScratchDirectory('etcdctl-archive-', ['.']), terminal);
     return use(
       new ArchiveHistory({ ...archive, spans }, workspace, live, { isSelected: flags.changed('span') }),
     ).finally(() => workspace.remove());

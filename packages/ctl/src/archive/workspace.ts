@@ -10,15 +10,13 @@ import {
   type BaseContents,
   type Mark,
   openReplayState,
+  type ReadSpan,
   type ReplayState,
   type RestorePlan,
 } from '@quorate/server/internal';
 import { type Backend, LmdbBackend, readEtcdSnapshot } from '@quorate/storage';
-import { ExitCode } from '../cli/exit.ts';
-import { Progress } from '../cli/progress.ts';
 import { loadStore } from '../etcdutl/load.ts';
-import { logWarning } from '../etcdutl/log.ts';
-import { humanBytes } from '../go/bytes-size.ts';
+import type { Observer } from '../etcdutl/observer.ts';
 
 export interface LoadedState extends ReplayState {
   readonly backend: Backend;
@@ -27,21 +25,28 @@ export interface LoadedState extends ReplayState {
 export type Playback = ArchivePlayback<LoadedState>;
 type Until = Parameters<Playback['advance']>[0];
 
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
+export interface OpenArchive {
+  readonly reader: ArchiveReader;
+  /** Those that the operator selected. Never empty. */
+  readonly spans: readonly ReadSpan[];
+}
 
 export class Workspace {
   readonly storeDirectory: string;
+  readonly observer: Observer;
   readonly #directory: string;
+  readonly #withdrawCleanUp: () => void;
   /** The store's timers do not keep the process alive. */
   readonly #keepAlive = setInterval(() => {}, 60_000);
   #backend: Backend | undefined;
   #state: ReplayState | undefined;
 
   /** @param directory new and empty */
-  constructor(directory: string) {
+  constructor(directory: string, observer: Observer) {
+    this.observer = observer;
     this.#directory = directory;
     this.storeDirectory = join(directory, 'store');
-    for (const signal of SIGNALS) process.on(signal, this.#interrupted);
+    this.#withdrawCleanUp = observer.onInterrupt(() => rmSync(directory, { recursive: true, force: true }));
   }
 
   path(name: string): string {
@@ -52,8 +57,22 @@ export class Workspace {
   open(reader: ArchiveReader, plan: Pick<RestorePlan, 'span' | 'bases'>): Promise<Playback> {
     return ArchivePlayback.open(reader, plan, {
       load: (base) => this.#load(base),
-      onBadBase: ({ message }) => logWarning('replaying from an earlier base', { reason: message }),
+      onBadBase: ({ message }) => this.observer.warn('replaying from an earlier base', { reason: message }),
     });
+  }
+
+  /** `Playback.advance` with a progress line. */
+  async replay(playback: Playback, until: Until, applied?: (mark: Mark) => void): Promise<void> {
+    const progress = this.observer.progress('Replaying', 'entries');
+    const first = playback.mark.index;
+    try {
+      await playback.advance(until, (mark) => {
+        applied?.(mark);
+        progress.update(mark.index - first, playback.span.end.index - first);
+      });
+    } finally {
+      progress.clear();
+    }
   }
 
   /** Leaves the store in `storeDirectory`. */
@@ -68,21 +87,16 @@ export class Workspace {
     await this.closeStore().catch(() => {}); // what it failed to write is removed anyway
     clearInterval(this.#keepAlive);
     rmSync(this.#directory, { recursive: true, force: true });
-    for (const signal of SIGNALS) process.off(signal, this.#interrupted);
+    this.#withdrawCleanUp();
   }
-
-  readonly #interrupted = (): void => {
-    rmSync(this.#directory, { recursive: true, force: true });
-    process.exit(ExitCode.Interrupted);
-  };
 
   async #load(base: BaseContents): Promise<LoadedState> {
     await this.closeStore();
     rmSync(this.storeDirectory, { recursive: true, force: true });
     const file = this.path('base.db');
-    await download(base, file);
+    await download(base, file, this.observer);
     const snapshot = readEtcdSnapshot(nodeDisk, file, { skipHash: true });
-    await loadStore(snapshot, this.storeDirectory).finally(() => snapshot.close());
+    await loadStore(snapshot, this.storeDirectory, this.observer).finally(() => snapshot.close());
     rmSync(file);
     // A failed commit also fails the next forceCommit, which reports it.
     const backend = new LmdbBackend({
@@ -96,8 +110,8 @@ export class Workspace {
   }
 }
 
-async function download({ store, manifest }: BaseContents, path: string): Promise<void> {
-  const progress = new Progress('Downloading the base', humanBytes);
+async function download({ store, manifest }: BaseContents, path: string, observer: Observer): Promise<void> {
+  const progress = observer.progress('Downloading the base', 'bytes');
   const file = createWriteStream(path, { mode: 0o600 });
   async function* parts(): AsyncGenerator<Uint8Array> {
     for await (const part of store) {
@@ -106,22 +120,4 @@ async function download({ store, manifest }: BaseContents, path: string): Promis
     }
   }
   await pipeline(parts, file).finally(() => progress.clear());
-}
-
-/** `Playback.advance` with a progress line. */
-export async function replay(
-  playback: Playback,
-  until: Until,
-  applied?: (mark: Mark) => void,
-): Promise<void> {
-  const progress = new Progress('Replaying', (entries) => `${entries} entries`);
-  const first = playback.mark.index;
-  try {
-    await playback.advance(until, (mark) => {
-      applied?.(mark);
-      progress.update(mark.index - first, playback.span.end.index - first);
-    });
-  } finally {
-    progress.clear();
-  }
 }

@@ -3,6 +3,3 @@
 export const DEFAULT_NAME = 'default';
 export const DEFAULT_PEER_URL = 'http://localhost:2380';
 export const DEFAULT_TOKEN = 'etcd-cluster';
-
-/** Interval between attempts to lock a data directory. */
-export const LOCK_RETRY_MS = 100;

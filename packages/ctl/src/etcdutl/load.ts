@@ -7,8 +7,7 @@ import {
   loadStoreFile,
   StoreBuilder,
 } from '@quorate/storage';
-import { Progress } from '../cli/progress.ts';
-import { logInfo } from './log.ts';
+import type { Observer } from './observer.ts';
 
 /**
  * Makes a store in `directory`, which must not exist. `adjust` may change it before it is finished.
@@ -17,11 +16,12 @@ import { logInfo } from './log.ts';
 export async function loadStore(
   snapshot: EtcdSnapshot,
   directory: string,
+  observer: Observer,
   options: LoadOptions = {},
   adjust: (builder: StoreBuilder, loaded: LoadedFile) => void = () => {},
 ): Promise<LoadedFile> {
   const builder = new StoreBuilder(directory);
-  const progress = new Progress('Loading snapshot', (records) => `${records} records`);
+  const progress = observer.progress('Loading snapshot', 'records');
   try {
     const steps = loadStoreFile(snapshot, builder, options);
     let step = steps.next();
@@ -29,7 +29,7 @@ export async function loadStore(
     progress.clear();
     const loaded = step.value;
     if (loaded.foreignBuckets.length > 0) {
-      logInfo('skipped unknown buckets', { buckets: loaded.foreignBuckets });
+      observer.info('skipped unknown buckets', { buckets: loaded.foreignBuckets });
     }
     adjust(builder, loaded);
     await builder.finish();

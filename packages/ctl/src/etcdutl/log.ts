@@ -1,7 +1,6 @@
 /** What a command does, told on standard error in etcd's form of log lines. */
 import { stderr } from '../cli/output.ts';
-
-export type LogFields = Readonly<Record<string, string | number | boolean | readonly string[]>>;
+import type { LogFields } from './observer.ts';
 
 export function logInfo(message: string, fields: LogFields = {}): void {
   log('info', message, fields);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hex64 } from '@quorate/base';
 import { encodeMember } from '@quorate/storage';
-import { clusterFromFlags, encodeVoters } from './members.ts';
+import { encodeVoters } from './export-snapshot.ts';
+import { clusterFromFlags } from './members.ts';
 import { encodeV2Store } from './v2-tree.ts';
 
 const DEFAULT = 'default=http://localhost:2380';

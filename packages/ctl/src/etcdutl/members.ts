@@ -1,4 +1,4 @@
-/** The member lists of etcdutl: the --initial-cluster of a restore, and the members of an exported store. */
+/** Parses the --initial-cluster of a restore. */
 
 import { isUnixUrl } from '@quorate/base';
 import { type FoundedCluster, foundCluster } from '@quorate/storage';
@@ -59,21 +59,4 @@ export function clusterFromFlags(
   const all = [...initial.values()].flat();
   if (new Set(all).size !== all.length) fail(`initial cluster ${list} has duplicate url`);
   return foundCluster(initial, token, name);
-}
-
-/** The configuration that stored members make, in Go's JSON. */
-export function encodeVoters(stored: readonly Uint8Array[]): string {
-  const voters: bigint[] = [];
-  const learners: bigint[] = [];
-  for (const bytes of stored) {
-    const text = Buffer.from(bytes).toString();
-    const id = /"id"\s*:\s*(\d+)/.exec(text)?.[1];
-    if (id === undefined) fail(`the store contains a member with no ID: ${text}`);
-    const isLearner = (JSON.parse(text) as { isLearner?: unknown }).isLearner === true;
-    (isLearner ? learners : voters).push(BigInt(id as string));
-  }
-  const fields: string[] = [];
-  if (voters.length > 0) fields.push(`"voters":[${voters.join(',')}]`);
-  if (learners.length > 0) fields.push(`"learners":[${learners.join(',')}]`);
-  return `{${[...fields, '"auto_leave":false'].join(',')}}`;
 }

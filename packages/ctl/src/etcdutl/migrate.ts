@@ -2,37 +2,24 @@
  * migrate: sets the storage version of a stopped member. Quorate's store has one layout for all versions, so only the
  * version recorded in it changes. Go etcd checks that version in the snapshots and exports of the store.
  */
-import { API_VERSION, systemClock } from '@quorate/base';
-import { LmdbBackend } from '@quorate/storage';
+import { API_VERSION } from '@quorate/base';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
+import { holdMember } from './hold.ts';
 import { logInfo } from './log.ts';
-import { holdMember } from './stopped-member.ts';
+import { setStorageVersion } from './rewrite-store.ts';
 
-const VERSION_KEY = Buffer.from('clusterVersion');
 const OLDEST_TARGET = '3.5';
 
 export async function migrate(invocation: Invocation): Promise<void> {
   const target = targetVersion(invocation);
   const { storeDirectory, release } = holdMember(invocation);
   try {
-    // A failed commit also rejects, so the callback has nothing to add.
-    const backend = new LmdbBackend({ directory: storeDirectory, clock: systemClock, onError: () => {} });
-    try {
-      const current = Buffer.from(backend.get('cluster', VERSION_KEY) ?? []).toString();
-      if (current === `${target}.0`) {
-        logInfo('storage version up-to-date', { 'storage-version': target });
-        return;
-      }
-      backend.put('cluster', VERSION_KEY, Buffer.from(`${target}.0`));
-      await backend.forceCommit();
-      logInfo('updated storage version', {
-        'old-storage-version': current,
-        'new-storage-version': `${target}.0`,
-      });
-    } finally {
-      await backend.close();
-    }
+    const version = `${target}.0`;
+    const previous = await setStorageVersion(storeDirectory, version);
+    if (previous === version) logInfo('storage version up-to-date', { 'storage-version': target });
+    else
+      logInfo('updated storage version', { 'old-storage-version': previous, 'new-storage-version': version });
   } finally {
     release();
   }

@@ -11,13 +11,13 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { logWarning } from './log.ts';
+import type { Observer } from './observer.ts';
 
 /**
  * To be called before a command writes. The function that it returns gives root's files there to the owner of the directory that
  * holds them. It leaves alone the directories that exist already, `lost+found`, and whatever a link leads to.
  */
-export function keepOwnership(dataDir: string, walDir: string): () => void {
+export function keepOwnership(dataDir: string, walDir: string, observer: Observer): () => void {
   if (process.geteuid?.() !== 0) return () => {};
   // Each of these may be a link or a mount point.
   const roots = [dataDir, join(dataDir, 'member'), join(dataDir, 'member', 'snap'), walDir].map((path) =>
@@ -35,7 +35,7 @@ export function keepOwnership(dataDir: string, walDir: string): () => void {
       for (const path of [...missing, ...existing.flatMap(entriesOf)])
         if (!kept.has(path) && existsSync(path)) handOver(path, statSync(dirname(path)));
     } catch (error) {
-      logWarning(
+      observer.warn(
         `cannot give the files in ${dataDir} to its owner; run chown before you start the member: ${(error as Error).message}`,
       );
     }

@@ -1,23 +1,16 @@
 /** recover: repairs a damaged single member or, after a lost quorum, makes the most up-to-date survivor a cluster of one. */
 import { resolve } from 'node:path';
-import { hex64, systemClock, systemRandom } from '@quorate/base';
+import { hex64 } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { silentLogger } from '@quorate/server';
-import {
-  checkQuorumIsLost,
-  chooseSurvivor,
-  needsRecovery,
-  recoverMember,
-  type Survivor,
-  surveyMember,
-} from '@quorate/server/internal';
-import { StoreView, scanStoreFile, storeFilePath } from '@quorate/storage';
+import { chooseSurvivor, needsRecovery, type Survivor, surveyMember } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { confirm } from '../cli/confirm.ts';
 import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
 import { formatTable } from '../go/table.ts';
-import { repairIfDamaged } from '../repair/repair.ts';
+import { repairIfDamaged } from '../repair/command.ts';
+import { checkSurvivor, recoverSurvivor } from '../repair/lost-quorum.ts';
+import { holdOptionsOf } from './hold.ts';
 import { holdDirectory, type StoppedMember } from './stopped-member.ts';
 
 const TITLES = ['data dir', 'member', 'role', 'history', 'last term', 'last index', 'committed index'];
@@ -37,7 +30,12 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
   const keepAlive = setInterval(() => {}, 60_000);
   try {
     for (const [at, dataDir] of dataDirs.entries())
-      held.push(holdDirectory(dataDir, walDirs[at] ?? '', flags, { acceptsNoStore: dataDirs.length === 1 }));
+      held.push(
+        holdDirectory(dataDir, walDirs[at] ?? '', {
+          ...holdOptionsOf(flags),
+          acceptsNoStore: dataDirs.length === 1,
+        }),
+      );
     if (held.length === 1 && (await repairIfDamaged(dataDirs[0] as string, held[0] as StoppedMember, flags)))
       return;
     const survivors = dataDirs.map((dataDir, at) => surveyMember(nodeDisk, dataDir, walDirs[at]));
@@ -51,10 +49,7 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
     if (flags.changed('backup') || flags.changed('archive-url'))
       throw badArgs(`--backup and --archive-url repair a single member, but ${dataDir} is one of several`);
     const member = held[survivors.indexOf(chosen)] as StoppedMember;
-    if (held.length > 1) await scanStoreFile(storeFilePath(member.storeDirectory), () => {});
-    const unchecked = chosen.isRecovering
-      ? []
-      : await checkQuorumIsLost(chosen.memberId, await memberRecords(member));
+    const unchecked = await checkSurvivor(chosen, member, { isVerified: held.length === 1 });
     stdout.write(planOf(chosen, survivors));
     if (unchecked.length > 0) {
       stdout.write(
@@ -62,16 +57,7 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
       );
     }
     if (!flags.bool('yes')) confirm(`Recover ${dataDir}?`);
-    member.releaseWal();
-    const recovery = await recoverMember({
-      disk: nodeDisk,
-      clock: systemClock,
-      random: systemRandom,
-      logger: silentLogger,
-      dataDir,
-      walDir: member.walDirectory,
-      bumpRevision,
-    });
+    const recovery = await recoverSurvivor(chosen, member, bumpRevision);
     stdout.write(
       `Recovered ${dataDir} at revision ${recovery?.revision}. Its earlier files are in ${recovery?.copy}.\n` +
         'Start it with its usual flags. The other members rejoin with --self-heal, or empty with --join.\n',
@@ -79,16 +65,6 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
   } finally {
     clearInterval(keepAlive);
     for (const { release } of held) release();
-  }
-}
-
-async function memberRecords({ storeDirectory }: StoppedMember): Promise<Uint8Array[]> {
-  const view = new StoreView(storeDirectory);
-  try {
-    view.pin();
-    return Array.from(view.entries('members'), ([, value]) => Uint8Array.from(value));
-  } finally {
-    await view.close();
   }
 }
 

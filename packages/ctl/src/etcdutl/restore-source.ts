@@ -20,14 +20,20 @@ import {
   storeFilePath,
   termKey,
 } from '@quorate/storage';
-import { localAdvice } from '../cli/advice.ts';
-import { ExitCode, ExitError } from '../cli/exit.ts';
-import type { Flags } from '../cli/flag-set.ts';
 import { loadStore } from './load.ts';
-import { logWarning } from './log.ts';
-import { missingV2Text } from './v2-contents.ts';
+import type { Observer } from './observer.ts';
+import { RecoveryError } from './recovery-error.ts';
+import { missingV2Text } from './v2-backup.ts';
 
 const MISSING_HASH = 'snapshot missing hash but --skip-hash-check=false';
+
+export interface SourceOptions {
+  readonly observer: Observer;
+  readonly skipHashCheck: boolean;
+  readonly skipDamagedRevisions: boolean;
+  /** The command that the operator would run to recover a data directory instead. */
+  recoverCommand(dataDir: string): string;
+}
 
 export interface RestoreSource {
   /** The history that was saved, then its ancestors. Empty if the file does not say. */
@@ -43,72 +49,67 @@ export interface RestoreSource {
   close(): void;
 }
 
-/** @throws ExitError, BboltError */
-export function openRestoreSource(given: string, flags: Flags): RestoreSource {
+/** @throws RecoveryError, BboltError */
+export function openRestoreSource(given: string, options: SourceOptions): RestoreSource {
+  const { observer } = options;
   const path = nodeDisk.stat(given)?.isDirectory === true ? storeFileIn(given) : given;
-  if (isStoreFile(path)) return storeFileSource(path, flags);
-  const snapshot = openSnapshot(path, flags.bool('skip-hash-check'));
+  if (isStoreFile(path)) return storeFileSource(path, options);
+  const snapshot = openSnapshot(path, options.skipHashCheck);
   return {
     lineage: parseLineage(snapshot.get('meta', lineageKey)),
     v2() {
       const saved = readV2Backup(snapshot);
       if (typeof saved !== 'string') return saved;
-      logWarning(missingV2Text[saved]);
+      observer.warn(missingV2Text[saved]);
       return undefined;
     },
-    load: (directory, restart, adjust) => loadStore(snapshot, directory, { restart }, adjust),
+    load: (directory, restart, adjust) => loadStore(snapshot, directory, observer, { restart }, adjust),
     close: () => snapshot.close(),
   };
 }
 
-/** The store file of a data directory, or of a copied `db.lmdb`. @throws ExitError */
+/** The store file of a data directory, or of a copied `db.lmdb`. @throws RecoveryError */
 function storeFileIn(directory: string): string {
   const file = [directory, join(directory, 'member', 'snap', 'db.lmdb')].map(storeFilePath).find(existsSync);
   if (file !== undefined) return file;
-  throw new ExitError(
-    ExitCode.Error,
-    `${directory} is a directory without a store file: name a snapshot file`,
-  );
+  throw new RecoveryError(`${directory} is a directory without a store file: name a snapshot file`);
 }
 
-/** @throws ExitError */
+/** @throws RecoveryError */
 export function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
   try {
     return readEtcdSnapshot(nodeDisk, path, skipHash ? { skipHash } : { requireHash: true });
   } catch (error) {
     if (!(error instanceof BboltError)) throw error;
     if (error.code !== 'HASH_MISMATCH') {
-      throw new ExitError(
-        ExitCode.Error,
-        `${path} is damaged, or is not a snapshot or store file: ${error.message}`,
-      );
+      throw new RecoveryError(`${path} is damaged, or is not a snapshot or store file: ${error.message}`);
     }
     const hasHash = (nodeDisk.stat(path)?.size ?? 0) % 512 !== 0;
-    throw new ExitError(
-      ExitCode.Error,
+    throw new RecoveryError(
       hasHash ? `expected sha256 of the contents at the end of the file: ${error.message}` : MISSING_HASH,
     );
   }
 }
 
 /** A command is printed only for a store file that lies beside its WAL: a separate --wal-dir is not known here. */
-function warnOfMissingWrites(path: string): void {
+function warnOfMissingWrites(path: string, { observer, recoverCommand }: SourceOptions): void {
   const problem = 'a store file lacks the v2 keys and the last writes before a crash';
   const dataDir = resolve(path, '../../../..');
   const isInPlace = storeFilePath(join(dataDir, 'member', 'snap', 'db.lmdb')) === resolve(path);
   if (isInPlace && existsSync(join(dataDir, 'member', 'wal'))) {
-    const command = localAdvice('etcdutl', ['recover', '--data-dir', dataDir]);
-    logWarning(`${problem}; if the data directory is intact, the command keeps both`, { command });
+    const command = recoverCommand(dataDir);
+    observer.warn(`${problem}; if the data directory is intact, the command keeps both`, { command });
   } else {
-    logWarning(`${problem}; if the data directory and its WAL are intact, recover the member instead`);
+    observer.warn(`${problem}; if the data directory and its WAL are intact, recover the member instead`);
   }
 }
 
-function storeFileSource(path: string, flags: Flags): RestoreSource {
-  if (!flags.bool('skip-hash-check')) throw new ExitError(ExitCode.Error, MISSING_HASH);
-  warnOfMissingWrites(path);
-  const onMismatch = flags.bool('skip-damaged-revisions')
-    ? (damage: string) => logWarning('restoring despite damage', { damage })
+function storeFileSource(path: string, options: SourceOptions): RestoreSource {
+  const { observer } = options;
+  if (!options.skipHashCheck) throw new RecoveryError(MISSING_HASH);
+  warnOfMissingWrites(path, options);
+  const onMismatch = options.skipDamagedRevisions
+    ? (damage: string) => observer.warn('restoring despite damage', { damage })
     : undefined;
   return {
     lineage: [],
@@ -130,10 +131,7 @@ function storeFileSource(path: string, flags: Flags): RestoreSource {
         await builder.abandon();
         if (!(error instanceof StoreDamageError)) throw error;
         const salvage = onMismatch === undefined ? ', or try --skip-damaged-revisions' : '';
-        throw new ExitError(
-          ExitCode.Error,
-          `${path} is damaged: ${error.detail}. Restore another copy${salvage}`,
-        );
+        throw new RecoveryError(`${path} is damaged: ${error.detail}. Restore another copy${salvage}`);
       }
     },
     close: () => {},

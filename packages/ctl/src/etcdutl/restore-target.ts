@@ -5,8 +5,9 @@ import { dirname, join, resolve, sep } from 'node:path';
 import { makeDirectoryDurable } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { historyPath } from '@quorate/storage';
-import { ExitCode, ExitError } from '../cli/exit.ts';
+import type { Observer } from './observer.ts';
 import { keepOwnership } from './ownership.ts';
+import { RecoveryError } from './recovery-error.ts';
 
 export interface RestoreTarget {
   readonly dataDir: string;
@@ -14,15 +15,15 @@ export interface RestoreTarget {
   readonly walDir: string;
 }
 
-/** @param givenWalDir empty for the default @throws ExitError unless the directories are missing or hold no data */
+/** @param givenWalDir empty for the default @throws RecoveryError unless the directories are missing or hold no data */
 export function findRestoreTarget(dataDir: string, givenWalDir: string): RestoreTarget {
   const snapDir = join(dataDir, 'member', 'snap');
   const walDir = givenWalDir || join(dataDir, 'member', 'wal');
   if (!holdsOnlyPathsTo(dataDir, [snapDir, walDir])) {
-    throw new ExitError(ExitCode.Error, `data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
+    throw new RecoveryError(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
   }
   if (!holdsOnlyPathsTo(walDir, [snapDir])) {
-    throw new ExitError(ExitCode.Error, `wal-dir ${JSON.stringify(walDir)} exists and is not empty`);
+    throw new RecoveryError(`wal-dir ${JSON.stringify(walDir)} exists and is not empty`);
   }
   return { dataDir, snapDir, walDir };
 }
@@ -30,9 +31,10 @@ export function findRestoreTarget(dataDir: string, givenWalDir: string): Restore
 /** Runs `fill` under the data directory's lock. A failure removes what it made: half a member would pass for a whole one. */
 export async function fillRestoreTarget(
   { dataDir, snapDir, walDir }: RestoreTarget,
+  observer: Observer,
   fill: () => Promise<void>,
 ): Promise<void> {
-  const handOver = keepOwnership(dataDir, walDir);
+  const handOver = keepOwnership(dataDir, walDir, observer);
   const missing = [snapDir, dirname(snapDir)].filter((directory) => !existsSync(directory));
   makeDirectoryDurable(nodeDisk, snapDir);
   const lock = nodeDisk.lockDirectory(snapDir);

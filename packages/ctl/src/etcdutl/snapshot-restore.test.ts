@@ -17,7 +17,7 @@ import { Flags } from '../cli/flag-set.ts';
 import { stderr } from '../cli/output.ts';
 import { restoreFlags } from './restore-flags.ts';
 import { openRestoreSource } from './restore-source.ts';
-import { snapshotRestore } from './snapshot-restore.ts';
+import { snapshotRestore, sourceOptionsOf } from './snapshot-restore.ts';
 
 test('a restored cluster has the keys of the old one, not its members nor their alarms', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-restore-'));
@@ -87,7 +87,7 @@ test('the advice to recover instead names the data directory, and only if the WA
   flags.parse(['--skip-hash-check']);
   const write = t.mock.method(stderr, 'write', () => {});
   const advice = (path: string): unknown => {
-    openRestoreSource(path, flags).close();
+    openRestoreSource(path, sourceOptionsOf(flags)).close();
     return JSON.parse(String(write.mock.calls.at(-1)?.arguments[0])).command;
   };
   assert.equal(advice(dataDir), undefined);

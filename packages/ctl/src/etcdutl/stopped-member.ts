@@ -4,11 +4,12 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { DiskError, type DiskLock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import type { Invocation } from '../cli/command.ts';
-import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
-import type { Flags } from '../cli/flag-set.ts';
-import { LOCK_RETRY_MS } from './limits.ts';
+import type { Observer } from './observer.ts';
 import { keepOwnership } from './ownership.ts';
+import { RecoveryError } from './recovery-error.ts';
+
+/** Interval between attempts to lock a data directory. */
+const LOCK_RETRY_MS = 100;
 
 export interface StoppedMember {
   /** The directory of its store. */
@@ -20,26 +21,21 @@ export interface StoppedMember {
   release(): void;
 }
 
-interface HoldOptions {
+export interface HoldOptions {
+  readonly observer: Observer;
+  /** How long to wait for a running member to release its locks. */
+  readonly lockTimeoutMs: number;
   /** Also hold a directory that has Go etcd's database in place of a store. */
   readonly acceptsGoEtcd?: boolean;
   /** Also hold a member that has lost its store. */
   readonly acceptsNoStore?: boolean;
 }
 
-/** Finds and holds the member that --data-dir names. @throws ExitError when there is none or it runs */
-export function holdMember({ flags }: Invocation, options: HoldOptions = {}): StoppedMember {
-  const dataDir = flags.string('data-dir');
-  if (dataDir === '') throw badArgs('--data-dir is required');
-  return holdDirectory(dataDir, flags.string('wal-dir'), flags, options);
-}
-
-/** @param givenWalDir empty for the default @throws ExitError */
+/** @param givenWalDir empty for the default @throws RecoveryError */
 export function holdDirectory(
   dataDir: string,
   givenWalDir: string,
-  flags: Flags,
-  { acceptsGoEtcd = false, acceptsNoStore = false }: HoldOptions = {},
+  { observer, lockTimeoutMs, acceptsGoEtcd = false, acceptsNoStore = false }: HoldOptions,
 ): StoppedMember {
   const snapDir = join(dataDir, 'member', 'snap');
   const storeDirectory = join(snapDir, 'db.lmdb');
@@ -49,14 +45,12 @@ export function holdDirectory(
       existsSync(snapDir) &&
       readdirSync(snapDir).some((name) => /^db\.lmdb\.(defrag|replaced)$/.test(name))
     ) {
-      throw new ExitError(
-        ExitCode.Error,
+      throw new RecoveryError(
         `a defragmentation or replacement of ${storeDirectory} is unfinished: start the member once to finish it`,
       );
     }
     if (!acceptsNoStore || hasGoDatabase || !existsSync(snapDir))
-      throw new ExitError(
-        ExitCode.Error,
+      throw new RecoveryError(
         hasGoDatabase
           ? `${join(snapDir, 'db')} is a Go etcd database: use its own tools, or start a member on it to import it`
           : `${dataDir} is not the data directory of a member: ${storeDirectory} is missing`,
@@ -64,17 +58,17 @@ export function holdDirectory(
   }
   const walDir = givenWalDir || join(dataDir, 'member', 'wal');
   if (!existsSync(walDir)) {
-    throw new ExitError(ExitCode.Error, `no WAL found in ${walDir}: set --wal-dir`);
+    throw new RecoveryError(`no WAL found in ${walDir}: set --wal-dir`);
   }
-  const handOver = keepOwnership(dataDir, walDir);
+  const handOver = keepOwnership(dataDir, walDir, observer);
   // Both, since --wal-dir may name another directory than the one that a running member uses.
-  const held = [lock(walDir, flags)];
+  const held = [lock(walDir, lockTimeoutMs)];
   const release = (): void => {
     for (const one of held) one.release();
     handOver();
   };
   try {
-    held.push(lock(snapDir, flags));
+    held.push(lock(snapDir, lockTimeoutMs));
   } catch (error) {
     release();
     throw error;
@@ -82,9 +76,8 @@ export function holdDirectory(
   return { storeDirectory, walDirectory: walDir, releaseWal: () => held[0]?.release(), release };
 }
 
-/** Waits for the lock only if --timeout is given. @throws DiskError that names the holder */
-function lock(directory: string, flags: Flags): DiskLock {
-  const timeoutMs = flags.changed('timeout') ? flags.durationMs('timeout') || Number.POSITIVE_INFINITY : 0;
+/** @throws DiskError that names the holder */
+function lock(directory: string, timeoutMs: number): DiskLock {
   const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
     try {

@@ -5,7 +5,7 @@ import { switchBack as convert, dataPaths } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
-import { holdMember } from './stopped-member.ts';
+import { holdMember } from './hold.ts';
 
 const GO_DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
 

@@ -13,8 +13,8 @@ import {
   type StoreCommit,
   salvageStore,
 } from '@quorate/storage';
-import type { OpenArchive } from '../archive/open-archive.ts';
-import { replay, type Workspace } from '../archive/workspace.ts';
+import type { OpenArchive } from '../archive/workspace.ts';
+import { type Workspace } from '../archive/workspace.ts';
 import { loadStore } from '../etcdutl/load.ts';
 import { expectAlone, fitsLog, type MemberRemains, Refusal, surveyCommit } from './member-remains.ts';
 import { rewriteLostRevisions } from './rewind.ts';
@@ -77,8 +77,8 @@ function backupBase({ history, memberId, wal }: MemberRemains, backup: EtcdSnaps
     name: `the backup at index ${position.index}`,
     index: position.index,
     unproven: hasIds ? undefined : unprovenHistory('backup'),
-    async load({ storeDirectory }) {
-      await loadStore(backup, storeDirectory);
+    async load({ storeDirectory, observer }) {
+      await loadStore(backup, storeDirectory, observer);
       const v2 = readV2Backup(backup);
       return typeof v2 === 'string' ? undefined : v2;
     },
@@ -101,7 +101,7 @@ function archiveBase({ history, clusterId, log }: MemberRemains, { reader, spans
     unproven: history?.id === undefined ? unprovenHistory('archive') : undefined,
     async load(workspace) {
       const playback = await workspace.open(reader, plan);
-      await replay(playback, { ...plan, isReached: ({ index }) => index >= needed });
+      await workspace.replay(playback, { ...plan, isReached: ({ index }) => index >= needed });
       await playback.state.settle();
       const v2 = playback.state.v2.save();
       await workspace.closeStore();
@@ -148,7 +148,7 @@ function pageBases(
     salvage: { ...salvage, doubtful: [], damagedKeys: [] },
     async load(workspace) {
       await base.load(workspace);
-      await rewriteLostRevisions(remains, salvage, workspace.storeDirectory);
+      await rewriteLostRevisions(remains, salvage, workspace);
       return undefined;
     },
   };

@@ -22,6 +22,7 @@ import {
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { Workspace } from '../archive/workspace.ts';
+import type { Observer } from '../etcdutl/observer.ts';
 import { type Base, basesOf, foreign, type Sources } from './bases.ts';
 import { keysText, laterRevisionsDoubt, rangesText, salvageDoubts } from './doubts.ts';
 import { expectAlone, fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
@@ -50,6 +51,7 @@ export interface Rebuilt {
 }
 
 interface Attempt {
+  readonly observer: Observer;
   readonly remains: MemberRemains;
   readonly base: Base;
   readonly backend: Backend;
@@ -84,7 +86,11 @@ export async function rebuild(
     try {
       const v2 = await base.load(workspace);
       return await withBackend(workspace.storeDirectory, (backend) =>
-        replayOnto({ remains, base, backend, doubts, storedRevision }, v2, bump),
+        replayOnto(
+          { remains, base, backend, doubts, storedRevision, observer: workspace.observer },
+          v2,
+          bump,
+        ),
       );
     } catch (error) {
       if (!(error instanceof UnusableBase)) throw error;
@@ -113,7 +119,7 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
     settleMembers(attempt, state);
     state.kv.setConsistentIndex(lastIndex, term);
     const appended = disarmCorruptAlarms(backend, { index: lastIndex, term });
-    await applyEntries(state, appended);
+    await applyEntries(state, appended, attempt.observer);
     const position = { index: lastIndex + appended.length, term };
     return {
       base,
@@ -171,7 +177,7 @@ async function replayLog(
   let reached = start.index;
   const advanceTo = async (last: number): Promise<void> => {
     if (reached < snapshotIndex && snapshotIndex < last) await advanceTo(snapshotIndex);
-    await applyEntries(state, log.entries(reached, last), last - reached);
+    await applyEntries(state, log.entries(reached, last), attempt.observer, last - reached);
     if (snapshot !== undefined && reached < last && last === snapshotIndex) {
       state.v2.recover(snapshot.data);
       state.cluster.recover();

@@ -8,7 +8,8 @@ import { type Disk, DiskError, seededRandom } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { AlarmAction, AlarmRequest, AlarmType, AuthUserAddRequest } from '@quorate/proto';
 import { lineageMeta, lineageOf, planStoreFile, readHistory, StoreView } from '@quorate/storage';
-import { writeSnapshotFile } from '../etcdutl/export.ts';
+import { writeSnapshotFile } from '../etcdutl/export-snapshot.ts';
+import { terminal } from '../etcdutl/terminal.ts';
 import {
   type Contents,
   contentsOf,
@@ -68,7 +69,7 @@ async function backUp(dataDir: string, lineage = lineageOf(historyOf(dataDir))):
   const path = join(mkdtempSync(join(directory, 'backup-')), 'backup.db');
   const view = new StoreView(dirname(storeOf(dataDir)));
   view.pin();
-  writeSnapshotFile(path, planStoreFile(view, lineageMeta(lineage)));
+  writeSnapshotFile(path, planStoreFile(view, lineageMeta(lineage)), terminal);
   await view.close();
   return `--backup=${path}`;
 }

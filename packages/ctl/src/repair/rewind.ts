@@ -18,6 +18,7 @@ import {
   type Salvage,
   writeConsistentIndex,
 } from '@quorate/storage';
+import type { Workspace } from '../archive/workspace.ts';
 import type { MemberRemains, UsableLog } from './member-remains.ts';
 import {
   applyEntries,
@@ -37,7 +38,7 @@ const AUTH_CHANGE = /^auth(?!enticate$|Status$|.*Get$|.*List$)/;
 export async function rewriteLostRevisions(
   remains: MemberRemains,
   salvage: Salvage,
-  directory: string,
+  { storeDirectory: directory, observer }: Workspace,
 ): Promise<void> {
   // An open backend only appends above the highest revision that it has had.
   const { revision, keptRecords, requests, restore } = await withBackend(directory, async (backend) =>
@@ -45,7 +46,7 @@ export async function rewriteLostRevisions(
   );
   await withBackend(directory, async (backend) => {
     await withState(backend, { clusterId: remains.clusterId, v2: undefined }, async (state) => {
-      await applyEntries(state, numbered(requests));
+      await applyEntries(state, numbered(requests), observer);
       let records = keptRecords;
       for (const _ of revisionsFrom(backend, revision + 1)) records++;
       if (records !== salvage.expectedRevisions || findConflict(remains.store, backend, state) !== undefined)

@@ -10,7 +10,7 @@ import {
   type StoreRemains,
   subOf,
 } from '@quorate/storage';
-import { Progress } from '../cli/progress.ts';
+import type { Observer } from '../etcdutl/observer.ts';
 
 /** Entries that are applied before the store may commit. */
 const APPLY_BATCH_ENTRIES = 200;
@@ -63,8 +63,13 @@ export async function withState<T>(
 }
 
 /** @param total for the progress line, if it is known */
-export async function applyEntries(state: ReplayState, entries: Iterable<Entry>, total = 0): Promise<void> {
-  const progress = new Progress('Replaying', (count) => `${count} entries`);
+export async function applyEntries(
+  state: ReplayState,
+  entries: Iterable<Entry>,
+  observer: Observer,
+  total = 0,
+): Promise<void> {
+  const progress = observer.progress('Replaying', 'entries');
   try {
     let at = 0;
     for (const entry of entries) {

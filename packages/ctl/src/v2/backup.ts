@@ -37,6 +37,7 @@ import {
 import { stderr } from '../cli/output.ts';
 import { loadStore } from '../etcdutl/load.ts';
 import { keepOwnership } from '../etcdutl/ownership.ts';
+import { terminal } from '../etcdutl/terminal.ts';
 import { plainFailure, type V2Context } from './context.ts';
 
 const DIRECTORY_MODE = 0o700;
@@ -54,7 +55,7 @@ export async function backup({ flags }: V2Context): Promise<void> {
   const withV3 = flags.bool('with-v3');
   try {
     if (!Wal.exists(nodeDisk, source.wal)) throw new Error(`no WAL found in ${source.wal}`);
-    const handOver = keepOwnership(flags.string('backup-dir'), target.wal);
+    const handOver = keepOwnership(flags.string('backup-dir'), target.wal, terminal);
     // Nobody may write to the store while it is copied; the log alone can be read beside its owner.
     const held = withV3 ? nodeDisk.lockDirectory(source.wal) : undefined;
     try {
@@ -175,7 +176,7 @@ async function copyStore(
   if (!existsSync(own)) {
     const file = readEtcdSnapshot(nodeDisk, join(source.snap, 'db'), { skipHash: true });
     try {
-      const { position } = await loadStore(file, directory, {}, (builder, loaded) => {
+      const { position } = await loadStore(file, directory, terminal, {}, (builder, loaded) => {
         for (const bucket of clusterBuckets) {
           for (const [key] of file.entries(bucket)) builder.remove(bucket, key);
         }

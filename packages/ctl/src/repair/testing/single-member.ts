@@ -23,7 +23,7 @@ import { dataPaths, type Member } from '@quorate/server/internal';
 import { decodeKeyValue, isTombstoneKey, mainOf, storeFilePath } from '@quorate/storage';
 import { Flags } from '../../cli/flag-set.ts';
 import { etcdutl } from '../../etcdutl/command-tree.ts';
-import { repairIfDamaged } from '../repair.ts';
+import { repairIfDamaged } from '../command.ts';
 
 type Op = Parameters<Member['propose']>[0];
 

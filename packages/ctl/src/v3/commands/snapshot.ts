@@ -7,7 +7,7 @@ import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { Progress } from '../../cli/progress.ts';
-import { missingV2Text, v2BackupOf } from '../../etcdutl/v2-contents.ts';
+import { missingV2Text, v2BackupOf } from '../../etcdutl/v2-backup.ts';
 import { humanBytes } from '../../go/bytes-size.ts';
 import { v2Credentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';

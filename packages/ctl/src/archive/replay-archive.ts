@@ -1,0 +1,174 @@
+/** Replays an archive to a point, saves that state as a snapshot file, and restores a member from that file. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { makeScratchDirectory } from '@quorate/host';
+import {
+  describeChoices,
+  describeMark,
+  isRestorable,
+  planRestore,
+  type ReadSpan,
+  type RestorePlan,
+  type Target,
+  timelinesOf,
+} from '@quorate/server/internal';
+import {
+  bumpRevision,
+  lineageMeta,
+  parseLineage,
+  planStoreFile,
+  StoreView,
+  v2Bucket,
+} from '@quorate/storage';
+import { confStateOf, writeSnapshotFile } from '../etcdutl/export-snapshot.ts';
+import type { Observer } from '../etcdutl/observer.ts';
+import { RecoveryError } from '../etcdutl/recovery-error.ts';
+import type { RestoreOptions } from '../etcdutl/restore-snapshot.ts';
+import { restoreSnapshot } from '../etcdutl/restore-snapshot.ts';
+import { findRestoreTarget } from '../etcdutl/restore-target.ts';
+import { BUMP_STEP, defaultBump } from './bump.ts';
+import { checkIsNotLate } from './peers.ts';
+import type { OpenArchive } from './workspace.ts';
+import { type Playback, Workspace } from './workspace.ts';
+
+export interface ReplayOptions {
+  readonly target: Target;
+  /** What to add to the revision. Undefined chooses it from the revisions in the archive. */
+  readonly bump: number | undefined;
+  /** The path of a snapshot file, or the member to restore. */
+  readonly into: string | Omit<RestoreOptions, 'bump'>;
+  readonly observer: Observer;
+}
+
+/** @returns what the cluster's other members must be restored with @throws RecoveryError, ArchiveError (rejects) */
+export async function replayArchive(
+  { reader, spans }: OpenArchive,
+  options: ReplayOptions,
+): Promise<{ span: ReadSpan; bump: number }> {
+  const { target, into, observer } = options;
+  const isFile = typeof into === 'string';
+  const hasPeers = !isFile && into.cluster.members.length > 1;
+  const plan = planRestore(spans, target, Date.now());
+  const workspace = new Workspace(scratchNear(isFile ? into : into.target.dataDir), observer);
+  try {
+    const playback = await workspace.open(reader, plan);
+    await workspace.replay(playback, plan);
+    if (target.kind === 'revision' && playback.mark.revision !== target.revision) {
+      const last = describeMark(playback.mark);
+      throw new RecoveryError(`revision ${target.revision} is not in the archive; the nearest is ${last}`);
+    }
+    if (hasPeers && target.kind !== 'revision') checkIsNotLate(playback, spans, into.cluster);
+    describeChoice(playback, plan, options, spans);
+    const bump = chooseBump(playback.mark.revision, reader.spans, { ...options, hasPeers });
+    const file = isFile ? into : workspace.path('snapshot.db');
+    await saveSnapshot(playback, workspace, file, isFile ? bump : 0);
+    // The directories are checked again, because the replay may have taken hours.
+    if (!isFile)
+      await restoreSnapshot(file, {
+        ...into,
+        target: findRestoreTarget(into.target.dataDir, into.target.walDir),
+        bump,
+      });
+    return { span: playback.span, bump };
+  } finally {
+    await workspace.remove();
+  }
+}
+
+/** Beside the destination, which has room for a store, unless TMPDIR is set. */
+function scratchNear(destination: string): string {
+  const prefix = '.etcdutl-archive-';
+  try {
+    if (!process.env['TMPDIR']) return mkdtempSync(join(dirname(resolve(destination)), prefix));
+  } catch {
+    // The destination may be a mount point in a read-only directory.
+  }
+  return makeScratchDirectory(prefix, ['.']);
+}
+
+function describeChoice(
+  { span, mark, isNextUndated }: Playback,
+  { endsEarly }: RestorePlan,
+  { target, observer }: ReplayOptions,
+  spans: readonly ReadSpan[],
+): void {
+  const time = target.kind === 'time' ? new Date(target.wallMs).toISOString() : undefined;
+  const asked = time === undefined || endsEarly ? '' : `, the state at ${time}`;
+  observer.report(`Restoring ${describeMark(mark)} from span ${span.id}${asked}`);
+  if (endsEarly) {
+    observer.report(
+      `Warning: the archive has not reached ${time}. It ends at the point above, so any later writes are missing.`,
+    );
+  } else if (time !== undefined && isNextUndated) {
+    observer.report(
+      `Warning: the next entries were archived after a restart, without their times, so writes from before ${time} may be missing. Use --revision to include them.`,
+    );
+  }
+  if (target.kind === 'revision') {
+    observer.report(
+      `v2 keys, leases and users have no revision. They are restored as of that time, the first with revision ${mark.revision} in the archive. Pass --time for a later state.`,
+    );
+  }
+  const others = timelinesOf(spans).filter((one) => isRestorable(one) && !one.spans.includes(span));
+  if (target.kind === 'newest' && others.length > 0)
+    observer.report(
+      `The archive also holds earlier histories:\n${describeChoices(others.map(({ newest }) => newest))}`,
+    );
+}
+
+/** @param spans all of the archive, since clients may have been connected to any of its histories */
+function chooseBump(
+  revision: number,
+  spans: readonly ReadSpan[],
+  { bump: given, observer, hasPeers }: ReplayOptions & { readonly hasPeers: boolean },
+): number {
+  if (given === 0) return 0;
+  const highest = spans
+    .flatMap(({ end, bases, logs }) => [end, ...bases, ...logs])
+    .reduce((most, mark) => Math.max(most, mark.revision), 0);
+  if (given === undefined) {
+    const bump = defaultBump(revision, highest);
+    // The higher revisions may come from this very restore, if the other members have started already.
+    if (bump > BUMP_STEP && hasPeers) {
+      throw new RecoveryError(
+        `every member needs the same bump, and the archive shows revisions up to ${highest}. For a new restore, pass --bump-revision ${bump} on every host. If other members of this cluster are already restored, pass the value that they got, by default ${BUMP_STEP}`,
+      );
+    }
+    if (bump > BUMP_STEP)
+      observer.report(`Using --bump-revision ${bump}, because the archive shows revisions up to ${highest}.`);
+    return bump;
+  }
+  if (revision + given <= highest) {
+    const exception = hasPeers ? ' on every host, unless the other members already run with this one' : '';
+    observer.warn(
+      `the bumped revision is not above all that clients may have seen; pass a larger --bump-revision${exception}`,
+      {
+        'bumped-revision': revision + given,
+        'highest-archived-revision': highest,
+      },
+    );
+  }
+  return given;
+}
+
+async function saveSnapshot(
+  { state, span }: Playback,
+  workspace: Workspace,
+  path: string,
+  bump: number,
+): Promise<void> {
+  await state.settle();
+  if (bump > 0) bumpRevision(state.backend, state.revision + bump);
+  const v2 = state.v2.save();
+  await workspace.closeStore();
+  const view = new StoreView(workspace.storeDirectory);
+  try {
+    const position = view.pin();
+    const meta = [...confStateOf(view), ...lineageMeta(parseLineage(Buffer.from(span.history)))];
+    writeSnapshotFile(path, planStoreFile(view, meta, v2Bucket(v2, position)), workspace.observer);
+  } finally {
+    await view.close();
+  }
+  rmSync(workspace.storeDirectory, { recursive: true });
+}

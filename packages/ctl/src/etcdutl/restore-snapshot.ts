@@ -1,0 +1,103 @@
+/** Makes the data directory of a member of a new cluster, which begins with the contents of a snapshot. */
+
+import { renameSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { hex64, systemClock } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
+import {
+  bumpRevision,
+  encodeMember,
+  type FoundedCluster,
+  historyHash,
+  type LoadedFile,
+  restoredPosition,
+  writeRestoredLog,
+} from '@quorate/storage';
+import type { SourceOptions } from './restore-source.ts';
+import { openRestoreSource, type RestoreSource } from './restore-source.ts';
+import { fillRestoreTarget, type RestoreTarget } from './restore-target.ts';
+import { encodeV2Store } from './v2-tree.ts';
+
+/** What belongs to the members of the old cluster. Nobody would lower their alarms. */
+const foreignBuckets = ['members', 'members_removed', 'alarm'] as const;
+
+export interface RestoreOptions extends SourceOptions {
+  readonly cluster: FoundedCluster;
+  readonly target: RestoreTarget;
+  /** What to add to the revision, which is then marked as compacted; 0 for neither. */
+  readonly bump: number;
+}
+
+/** @throws RecoveryError, BboltError, DiskError (rejects) */
+export async function restoreSnapshot(path: string, options: RestoreOptions): Promise<void> {
+  const { cluster, target, bump, observer } = options;
+  const { dataDir, snapDir, walDir } = target;
+  const fields = { path, 'wal-dir': walDir, 'data-dir': dataDir, 'snap-dir': snapDir };
+  observer.info('restoring snapshot', fields);
+  const source = openRestoreSource(path, options);
+  try {
+    const v2 = encodeV2Store(cluster.members, source.v2());
+    await fillRestoreTarget(target, observer, async () => {
+      const { records, revision } = await makeStore(source, join(snapDir, 'db.lmdb'), options);
+      // From the contents, not the file's bytes: each host may replay an archive, or copy a store file, by itself.
+      const origin = historyHash('restored', source.lineage[0] ?? '', records, revision, bump, v2);
+      logMembers(options);
+      writeRestoredLog(
+        nodeDisk,
+        target,
+        { cluster, v2, origin, ancestors: source.lineage },
+        { clock: systemClock },
+      );
+    });
+  } finally {
+    source.close();
+  }
+  if (bump === 0) {
+    observer.warn(
+      'revisions go back to that of the snapshot, so watchers that are still running will miss events without an error; restart them, or restore with --bump-revision and --mark-compacted',
+    );
+  }
+  observer.info('restored snapshot', fields);
+}
+
+/** The store, under its name only when it is complete. */
+async function makeStore(
+  source: RestoreSource,
+  directory: string,
+  { cluster, bump, observer }: RestoreOptions,
+): Promise<LoadedFile> {
+  const building = `${directory}.building`;
+  const position = restoredPosition(cluster);
+  const loaded = await source.load(building, { position, without: foreignBuckets }, (builder, found) => {
+    for (const member of cluster.members) {
+      builder.put('members', Buffer.from(hex64(member.id)), Buffer.from(encodeMember(member)));
+    }
+    if (bump === 0) return;
+    const revision = found.revision + bump;
+    bumpRevision(builder, revision);
+    observer.info('raising the revision of the restored store', {
+      'latest-revision': found.revision,
+      'bump-amount': bump,
+      'new-latest-revision': revision,
+    });
+    observer.info('compacting the restored store at its new revision', { revision });
+  });
+  renameSync(building, directory);
+  nodeDisk.syncDirectory(dirname(directory));
+  observer.info('restored the key-value store', {
+    records: loaded.records,
+    revision: loaded.revision + bump,
+  });
+  return loaded;
+}
+
+function logMembers({ cluster, observer }: RestoreOptions): void {
+  for (const member of cluster.members) {
+    observer.info('added member', {
+      'cluster-id': hex64(cluster.clusterId),
+      'local-member-id': hex64(0n),
+      'added-peer-id': hex64(member.id),
+      'added-peer-peer-urls': member.peerURLs,
+    });
+  }
+}

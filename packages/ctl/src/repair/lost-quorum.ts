@@ -1,0 +1,49 @@
+/** Makes the survivor of a lost quorum a cluster of one. */
+
+import { systemClock, systemRandom } from '@quorate/base';
+import { nodeDisk } from '@quorate/host';
+import { silentLogger } from '@quorate/server';
+import { checkQuorumIsLost, type Recovery, recoverMember, type Survivor } from '@quorate/server/internal';
+import { StoreView, scanStoreFile, storeFilePath } from '@quorate/storage';
+import { type StoppedMember } from '../etcdutl/stopped-member.ts';
+
+/**
+ * Checks that the survivor's store is whole, unless that is known, and that its cluster has no quorum.
+ * @returns the members that could not be asked
+ * @throws FatalError (rejects)
+ */
+export async function checkSurvivor(
+  survivor: Survivor,
+  member: StoppedMember,
+  { isVerified }: { readonly isVerified: boolean },
+): Promise<readonly string[]> {
+  if (!isVerified) await scanStoreFile(storeFilePath(member.storeDirectory), () => {});
+  return survivor.isRecovering ? [] : checkQuorumIsLost(survivor.memberId, await memberRecords(member));
+}
+
+export function recoverSurvivor(
+  { dataDir }: Survivor,
+  member: StoppedMember,
+  bumpRevision: number,
+): Promise<Recovery | undefined> {
+  member.releaseWal();
+  return recoverMember({
+    disk: nodeDisk,
+    clock: systemClock,
+    random: systemRandom,
+    logger: silentLogger,
+    dataDir,
+    walDir: member.walDirectory,
+    bumpRevision,
+  });
+}
+
+async function memberRecords({ storeDirectory }: StoppedMember): Promise<Uint8Array[]> {
+  const view = new StoreView(storeDirectory);
+  try {
+    view.pin();
+    return Array.from(view.entries('members'), ([, value]) => Uint8Array.from(value));
+  } finally {
+    await view.close();
+  }
+}
