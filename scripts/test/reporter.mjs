@@ -45,8 +45,7 @@ export default async function* report(events) {
     if (type !== 'test:pass' && type !== 'test:fail') continue;
     const names = [...path.slice(0, data.nesting), data.name];
     // In a shared process, the outermost suite is named after the file; see groups.mjs.
-    const isGrouped =
-      data.nesting === 0 ? data.file?.endsWith('groups.mjs') : /\.test\.m?js$/.test(names[0]);
+    const isGrouped = data.nesting === 0 ? data.file?.endsWith('groups.mjs') : /\.test\.m?js$/.test(names[0]);
     const file = sourceOf(isGrouped ? resolve(root, names.shift()) : data.file);
     const name = `${file}: ${names.join(' > ') || 'outside its tests'}`.replaceAll('\n', ' ');
     const isEmpty = isGrouped && type === 'test:pass' && path.length === 1;

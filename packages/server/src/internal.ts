@@ -9,11 +9,17 @@ export { flagTable } from './config/flag-table.ts';
 export { helpText, usage } from './config/help.ts';
 export { flagsPage } from './config/index.ts';
 export { parseListenUrl } from './config/url-settings.ts';
+export type { ClusterMember } from './contracts/cluster-member.ts';
 export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.ts';
+export type { LogPosition } from './contracts/peer-report.ts';
+export { checkStoreCoversSnapshot } from './datadir/check-store-position.ts';
 export { copyMember } from './datadir/copy-member.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
-export { readRecoveryRecord, writeRecoveryRecord } from './datadir/recovery-record.ts';
+export { LogDoubt } from './datadir/log-doubt.ts';
+export { readLog } from './datadir/read-log.ts';
+export { expectNoRecovery, readRecoveryRecord, writeRecoveryRecord } from './datadir/recovery-record.ts';
 export { sideFile } from './datadir/side-files.ts';
+export { expectNotSuperseded } from './datadir/superseded.ts';
 export { rolesOf } from './lifecycle/bootstrap/force-new-cluster.ts';
 export { forcesNewCluster, recordForce } from './lifecycle/bootstrap/forgotten-force.ts';
 export { openHistory } from './lifecycle/bootstrap/open-history.ts';
@@ -68,12 +74,26 @@ export { EntryBuffer } from './maintenance/archive/upload/entry-buffer.ts';
 export { objectWriter } from './maintenance/archive/upload/object-writer.ts';
 export { Uploader } from './maintenance/archive/upload/uploader.ts';
 export { startChecks } from './maintenance/corruption/checks.ts';
+export { hasV2Data, holdsKeyRequest } from './member/features/v2-support.ts';
 export type { Member } from './member/member.ts';
 export { findPeerUrls, isClusterFull } from './peer/discovery/find-peers.ts';
 export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
 export { changeRoster, standingOf } from './peer/requests/healing-service.ts';
-export { decodeEntry } from './state/apply/entry-decode.ts';
-export { storedMembers } from './state/membership/cluster.ts';
+export { votersOf } from './peer/snapshot-files/conf-state.ts';
+export { EXPORT_MARKER_SUFFIX, exportDatabase } from './peer/snapshot-files/downgrade-export.ts';
+export { hasUnfinishedInstall } from './peer/snapshot-files/install.ts';
+export { databaseIndex } from './peer/snapshot-files/prepare.ts';
+export { canonicalEntry } from './state/apply/canonical-entry.ts';
+export { concernsBackendOnly, decodeEntry } from './state/apply/entry-decode.ts';
+export { CLUSTER_VERSION_PATH, Cluster, storedMembers } from './state/membership/cluster.ts';
 export { REMOVED_TEXT, removedFromCluster } from './state/membership/removed.ts';
 export { parseInitialCluster } from './state/membership/urls.ts';
-export { switchBack } from './switch-back/switch-back.ts';
+export type { Version } from './state/membership/version.ts';
+export {
+  clusterVersionText,
+  compareVersions,
+  parseVersion,
+  V2_IS_OURS_VERSION,
+  V3_MEMBERSHIP_VERSION,
+} from './state/membership/version.ts';
+export { isOneBelow } from './state/membership/version-decision.ts';

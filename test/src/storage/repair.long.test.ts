@@ -1,4 +1,4 @@
-// `etcdutl recover` on damaged members, with real processes. The tests in packages/ctl/src/repair cover the kinds of damage.
+// `etcdutl recover` on damaged members, with real processes. The tests in packages/ctl/src/etcdutl cover the kinds of damage.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,8 +1,9 @@
 /** etcdutl archive and its subcommands. */
+
+import { BUMP_STEP } from '@quorate/recovery';
 import type { Command } from '../cli/command.ts';
 import { flag } from '../cli/flag-set.ts';
 import { restoreFlags } from '../etcdutl/restore-flags.ts';
-import { BUMP_STEP } from './bump.ts';
 import { identityFlag, spanFlag, timeFlag } from './flags.ts';
 
 const ownFlags = [

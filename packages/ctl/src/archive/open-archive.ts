@@ -1,5 +1,6 @@
 /** Opens an archive for a command. */
 import { readFileSync } from 'node:fs';
+import { type OpenArchive, RecoveryError } from '@quorate/recovery';
 import { SettingsError } from '@quorate/server';
 import {
   ArchiveError,
@@ -13,8 +14,6 @@ import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { logWarning } from '../etcdutl/log.ts';
-import { RecoveryError } from '../etcdutl/recovery-error.ts';
-import type { OpenArchive } from './workspace.ts';
 
 const RETRY_WARNING_INTERVAL_MS = 10_000;
 

@@ -2,7 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { type ReadSpan, type Target } from '@quorate/server/internal';
+import { replayArchive } from '@quorate/recovery';
+import type { ReadSpan, Target } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { Flags } from '../cli/flag-set.ts';
@@ -12,7 +13,6 @@ import { bumpOf, planSnapshotRestore, sourceOptionsOf } from '../etcdutl/snapsho
 import { terminal } from '../etcdutl/terminal.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
 import { parseTime } from './parse-time.ts';
-import { replayArchive } from './replay-archive.ts';
 
 export function restoreArchive(invocation: Invocation): Promise<void> {
   const { flags } = invocation;

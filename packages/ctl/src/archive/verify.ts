@@ -1,11 +1,11 @@
 /** archive verify: reports the damage in an archive. */
 
+import { verifySpans } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { stderr } from '../cli/output.ts';
 import { terminal } from '../etcdutl/terminal.ts';
 import { openArchive, reportingErrors, urlOf } from './open-archive.ts';
-import { verifySpans } from './verify-spans.ts';
 
 export function verifyArchive(invocation: Invocation): Promise<void> {
   return reportingErrors(async () => {

@@ -3,12 +3,11 @@
 import type { KeyHistory } from '@quorate/admin';
 import { hex64 } from '@quorate/base';
 import { makeScratchDirectory } from '@quorate/host';
+import { ArchiveHistory, Workspace } from '@quorate/recovery';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { terminal } from '../etcdutl/terminal.ts';
-import { ArchiveHistory } from './archive-history.ts';
 import { openArchive, reportingErrors } from './open-archive.ts';
-import { Workspace } from './workspace.ts';
 
 /** Another cluster's spans are used only if --span names one. */
 export function withArchiveHistory<Result>(

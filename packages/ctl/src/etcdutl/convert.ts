@@ -1,9 +1,10 @@
 /** convert: rewrites the store of a stopped member in a given format. */
+
+import { convertStore } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
 import { holdMember } from './hold.ts';
-import { convertStore } from './rewrite-store.ts';
 
 export async function convert(invocation: Invocation): Promise<void> {
   const format = invocation.flags.int('store-format');

@@ -1,9 +1,10 @@
 /** defrag: rewrites a store without its free pages. */
+
+import { defragmentStore } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { holdMember } from './hold.ts';
 import { logInfo } from './log.ts';
-import { defragmentStore } from './rewrite-store.ts';
 
 export async function defrag(invocation: Invocation): Promise<void> {
   const { storeDirectory, release } = holdMember(invocation);

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { hex64 } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { Entry, EntryType, HardState, WalMetadata, WalSnapshot } from '@quorate/proto';
+import { currentEntries, scanWal } from '@quorate/recovery';
 import { decodeSnapFile, type InspectedRecord, inspectWal, Wal } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
@@ -12,7 +13,6 @@ import { stderr, stdout } from '../cli/output.ts';
 import { protoText } from '../go/proto-text.ts';
 import { describeEntry, ENTRY_TYPES } from './entry-text.ts';
 import { StreamDecoder } from './stream-decoder.ts';
-import { currentEntries, scanWal } from './wal-scan.ts';
 
 export async function dumpLogs({ args, flags }: Invocation): Promise<void> {
   const dataDir = args[0] ?? flags.string('data-dir');

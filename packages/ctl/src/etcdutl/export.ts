@@ -1,9 +1,9 @@
 /** export: the store of a member that is not running as a snapshot file. */
 
+import { exportSnapshot } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
-import { exportSnapshot } from './export-snapshot.ts';
 import { holdMember } from './hold.ts';
 import { logInfo } from './log.ts';
 import { terminal } from './terminal.ts';

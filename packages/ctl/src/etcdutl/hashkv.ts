@@ -2,9 +2,9 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeScratchDirectory } from '@quorate/host';
+import { hashFile } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
-import { hashFile } from './hash-file.ts';
 import { checkFormat, printRecord } from './print.ts';
 import { terminal } from './terminal.ts';
 

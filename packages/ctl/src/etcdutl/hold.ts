@@ -1,10 +1,9 @@
 /** Locks the data directory that the flags name. */
 
+import { type HoldOptions, holdDirectory, type StoppedMember } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
-import type { HoldOptions, StoppedMember } from './stopped-member.ts';
-import { holdDirectory } from './stopped-member.ts';
 import { terminal } from './terminal.ts';
 
 /** Finds and holds the member that --data-dir names. @throws RecoveryError when there is none or it runs */

@@ -1,6 +1,7 @@
 /** What a command does, told on standard error in etcd's form of log lines. */
+
+import type { LogFields } from '@quorate/recovery';
 import { stderr } from '../cli/output.ts';
-import type { LogFields } from './observer.ts';
 
 export function logInfo(message: string, fields: LogFields = {}): void {
   log('info', message, fields);

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hex64 } from '@quorate/base';
+import { encodeV2Store, encodeVoters } from '@quorate/recovery';
 import { encodeMember } from '@quorate/storage';
-import { encodeVoters } from './export-snapshot.ts';
 import { clusterFromFlags } from './members.ts';
-import { encodeV2Store } from './v2-tree.ts';
 
 const DEFAULT = 'default=http://localhost:2380';
 

@@ -3,11 +3,11 @@
  * version recorded in it changes. Go etcd checks that version in the snapshots and exports of the store.
  */
 import { API_VERSION } from '@quorate/base';
+import { setStorageVersion } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import { holdMember } from './hold.ts';
 import { logInfo } from './log.ts';
-import { setStorageVersion } from './rewrite-store.ts';
 
 const OLDEST_TARGET = '3.5';
 

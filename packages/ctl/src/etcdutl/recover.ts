@@ -2,16 +2,15 @@
 import { resolve } from 'node:path';
 import { hex64 } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
+import { checkSurvivor, holdDirectory, recoverSurvivor, type StoppedMember } from '@quorate/recovery';
 import { chooseSurvivor, needsRecovery, type Survivor, surveyMember } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { confirm } from '../cli/confirm.ts';
 import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
 import { formatTable } from '../go/table.ts';
-import { repairIfDamaged } from '../repair/command.ts';
-import { checkSurvivor, recoverSurvivor } from '../repair/lost-quorum.ts';
 import { holdOptionsOf } from './hold.ts';
-import { holdDirectory, type StoppedMember } from './stopped-member.ts';
+import { repairIfDamaged } from './repair.ts';
 
 const TITLES = ['data dir', 'member', 'role', 'history', 'last term', 'last index', 'committed index'];
 

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { AlarmMember, AlarmType } from '@quorate/proto';
+import { openRestoreSource } from '@quorate/recovery';
 import {
   type EtcdBucket,
   encodeKeyValue,
@@ -16,7 +17,6 @@ import {
 import { Flags } from '../cli/flag-set.ts';
 import { stderr } from '../cli/output.ts';
 import { restoreFlags } from './restore-flags.ts';
-import { openRestoreSource } from './restore-source.ts';
 import { snapshotRestore, sourceOptionsOf } from './snapshot-restore.ts';
 
 test('a restored cluster has the keys of the old one, not its members nor their alarms', async () => {

@@ -1,14 +1,17 @@
 /** snapshot restore: reads the flags that describe the new cluster. */
 
-import { type FoundedCluster } from '@quorate/storage';
+import {
+  findRestoreTarget,
+  type RestoreTarget,
+  restoreSnapshot,
+  type SourceOptions,
+} from '@quorate/recovery';
+import type { FoundedCluster } from '@quorate/storage';
 import { localAdvice } from '../cli/advice.ts';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { clusterFromFlags } from './members.ts';
-import { restoreSnapshot } from './restore-snapshot.ts';
-import type { SourceOptions } from './restore-source.ts';
-import { findRestoreTarget, type RestoreTarget } from './restore-target.ts';
 import { terminal } from './terminal.ts';
 
 export async function snapshotRestore({ args, flags }: Invocation): Promise<void> {

@@ -1,7 +1,8 @@
 /** switch-back: prepares a stopped member's data directory for Go etcd. */
 import { statSync } from 'node:fs';
 import { hex64 } from '@quorate/base';
-import { switchBack as convert, dataPaths } from '@quorate/server/internal';
+import { switchBack as convert } from '@quorate/recovery';
+import { dataPaths } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';

@@ -1,11 +1,11 @@
 /** Shows the progress of an operation on a stopped member's files. */
 
+import type { Observer } from '@quorate/recovery';
 import { ExitCode } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
 import { Progress } from '../cli/progress.ts';
 import { humanBytes } from '../go/bytes-size.ts';
 import { logInfo, logWarning } from './log.ts';
-import type { Observer } from './observer.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 

@@ -1,9 +1,9 @@
 /** Reports what a snapshot file holds of the v2 API. */
 
+import { countV2Backup, missingV2Text, v2BackupOf } from '@quorate/recovery';
 import type { Flags } from '../cli/flag-set.ts';
 import { stderr } from '../cli/output.ts';
 import type { Column } from './print.ts';
-import { countV2Backup, missingV2Text, v2BackupOf } from './v2-backup.ts';
 
 /** The extra columns of `snapshot status`. Scripts split the simple format by position, so there they go to stderr. */
 export function reportV2(path: string, flags: Flags): Column[] {

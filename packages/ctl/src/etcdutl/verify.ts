@@ -1,12 +1,12 @@
 /** verify: reports the damage in a stopped member's files. */
 
+import { verifyMember } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
 import { holdMember } from './hold.ts';
 import { logWarning } from './log.ts';
 import { checkFormat, printRecord } from './print.ts';
-import { verifyMember } from './verify-member.ts';
 
 export async function verify(invocation: Invocation): Promise<void> {
   const { flags } = invocation;

@@ -18,6 +18,7 @@ import {
   V2Request,
   WalMetadata,
 } from '@quorate/proto';
+import { keepOwnership, loadStore } from '@quorate/recovery';
 import {
   type BucketName,
   bucketNames,
@@ -35,8 +36,6 @@ import {
   Wal,
 } from '@quorate/storage';
 import { stderr } from '../cli/output.ts';
-import { loadStore } from '../etcdutl/load.ts';
-import { keepOwnership } from '../etcdutl/ownership.ts';
 import { terminal } from '../etcdutl/terminal.ts';
 import { plainFailure, type V2Context } from './context.ts';
 

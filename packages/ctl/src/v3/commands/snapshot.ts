@@ -3,11 +3,11 @@
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { writeFileDurablyAsync } from '@quorate/host';
+import { missingV2Text, v2BackupOf } from '@quorate/recovery';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { Progress } from '../../cli/progress.ts';
-import { missingV2Text, v2BackupOf } from '../../etcdutl/v2-backup.ts';
 import { humanBytes } from '../../go/bytes-size.ts';
 import { v2Credentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';

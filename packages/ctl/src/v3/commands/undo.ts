@@ -16,7 +16,7 @@ import {
   type UndoPlan,
 } from '@quorate/admin';
 import { hasReason } from '@quorate/client';
-import type { ArchiveHistory, Searched } from '../../archive/archive-history.ts';
+import type { ArchiveHistory, Searched } from '@quorate/recovery';
 import { parseTime } from '../../archive/parse-time.ts';
 import { etcdctlAdvice } from '../../cli/advice.ts';
 import type { Invocation } from '../../cli/command.ts';

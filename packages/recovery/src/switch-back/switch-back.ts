@@ -8,6 +8,24 @@ import { nodeDisk, renameDurably } from '@quorate/host';
 import { ConfState } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import {
+  Cluster,
+  canonicalEntry,
+  checkStoreCoversSnapshot,
+  clusterVersionText,
+  copyMember,
+  type DataPaths,
+  databaseIndex,
+  EXPORT_MARKER_SUFFIX,
+  expectNoRecovery,
+  expectNotSuperseded,
+  exportDatabase,
+  hasUnfinishedInstall,
+  LogDoubt,
+  readLog,
+  type Version,
+  votersOf,
+} from '@quorate/server/internal';
+import {
   type Backend,
   LmdbBackend,
   readEtcdSnapshot,
@@ -18,20 +36,6 @@ import {
   WAL_SEGMENT_BYTES,
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
-import { checkStoreCoversSnapshot } from '../datadir/check-store-position.ts';
-import { copyMember } from '../datadir/copy-member.ts';
-import type { DataPaths } from '../datadir/data-dir.ts';
-import { LogDoubt } from '../datadir/log-doubt.ts';
-import { readLog } from '../datadir/read-log.ts';
-import { expectNoRecovery } from '../datadir/recovery-record.ts';
-import { expectNotSuperseded } from '../datadir/superseded.ts';
-import { votersOf } from '../peer/snapshot-files/conf-state.ts';
-import { EXPORT_MARKER_SUFFIX, exportDatabase } from '../peer/snapshot-files/downgrade-export.ts';
-import { hasUnfinishedInstall } from '../peer/snapshot-files/install.ts';
-import { databaseIndex } from '../peer/snapshot-files/prepare.ts';
-import { canonicalEntry } from '../state/apply/canonical-entry.ts';
-import { Cluster } from '../state/membership/cluster.ts';
-import { clusterVersionText, type Version } from '../state/membership/version.ts';
 import { isAlone, lacksV2, obstacle, runsAt, versionText } from './go-limits.ts';
 import { type Plan, planSwitch, replay } from './plan.ts';
 

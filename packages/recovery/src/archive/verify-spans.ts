@@ -9,7 +9,7 @@ import {
   type ReadSpan,
   uploadedBases,
 } from '@quorate/server/internal';
-import type { Observer } from '../etcdutl/observer.ts';
+import type { Observer } from '../observer.ts';
 import type { OpenArchive } from './workspace.ts';
 import { type Playback, Workspace } from './workspace.ts';
 

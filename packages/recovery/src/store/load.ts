@@ -7,7 +7,7 @@ import {
   loadStoreFile,
   StoreBuilder,
 } from '@quorate/storage';
-import type { Observer } from './observer.ts';
+import type { Observer } from '../observer.ts';
 
 /**
  * Makes a store in `directory`, which must not exist. `adjust` may change it before it is finished.

@@ -22,8 +22,8 @@ import { createMember, silentLogger } from '@quorate/server';
 import { dataPaths, type Member } from '@quorate/server/internal';
 import { decodeKeyValue, isTombstoneKey, mainOf, storeFilePath } from '@quorate/storage';
 import { Flags } from '../../cli/flag-set.ts';
-import { etcdutl } from '../../etcdutl/command-tree.ts';
-import { repairIfDamaged } from '../command.ts';
+import { etcdutl } from '../command-tree.ts';
+import { repairIfDamaged } from '../repair.ts';
 
 type Op = Parameters<Member['propose']>[0];
 

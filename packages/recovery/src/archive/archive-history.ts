@@ -24,9 +24,8 @@ import {
   uploadedBases,
 } from '@quorate/server/internal';
 import { decodeKeyValue } from '@quorate/storage';
-import { RecoveryError } from '../etcdutl/recovery-error.ts';
-import type { OpenArchive } from './workspace.ts';
-import { type LoadedState, type Playback, type Workspace } from './workspace.ts';
+import { RecoveryError } from '../recovery-error.ts';
+import type { LoadedState, OpenArchive, Playback, Workspace } from './workspace.ts';
 
 type Report = (event: KeyEvent) => void;
 

@@ -21,12 +21,12 @@ import {
   StoreView,
   v2Bucket,
 } from '@quorate/storage';
-import { confStateOf, writeSnapshotFile } from '../etcdutl/export-snapshot.ts';
-import type { Observer } from '../etcdutl/observer.ts';
-import { RecoveryError } from '../etcdutl/recovery-error.ts';
-import type { RestoreOptions } from '../etcdutl/restore-snapshot.ts';
-import { restoreSnapshot } from '../etcdutl/restore-snapshot.ts';
-import { findRestoreTarget } from '../etcdutl/restore-target.ts';
+import type { Observer } from '../observer.ts';
+import { RecoveryError } from '../recovery-error.ts';
+import type { RestoreOptions } from '../restore/restore-snapshot.ts';
+import { restoreSnapshot } from '../restore/restore-snapshot.ts';
+import { findRestoreTarget } from '../restore/restore-target.ts';
+import { confStateOf, writeSnapshotFile } from '../store/export-snapshot.ts';
 import { BUMP_STEP, defaultBump } from './bump.ts';
 import { checkIsNotLate } from './peers.ts';
 import type { OpenArchive } from './workspace.ts';

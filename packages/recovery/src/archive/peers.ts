@@ -1,7 +1,7 @@
 /** The members of a cluster may be restored one by one, each on its own host. They must all start from the same state. */
 import { describeChoices, type ReadSpan, timelinesOf } from '@quorate/server/internal';
 import type { FoundedCluster } from '@quorate/storage';
-import { RecoveryError } from '../etcdutl/recovery-error.ts';
+import { RecoveryError } from '../recovery-error.ts';
 import type { Playback } from './workspace.ts';
 
 /**

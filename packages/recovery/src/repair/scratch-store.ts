@@ -10,7 +10,7 @@ import {
   type StoreRemains,
   subOf,
 } from '@quorate/storage';
-import type { Observer } from '../etcdutl/observer.ts';
+import type { Observer } from '../observer.ts';
 
 /** Entries that are applied before the store may commit. */
 const APPLY_BATCH_ENTRIES = 200;

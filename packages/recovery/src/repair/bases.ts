@@ -13,9 +13,8 @@ import {
   type StoreCommit,
   salvageStore,
 } from '@quorate/storage';
-import type { OpenArchive } from '../archive/workspace.ts';
-import { type Workspace } from '../archive/workspace.ts';
-import { loadStore } from '../etcdutl/load.ts';
+import type { OpenArchive, Workspace } from '../archive/workspace.ts';
+import { loadStore } from '../store/load.ts';
 import { expectAlone, fitsLog, type MemberRemains, Refusal, surveyCommit } from './member-remains.ts';
 import { rewriteLostRevisions } from './rewind.ts';
 

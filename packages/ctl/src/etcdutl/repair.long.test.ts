@@ -7,9 +7,9 @@ import { after, before, type TestContext, test } from 'node:test';
 import { type Disk, DiskError, seededRandom } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { AlarmAction, AlarmRequest, AlarmType, AuthUserAddRequest } from '@quorate/proto';
+import { writeSnapshotFile } from '@quorate/recovery';
 import { lineageMeta, lineageOf, planStoreFile, readHistory, StoreView } from '@quorate/storage';
-import { writeSnapshotFile } from '../etcdutl/export-snapshot.ts';
-import { terminal } from '../etcdutl/terminal.ts';
+import { terminal } from './terminal.ts';
 import {
   type Contents,
   contentsOf,

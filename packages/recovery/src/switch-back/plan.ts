@@ -3,14 +3,17 @@ import { FatalError, hex64, systemClock, utf8Bytes } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { ConfChange, WalMetadata } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
+import {
+  type ClusterMember,
+  concernsBackendOnly,
+  type DataPaths,
+  hasV2Data,
+  type LogPosition,
+  openReplayState,
+  type ReplayState,
+  type Version,
+} from '@quorate/server/internal';
 import { type Backend, MemoryBackend, readHistory, readMemberLog, readPosition } from '@quorate/storage';
-import type { ClusterMember } from '../contracts/cluster-member.ts';
-import type { LogPosition } from '../contracts/peer-report.ts';
-import type { DataPaths } from '../datadir/data-dir.ts';
-import { openReplayState, type ReplayState } from '../lifecycle/bootstrap/replay-state.ts';
-import { hasV2Data } from '../member/features/v2-support.ts';
-import { concernsBackendOnly } from '../state/apply/entry-decode.ts';
-import type { Version } from '../state/membership/version.ts';
 
 /** Entries that are applied before the store may commit. */
 const APPLY_BATCH_ENTRIES = 1000;

@@ -5,7 +5,7 @@ import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '@quorate/server';
 import { checkQuorumIsLost, type Recovery, recoverMember, type Survivor } from '@quorate/server/internal';
 import { StoreView, scanStoreFile, storeFilePath } from '@quorate/storage';
-import { type StoppedMember } from '../etcdutl/stopped-member.ts';
+import type { StoppedMember } from '../stopped-member.ts';
 
 /**
  * Checks that the survivor's store is whole, unless that is known, and that its cluster has no quorum.

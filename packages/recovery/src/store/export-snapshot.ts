@@ -17,9 +17,9 @@ import {
   storeFilePath,
   WalError,
 } from '@quorate/storage';
-import type { Observer } from './observer.ts';
-import { RecoveryError } from './recovery-error.ts';
-import type { StoppedMember } from './stopped-member.ts';
+import type { Observer } from '../observer.ts';
+import { RecoveryError } from '../recovery-error.ts';
+import type { StoppedMember } from '../stopped-member.ts';
 
 /** @throws RecoveryError (rejects) if the store lacks committed entries */
 export async function exportSnapshot(

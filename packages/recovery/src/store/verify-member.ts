@@ -12,7 +12,7 @@ import {
   storeFilePath,
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
-import { type StoppedMember } from './stopped-member.ts';
+import type { StoppedMember } from '../stopped-member.ts';
 
 /** Damaged revisions that are listed one by one. */
 const MAX_LISTED = 20;

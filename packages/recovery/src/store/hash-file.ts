@@ -12,9 +12,9 @@ import {
   readEtcdSnapshot,
   StoreBuilder,
 } from '@quorate/storage';
+import type { Observer } from '../observer.ts';
+import { RecoveryError } from '../recovery-error.ts';
 import { loadStore } from './load.ts';
-import type { Observer } from './observer.ts';
-import { RecoveryError } from './recovery-error.ts';
 
 /** @param directory for a temporary store; it must not exist */
 export async function hashFile(

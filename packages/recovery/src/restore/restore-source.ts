@@ -20,9 +20,9 @@ import {
   storeFilePath,
   termKey,
 } from '@quorate/storage';
-import { loadStore } from './load.ts';
-import type { Observer } from './observer.ts';
-import { RecoveryError } from './recovery-error.ts';
+import type { Observer } from '../observer.ts';
+import { RecoveryError } from '../recovery-error.ts';
+import { loadStore } from '../store/load.ts';
 import { missingV2Text } from './v2-backup.ts';
 
 const MISSING_HASH = 'snapshot missing hash but --skip-hash-check=false';

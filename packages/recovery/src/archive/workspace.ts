@@ -15,8 +15,8 @@ import {
   type RestorePlan,
 } from '@quorate/server/internal';
 import { type Backend, LmdbBackend, readEtcdSnapshot } from '@quorate/storage';
-import { loadStore } from '../etcdutl/load.ts';
-import type { Observer } from '../etcdutl/observer.ts';
+import type { Observer } from '../observer.ts';
+import { loadStore } from '../store/load.ts';
 
 export interface LoadedState extends ReplayState {
   readonly backend: Backend;

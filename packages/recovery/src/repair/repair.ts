@@ -7,10 +7,10 @@ import { ArchiveError, dataPaths, readRecoveryRecord } from '@quorate/server/int
 import type { EtcdSnapshot } from '@quorate/storage';
 import type { OpenArchive } from '../archive/workspace.ts';
 import { Workspace } from '../archive/workspace.ts';
-import type { Observer } from '../etcdutl/observer.ts';
-import { RecoveryError } from '../etcdutl/recovery-error.ts';
-import { openSnapshot } from '../etcdutl/restore-source.ts';
-import type { StoppedMember } from '../etcdutl/stopped-member.ts';
+import type { Observer } from '../observer.ts';
+import { RecoveryError } from '../recovery-error.ts';
+import { openSnapshot } from '../restore/restore-source.ts';
+import type { StoppedMember } from '../stopped-member.ts';
 import { install } from './install.ts';
 import { findDamage, type MemberRemains, Refusal, readRemains } from './member-remains.ts';
 import { type Rebuilt, rebuild } from './rebuild.ts';

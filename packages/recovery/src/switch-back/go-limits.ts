@@ -1,17 +1,17 @@
 // What a release of Go etcd cannot start on.
 import { hex64 } from '@quorate/base';
 import { type Entry, EntryType } from '@quorate/raft';
-import { holdsKeyRequest } from '../member/features/v2-support.ts';
-import { decodeEntry } from '../state/apply/entry-decode.ts';
-import { CLUSTER_VERSION_PATH } from '../state/membership/cluster.ts';
 import {
+  CLUSTER_VERSION_PATH,
   compareVersions,
+  decodeEntry,
+  holdsKeyRequest,
+  isOneBelow,
   parseVersion,
   V2_IS_OURS_VERSION,
   V3_MEMBERSHIP_VERSION,
   type Version,
-} from '../state/membership/version.ts';
-import { isOneBelow } from '../state/membership/version-decision.ts';
+} from '@quorate/server/internal';
 import type { Plan } from './plan.ts';
 
 export const versionText = ({ major, minor }: Version): string => `${major}.${minor}`;

@@ -2,15 +2,13 @@
 
 import type { Disk } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
+import { type RepairReport, repairMember, type StoppedMember } from '@quorate/recovery';
 import { openArchive, reportingErrors } from '../archive/open-archive.ts';
 import { confirm } from '../cli/confirm.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { stdout } from '../cli/output.ts';
-import type { StoppedMember } from '../etcdutl/stopped-member.ts';
-import { terminal } from '../etcdutl/terminal.ts';
-import type { RepairReport } from './repair.ts';
-import { repairMember } from './repair.ts';
+import { terminal } from './terminal.ts';
 
 interface Surroundings {
   /** Every change to the member's files goes through it. */

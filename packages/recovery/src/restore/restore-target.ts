@@ -5,9 +5,9 @@ import { dirname, join, resolve, sep } from 'node:path';
 import { makeDirectoryDurable } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { historyPath } from '@quorate/storage';
-import type { Observer } from './observer.ts';
-import { keepOwnership } from './ownership.ts';
-import { RecoveryError } from './recovery-error.ts';
+import type { Observer } from '../observer.ts';
+import { keepOwnership } from '../ownership.ts';
+import { RecoveryError } from '../recovery-error.ts';
 
 export interface RestoreTarget {
   readonly dataDir: string;

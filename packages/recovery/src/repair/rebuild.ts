@@ -22,7 +22,7 @@ import {
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { Workspace } from '../archive/workspace.ts';
-import type { Observer } from '../etcdutl/observer.ts';
+import type { Observer } from '../observer.ts';
 import { type Base, basesOf, foreign, type Sources } from './bases.ts';
 import { keysText, laterRevisionsDoubt, rangesText, salvageDoubts } from './doubts.ts';
 import { expectAlone, fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
