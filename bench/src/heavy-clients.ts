@@ -2,6 +2,7 @@
 // machines of their own: on this one, decoding what they asked for must not take the cores from the server under
 // measurement, whichever it is, nor from the probe.
 import { setPriority } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, Worker } from 'node:worker_threads';
 import { WatchCreateRequest, WatchRequest } from '@quorate/proto';
 import type { GrpcChannel } from '@quorate/wire';
@@ -87,7 +88,7 @@ async function catchUp({ port, ranges, bytes }: Order & { kind: 'catchUp' }): Pr
   // An event takes more than its value; all are there when nothing more comes.
   while (received < bytes || received !== before) {
     before = received;
-    await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
+    await sleep(QUIET_MS);
   }
   for (const channel of channels) channel.close({ force: true });
 }

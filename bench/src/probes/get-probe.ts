@@ -2,6 +2,7 @@
 // is not in it: one connection, one request in flight, a pause between them.
 import { type ChildProcess, fork } from 'node:child_process';
 import { setPriority } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { RangeRequest } from '@quorate/proto';
 import { openChannels } from '../load.ts';
@@ -58,7 +59,7 @@ async function run(port: number, key: Uint8Array): Promise<void> {
     const started = performance.now();
     await channel?.unary('/etcdserverpb.KV/Range', request);
     samples.push(performance.now() - started);
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    await sleep(PAUSE_MS);
   }
 }
 

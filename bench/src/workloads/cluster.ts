@@ -1,4 +1,6 @@
 // Failover time and idle CPU of three members.
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import { PutRequest } from '@quorate/proto';
 import { openChannels } from '../load.ts';
 import { findLeader, type RunningServer } from '../servers.ts';
@@ -19,10 +21,10 @@ export const clusterIdle: ClusterWorkload = {
   name: 'idle, 3 members',
   what: `CPU of all three over ${IDLE_SECONDS} s without requests, ${SETTLE_SECONDS} s after their start`,
   runCluster: async (cluster) => {
-    await new Promise((resolve) => setTimeout(resolve, SETTLE_SECONDS * 1000));
+    await sleep(SETTLE_SECONDS * 1000);
     const cpuSeconds = (): number => cluster.members.reduce((sum, member) => sum + member.cpuSeconds(), 0);
     const before = cpuSeconds();
-    await new Promise((resolve) => setTimeout(resolve, IDLE_SECONDS * 1000));
+    await sleep(IDLE_SECONDS * 1000);
     const share = (cpuSeconds() - before) / IDLE_SECONDS / cluster.members.length;
     return [{ name: 'CPU per member', unit: '% of a core', value: share * 100 }];
   },

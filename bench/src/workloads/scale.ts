@@ -1,4 +1,6 @@
 // How memory, disk and restart grow with the number of keys. Not part of the default run: five million keys take minutes.
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import { PutRequest, RequestOp, StatusResponse, TxnRequest } from '@quorate/proto';
 import { openChannels } from '../load.ts';
 import type { RunningServer } from '../servers.ts';
@@ -56,7 +58,7 @@ async function run(server: RunningServer): Promise<Figure[]> {
     const rss = server.rssMb();
     const disk = await databaseMb(server.port);
     const restart = await server.restart();
-    await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+    await sleep(SETTLE_MS);
     const add = (name: string, value: number, unit: string): void => {
       figures.push({ row: `${millions} M keys`, name, unit, value });
     };

@@ -1,6 +1,7 @@
 // Long work beside small gets: how long the event loop stands still, and what the gets notice of it.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CompactionRequest,
   HashKVRequest,
@@ -69,7 +70,7 @@ async function loopReport(server: RunningServer): Promise<LoopReport | undefined
   const until = performance.now() + REPORT_TIMEOUT_MS;
   while (!existsSync(path) || !readFileSync(path, 'utf8').endsWith('\n')) {
     if (performance.now() > until) throw new Error('the loop probe does not answer');
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    await sleep(10);
   }
   return JSON.parse(readFileSync(path, 'utf8')) as LoopReport;
 }
@@ -116,7 +117,7 @@ async function run(server: RunningServer, seconds: number): Promise<Figure[]> {
     clients.run({ kind: 'calls', path, request, clients: count, seconds: forSeconds });
 
   try {
-    await phase('quiet', () => new Promise((resolve) => setTimeout(resolve, seconds * 1000)));
+    await phase('quiet', () => sleep(seconds * 1000));
     const range = { key: keyOf(0), rangeEnd: Buffer.from('l') };
     const all = RangeRequest.encode(RangeRequest.create(range));
     await phase('ranges', () => calls(RANGE, all, RANGE_CLIENTS, seconds));

@@ -1,4 +1,6 @@
 // Fan-out: every put of one key reaches 1 000 watchers on 10 streams.
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import { PutRequest, WatchCreateRequest, WatchRequest } from '@quorate/proto';
 import { openChannels } from '../load.ts';
 import type { Workload } from '../workload.ts';
@@ -70,8 +72,7 @@ export const watch: Workload = {
     );
     const expected = puts * STREAMS * WATCHERS_PER_STREAM;
     const deadline = performance.now() + 60_000;
-    while (events < expected && performance.now() < deadline)
-      await new Promise((resolve) => setTimeout(resolve, 5));
+    while (events < expected && performance.now() < deadline) await sleep(5);
     if (events !== expected) throw new Error(`${events} events arrived, ${expected} were due`);
     const elapsed = (performance.now() - begun) / 1000;
     const cpu = server.cpuSeconds() - cpuBefore;

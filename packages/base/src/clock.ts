@@ -47,3 +47,16 @@ function startLongTimer(delayMs: number, fn: () => void): Timer {
 export function clearTimer(timer: Timer | undefined): void {
   timer?.cancel();
 }
+
+/** Timers that keep the process alive. Unlike `node:timers/promises`, they follow an application's fake timers. */
+export const keepAliveTimers: Pick<Clock, 'setTimer'> = {
+  setTimer(delayMs, fn) {
+    const handle = setTimeout(fn, delayMs);
+    return { cancel: () => clearTimeout(handle) };
+  },
+};
+
+/** Waits on a clock. Commands and tests that wait in real time use `node:timers/promises`. */
+export function sleep(clock: Pick<Clock, 'setTimer'>, delayMs: number): Promise<void> {
+  return new Promise((resolve) => clock.setTimer(delayMs, resolve));
+}

@@ -56,7 +56,7 @@ test('an endpoint that does not answer is passed over, and another taken when th
   await kv.put('a', '1');
   assert.equal(first.calls.get('Put'), 1);
   first.stop();
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await delay(50);
   assert.deepEqual((await kv.get('a'))?.value, Buffer.from('1'));
   assert.equal(second.calls.get('Range'), 1);
 });
@@ -89,7 +89,7 @@ test('a client that is closed while it dials lets go of what it has dialled, and
   closed.close();
   await call;
   await once(dialled[0] as Socket, 'close', { signal: AbortSignal.timeout(10_000) });
-  await new Promise((resolve) => setTimeout(resolve, 2 * DIAL_HEAD_START_MS));
+  await delay(2 * DIAL_HEAD_START_MS);
   assert.equal(dialled.length, 1);
 });
 
@@ -109,7 +109,7 @@ test('a client that is closed ends every connection, also one that its server dr
   await kv.get('a');
   server.withoutQuorum = true;
   const underWay = assert.rejects(kv.put('a', '1'), (error) => hasCode(error, GrpcCode.Unavailable));
-  while (server.calls.get('Put') !== 1) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (server.calls.get('Put') !== 1) await delay(5);
   // As after a GOAWAY: calls under way go on, the next takes another connection.
   opened[0]?.close();
   server.withoutQuorum = false;
@@ -142,7 +142,7 @@ async function onceServed<T>(call: () => Promise<T>): Promise<T> {
       return await call();
     } catch (error) {
       if (!hasMessage(error, errors.noLeader)) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await delay(5);
     }
   }
 }
@@ -193,7 +193,7 @@ test('a call that is repeated waits for the other member, though it takes longer
     const channel = connectGrpc(target, options);
     if (!('port' in target) || target.port !== second.port) return channel;
     const ready = channel.ready.bind(channel);
-    channel.ready = () => new Promise((resolve) => setTimeout(resolve, 2 * RETRY_PAUSE_MS)).then(ready);
+    channel.ready = () => delay(2 * RETRY_PAUSE_MS).then(ready);
     return channel;
   };
   await client([first.endpoint, second.endpoint], { dial }).kv.get('a');
@@ -238,7 +238,7 @@ test('a member that comes back is found again', async () => {
   const { port } = server;
   server.stop();
   const reading = kv.get('a');
-  await new Promise((resolve) => setTimeout(resolve, 200));
+  await delay(200);
   await server.start(port);
   assert.deepEqual((await reading)?.value, Buffer.from('1'));
 });

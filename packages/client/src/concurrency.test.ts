@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errors, GrpcCode } from '@quorate/base';
 import {
   Election,
@@ -30,7 +31,7 @@ async function holdBack(server: FakeMember, count: number, meanwhile: () => void
   const held: (() => void)[] = [];
   server.held = held;
   meanwhile();
-  while (held.length < count) await pause(5);
+  while (held.length < count) await sleep(5);
   server.held = undefined;
   return () => {
     for (const carryOut of held) carryOut();
@@ -40,9 +41,6 @@ async function holdBack(server: FakeMember, count: number, meanwhile: () => void
 /** How many watches a member serves. */
 const watchesOf = ({ store }: FakeMember): number =>
   [...store.streams.values()].reduce((count, watches) => count + watches.size, 0);
-
-const pause = (milliseconds: number): Promise<void> =>
-  new Promise((resolve) => setTimeout(resolve, milliseconds));
 
 test('a lease is renewed once, or refused if it is gone; that has a deadline like any call', async () => {
   const { server, client } = await setUp();
@@ -61,16 +59,16 @@ test('a lease is kept alive over broken connections until it is gone', async () 
   let renewed = 0;
   let lost = 0;
   client.lease.keepAlive(ID, { onRenewed: () => renewed++, onLost: () => lost++ });
-  while (renewed < 2) await pause(20);
+  while (renewed < 2) await sleep(20);
   const { port } = server;
   server.stop();
   await server.start(port);
   const before = renewed;
-  while (renewed === before) await pause(20);
+  while (renewed === before) await sleep(20);
   assert.equal(lost, 0);
   server.leases.delete(ID);
-  while (lost === 0) await pause(20);
-  await pause(50);
+  while (lost === 0) await sleep(20);
+  await sleep(50);
   assert.equal(lost, 1);
 });
 
@@ -85,9 +83,9 @@ test('a lease is lost when its time is over, though its member neither answers n
   let renewed = 0;
   let lost = 0;
   client.lease.keepAlive(ID, { onRenewed: () => renewed++, onLost: () => lost++ });
-  while (renewed === 0) await pause(20);
+  while (renewed === 0) await sleep(20);
   server.silent = true;
-  while (lost === 0) await pause(20);
+  while (lost === 0) await sleep(20);
 });
 
 test('a lease is renewed at another member when its own leaves a renewal without an answer', async () => {
@@ -122,10 +120,10 @@ test('renewals and watches that need a leader follow the calls to another member
     const onCreated = (): void => void created++;
     client.watch({ key: Buffer.from('a') }, { requireLeader, onCreated, onResponse: () => {} });
   }
-  while (renewed.length === 0 || created < 2) await pause(5);
+  while (renewed.length === 0 || created < 2) await sleep(5);
   first.withoutQuorum = true;
   await assert.rejects(client.kv.put('a', '1', {}, { timeoutMs: 20 }));
-  while (!renewed.includes(3600) || watchesOf(second) === 0 || watchesOf(first) === 2) await pause(5);
+  while (!renewed.includes(3600) || watchesOf(second) === 0 || watchesOf(first) === 2) await sleep(5);
   assert.deepEqual([watchesOf(first), watchesOf(second)], [1, 1]);
 });
 
@@ -142,7 +140,7 @@ test('a session whose lease was long in coming is renewed before it counts', asy
   const carryOut = await holdBack(server, 1, () => {
     opening = Session.open(client, 2);
   });
-  await pause(2100);
+  await sleep(2100);
   carryOut();
   const session = await opening;
   assert.equal(session?.lost, false);
@@ -159,9 +157,9 @@ test('a lock is held by one at a time, in the order of asking', async () => {
   };
   const first = await hold('first');
   const second = hold('second');
-  while (server.store.keys.size < 2) await pause(5);
+  while (server.store.keys.size < 2) await sleep(5);
   const third = hold('third');
-  while (server.store.keys.size < 3) await pause(5);
+  while (server.store.keys.size < 3) await sleep(5);
   assert.deepEqual(order, ['first']);
   assert.match(`${first.key}`, /^lock\/[0-9a-f]+$/);
   await first.unlock();
@@ -185,7 +183,7 @@ test('giving up waiting gives up the place in the queue', async () => {
   await first.lock();
   const controller = new AbortController();
   const waiting = new Mutex(await Session.open(client), 'lock').lock(controller.signal);
-  while (server.store.keys.size < 2) await pause(5);
+  while (server.store.keys.size < 2) await sleep(5);
   controller.abort(new Error('enough'));
   await assert.rejects(waiting, /enough/);
   assert.equal(server.store.keys.size, 1);
@@ -206,7 +204,7 @@ test('a cancelled lock or campaign rejects at once, and its key is deleted once 
   await Promise.all(asking);
   assert.ok(lock.key !== undefined && election.key !== undefined);
   carryOut();
-  while (lock.key !== undefined || election.key !== undefined) await pause(5);
+  while (lock.key !== undefined || election.key !== undefined) await sleep(5);
   assert.equal(server.store.keys.size, 0);
 });
 
@@ -240,7 +238,7 @@ test('any number may wait for locks in one session', async () => {
   process.on('warning', onWarning);
   for (const name of names) await new Mutex(holder, name).lock();
   const waiting = names.map((name) => assert.rejects(new Mutex(session, name).lock(), SessionExpiredError));
-  while (watchesOf(server) < names.length) await pause(5);
+  while (watchesOf(server) < names.length) await sleep(5);
   await session.close();
   await Promise.all(waiting);
   process.off('warning', onWarning);
@@ -299,7 +297,7 @@ test('a failed wait reports its cause, even if its key cannot be deleted', async
   const election = new Election(await Session.open(client), 'name');
   const controller = new AbortController();
   const waiting = [lock.lock(controller.signal), election.campaign('x', controller.signal)];
-  while (watchesOf(server) < 2) await pause(5);
+  while (watchesOf(server) < 2) await sleep(5);
   server.failures.push(errors.leaderChanged, errors.leaderChanged);
   controller.abort(new Error('enough'));
   for (const one of waiting) await assert.rejects(one, /enough/);
@@ -317,17 +315,17 @@ test('an election has one leader; observers see every leader and every proposal'
     (response) => seen.push(`${response.kvs[0]?.value}`),
     controller.signal,
   );
-  await pause(50);
+  await sleep(50);
   const one = new Election(await Session.open(client), 'vote');
   const two = new Election(await Session.open(client), 'vote');
   await one.campaign('one');
   const second = two.campaign('two');
-  await pause(50);
+  await sleep(50);
   await one.proclaim('one again');
-  await pause(50);
+  await sleep(50);
   await one.resign();
   await second;
-  await pause(50);
+  await sleep(50);
   assert.deepEqual(seen, ['one', 'one again', 'two']);
   assert.deepEqual(`${(await two.leader()).kvs[0]?.value}`, 'two');
   await assert.rejects(one.proclaim('late'), NotLeaderError);
@@ -346,7 +344,7 @@ test('a waiter whose key is deleted fails instead of winning the lock or electio
     assert.rejects(lock.lock(), SessionExpiredError),
     assert.rejects(election.campaign('x'), SessionExpiredError),
   ];
-  while (server.store.keys.size < 3) await pause(5);
+  while (server.store.keys.size < 3) await sleep(5);
   // As when the leases expire. The key that comes back is that of a later candidacy.
   for (const { leaseId } of sessions) server.store.delete(Buffer.from(`name/${leaseId.toString(16)}`));
   server.store.put(Buffer.from(`name/${sessions[1].leaseId.toString(16)}`), Buffer.from('later'));
@@ -373,10 +371,10 @@ test('a wait for a lock or an election ends when the lease is lost or revoked, o
       assert.rejects(new Mutex(sessions[0], 'name').lock(), SessionExpiredError),
       assert.rejects(new Election(sessions[1], 'name').campaign('x'), SessionExpiredError),
     ];
-    while (watchesOf(server) < 2) await pause(5);
+    while (watchesOf(server) < 2) await sleep(5);
     await end(sessions);
-    await Promise.race([Promise.all(waiting), pause(3000).then(() => assert.fail('nobody was told'))]);
-    while (watchesOf(server) > 0) await pause(5);
+    await Promise.race([Promise.all(waiting), sleep(3000).then(() => assert.fail('nobody was told'))]);
+    while (watchesOf(server) > 0) await sleep(5);
   }
 });
 
@@ -415,16 +413,16 @@ test('an observer of an election goes on without its session, and is told when t
   const observing = new Election(session, 'vote').observe((response) =>
     seen.push(`${response.kvs[0]?.value}`),
   );
-  while (watchesOf(server) === 0) await pause(5);
+  while (watchesOf(server) === 0) await sleep(5);
   server.leases.delete(session.leaseId);
   await session.expired;
   server.store.put(Buffer.from('vote/1'), Buffer.from('leader'));
-  while (seen.length === 0) await pause(5);
+  while (seen.length === 0) await sleep(5);
   const other = new Election(await Session.open(client), 'vote').observe(() => {});
-  while (watchesOf(server) < 2) await pause(5);
+  while (watchesOf(server) < 2) await sleep(5);
   client.close();
   for (const one of [observing, other]) {
     const told = assert.rejects(one, (error) => hasCode(error, GrpcCode.Canceled));
-    await Promise.race([told, pause(3000).then(() => assert.fail('nobody was told'))]);
+    await Promise.race([told, sleep(3000).then(() => assert.fail('nobody was told'))]);
   }
 });

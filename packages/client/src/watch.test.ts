@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { Relay, until } from '@quorate/base/testing';
 import { Event, KeyValue, ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
@@ -97,7 +98,7 @@ test('no event is lost or repeated over broken streams and restarts', async () =
   const { port } = server;
   server.stop();
   put(5);
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await sleep(100);
   await server.start(port);
   put(5);
   await until(() => watch.values.length >= expected.length);
@@ -228,7 +229,7 @@ function setUpStreams(): {
   return {
     client,
     opened: async (count) => {
-      while (!streams[count - 1]?.sent.length) await new Promise((resolve) => setTimeout(resolve, 5));
+      while (!streams[count - 1]?.sent.length) await sleep(5);
     },
     asked: (stream) =>
       (streams[stream]?.sent ?? []).map(({ createRequest }) => [

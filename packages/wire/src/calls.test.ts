@@ -5,7 +5,7 @@ import { type AddressInfo, createServer as createNetServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { seededRandom } from '@quorate/base';
 import { FakeClock, needsUnix, until } from '@quorate/base/testing';
 import { connectGrpc } from './client.ts';
@@ -252,11 +252,11 @@ test('a reader that pauses holds the writer back within the windows', async () =
   });
   stream.pause();
   stream.send(Buffer.from('1000'));
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await sleep(100);
   assert.equal(received, 0);
   // One stream window on the way, one high-water mark in the server's queue, no more.
   const outstanding = server.stats().grpcBytesSent;
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await sleep(50);
   assert.equal(server.stats().grpcBytesSent, outstanding);
   // Other calls on the connection are not held up.
   assert.equal((await channel.unary('/t.T/Echo', Buffer.alloc(9))).length, 9);
@@ -303,7 +303,7 @@ test('a slow handler holds the client back', async () => {
   (heldStream as ServerStream).pause();
   let accepted = 0;
   while (stream.send(Buffer.alloc(10_000)) && accepted < 10_000) accepted++;
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await sleep(50);
   while (stream.send(Buffer.alloc(10_000)) && accepted < 10_000) accepted++;
   assert.ok(accepted < 400, `${accepted} messages`);
   let drained = false;

@@ -8,6 +8,7 @@ import { request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { after, before, type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { FakeClock, needsUnix, until } from '@quorate/base/testing';
 import { connectGrpc } from './client.ts';
@@ -328,7 +329,7 @@ test('an Upgrade request that its handler leaves alone is a plain one, with its 
   };
   const offer = 'Host: h\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n';
   socket.write(`POST /a HTTP/1.1\r\n${offer}Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n`);
-  await new Promise((resolve) => setTimeout(resolve, 20));
+  await sleep(20);
   socket.write('2\r\nde\r\n0\r\n\r\n');
   await answered('POST /a h abcde');
   socket.write(`PUT /b HTTP/1.1\r\n${offer}Content-Length: 2\r\n\r\nfg`);
@@ -431,7 +432,7 @@ test('idle clients are asked whether they are there, with TLS and without', { sk
     // What was just sent has a timer of its own until it is acknowledged.
     let timers = kernelTimers(localPort);
     while (timers.length === 0 || timers.some(({ kind }) => kind === 1)) {
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await sleep(5);
       timers = kernelTimers(localPort);
     }
     for (const { kind, leftMs } of timers) {
@@ -456,7 +457,7 @@ test('a client that reads nothing is disconnected, also when half-closed or serv
   const { port: largePort } = await large.listen({ host: '127.0.0.1', port: 0 });
   const sent = async (): Promise<void> => {
     const before = large.stats().bytesSent;
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await sleep(20);
     if (large.stats().bytesSent > before) await sent();
   };
   const get = [
@@ -480,13 +481,13 @@ test('a client that reads nothing is disconnected, also when half-closed or serv
     socket.on('error', () => undefined);
     t.after(() => socket.destroy());
     socket.write(request);
-    while (asked === before) await new Promise((resolve) => setTimeout(resolve, 1));
+    while (asked === before) await sleep(1);
     await sent();
     if (ends) socket.end();
     await sent();
     assert.equal(large.stats().connections, 1);
     clock.advance(DEFAULT_LIMITS.writeStallTimeoutMs + 5_000);
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await sleep(5);
     assert.equal(large.stats().connections, 0, String(request));
   }
 });

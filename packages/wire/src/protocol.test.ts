@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FakeClock } from '@quorate/base/testing';
 import { GrpcRouter } from './grpc/router.ts';
 import { PREFACE } from './h2/frame.ts';
@@ -108,15 +109,15 @@ test('answers obey the windows of the peer, and go on as they open', async () =>
     peer.send(frame(SETTINGS, 0, 0, Buffer.concat([Buffer.from([0, 4]), uint32(10)])));
     peer.send(open(1, '/t.T/Big'), frame(DATA, END_STREAM, 1, message(Buffer.alloc(1))));
     await peer.find((f) => f.type === DATA);
-    await new Promise((resolve) => setTimeout(resolve, 30));
+    await sleep(30);
     const sizes = (): number =>
       peer.frames.filter((f) => f.type === DATA).reduce((sum, f) => sum + f.payload.length, 0);
     assert.equal(sizes(), 10);
     peer.send(frame(WINDOW, 0, 1, uint32(90_000)));
-    await new Promise((resolve) => setTimeout(resolve, 30));
+    await sleep(30);
     assert.equal(sizes(), 65_535);
     peer.send(frame(WINDOW, 0, 0, uint32(1_000_000)));
-    await new Promise((resolve) => setTimeout(resolve, 30));
+    await sleep(30);
     assert.equal(sizes(), 90_010);
     peer.send(frame(WINDOW, 0, 1, uint32(1_000_000)));
     assert.ok(await peer.find((f) => f.type === HEADERS && (f.flags & END_STREAM) !== 0));
@@ -429,7 +430,7 @@ test('a client that does not read is not read from either', async () => {
     peer.write(Buffer.concat([open(id, '/t.T/Big'), frame(DATA, END_STREAM, id, message(Buffer.alloc(1)))]));
     id += 2;
   }
-  await new Promise((resolve) => setTimeout(resolve, 150));
+  await sleep(150);
   // Without the brake 3000 answers of 100 kB would be queued by now.
   const started = server.stats().callsStarted - asked;
   assert.ok(started < 300, `${started} calls were started`);

@@ -2,6 +2,7 @@
 // each start that nothing acknowledged was lost.
 
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { initialCluster, TestMember } from '../harness/member.ts';
 import { READY_MESSAGE, START_TIMEOUT_MS, temporaryDirectory } from '../harness/process.ts';
 import { random } from '../harness/random.ts';
@@ -71,7 +72,7 @@ async function runOnOneDirectory(
     await start();
     for (let kills = 0; kills < cycles; ) {
       const load = await startLoad(member.clientPort, ledger);
-      await new Promise((resolve) => setTimeout(resolve, random() * options.maxLoadMs));
+      await sleep(random() * options.maxLoadMs);
       await kill(member);
       await load.finished;
       kills++;

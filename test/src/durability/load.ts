@@ -1,6 +1,7 @@
 // Mixed v2 and v3 load that runs until the server goes away.
 
 import { Agent, request as httpRequest } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { GrpcCode, systemClock } from '@quorate/base';
 import {
   CompactionRequest,
@@ -158,8 +159,7 @@ async function defragment(channel: GrpcChannel, ledger: Ledger): Promise<void> {
 
 /** Compacts and defragments up to the kill, in any order and at the same time. */
 async function maintain(channel: GrpcChannel, ledger: Ledger, stopped: () => boolean): Promise<void> {
-  const pause = (): Promise<void> =>
-    new Promise((resolve) => setTimeout(resolve, random() * MAINTENANCE_PAUSE_MS));
+  const pause = (): Promise<void> => sleep(random() * MAINTENANCE_PAUSE_MS);
   while (!stopped()) {
     await Promise.all([
       pause().then(() => compact(channel, ledger)),

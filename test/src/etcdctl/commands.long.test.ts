@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type CommandResult, runCommand } from '../conformance/run-command.ts';
 import { Child } from '../harness/child.ts';
 import type { TestMember } from '../harness/cluster.ts';
@@ -163,7 +164,7 @@ test('a mirror waits for a destination that is started again', async () => {
     await copy.end('SIGTERM');
     await etcdctl(url(), ['put', 'meanwhile', 'v']);
     // Longer than a connection may take.
-    await new Promise((resolve) => setTimeout(resolve, 3000));
+    await sleep(3000);
     copy = await startMember({ dataDir, clientPort, peerPort });
     await arrives('after');
     assert.equal((await etcdctl(destination, ['get', 'meanwhile'])).stdout, 'meanwhile\nv\n');

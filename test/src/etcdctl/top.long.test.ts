@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '@quorate/client';
 import { services, WatchCreateRequest, WatchRequest } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
@@ -89,7 +90,7 @@ test('the event-loop lag leaves out the sampling interval', async () => {
   await eventually('a small lag', 20_000, async () => {
     const page = await (await fetch(`${m1.clientURL}/metrics`)).text();
     const max = Number(/^nodejs_eventloop_lag_max_seconds (.*)/m.exec(page)?.[1]);
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    await sleep(500);
     return (max > 0 && max < 0.15) || undefined;
   });
 });

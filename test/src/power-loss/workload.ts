@@ -3,6 +3,7 @@
 //   node workload.js DIRECTORY SEED COMMITS
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Random, seededRandom, systemClock } from '@quorate/base';
 import { type BackendSnapshot, encodeRevisionKey, LmdbBackend } from '@quorate/storage';
 import { encodeNumber, metaKeys, recordSum } from './ledger.ts';
@@ -50,7 +51,7 @@ class Workload {
     while (this.index < commits) {
       this.write();
       if (this.random.nextBelow(4) === 0) await this.force();
-      else await new Promise((resolve) => setTimeout(resolve, 1));
+      else await sleep(1);
       if (this.random.nextBelow(20) === 0) await this.toggleSnapshot();
       if (--untilDefragmentation === 0) {
         this.defragmenting = this.backend.defragment();

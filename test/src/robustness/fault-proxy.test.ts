@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@quorate/base/testing';
 import { freePort } from '../harness/process.ts';
 import { FaultProxy } from './fault-proxy.ts';
@@ -77,7 +78,7 @@ test('a link that is cut in one direction carries the other, and what waited whe
   });
   socket.write('b');
   await until(() => got() === 'ab');
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await sleep(50);
   assert.equal(answered, false, 'the answer does not get through');
   state.fromIsCut = false;
   proxy.changed();
@@ -90,7 +91,7 @@ test('a connection asked for over a link that is cut is made when it is mended',
   const socket = dial();
   const answer = received(socket, 'x');
   socket.write('x');
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await sleep(50);
   assert.equal(got(), '');
   state.toIsCut = false;
   proxy.changed();
@@ -110,7 +111,7 @@ test('nobody hears of an end over a link that is cut', async (t) => {
   state.toIsCut = true;
   proxy.changed();
   socket.end();
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await sleep(50);
   assert.equal(ended, false);
   state.toIsCut = false;
   proxy.changed();

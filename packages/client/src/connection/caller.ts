@@ -1,5 +1,5 @@
 /** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
-import { GrpcCode, inCallerContext, systemClock } from '@quorate/base';
+import { GrpcCode, inCallerContext, keepAliveTimers, sleep, systemClock } from '@quorate/base';
 import { type AnyMethodInfo, type MethodInfo, services } from '@quorate/proto';
 import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
 import {
@@ -11,7 +11,7 @@ import {
 } from '../common/limits.ts';
 import { readPassword, type Secret } from '../common/secrets.ts';
 import { logIn } from './channel.ts';
-import { type Connection, sleep } from './connection.ts';
+import type { Connection } from './connection.ts';
 import { hasCode, withNoSpaceAdvice } from './errors.ts';
 import { type RequestTrace, traceRequest } from './events.ts';
 import { IdleCheck } from './idle-check.ts';
@@ -474,5 +474,5 @@ function remainingMs(deadlineMs: number): number | undefined {
 }
 
 function pause(): Promise<void> {
-  return sleep(RETRY_PAUSE_MS * (0.5 + Math.random()));
+  return sleep(keepAliveTimers, RETRY_PAUSE_MS * (0.5 + Math.random()));
 }

@@ -8,7 +8,9 @@ import {
   CallerContext,
   GrpcCode,
   inCallerContext,
+  keepAliveTimers,
   removeAbortListener,
+  sleep,
   systemClock,
   type Timer,
 } from '@quorate/base';
@@ -312,7 +314,7 @@ export class Connection {
           this.#lastError = `${parsed.text}: ${describeError(error)}`;
         if (this.#closed) continue;
         if (left <= 0) throw this.#waitingFailed(connectWaitMs > 0);
-        await sleep(Math.min(backoff.nextMs(), left));
+        await sleep(keepAliveTimers, Math.min(backoff.nextMs(), left));
       }
     }
   }
@@ -351,7 +353,7 @@ export class Connection {
         this.#adopt(dialed);
         return;
       }
-      await new Promise<void>((resolve) => systemClock.setTimer(backoff.nextMs(), resolve));
+      await sleep(systemClock, backoff.nextMs());
     }
     this.#connecting = false;
   }
@@ -485,11 +487,4 @@ function closedError(): GrpcError {
 
 function abortedError(): GrpcError {
   return new GrpcError(GrpcCode.Canceled, 'context canceled');
-}
-
-/** Resolves after a while; keeps the process alive meanwhile. */
-export function sleep(milliseconds: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, milliseconds);
-  });
 }

@@ -2,7 +2,7 @@
  * Watches. Many share one stream; when it breaks, it is opened again and every watch goes on after the last revision it
  * delivered, so that no event is lost or seen twice.
  */
-import { Backoff, errors, GrpcCode, systemClock, type Timer } from '@quorate/base';
+import { Backoff, errors, GrpcCode, sleep, systemClock, type Timer } from '@quorate/base';
 import {
   EventType,
   services,
@@ -223,7 +223,7 @@ export class WatchHub {
       if (!(await isAnyCompacted(this.#caller, this.#watches)) || this.#stream !== stream) break;
       if (++this.#silentPolls > COMPACTED_WATCH_SILENT_POLLS) break;
       await this.#trackProgress(stream);
-      await new Promise<void>((resolve) => systemClock.setTimer(COMPACTED_WATCH_POLL_MS, resolve));
+      await sleep(systemClock, COMPACTED_WATCH_POLL_MS);
     }
     this.#broken(stream, error);
   }

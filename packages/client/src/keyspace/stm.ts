@@ -1,5 +1,5 @@
 /** Software transactional memory: read at one revision, buffer the writes, commit if nothing that was read has changed. */
-import { backoffMs } from '@quorate/base';
+import { backoffMs, keepAliveTimers, sleep } from '@quorate/base';
 import {
   CompareTarget,
   type KeyValue,
@@ -10,7 +10,6 @@ import {
 import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { DEFAULT_STM_ATTEMPTS, STM_BACKOFF_MAX_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
-import { sleep } from '../connection/connection.ts';
 import { hasReason } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 import { checkedExpiry, EXPIRY_OPTIONS, type ExpiryOptions, WriteLeases } from './expiry.ts';
@@ -72,7 +71,7 @@ export async function runStm<T, Input, Result>(
       if (!hasReason(error, 'compacted')) throw error;
     }
     if (count === maxAttempts) throw new ConflictError(count);
-    await sleep(Math.random() * backoffMs(2, STM_BACKOFF_MAX_MS, count - 1));
+    await sleep(keepAliveTimers, Math.random() * backoffMs(2, STM_BACKOFF_MAX_MS, count - 1));
   }
 }
 

@@ -1,9 +1,9 @@
 /** A key held under its own lease: the handle of a lock, a leadership or a service registration. */
 
+import { keepAliveTimers, sleep } from '@quorate/base';
 import { onAbort } from '../common/abort.ts';
 import { RELIST_PAUSE_MS } from '../common/limits.ts';
 import { sharedController } from '../common/shared-controller.ts';
-import { sleep } from '../connection/connection.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
 import type { Codec } from '../keyspace/codec.ts';
 import { type RequestOptions, revisionOf } from '../keyspace/scope.ts';
@@ -106,7 +106,7 @@ export class Claim<Input = never> implements AsyncDisposable {
         if (!isHistoryLost(error)) throw error;
         // A failed read is repeated in the next round. If the outage lasts, the lease ends the loop.
         const response = await client.kv.range({ key }, { signal }).catch(() => undefined);
-        if (response === undefined) await sleep(RELIST_PAUSE_MS);
+        if (response === undefined) await sleep(keepAliveTimers, RELIST_PAUSE_MS);
         else if (response.kvs[0]?.lease === lease) revision = revisionOf(response);
         else this.#lose(KEY_LOST);
       }

@@ -1,4 +1,6 @@
 /** cluster-health; member list, add, remove, update. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { V2Client, V2Member } from '@quorate/client';
 import { ExitError } from '../cli/exit.ts';
 import { stderr, stdout } from '../cli/output.ts';
@@ -31,7 +33,7 @@ export async function clusterHealth(context: V2Context): Promise<void> {
       throw new ExitError(V2Exit.ClusterNotHealthy);
     }
     stdout.write('\nnext check after 10 second...\n\n');
-    await new Promise((resolve) => setTimeout(resolve, HEALTH_INTERVAL_MS));
+    await sleep(HEALTH_INTERVAL_MS);
   }
 }
 

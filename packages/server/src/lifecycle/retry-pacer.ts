@@ -1,5 +1,5 @@
 // Paces the retries of a step, and logs why it waits.
-import type { Clock } from '@quorate/base';
+import { type Clock, sleep } from '@quorate/base';
 import {
   REMINDER_INTERVAL_MS,
   SLOW_SURVEY_AFTER_MS,
@@ -47,6 +47,6 @@ export class RetryPacer {
   }
 
   pause(delayMs = SURVEY_INTERVAL_MS): Promise<void> {
-    return new Promise((resolve) => this.#clock.setTimer(delayMs, resolve));
+    return sleep(this.#clock, delayMs);
   }
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type DiskCallback, DiskError, errors, systemClock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { ConfChange, WalMetadata } from '@quorate/proto';
@@ -79,7 +80,7 @@ test('a failed backend commit stops the member, and the WAL restores everything'
   place.backend?.failNextCommit(new Error('MDB_MAP_FULL'));
   await request(member, putOp('a', '2'));
   await place.backend?.forceCommit().catch(() => {});
-  while (place.fatals.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (place.fatals.length === 0) await sleep(5);
   assert.match(place.fatals[0]?.message ?? '', /MDB_MAP_FULL/);
   await assert.rejects(request(member, putOp('a', '3')), (error) => error === errors.stopped);
   const next = await restarted(place, member);

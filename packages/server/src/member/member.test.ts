@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type EtcdError, errors } from '@quorate/base';
 import {
   AlarmAction,
@@ -234,7 +235,7 @@ test('a snapshot is taken by count, and a restart begins with it', async () => {
   let member = await running(place, options);
   await v2(member, { method: 'PUT', path: '/1/foo', val: 'before' });
   for (let at = 0; at < 30; at++) await request(member, putOp(`k${at % 7}`, `v${at}`));
-  while (member.counters.snapshotsSaved === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (member.counters.snapshotsSaved === 0) await sleep(5);
   await v2(member, { method: 'PUT', path: '/1/foo', val: 'after' });
   await request(member, putOp('last', '1'));
   const before = await member.kv.hashByRevision(0);
@@ -254,7 +255,7 @@ test('a log whose key-value store is gone is refused', async () => {
   const place = newPlace();
   const member = await running(place, { snapshotCount: 20 });
   for (let at = 0; at < 30; at++) await request(member, putOp(`k${at % 7}`, `v${at}`));
-  while (member.counters.snapshotsSaved === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (member.counters.snapshotsSaved === 0) await sleep(5);
   await member.stop();
   place.backend = undefined;
   await assert.rejects(place.start(), /key-value store is missing/);

@@ -1,6 +1,6 @@
 // The three ways in which a member halts: a graceful stop, a fatal error, and a restart from a received snapshot.
 
-import { AssertionError, type Clock, FatalError } from '@quorate/base';
+import { AssertionError, type Clock, FatalError, sleep } from '@quorate/base';
 import type { Backend, MvccStore, Wal } from '@quorate/storage';
 import { diagnosisOf } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
@@ -97,7 +97,7 @@ export class Shutdown {
       requests.flush();
       const deadlineMs = clock.nowMs() + STOP_DRAIN_MS;
       while (this.#hasWorkInFlight() && clock.nowMs() < deadlineMs) {
-        await new Promise<void>((resolve) => clock.setTimer(STOP_POLL_MS, resolve));
+        await sleep(clock, STOP_POLL_MS);
       }
       await snapshots.finish();
       if (this.#options.isDowngrading()) await this.#snapshotForDowngrade();
@@ -109,7 +109,7 @@ export class Shutdown {
   async #passOnProposals(): Promise<void> {
     const { cluster, transport, clock, settings } = this.#options;
     if (!cluster.members().some(({ id }) => transport?.softwareOf(id)?.isOurs === false)) return;
-    await new Promise<void>((resolve) => clock.setTimer(settings.heartbeatIntervalMs, resolve));
+    await sleep(clock, settings.heartbeatIntervalMs);
   }
 
   /** An older etcd replays the WAL from the last snapshot, and crashes on the entry that set the newer cluster version. */

@@ -2,7 +2,7 @@
 import { renameSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { assert, type Clock } from '@quorate/base';
+import { assert, type Clock, sleep } from '@quorate/base';
 import { nodeDisk, syncDirectoryAsync } from '@quorate/host';
 import { defragmentPollMs } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
@@ -116,7 +116,7 @@ export class LmdbExchange {
     await writer.ask({ kind: 'defragment', directory: copy, spareBytes, mergesPages });
     // Views of the old file must be gone before it is.
     while (this.openSnapshots > 0) {
-      await new Promise<void>((resolve) => this.store.clock.setTimer(defragmentPollMs, resolve));
+      await sleep(this.store.clock, defragmentPollMs);
     }
     const over = this.beginExchange();
     try {

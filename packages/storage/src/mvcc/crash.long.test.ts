@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { seededRandom, systemClock } from '@quorate/base';
 import { LmdbBackend } from '../backend/index.ts';
@@ -108,7 +109,7 @@ if (child !== undefined) {
         running.on('exit', (_code, signal) => resolve(signal)),
       );
       await new Promise((resolve) => running.stdout.once('data', resolve));
-      await new Promise((resolve) => setTimeout(resolve, random.nextBelow(250)));
+      await sleep(random.nextBelow(250));
       running.kill('SIGKILL');
       assert.equal(await ended, 'SIGKILL');
       const { backend, store } = await open(path);

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FatalError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { RaftSnapshot, type SnapshotMetadata } from '@quorate/proto';
@@ -46,7 +47,7 @@ function saveAsync(snapshots: Snapshotter, one: RaftSnapshot): Promise<FatalErro
 
 async function settled(count: number): Promise<string[]> {
   for (let wait = 0; wait < 500 && fs.readdirSync(directory).length > count; wait++) {
-    await new Promise((resolve) => setTimeout(resolve, 2));
+    await sleep(2);
   }
   return fs.readdirSync(directory).sort();
 }

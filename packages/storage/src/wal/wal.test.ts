@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Disk, DiskError, FatalError, seededRandom, systemClock } from '@quorate/base';
 import { needsUnix } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
@@ -163,7 +164,7 @@ test('the next segment is prepared ahead of time and taken by an asynchronous cu
   for (let round = 0; round < 30; round++) {
     wal.save({ term: 1, vote: 0n, commit: 1 }, [entry(round + 1, 1, 100_000)]);
     await sync();
-    await new Promise((resolve) => setTimeout(resolve, 2));
+    await sleep(2);
   }
   assert.equal(files().length, 2);
   assert.equal(wal.missedPreparations, 0);
@@ -194,7 +195,7 @@ test('released segments are purged, oldest first, down to the number kept', asyn
   const gone = wal.purge(5);
   assert.ok(gone.length > 2);
   for (let wait = 0; wait < 500 && files().length > before.length - gone.length; wait++) {
-    await new Promise((resolve) => setTimeout(resolve, 2));
+    await sleep(2);
   }
   assert.deepEqual(files(), before.slice(gone.length));
   wal.close();

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { seededRandom } from '@quorate/base';
 import { FakeClock, until } from '@quorate/base/testing';
@@ -208,7 +209,7 @@ test('an answer before the end of the body: the rest is dropped, the connection 
   const peer = open(0);
   peer.socket.write('PUT /early HTTP/1.1\r\nHost: h\r\nContent-Length: 500000\r\n\r\n');
   peer.socket.write(Buffer.alloc(250_000));
-  await new Promise((resolve) => setTimeout(resolve, 10));
+  await sleep(10);
   peer.socket.write(Buffer.alloc(250_000));
   peer.socket.write('GET /after HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n');
   await peer.closed;
@@ -285,7 +286,7 @@ test('a flood of pipelined requests from someone who does not read is not worked
   const before = served;
   const row = 'GET /large HTTP/1.1\r\nHost: h\r\n\r\n'.repeat(100);
   for (let i = 0; i < 200; i++) peer.socket.write(row);
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await sleep(100);
   assert.ok(served - before < 200, `${served - before} served`);
   peer.socket.destroy();
   await peer.closed;
@@ -319,7 +320,7 @@ test('one large answer may take any time as long as it is being read, and little
       wanted += 3_000_000;
       reader.resume();
       await until(() => received >= Math.min(wanted, body.length) || reader.destroyed);
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await sleep(5);
       clock.advance(DEFAULT_LIMITS.writeStallTimeoutMs - 5_000);
     }
     assert.ok(received > body.length, `${received} bytes`);
@@ -356,7 +357,7 @@ test('idle connections and unfinished heads are closed in time, waiting answers 
   waiting.socket.write('GET /wait HTTP/1.1\r\nHost: h\r\n\r\n');
   await Promise.all([idle.closed, half.closed]);
   assert.match(half.text(), /^HTTP\/1\.1 408 /);
-  await new Promise((resolve) => setTimeout(resolve, 300));
+  await sleep(300);
   assert.equal(waiting.socket.destroyed, false);
   assert.match(waiting.text(), /^HTTP\/1\.1 200 OK\r\n/);
   const before = aborts;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer } from '../server.ts';
 
 test('a server accepts nothing while all servers of the process have as many connections as they may', async (t) => {
@@ -23,9 +24,9 @@ test('a server accepts nothing while all servers of the process have as many con
   await once(await open(ports[1]), 'close');
   assert.equal(servers[1].stats().connections, 1);
   first.destroy();
-  while (servers[0].stats().connections > 0) await new Promise((resolve) => setTimeout(resolve, 1));
+  while (servers[0].stats().connections > 0) await sleep(1);
   await open(ports[1]);
-  while (servers[1].stats().connections < 2) await new Promise((resolve) => setTimeout(resolve, 1));
+  while (servers[1].stats().connections < 2) await sleep(1);
 });
 
 test('beyond the limit a server serves probes, refuses other requests, and counts that', async (t) => {
@@ -40,8 +41,7 @@ test('beyond the limit a server serves probes, refuses other requests, and count
     const accepted = server.stats().connectionsAccepted;
     const socket = connect(port, '127.0.0.1');
     t.after(() => socket.destroy());
-    while (server.stats().connectionsAccepted === accepted)
-      await new Promise((resolve) => setTimeout(resolve, 1));
+    while (server.stats().connectionsAccepted === accepted) await sleep(1);
     return socket;
   };
   const get = async (socket: Socket, path: string): Promise<string> => {

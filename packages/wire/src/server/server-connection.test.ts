@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { type AddressInfo, createServer as createNetServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FakeClock, until } from '@quorate/base/testing';
 import { GrpcRouter } from '../grpc/router.ts';
 import { SharedBudget } from '../h2/shared-budget.ts';
@@ -327,7 +328,7 @@ for (const [kind, request] of Object.entries(requests)) {
     const pair = await connect(t, limits, (_request, response) => response.end(ANSWER));
     const { connection, peer } = pair;
     const ids = await askWithoutTaking(pair, request);
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await sleep(20);
     assert.ok(connection.sender.answerBytes < 400_000, `${connection.sender.answerBytes} bytes`);
     // One that is given up while it waits is not served any more.
     const last = ids.pop() as number;
@@ -395,7 +396,7 @@ test('many clients that take no answers leave room for those of others, and are 
     const pair = await connect(t, {}, undefined, undefined, budget);
     idle.push(pair);
     await askWithoutTaking(pair, requests.gRPC);
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await sleep(20);
     const { answerBytes } = pair.connection.sender;
     assert.ok(answerBytes > mostBytes - 100_000 && answerBytes < mostBytes + 100_000, `${answerBytes} bytes`);
   }

@@ -1,5 +1,6 @@
 /** check perf and check datascale: whether the cluster bears a load of a given size. */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError, type EtcdClient, prefixRange } from '@quorate/client';
 import { etcdctlAdvice } from '../../cli/advice.ts';
 import type { Invocation } from '../../cli/command.ts';
@@ -172,7 +173,7 @@ async function writeAtRate(clients: readonly EtcdClient[], rate: number, prefix:
       });
       running.add(write);
     }
-    await new Promise((resolve) => setTimeout(resolve, 1));
+    await sleep(1);
   }
   showProgress(PERF_SECONDS, PERF_SECONDS);
   await Promise.all(running);

@@ -1,4 +1,6 @@
 /** get, put, del, compaction. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { RangeResponse } from '@quorate/proto';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
@@ -66,7 +68,7 @@ async function warnOfRange(bounds: readonly string[]): Promise<void> {
   stderr.write(
     `Warning: deleting every key in [${bounds.map((key) => JSON.stringify(key)).join(', ')}) in ${RANGE_DELETE_DELAY_MS / 1000} seconds. Press Ctrl-C to cancel, or pass --range to skip this delay.\n`,
   );
-  await new Promise((resolve) => setTimeout(resolve, RANGE_DELETE_DELAY_MS));
+  await sleep(RANGE_DELETE_DELAY_MS);
 }
 
 export async function compaction(invocation: Invocation): Promise<void> {

@@ -1,4 +1,6 @@
 /** make-mirror: copies keys to another cluster, then follows their changes. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import { GrpcCode } from '@quorate/base';
 import { type EtcdClient, hasCode, prefixRange, WatchReader } from '@quorate/client';
 import {
@@ -163,7 +165,7 @@ class Mirror {
         return answer;
       } catch (error) {
         if (!this.#reached.has(client) || !hasCode(error, GrpcCode.Unavailable)) throw error;
-        await new Promise((resolve) => setTimeout(resolve, MIRROR_RETRY_MS));
+        await sleep(MIRROR_RETRY_MS);
       }
     }
   }

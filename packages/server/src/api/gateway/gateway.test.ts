@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, before, type TestContext, test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '@quorate/base';
 import { FakeClock, until } from '@quorate/base/testing';
 import {
@@ -195,7 +195,7 @@ test('a half-closed connection gets the response to a put, but does not wait for
   const put = ask('kv/put', '{"key":"aGFsZg=="}');
   while (proposed.length === before) await new Promise((resolve) => setImmediate(resolve));
   // Let the server see the half-close before the put is applied.
-  for (let i = 0; i < 10; i++) await new Promise((resolve) => setTimeout(resolve, 1));
+  for (let i = 0; i < 10; i++) await sleep(1);
   apply();
   member.state.beforeApply = undefined;
   assert.match(await put, /^HTTP\/1\.1 200 /);

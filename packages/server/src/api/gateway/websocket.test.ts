@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '@quorate/base';
 import { createServer, GrpcRouter, type HttpHandler, type WireServer } from '@quorate/wire';
 import { WebSocket } from 'ws';
@@ -137,7 +138,7 @@ test('a slow reader applies backpressure in both directions', async (t) => {
   let before = -1;
   while (before !== written) {
     before = written;
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await sleep(100);
   }
   assert.ok(written < 50_000 && socket.bufferedAmount > 0, `${written} ${socket.bufferedAmount}`);
   resume();

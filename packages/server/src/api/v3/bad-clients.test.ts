@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect as connectHttp2 } from 'node:http2';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { seededRandom, systemClock } from '@quorate/base';
 import {
   DeleteRangeRequest,
@@ -25,8 +26,6 @@ const SESSIONS = 40;
 const KEYS = 600;
 const { KV, Lock, Watch } = services;
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
-const pause = (milliseconds: number): Promise<void> =>
-  new Promise((resolve) => setTimeout(resolve, milliseconds));
 
 const all = RangeRequest.create({ key: bytes('much/'), rangeEnd: bytes('much0') });
 const range = (request: Partial<RangeRequest>): Uint8Array => RangeRequest.encode({ ...all, ...request });
@@ -92,9 +91,9 @@ test('misbehaving clients do not block others and leak nothing', async () => {
     const session = connectHttp2(`http://127.0.0.1:${port}`, { settings });
     session.on('error', () => undefined);
     const streams = Array.from({ length: 1 + draw(6) }, () => ask(session));
-    await pause(draw(200));
+    await sleep(draw(200));
     for (const stream of streams) if (draw(2) === 0) stream.close(8);
-    await pause(draw(50));
+    await sleep(draw(50));
     session.destroy();
   };
   let isOver = false;
@@ -119,7 +118,7 @@ test('misbehaving clients do not block others and leak nothing', async () => {
     locks: member.api.kv.count(bytes('lock/'), bytes('lock0')) > 1,
   });
   const nothing = { answers: 0, watchers: 0, connections: 0, locks: false };
-  for (let i = 0; i < 500 && JSON.stringify(held()) !== JSON.stringify(nothing); i++) await pause(10);
+  for (let i = 0; i < 500 && JSON.stringify(held()) !== JSON.stringify(nothing); i++) await sleep(10);
   assert.deepEqual(held(), nothing);
   close();
   server.destroy();

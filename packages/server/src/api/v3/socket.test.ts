@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { connect as connectHttp2 } from 'node:http2';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { GrpcCode } from '@quorate/base';
 import {
   PutRequest,
@@ -120,8 +121,8 @@ test('large responses requested together are built as the client reads them', as
     call.end(Buffer.concat([prefix, request]));
     return new Promise((resolve) => call.on('end', resolve));
   });
-  while (modest.stats().callsStarted < answers.length) await new Promise((resolve) => setTimeout(resolve, 5));
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  while (modest.stats().callsStarted < answers.length) await sleep(5);
+  await sleep(50);
   const made = modest.stats().grpcBytesSent;
   assert.ok(made > 1_000_000 && made < 1_200_000, `${made} bytes`);
   session.settings({ initialWindowSize: 1_000_000 });
@@ -142,17 +143,17 @@ test('watch: a client that stops reading for a while misses nothing', async () =
   };
   const createRequest = WatchCreateRequest.create({ key: bytes('w') });
   stream.send(WatchRequest.encode(WatchRequest.create({ createRequest })));
-  while (created === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (created === 0) await sleep(5);
   stream.pause();
   const revisions: number[] = [];
   const value = Buffer.alloc(100_000, 'w');
   for (let i = 0; i < 100; i++) revisions.push((await put('w', value)).header?.revision as number);
   assert.equal(member.api.kv.watchHub.stats.paused, 1, 'ten megabytes do not fit: the watcher waits');
   stream.resume();
-  while (seen.length < 100) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (seen.length < 100) await sleep(5);
   assert.deepEqual(seen, revisions);
   stream.cancel();
-  while (member.api.kv.watchHub.stats.watchers > 0) await new Promise((resolve) => setTimeout(resolve, 5));
+  while (member.api.kv.watchHub.stats.watchers > 0) await sleep(5);
 });
 
 test('a deadline ends a waiting lock request and removes it from the queue', async () => {
@@ -163,7 +164,7 @@ test('a deadline ends a waiting lock request and removes it from the queue', asy
   await lock(5000);
   await assert.rejects(lock(100), (error: GrpcError) => error.code === GrpcCode.DeadlineExceeded);
   const count = (): number => member.api.kv.count(bytes('L/'), bytes('L0'));
-  for (let i = 0; i < 100 && count() > 1; i++) await new Promise((resolve) => setTimeout(resolve, 5));
+  for (let i = 0; i < 100 && count() > 1; i++) await sleep(5);
   assert.equal(count(), 1);
 });
 

@@ -1,7 +1,7 @@
 // Catches a --force-new-cluster that was left in the configuration. The file `member/forced` exists from a start with the flag
 // until the next start without it.
 
-import { type Disk, FatalError, hex64 } from '@quorate/base';
+import { type Disk, FatalError, hex64, sleep } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
@@ -61,7 +61,7 @@ export async function checkForceIsNew(
   if (!marker.exists()) return;
   const selfHeals = options.origin !== undefined;
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    if (attempt > 0) await new Promise<void>((resolve) => clock.setTimer(ATTEMPT_MS, resolve));
+    if (attempt > 0) await sleep(clock, ATTEMPT_MS);
     const clusters = await Promise.all(urls.map((url) => inquirer.members([url], ATTEMPT_MS)));
     const at = clusters.findIndex((cluster) => cluster?.clusterId === clusterId);
     if (at < 0) continue;

@@ -1,6 +1,6 @@
 // The replicated state without a member around it: no Raft, no WAL and no lease expiry. Archived entries, and those of
 // a recovery, go through the same state machine as on a member.
-import { type Clock, seededRandom } from '@quorate/base';
+import { type Clock, seededRandom, sleep } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { ConfState } from '@quorate/proto';
 import type { Entry } from '@quorate/raft';
@@ -132,7 +132,7 @@ export async function openReplayState(
     },
     async settle() {
       while (failure === undefined && isCompacting()) {
-        await new Promise<void>((resolve) => clock.setTimer(STORE_POLL_MS, resolve));
+        await sleep(clock, STORE_POLL_MS);
       }
       if (failure !== undefined) throw failure;
       await backend.forceCommit();

@@ -1,6 +1,6 @@
 // --root-password-file: enables v3 authentication before the client port opens, so that it is never open without it.
 import { readFileSync } from 'node:fs';
-import { type Clock, errors, FatalError, passwordWarning, typedPassword } from '@quorate/base';
+import { type Clock, errors, FatalError, passwordWarning, sleep, typedPassword } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { Member } from '../../member/member.ts';
@@ -54,7 +54,7 @@ export async function ensureAuth(
     } catch (error) {
       if (!isPending()) return;
       logger.warn('failed to enable authentication; retrying', { error: (error as Error).message });
-      await new Promise<void>((resolve) => clock.setTimer(RETRY_INTERVAL_MS, resolve));
+      await sleep(clock, RETRY_INTERVAL_MS);
     }
   }
 }

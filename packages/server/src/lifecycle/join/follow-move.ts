@@ -1,7 +1,7 @@
 // A member that has kept its disk and its name, but has a new address, tells the cluster its new peer URL. It still reaches the
 // leader over the connections that it opens itself, but nobody could send it a snapshot.
 
-import { hex64 } from '@quorate/base';
+import { hex64, sleep } from '@quorate/base';
 import { MOVE_SILENCE_MS, objectionTo, permit } from '../../datadir/evidence/gate.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
 import { MOVE_WATCH_INTERVAL_MS } from '../limits.ts';
@@ -23,7 +23,7 @@ export async function followMove(
   let hasOpened = false;
   let hasWarned = false;
   for (;;) {
-    await new Promise<void>((resolve) => clock.setTimer(MOVE_WATCH_INTERVAL_MS, resolve));
+    await sleep(clock, MOVE_WATCH_INTERVAL_MS);
     const instance = current();
     if (instance === undefined && !hasOpened && !attempt.aborted) continue;
     hasOpened = true;

@@ -2,7 +2,7 @@
 // while they hold more, or while another survivor has begun one too. A refusal is remembered, because a later start could
 // pass by luck, for example while one of them reboots.
 
-import { type Clock, type Disk, joinPath } from '@quorate/base';
+import { type Clock, type Disk, joinPath, sleep } from '@quorate/base';
 import { type History, readHistory } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
@@ -94,7 +94,7 @@ async function surveyFormerPeers(
     const positions = peers.flatMap(({ standing }) => siblingPosition(standing, position) ?? []);
     if (positions.length === 0 || positions.some((other) => other.hasStarted || outranks(other, position)))
       return peers;
-    await new Promise<void>((resolve) => clock.setTimer(SURVEY_INTERVAL_MS, resolve));
+    await sleep(clock, SURVEY_INTERVAL_MS);
     signal.throwIfAborted();
   }
 }

@@ -5,7 +5,7 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Clock, type Disk, FatalError, hex64, systemClock, systemRandom } from '@quorate/base';
+import { type Clock, type Disk, FatalError, hex64, sleep, systemClock, systemRandom } from '@quorate/base';
 import type { Message, Snapshot } from '@quorate/raft';
 import { LmdbBackend, openMvccStore, Snapshotter, storeFilePath } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
@@ -108,7 +108,7 @@ async function fetchInRounds(options: ResyncOptions, paths: DataPaths, order: Re
   const { clock, logger } = options;
   const local = { 'local-member-id': hex64(order.memberId) };
   for (let round = 0; round < RESYNC_ROUNDS; round++) {
-    if (round > 0) await new Promise<void>((resolve) => clock.setTimer(RESYNC_PAUSE_MS, resolve));
+    if (round > 0) await sleep(clock, RESYNC_PAUSE_MS);
     for (const { id, urls } of order.others.filter(({ isSource }) => isSource)) {
       for (const url of urls) {
         const startedMs = clock.nowMs();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { seededRandom } from '@quorate/base';
+import { seededRandom, sleep } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
 import { AlarmType } from '@quorate/proto';
 import type { Standing } from '../../contracts/healing.ts';
@@ -25,7 +25,7 @@ const USUAL = {
 /** Three members whose requests take 100 ms each way, and whose defragmentations take 10 s. */
 function cluster(given: Partial<typeof USUAL>) {
   const [clock, random] = [new FakeClock(), seededRandom(1)];
-  const wait = (delayMs: number) => new Promise<void>((resolve) => clock.setTimer(delayMs, resolve));
+  const wait = (delayMs: number) => sleep(clock, delayMs);
   const states = [0, 1, 2].map(() => ({ ...USUAL, ...given }));
   const counts = { runs: 0, running: 0, mostAtOnce: 0, measurements: 0 };
   const members = states.map((state, at) => ({

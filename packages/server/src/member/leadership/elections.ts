@@ -1,5 +1,5 @@
 // Campaigns early when no other leader can exist, and transfers leadership at shutdown or on request.
-import { type Clock, errors, hex64, type Random } from '@quorate/base';
+import { type Clock, errors, hex64, type Random, sleep } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
@@ -117,7 +117,7 @@ export class Elections {
     while (leadership.isLocal || leadership.leaderId === 0n) {
       if (transport?.activeSinceMs(transferee) === undefined) return 'the transferee disconnected';
       if (clock.nowMs() >= deadlineMs && !this.#isTransferring) return errors.timeout.message;
-      await new Promise<void>((resolve) => clock.setTimer(STOP_POLL_MS, resolve));
+      await sleep(clock, STOP_POLL_MS);
     }
     return undefined;
   }

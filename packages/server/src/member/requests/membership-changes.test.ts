@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errors, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, EntryType, MessageType, newEntry, newMessage } from '@quorate/raft';
@@ -67,7 +68,7 @@ test('a forwarded membership change waits for the previous one, which the follow
   for (const one of added) ask(member, ConfChangeType.ConfChangeAddLearnerNode, one.id, encodeMember(one));
   for (let round = 0; round < 100 && member.membership.members().length < 4; round++) {
     await request(member, putOp('round', `${round}`));
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    await sleep(10);
   }
   assert.equal(member.membership.members().length, 4);
   await member.stop();

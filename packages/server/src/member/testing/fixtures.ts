@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Clock,
   type Disk,
@@ -83,7 +84,7 @@ export class TestPlace {
     void member.stop().catch(() => {});
     for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
     // The WAL stays locked until a write on another thread has ended.
-    while (this.#isWalLocked()) await new Promise((resolve) => setTimeout(resolve, 1));
+    while (this.#isWalLocked()) await sleep(1);
   }
 
   #isWalLocked(): boolean {

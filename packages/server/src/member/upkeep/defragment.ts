@@ -1,4 +1,6 @@
 // `compact --physical` waits for one member only, so a defragmentation often reaches another one that is still compacting.
+
+import { sleep } from '@quorate/base';
 import type { MemberContext } from '../member-parts.ts';
 
 /** A compaction that removes nothing for this long may be waiting for disk space itself. */
@@ -11,7 +13,7 @@ async function compactionEnds({ kv, clock, lifecycle }: Parts): Promise<boolean>
   let stalledMs = 0;
   while (kv.compacting && lifecycle.isRunning && stalledMs < STALLED_AFTER_MS) {
     const removed = kv.counters.compactedRevisions;
-    await new Promise<void>((resolve) => clock.setTimer(POLL_MS, resolve));
+    await sleep(clock, POLL_MS);
     stalledMs = kv.counters.compactedRevisions === removed ? stalledMs + POLL_MS : 0;
   }
   return !kv.compacting;

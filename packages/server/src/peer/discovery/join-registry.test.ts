@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { silentLogger } from '../../contracts/logger.ts';
 import { DiscoveryFailure } from './failures.ts';
 import { joinRegistry } from './join-registry.ts';
@@ -30,7 +31,7 @@ function registryOf(size: string, ...values: readonly string[]): MemoryRegistry 
 test('a member registers, waits for the cluster size to be reached, and lists members in registration order', async () => {
   const registry = registryOf('3', 'b=http://h:2');
   const joined = join(registry);
-  await new Promise((resolve) => setTimeout(resolve, 5));
+  await sleep(5);
   registry.add('cc', 'c=http://h:3,c=http://h:4');
   assert.equal(await joined, 'b=http://h:2,a=http://h:1,c=http://h:3,c=http://h:4');
 });
@@ -127,10 +128,10 @@ test('a failed watch is restarted, and members that left the registry in the mea
   const registry = registryOf('3', 'b=http://h:2');
   registry.failures.changed = 2;
   const joined = join(registry);
-  await new Promise((resolve) => setTimeout(resolve, 30));
+  await sleep(30);
   registry.remove('b0');
   registry.add('cc', 'c=http://h:3');
-  await new Promise((resolve) => setTimeout(resolve, 30));
+  await sleep(30);
   registry.add('dd', 'd=http://h:4');
   assert.equal(await joined, 'a=http://h:1,c=http://h:3,d=http://h:4');
 });

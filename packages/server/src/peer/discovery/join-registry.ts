@@ -1,6 +1,6 @@
 // The way into a cluster through a registry, the same for both generations of the service: see whether there is room,
 // register, and wait until as many members have registered as the cluster shall have.
-import { Backoff, type Clock } from '@quorate/base';
+import { Backoff, type Clock, sleep } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import { parseInitialCluster } from '../../state/membership/urls.ts';
 import { DiscoveryFailure, RegistryUnavailable, reasons } from './failures.ts';
@@ -146,7 +146,8 @@ class Joining {
     }
     const startedMs = clock.nowMs();
     await this.#registry.changed(look.position);
-    if (!hasNews && clock.nowMs() - startedMs < SHORTEST_WATCH_MS) await this.#pause(SHORTEST_WATCH_MS);
+    if (!hasNews && clock.nowMs() - startedMs < SHORTEST_WATCH_MS)
+      await sleep(this.#options.clock, SHORTEST_WATCH_MS);
     return undefined;
   }
 
@@ -166,15 +167,9 @@ class Joining {
           error: error.message,
           backoff: `${backoffMs / 1000}s`,
         });
-        await this.#pause(backoffMs);
+        await sleep(this.#options.clock, backoffMs);
       }
     }
-  }
-
-  #pause(durationMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#options.clock.setTimer(durationMs, resolve);
-    });
   }
 }
 

@@ -1,5 +1,5 @@
 // Waits for host names that do not resolve yet. A container's name often appears in DNS only after it has started.
-import type { Clock } from '@quorate/base';
+import { type Clock, sleep } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import { RESOLVE_RETRY_MS, RESOLVE_TIMEOUT_MS } from './limits.ts';
 
@@ -24,6 +24,6 @@ export async function retryWhileUnresolved<T>(
     if (String(unresolved) !== logged)
       logger.warn('failed to resolve host names; retrying', { hosts: unresolved });
     logged = String(unresolved);
-    await new Promise<void>((resolve) => clock.setTimer(RESOLVE_RETRY_MS, resolve));
+    await sleep(clock, RESOLVE_RETRY_MS);
   }
 }

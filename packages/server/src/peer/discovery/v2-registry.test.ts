@@ -7,6 +7,7 @@ import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FakeClock } from '@quorate/base/testing';
 import { permanent } from '@quorate/v2store';
 import { DirectMember, listenDirect } from '../../api/v2/testing/direct-member.ts';
@@ -68,11 +69,9 @@ test('three members find each other, and the fourth finds the cluster full', asy
 test('members are in the order of registration, whatever the order of their ids', async () => {
   const url = await service('3');
   const first = member(url, 'z');
-  while (!(await (await fetch(url)).text()).includes('1z'))
-    await new Promise((resolve) => setTimeout(resolve, 5));
+  while (!(await (await fetch(url)).text()).includes('1z')) await sleep(5);
   const second = member(url, 'y');
-  while (!(await (await fetch(url)).text()).includes('1y'))
-    await new Promise((resolve) => setTimeout(resolve, 5));
+  while (!(await (await fetch(url)).text()).includes('1y')) await sleep(5);
   const expected = 'z=http://hz:2380,y=http://hy:2380,x=http://hx:2380';
   assert.deepEqual(await Promise.all([first, second, member(url, 'x')]), [expected, expected, expected]);
 });

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errors, GrpcCode, utf8Bytes } from '@quorate/base';
 import {
   AuthenticateRequest,
@@ -98,7 +99,7 @@ test('three members find each other in the order of registration; a fourth finds
   await put('/_etcd/registry/t1/_config/size', '3');
   const first = member('t1', 'z');
   const known = registry('t1');
-  while ((await known.list()).members.length < 1) await new Promise((resolve) => setTimeout(resolve, 5));
+  while ((await known.list()).members.length < 1) await sleep(5);
   const others = [member('t1', 'a'), member('t1', 'b')];
   const lists = await Promise.all([first, ...others]);
   assert.equal(new Set(lists).size, 1);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '@quorate/base';
 import { confStateKey, type EtcdSnapshot, MemoryBackend, readPosition } from '@quorate/storage';
 import { permanent, V2Store } from '@quorate/v2store';
@@ -80,7 +81,7 @@ test('a defragmentation waits until a file has been read to its end', async () =
     isDone = true;
   });
   const first = await file.read(4_096);
-  await new Promise((resolve) => setTimeout(resolve, 150));
+  await sleep(150);
   assert.equal(isDone, false);
   const rest = await readAll(file);
   assert.equal(first.length + rest.length, file.sizeBytes);

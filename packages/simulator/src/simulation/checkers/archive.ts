@@ -1,6 +1,6 @@
 // The archive: every member runs the product's uploader against one store that is slow and sometimes fails. In the end the
 // archive must reach the last entry, and a restore to any index must equal what the members were at that index.
-import { type Clock, systemClock } from '@quorate/base';
+import { type Clock, sleep, systemClock } from '@quorate/base';
 import {
   ArchiveError,
   ArchiveReader,
@@ -46,7 +46,7 @@ export class ArchiveChecker {
 
   openStore(clock: Clock): MemoryStore {
     return new MemoryStore(this.#objects, async () => {
-      await new Promise<void>((resolve) => clock.setTimer(this.#draw.exponential(MEAN_LATENCY_MS), resolve));
+      await sleep(clock, this.#draw.exponential(MEAN_LATENCY_MS));
       if (!this.isCalm && this.#draw.chance(FAILURE_CHANCE))
         throw new ArchiveError('UNAVAILABLE', 'injected');
     });

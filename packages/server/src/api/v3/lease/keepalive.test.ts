@@ -1,6 +1,7 @@
 // Keepalive streams whose requests pile up while a renewal has to wait.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { services } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
 import type { KeepAliveSink, LeaseApi } from '../../../contracts/member-api.ts';
@@ -65,7 +66,7 @@ test('keepalive: queued requests keep their arrival time', async () => {
   const stream = new FakeStream(leader.router, services.Lease.LeaseKeepAlive);
   for (let id = 1; id <= 10; id++) stream.write({ ID: BigInt(id) });
   const writtenMs = testWorld.clock.nowMs();
-  await new Promise((resolve) => setTimeout(resolve, 5));
+  await sleep(5);
   leader.release?.();
   await stream.until((received) => received.length === 10);
   assert.equal(leader.cameMs.filter((cameMs) => cameMs <= writtenMs).length, 10);
